@@ -312,5 +312,5 @@ const ignore = (): void => {};
 async function closeSession(opened: Opened | undefined, isCleared: boolean): Promise<void> {
   await opened?.mutations.settled();
   await opened?.session.close(isCleared);
-  await opened?.files.files.settled();
+  await opened?.files.files.closed();
 }

@@ -78,7 +78,8 @@ export class Mutations {
       // Only the tab that sends can hold later mutations back.
       await session.lead();
       const direct = () => this.#direct(request, trial, replaced);
-      return [files ? this.#files.uploaded(Object.keys(files)).then(direct) : direct()];
+      const added = Object.keys(files ?? {}).filter((id) => this.#files.files.store.entries.get(id)?.own);
+      return [added.length > 0 ? this.#files.uploaded(added).then(direct) : direct()];
     }
     const [local, isCovered] = [resultFrom('device', trial.result), trial.kind === 'answered'];
     // Of rows outside the scopes, the user has seen what the server showed up to now.

@@ -1,6 +1,6 @@
 /**
  * One user's mutations in the connection's outbox.
- * V5. They reach the server in their order, but for V23, each as one transaction. Those that wait together share a request.
+ * V5. They reach the server in their order, but for V23, each as one transaction. Those that wait share a request.
  */
 import { limits } from '../../common/shared-limits.ts';
 import type { Footprint, Matched, QueuedOperation } from '../../device/engine-types.ts';

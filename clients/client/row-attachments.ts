@@ -1,4 +1,4 @@
-/** The records of attachments travel with their rows. The engine reads them as the server does, from their collection. */
+/** The records of attachments travel with rows. The engine reads them as the server does, from their collection. */
 import type { RowUpdate } from '../../device/engine-types.ts';
 import { attachmentsCollection } from '../../replica/values/collections.ts';
 import type { RecordFields } from '../../uploads/records/attachments.ts';

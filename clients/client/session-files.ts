@@ -58,7 +58,7 @@ export class SessionFiles {
     this.files.prefetcher.want(wanted, isAll);
   }
 
-  /** For a mutation that goes straight to the server: waits for its uploads as long as that answers. @throws {RequestError} */
+  /** Waits for uploads as long as the server answers. @throws {RequestError} one of them is refused */
   async uploaded(ids: readonly string[]): Promise<void> {
     const [session, { operations }] = [this.#session, this];
     const isOver = () => operations.refusalOf(ids) !== undefined || !ids.some((id) => operations.lacks(id));
@@ -71,7 +71,7 @@ export class SessionFiles {
     }
   }
 
-  /** Resolves once no file waits for the network, or this tab has lost the lead: only the leader knows what has failed. */
+  /** Resolves once no file waits for the network, or the tab has lost the lead: only the leader knows what failed. */
   async idle(): Promise<void> {
     const [session, { files }] = [this.#session, this];
     await session.lead();

@@ -80,7 +80,7 @@ export interface Client<Collections = AnyCollections> {
   ): () => void;
   /** Adds a scope, which stays across restarts until it is evicted. */
   sync(scope: Scope<Collections>): { evict(): Promise<void> };
-  /** Resolves when all is sent, and all scopes and their files have caught up. @throws {RequestError} a scope is refused */
+  /** Resolves when all is sent, and all scopes and files have caught up. @throws {RequestError} a scope is refused */
   synced(): Promise<void>;
   /** Names what the device shows now. A value that arrives later conflicts with a mutation that is based on it. */
   basedOn(): string;

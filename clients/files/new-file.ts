@@ -20,7 +20,7 @@ export interface NewFile {
 
 export const badFile = (problem: string): RequestError => new RequestError(finalErrors('BAD_USER_INPUT', problem));
 
-/** The beginnings of common files, in hex. With these, a wrong or missing type mostly gives the id of a plain upload. */
+/** The beginnings of common files, in hex. With these, even a wrong type mostly gives the id of a plain upload. */
 const signatures: ReadonlyMap<string, RegExp> = new Map([
   ['image/jpeg', /^ffd8ff/],
   ['image/png', /^89504e470d0a1a0a/],

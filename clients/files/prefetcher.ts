@@ -36,7 +36,7 @@ export class Prefetcher {
     options.signal.addEventListener('abort', () => clearTimeout(this.#retry));
   }
 
-  /** A file that the app has evicted is not fetched again while it stays wanted. @param isAll whether no other is wanted */
+  /** A wanted file that the app evicts is not fetched again. @param isAll whether no other file is wanted */
   want(ids: ReadonlySet<string>, isAll: boolean): void {
     if (isAll) for (const id of this.#wanted) if (!ids.has(id)) this.forget(id);
     for (const id of ids) {

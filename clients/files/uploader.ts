@@ -54,6 +54,8 @@ export class Uploader {
   readonly #faults = new Map<string, number>();
   #misses = 0;
   #isRunning = false;
+  /** Resolves when the loop has ended. */
+  ended: Promise<void> = Promise.resolve();
 
   constructor(options: UploaderOptions) {
     this.#options = options;
@@ -74,7 +76,7 @@ export class Uploader {
   }
 
   wake(): void {
-    if (!this.#isRunning) void this.#run();
+    if (!this.#isRunning) this.ended = this.#run();
   }
 
   #next(): Upload | undefined {

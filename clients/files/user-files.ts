@@ -130,6 +130,12 @@ export class UserFiles {
     await Promise.allSettled([this.#sweeping, ...this.cache.busy.values()]);
   }
 
+  /** Call it once the signal has ended. Resolves when nothing uses the storage any more. */
+  async closed(): Promise<void> {
+    await this.#uploader.ended;
+    await this.settled();
+  }
+
   /** @throws {RequestError} */
   async add(content: Blob | Uint8Array, options: AddOptions): Promise<{ readonly id: string }> {
     const [{ id, fields }, { store }] = [await describe(content, options), this];

@@ -106,7 +106,7 @@ export const mayHaveCounted = (verdict: Verdict): boolean =>
     : verdict.kind === 'accepted' || verdict.error.code === 'IDEMPOTENCY_EXPIRED';
 
 /**
- * V5. No operation passes another that is on its way, so one that the server keeps failing at, or does not trust, must be handed back.
+ * V5. An operation that the server keeps failing at, or does not trust, is handed back, as it holds up all later ones.
  * @param failures how often it has failed
  */
 export const endsOperation = (error: RequestError, failures: number): boolean =>

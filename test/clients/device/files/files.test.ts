@@ -215,7 +215,9 @@ describe('a file that is added offline', () => {
     const { files } = await ann.syncedTab({ ...app, storage: { ...storage, update } });
     const failure = (code: string, message: string) => ({ code, message: expect.stringContaining(message) });
 
-    await expect(files.add('text' as never)).rejects.toMatchObject(failure('BAD_USER_INPUT', 'pass a Blob'));
+    await expect(files.add(Object({ uri: 'file:///photo.jpg' }))).rejects.toMatchObject(
+      failure('BAD_USER_INPUT', 'pass a Blob'),
+    );
     await expect(files.add(photoOf(4), { filename: 'a\nb' })).rejects.toMatchObject(
       failure('BAD_USER_INPUT', 'filename'),
     );
