@@ -78,6 +78,27 @@ export interface ScheduleReport {
   readonly problem: string | undefined;
 }
 
+/** A deprecated field, or the former name of a renamed one. */
+export interface DeprecatedField {
+  readonly collection: string;
+  readonly path: string;
+  readonly reason: string;
+}
+
+export type UseKind = 'READ' | 'FILTERED' | 'WRITTEN';
+
+export type UseTally = Readonly<Record<'operation' | 'client' | 'version', string | null>> & {
+  readonly kind: UseKind;
+  readonly count: number;
+  readonly lastAtMilliseconds: number;
+};
+
+export interface Deprecation extends DeprecatedField {
+  readonly sinceMilliseconds: number;
+  readonly totals: readonly UseTally[];
+  readonly users: readonly UseTally[];
+}
+
 export interface Finding {
   /** `fault`: data may be lost, or the server does not work as it should. `advice`: that may be meant. */
   readonly kind: 'good' | 'advice' | 'fault';
@@ -101,6 +122,7 @@ export interface Inspection {
   indexes(): Steps<readonly NamedIndex[]>;
   sinks(): readonly SinkReport[];
   schedules(): readonly ScheduleReport[];
+  deprecations(): Promise<readonly Deprecation[]>;
   findings(): Promise<readonly Finding[]>;
   linkFindings(): Promise<readonly Finding[]>;
 }

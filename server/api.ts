@@ -19,6 +19,7 @@ import { Execution } from './execution/execution.ts';
 import { Spending } from './execution/spending.ts';
 import { type AccessPolicy, clientAddress, isDevelopment } from './http/origin-policy.ts';
 import { Router } from './http/router.ts';
+import { Deprecations } from './inspection/deprecations.ts';
 import { Inspector } from './inspection/inspector.ts';
 import type { Schedule } from './jobs/schedule.ts';
 import { schedulesHandler } from './jobs/schedule-commands.ts';
@@ -93,6 +94,8 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
   };
   const admissions = new Admissions(replica.turns, system.waitingBytes);
   const secrets = configuration.compression === 'off' ? undefined : new Secrets(definitions);
+  const deprecations = new Deprecations({ definitions, schema, replica, timers, logger });
+  closers.push(() => deprecations.close());
   const execution: Execution = new Execution({
     schema,
     documents,
@@ -109,6 +112,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
       },
     },
     inspection: () => inspector,
+    deprecations,
     now: timers.now,
     tracer: parts.tracing?.operations,
     deliveries,
@@ -128,7 +132,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     warns: isDevelopment(policy),
     slowMilliseconds: configuration.slowOperationMilliseconds,
   });
-  const inspected = { replica, execution, schedules: jobs.schedules, links: sites.links };
+  const inspected = { replica, execution, deprecations, schedules: jobs.schedules, links: sites.links };
   const inspector = new Inspector({ ...system, ...parts, ...inspected });
   closers.push(async () => inspector[Symbol.dispose]());
   return new Router({

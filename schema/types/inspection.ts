@@ -8,6 +8,7 @@ import {
   type SiteMember,
 } from '../../resolvers/inspection.ts';
 import type { Builder } from '../builder/builder.ts';
+import { deprecationType } from './inspected-deprecations.ts';
 import { jobTypes } from './inspected-jobs.ts';
 import { queryTypes } from './inspected-queries.ts';
 
@@ -15,6 +16,7 @@ export function addInspection(builder: Builder): void {
   const [member, sample, finding] = [memberType(builder), sampleType(builder), findingType(builder)];
   const { slowOperation, subscription, index } = queryTypes(builder);
   const { sink, schedule } = jobTypes(builder);
+  const deprecation = deprecationType(builder);
 
   const type = builder.objectRef<Inspection>('ReplicaInspection').implement({
     description: 'What a replica knows of its site and of its own work.',
@@ -59,6 +61,11 @@ export function addInspection(builder: Builder): void {
         type: [schedule],
         description: 'The schedules of the site.',
         resolve: (inspection) => inspection.schedules(),
+      }),
+      deprecations: t.field({
+        type: [deprecation],
+        description: 'The deprecated fields, and their uses at all replicas. Those at others come up to a minute late.',
+        resolve: (inspection) => inspection.deprecations(),
       }),
       findings: t.field({
         type: [finding],

@@ -56,6 +56,8 @@ export interface ExecutionOptions extends RunnerOptions, ExplainerOptions, Trial
   readonly documents: PersistedDocuments;
   readonly presence: Presence;
   readonly observer: ExecutionObserver;
+  /** Counts the deprecated fields that a request names. */
+  readonly deprecations?: { count(operation: Operation, request: OperationRequest): void };
   readonly audit?: AuditLog | undefined;
   /** Whether the log takes debug lines, which say why rules have refused a write. */
   readonly logsRefusals?: boolean;
@@ -228,6 +230,7 @@ export class Execution {
     const failed = (error: unknown) => finished(this.#runner.failed([error]));
     let outcome: MaybePromise<Outcome>;
     try {
+      this.#options.deprecations?.count(operation, request);
       outcome = request.trace ? request.trace.during(work) : work();
     } catch (error) {
       return Promise.resolve(failed(error));

@@ -18,6 +18,7 @@ import type { Environment } from '../config/kinds.ts';
 import type { Execution } from '../execution/execution.ts';
 import type { Sinks } from '../sinks/sinks.ts';
 import { Activity } from './activity.ts';
+import type { Deprecations } from './deprecations.ts';
 import { diagnose, type Examined, judgeReplica } from './diagnosis.ts';
 import { judgeDuplicates, judgeLinks } from './link-findings.ts';
 import { openSubscriptions } from './open-subscriptions.ts';
@@ -33,6 +34,7 @@ export interface InspectorOptions {
   readonly timers: Timers;
   readonly elapsed: () => number;
   readonly execution: Execution;
+  readonly deprecations: Deprecations;
   readonly sinks: Sinks;
   readonly links: Links;
   readonly schedules: () => readonly ScheduleReport[];
@@ -143,6 +145,10 @@ export class Inspector implements Inspection, Disposable {
 
   schedules() {
     return this.#options.schedules();
+  }
+
+  deprecations() {
+    return this.#options.deprecations.list();
   }
 
   async findings(): Promise<readonly Finding[]> {

@@ -1,6 +1,6 @@
 /** The parts of the console. Most visits begin with the data; the others load when they are first shown. */
 import { Button } from '@mantine/core';
-import { Compass, Gauge, GitMerge, Network, ShieldCheck, Table2 } from 'lucide-react';
+import { Archive, Compass, Gauge, GitMerge, Network, ShieldCheck, Table2 } from 'lucide-react';
 import { lazy, Suspense } from 'react';
 import { Link, Redirect, Route, Switch, useLocation } from 'wouter';
 import { Page } from '../components/page.tsx';
@@ -24,6 +24,12 @@ export const parts = [
   },
   { name: 'Access', path: '/access', icon: ShieldCheck, page: lazy(() => import('../access/access-page.tsx')) },
   { name: 'Queries', path: '/queries', icon: Gauge, page: lazy(() => import('../queries/queries-page.tsx')) },
+  {
+    name: 'Deprecated',
+    path: '/deprecated',
+    icon: Archive,
+    page: lazy(() => import('../queries/deprecations-page.tsx')),
+  },
   { name: 'Site', path: '/site', icon: Network, page: lazy(() => import('../site/site-page.tsx')) },
 ];
 

@@ -1,11 +1,16 @@
-/** The team app with work after its commits. */
-import { defineCollections, schedule, sink, webhook } from 'tideline';
+/** The team app with work after its commits, and deprecated fields. */
+import { collection, defineCollections, schedule, sink, string, webhook } from 'tideline';
 import { collections } from './collections.ts';
 
-export default defineCollections(collections, {
-  sinks: {
-    chat: webhook({ collections: ['comments'], urlFrom: 'HOOK_URL', secretFrom: 'HOOK_SECRET' }),
-    mail: sink({ collections: ['issues'], handle() {} }),
+const sites = collection('Site', { name: string({ was: 'title' }), fax: string({ deprecated: 'Nobody has one.' }) });
+
+export default defineCollections(
+  { ...collections, sites },
+  {
+    sinks: {
+      chat: webhook({ collections: ['comments'], urlFrom: 'HOOK_URL', secretFrom: 'HOOK_SECRET' }),
+      mail: sink({ collections: ['issues'], handle() {} }),
+    },
+    schedules: { digest: schedule('0 3 1 1 *', () => Promise.reject(new Error('The digest has no readers'))) },
   },
-  schedules: { digest: schedule('0 3 1 1 *', () => Promise.reject(new Error('The digest has no readers'))) },
-});
+);

@@ -1,4 +1,4 @@
-/** The pages Site and Queries. */
+/** The pages Site, Queries and Deprecated. */
 
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -226,5 +226,27 @@ describe('the page Queries', () => {
       .getByRole('row', { name: /^issues \['workspace'\] 30 [1-9]/ })
       .waitFor();
     expect(await faultsOf(page, 'queries')).toEqual([]);
+  });
+});
+
+describe('the page Deprecated', () => {
+  it('shows who uses a former name, which field nobody uses, and what it cannot see', async () => {
+    const page = await stage.open('/deprecated');
+    const [title, fax] = [section(page, 'sites.title'), section(page, 'sites.fax')];
+    await title.getByText('no use seen').waitFor();
+    const ios = { ...admin, 'apollographql-client-name': 'ios', 'apollographql-client-version': '1.2' };
+    for (const _ of [1, 2]) await stage.a.ask('query SiteList { sites { nodes { title } } }', {}, ios);
+    await stage.run('mutation AddSite { upsertSite(site: { title: "Pier" }) { __typename } }');
+
+    await page.getByRole('button', { name: 'Refresh' }).click();
+
+    await title.getByRole('row', { name: /^SiteList ios 1.2 2 read/ }).waitFor();
+    await title.getByText('Written once').waitFor();
+    expect(await fax.textContent()).toMatch(/Nobody has one.*no use seen.*Counted since/);
+    await page.getByText('does not see what devices and adapters read').waitFor();
+    expect(await faultsOf(page, 'deprecated')).toEqual([]);
+    // The narrowest window whose header has the navigation.
+    await page.setViewportSize({ width: 769, height: 800 });
+    expect(await page.evaluate('document.querySelector("header").scrollWidth')).toBeLessThanOrEqual(769);
   });
 });
