@@ -1,4 +1,4 @@
-/** Absolute addresses. The `URL` of React Native appends a path to its base, and in some versions a slash to any path. */
+/** Absolute addresses. The `URL` of React Native appends a path to its base instead of resolving it. */
 
 export interface Address {
   readonly href: string;

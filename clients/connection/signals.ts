@@ -1,4 +1,4 @@
-/** Safari has `AbortSignal.timeout` from version 16, and `AbortSignal.any` from 17.4. React Native long had only `aborted`. */
+/** Safari has `AbortSignal.timeout` from version 16, and `any` from 17.4. React Native 0.85 has only `aborted`. */
 
 /** Ends with the first of the signals. End one of them after the work: until then, the others keep a listener. */
 export function anySignal(signals: readonly AbortSignal[]): AbortSignal {

@@ -1,0 +1,38 @@
+/** An app as Metro bundles it. Tests call its functions, which answer with JSON. */
+import './platform.js';
+import { gql } from '@apollo/client';
+import { createApolloClient } from 'tideline/apollo';
+import { createClient, memoryStorage, newId } from 'tideline/client';
+import { sqliteStorage } from 'tideline/client/sqlite';
+import { useSyncStatus } from 'tideline/react';
+
+let client;
+let storage;
+const open = (url, token) => {
+  client = createClient({ url, storage, accessToken: () => token, sync: [{ collection: 'jobs' }] });
+};
+
+globalThis.app = {
+  hook: () => typeof useSyncStatus,
+  newId,
+  sqliteStorage,
+  open(url, token, handle) {
+    storage = sqliteStorage(handle);
+    open(url, token);
+  },
+  async openWith(url, token, entries) {
+    storage = memoryStorage();
+    await storage.update([], () => new Map(JSON.parse(entries)));
+    open(url, token);
+  },
+  entries: async () => JSON.stringify([...(await storage.read(''))]),
+  synced: () => client.synced(),
+  close: () => client.close(),
+  waiting: () => client.status.get().waiting,
+  post: async (path) => JSON.stringify((await client.connection.post(path, { limit: 1 })).data),
+  execute: async (text, variables = '{}') => JSON.stringify(await client.execute(text, JSON.parse(variables))),
+  watchInApollo(text, listener) {
+    const watched = createApolloClient(client).watchQuery({ query: gql(text) });
+    watched.subscribe(({ data }) => listener(JSON.stringify(data ?? null)));
+  },
+};
