@@ -53,18 +53,17 @@ const headlines: Record<string, string> = {
   UsePart: 'A part was not booked',
 };
 
-function Refusal({ document, variables, error, retry, dismiss }: RefusedOperation) {
-  const [, operation = ''] = /mutation (\w+)/.exec(document) ?? [];
+function Refusal({ operationName, variables, files, error, retry, dismiss }: RefusedOperation) {
   return (
     <div className="problem" role="alert">
-      <strong>{headlines[operation] ?? 'A change was not saved'}</strong>
-      <p>{error.message}</p>
+      <strong>{headlines[operationName ?? ''] ?? 'A change was not saved'}</strong>
+      <p>{error.code === 'FORBIDDEN' ? 'You no longer have access to this job.' : error.message}</p>
       {typeof variables.text === 'string' && <q>{variables.text}</q>}
-      {typeof variables.file === 'string' && (
-        <div className="photos">
-          <Photo id={variables.file} />
+      {files.map((id) => (
+        <div key={id} className="photos">
+          <Photo id={id} />
         </div>
-      )}
+      ))}
       <div className="row">
         <button type="button" onClick={() => retry()}>
           Retry

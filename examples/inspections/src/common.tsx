@@ -14,7 +14,8 @@ export const Problem = ({ error }: { error: ErrorLike | undefined }) =>
 /** A mutation, and the error if the phone could not store it. What the server refuses later is in `Header`. */
 export function useWrite<Data, Variables extends OperationVariables>(mutation: TypedDocumentNode<Data, Variables>) {
   const [mutate, { error }] = useMutation(mutation, { errorPolicy: 'all' });
-  return [mutate, <Problem key="problem" error={error} />] as const;
+  const problem = <Problem error={error} />;
+  return [mutate, problem] as const;
 }
 
 /** One line of text and a button. The text stays if it could not be stored. */

@@ -6,11 +6,15 @@ import { button, expectAccessible, picture } from '../tracker/page.ts';
 
 type Polled<Value> = ReturnType<typeof expect.poll<Value>>;
 
-export const stateOf = (page: Page): Polled<string | null> => expect.poll(() => page.getByRole('status').textContent());
+/** After an outage, the pause before the next attempt alone may take ten seconds. */
+const patiently = { timeout: 60_000 };
+
+export const stateOf = (page: Page): Polled<string | null> =>
+  expect.poll(() => page.getByRole('status').textContent(), patiently);
 export const jobsIn = (page: Page): Polled<string[]> => textsIn(page, 'a.card :is(h2, .badge)');
 export const messagesIn = (page: Page): Polled<string[]> => textsIn(page, 'article p');
 export const textsIn = (page: Page, selector: string): Polled<string[]> =>
-  expect.poll(() => page.locator(selector).allTextContents());
+  expect.poll(() => page.locator(selector).allTextContents(), patiently);
 
 export const follow = (page: Page, name: string) => page.getByRole('link', { name }).click();
 
@@ -65,14 +69,16 @@ export async function photoOf(name: string, background: string) {
 
 /** The name of each photo, and the strongest channel of the pixels that the browser has decoded. */
 export const photosIn = (page: Page): Polled<unknown> =>
-  expect.poll(() =>
-    page.evaluate(`[...document.querySelectorAll('figure img')].map((image) => {
+  expect.poll(
+    () =>
+      page.evaluate(`[...document.querySelectorAll('figure img')].map((image) => {
       if (!image.complete || image.naturalWidth === 0) return image.alt;
       const context = new OffscreenCanvas(1, 1).getContext('2d');
       context.drawImage(image, 0, 0, 1, 1);
       const channels = [...context.getImageData(0, 0, 1, 1).data.slice(0, 3)];
       return image.alt + ' is ' + ['red', 'green', 'blue'].filter((_, at) => channels[at] > 128);
     })`),
+    patiently,
   );
 
 /** Expects an accessible page in light and dark, and saves both if TEST_PICTURES names a folder. */

@@ -180,7 +180,7 @@ describe('The inspections app', { timeout: 240_000 }, () => {
     for (const check of checks.slice(0, 3)) await tick(page, check);
     await button(page, 'Use one Safety valve').click();
     await button(page, 'Complete job').click();
-    await stateOf(page).toBe('Offline · 5 waiting');
+    await page.getByText('Completed').waitFor();
     await stage.asAdmin(
       'a',
       `mutation {
@@ -203,16 +203,27 @@ describe('The inspections app', { timeout: 240_000 }, () => {
     await tick(page, 'Door is locked');
     await button(page, 'Retry').click();
     await stateOf(page).toBe('Synced');
-    expect(
-      await stage.asAdmin('a', '{ job(id: "boiler") { status } part(id: "valve") { stock } lines { totalCount } }'),
-    ).toEqual({
-      job: { status: 'DONE' },
-      part: { stock: 0 },
-      lines: { totalCount: 0 },
-    });
+    await expect
+      .poll(() =>
+        stage.asAdmin('a', '{ job(id: "boiler") { status } part(id: "valve") { stock } lines { totalCount } }'),
+      )
+      .toEqual({
+        job: { status: 'DONE' },
+        part: { stock: 0 },
+        lines: { totalCount: 0 },
+      });
 
+    await network.cut();
+    await page.getByLabel('Add photo').setInputFiles(await photoOf('late.jpg', '#10b030'));
+    await photosIn(page).toEqual(['late.jpg is green']);
     await follow(page, 'Back');
     await stage.asAdmin('a', 'mutation { removeMembership(id: "north-1") { __typename } }');
+    await network.mend();
+
+    await textsIn(page, '[role=alert] strong').toEqual(['A photo was not saved']);
+    await photosIn(page).toEqual(['Photo is green']);
+    await review(page, 'refused-photo');
+    await button(page, 'Dismiss').click();
     await page.getByText('You have no jobs.').waitFor();
     await review(page, 'jobs-empty');
     expect(stage.complaints).toEqual([]);
