@@ -6,6 +6,7 @@ import { checkDocumentCount } from '../replica/transaction.ts';
 import { formatKeypath } from '../replica/values/keypath.ts';
 import { checkAdmin } from './admin-only.ts';
 import type { Context } from './context.ts';
+import { openCollection } from './open-collections.ts';
 import { checkTargetsAtCommit } from './reference-targets.ts';
 import { transactionOf } from './write-requests.ts';
 
@@ -20,6 +21,7 @@ export function migrateDocuments(
   { collection, ids }: { readonly collection: string; readonly ids: readonly string[] },
   context: Context,
 ): MaybePromise<readonly MigratedDocument[]> {
+  openCollection(context, collection);
   checkAdmin(context, 'migrateDocuments');
   const definition = context.definitions.get(collection);
   if (definition?.migrate === undefined)

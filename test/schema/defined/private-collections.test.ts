@@ -83,6 +83,7 @@ describe('a collection with api: false', () => {
       collection: '"invitations"',
       collections: '["invitations"]',
       id: '"i"',
+      ids: '["i"]',
       document: '{ team: "red" }',
       documents: '[]',
       operations: '[]',
