@@ -57,7 +57,7 @@ export const genericTypes: readonly string[] = [
   ...['Presence', 'PresenceMember', 'SyncScope', 'SyncOperation', 'SyncEvent'],
   ...['ReplicaInspection', 'InspectedReplica', 'InspectedReplicaState', 'InspectedSecond', 'InspectedFinding'],
   ...['InspectedOperation', 'InspectedRead', 'InspectedSubscription', 'InspectedIndex'],
-  ...['InspectedSink', 'InspectedSchedule'],
+  ...['InspectedSink', 'InspectedSchedule', 'InspectedDeprecation', 'InspectedUse', 'InspectedUseKind'],
   ...['UniqueKeyDecider', 'UniqueKeyDuplicate', 'MigratedDocument'],
   ...['LinkState', 'HubLink', 'SpokeLink', 'SpokeCollection', 'RefusedWrite', 'RefusedWrites', 'AppliedRefusedWrites'],
   ...['AccessRule', 'CollectionAccessRules', 'AccessRules', 'EndedSessions'],

@@ -6,5 +6,5 @@ const emailText =
 
 export const isEmail = (text: string): boolean => emailText.test(text);
 
-/** An address of the web. Others, such as `javascript:`, are dangerous as links. */
-export const isUrl = (text: string): boolean => /^https?:\/\//i.test(text) && URL.canParse(text);
+/** An address of the web. Others, such as `javascript:`, are dangerous as links. React Native cannot parse it. */
+export const isUrl = (text: string): boolean => /^https?:\/\//i.test(text) && (URL.canParse?.(text) ?? true);

@@ -19,6 +19,7 @@ import {
   type SelectionSetNode,
   typeFromAST,
 } from 'graphql';
+import { canDivide } from '../replica/query/text/words.ts';
 import { type Info, isSkipped } from '../resolvers/selection.ts';
 import { type Resolver, resolvers } from './bindings.ts';
 import type { LocalRequest, Variables } from './engine-types.ts';
@@ -150,6 +151,8 @@ export class Plan {
         );
       if (field === undefined) throw needsServer(`the field ${name}`);
       const args = getArgumentValues(field, fieldNodes[0], variableValues);
+      if (type.name !== 'Mutation' && typeof args.search === 'string' && !canDivide(args.search))
+        throw needsServer('on this platform, a search in a script without spaces');
       return { key, name, info, type: field.type, args, resolve: resolvers.get(field) };
     });
   }

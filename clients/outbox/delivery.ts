@@ -5,11 +5,12 @@
  * given up, a _fence_ uses it for a request that changes nothing. Either the fence counts, and no attempt can any more,
  * or an attempt has counted. A tab that finds its key fenced goes on under the next key.
  */
+
 import { fenceDocument } from '../../common/sync-documents.ts';
 import type { Connection } from '../connection/connection.ts';
 import type { Waiting } from '../connection/endpoint.ts';
 import { BlockedError, isServerFault, RequestError } from '../connection/request-error.ts';
-import { anySignal } from '../connection/signals.ts';
+import { anySignal, throwIfAborted } from '../connection/signals.ts';
 import type { SiteClock } from '../connection/site-clock.ts';
 import {
   type Causality,
@@ -139,7 +140,7 @@ export class Delivery {
       options.waiting(error, attempt);
     };
     const ready = async () => {
-      signal.throwIfAborted();
+      throwIfAborted(signal);
       // W18. A write gets its stamp only once it can arrive, so a write that waits offline never expires.
       // Behind a round robin with a dead replica, a probe before each retry would take the living one each time.
       const isRetry = isOperation(request) && client !== '';
@@ -161,7 +162,7 @@ export class Delivery {
       // No operation passes another, so a deferral only serves to tell why the replica waits.
       else if (!isOperation(request) || deferralOf(error) === 'unavailable') verdict = options.failed(error);
       if (verdict !== undefined) ended.abort();
-      signal.throwIfAborted();
+      throwIfAborted(signal);
     };
     const seen = () => (this.#sendsSeen ? options.seen(client) : undefined);
     const json = () => bodyOf(request, clock, { client, seen: causality && seen(), after: options.after?.() });

@@ -19,7 +19,7 @@ export function isAmong(dots: readonly DotName[], dot: DotName): boolean {
 /** In the order of `compareDots`, each once. Keeps nothing of the entries that the dots may be part of. */
 export function distinctDots(dots: readonly DotName[]): readonly DotName[] {
   const distinct: DotName[] = [];
-  for (const dot of dots.toSorted(compareDots)) {
+  for (const dot of [...dots].sort(compareDots)) {
     const last = distinct.at(-1);
     if (last === undefined || compareDots(last, dot) !== 0) distinct.push({ origin: dot.origin, number: dot.number });
   }

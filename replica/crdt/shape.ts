@@ -7,7 +7,7 @@
 const rememberedShapes = 4096;
 
 export class Shape {
-  static readonly empty = new Shape([]);
+  static readonly #empty = new Shape([]);
   static #remembering: Shape[] = [];
   static #remembered = 0;
 
@@ -19,6 +19,11 @@ export class Shape {
 
   private constructor(keys: readonly string[]) {
     this.keys = keys;
+  }
+
+  /** A public static field compiles to a static block, which React Native's Babel preset refuses. */
+  static get empty(): Shape {
+    return Shape.#empty;
   }
 
   /** -1 if the key is missing. */

@@ -40,5 +40,5 @@ export function membersOf(value: Value): readonly Value[] | undefined {
 /** Ascending, too. */
 export function distinct(values: readonly Value[]): readonly Value[] {
   if (values.length < 2) return values;
-  return values.toSorted(compareValues).filter((one, at, all) => at === 0 || compareValues(all[at - 1], one) !== 0);
+  return [...values].sort(compareValues).filter((one, at, all) => at === 0 || compareValues(all[at - 1], one) !== 0);
 }

@@ -20,11 +20,10 @@ export type Value = null | boolean | number | bigint | string | AttachmentToken 
 /** V8 makes a hash table of each object without a prototype, which takes three times as long to fill and iterate. */
 class Members {
   [key: string]: Value;
-  static {
-    Reflect.deleteProperty(Members.prototype, 'constructor');
-    Object.setPrototypeOf(Members.prototype, null);
-  }
 }
+// React Native's Babel preset refuses a static block.
+Reflect.deleteProperty(Members.prototype, 'constructor');
+Object.setPrototypeOf(Members.prototype, null);
 
 /** A new object without members. */
 export const emptyObject = (): Record<string, Value> => new Members();

@@ -10,7 +10,7 @@ const unsettledKey = '\u0000unsettled';
  * True if the document has conflicts, or is unsettled; otherwise false.
  * @param ignored keypaths whose concurrent values are no conflict
  */
-export const conflictsPathBeside = (ignored: readonly string[]): Path => [conflictsKey, ...ignored.toSorted()];
+export const conflictsPathBeside = (ignored: readonly string[]): Path => [conflictsKey, ...[...ignored].sort()];
 
 export const conflictsPath = conflictsPathBeside([]);
 

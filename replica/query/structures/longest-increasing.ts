@@ -20,7 +20,7 @@ const weightOf = (run: Run | undefined): number => run?.weight ?? 0;
  * @returns 1 at each index that belongs to the subsequence; O(n log n)
  */
 export function longestIncreasing(values: Int32Array, weights: Float64Array): Uint8Array {
-  const rising = values.toSorted();
+  const rising = values.slice().sort();
   /** The heaviest runs, by the rank of their last values. */
   const tree = Array<Run | undefined>(values.length + 1);
   const heaviestBelow = (rank: number): Run | undefined => {

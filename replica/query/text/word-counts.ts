@@ -68,7 +68,7 @@ export function* countWords(texts: readonly string[], most = Number.POSITIVE_INF
   if (!isLong(texts)) return yield* split(texts, most);
   const digest = sha256Base64Url(texts.join(' '));
   // A word is a slice of its text, and would keep all of that in memory: the clone has strings of its own.
-  const counts = kept.get(digest) ?? structuredClone(yield* split(texts, most));
+  const counts = kept.get(digest) ?? (globalThis.structuredClone ?? ((own) => own))(yield* split(texts, most));
   if (counts.distinct <= most) keep(digest, counts);
   return counts;
 }

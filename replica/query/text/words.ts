@@ -11,8 +11,8 @@ import { fold, withWholeLetters } from './folding.ts';
 /** Raise it when the same text gives other words or keys: indexes are then built again. */
 export const wordsVersion = 2;
 
-/** The locale is fixed, so that the words do not depend on the machine's. */
-const segmenter = new Intl.Segmenter('en', { granularity: 'word' });
+/** The locale is fixed, so that the words do not depend on the machine's. React Native has no segmenter. */
+const segmenter = globalThis.Intl?.Segmenter && new Intl.Segmenter('en', { granularity: 'word' });
 
 /**
  * Soft hyphens and joiners stand within words. The segmenter takes quadratic time, and so does `normalize` with many
@@ -37,11 +37,18 @@ const asciiWord = new RegExp(`^[a-zA-Z0-9]{1,${limits.wordCharacters}}$`);
 /** The segmenter leaves these whole, and takes longer than all else together. */
 const alphabetic = /^[a-z0-9α-ωа-я]+$/;
 
-const southeastAsian = '\\p{scx=Thai}\\p{scx=Laoo}\\p{scx=Khmr}\\p{scx=Mymr}';
+/** Hermes refuses `scx` for the first three. Folding drops the few characters that it would add. */
+const southeastAsian = '\\p{sc=Thai}\\p{sc=Laoo}\\p{sc=Khmr}\\p{scx=Mymr}';
 const hasSoutheastAsian = new RegExp(`[${southeastAsian}]`, 'u');
 /** The segmenter does not part these scripts from digits or Latin letters. */
 const byScript = new RegExp(`[${southeastAsian}]+|[^${southeastAsian}]+`, 'gu');
-const withoutSpaces = new RegExp(`^[\\p{scx=Han}\\p{scx=Hira}\\p{scx=Kana}${southeastAsian}]+$`, 'u');
+const unspaced = `\\p{scx=Han}\\p{scx=Hira}\\p{scx=Kana}${southeastAsian}`;
+const withoutSpaces = new RegExp(`^[${unspaced}]+$`, 'u');
+const hasUnspaced = new RegExp(`[${unspaced}]`, 'u');
+const bySpacing = new RegExp(`[${unspaced}]+|[^${unspaced}]+`, 'gu');
+
+/** Whether this platform finds the words of a text. Without a segmenter, it finds those of scripts with spaces. */
+export const canDivide = (text: string): boolean => Boolean(segmenter) || !hasUnspaced.test(text);
 
 /** A piece of a text: plain words, or some words that stand together without a space. */
 export interface Term {
@@ -116,8 +123,11 @@ function divisionsOf(run: string): Pick<Term, 'words' | 'typed'> {
   return { words: words.map(withWholeLetters), typed: whole.flatMap(segments) };
 }
 
+const divided = (run: string): readonly string[] =>
+  segmenter ? Array.from(segmenter.segment(run), ({ segment }) => segment) : (run.match(bySpacing) ?? []);
+
 function segments(run: string): readonly string[] {
-  const words = alphabetic.test(run) ? [run] : Array.from(segmenter.segment(run), ({ segment }) => segment);
+  const words = alphabetic.test(run) ? [run] : divided(run);
   return run.length > limits.wordCharacters ? words.flatMap((word) => word.match(pieces) ?? []) : words;
 }
 

@@ -20,7 +20,7 @@ const running =
       // The bytes may be of another realm.
       .selectObjects(
         sql,
-        values.length > 0 ? values.map((one) => (typeof one === 'string' ? one : one.slice())) : undefined,
+        values.length > 0 ? values.map((one) => (typeof one === 'string' ? one : new Uint8Array(one))) : undefined,
       )
       .map((row) => (row.value instanceof Uint8Array ? { ...row, value: bytes(row.value) } : row));
 

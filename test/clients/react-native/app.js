@@ -31,6 +31,11 @@ globalThis.app = {
   waiting: () => client.status.get().waiting,
   post: async (path) => JSON.stringify((await client.connection.post(path, { limit: 1 })).data),
   execute: async (text, variables = '{}') => JSON.stringify(await client.execute(text, JSON.parse(variables))),
+  addFile: async (bytes, filename) => (await client.files.add(Uint8Array.from(JSON.parse(bytes)), { filename })).id,
+  async fetchAgain(id) {
+    await client.files.evict(id);
+    return JSON.stringify([...(await client.files.bytes(id))]);
+  },
   watchInApollo(text, listener) {
     const watched = createApolloClient(client).watchQuery({ query: gql(text) });
     watched.subscribe(({ data }) => listener(JSON.stringify(data ?? null)));

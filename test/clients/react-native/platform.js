@@ -26,7 +26,8 @@ class XMLHttpRequest {
 
   send(body) {
     host.request(this.url, { method: this.method, headers: this.headers, body }).then(
-      (answer) => Object.assign(this, answer).onload?.(),
+      ({ bytes, ...answer }) =>
+        Object.assign(this, answer, bytes && { response: Uint8Array.from(bytes).buffer }).onload?.(),
       () => this.onerror?.(),
     );
   }

@@ -15,6 +15,8 @@ export interface App {
   waiting(): number;
   post(path: string): Promise<string>;
   execute(text: string, variables?: string): Promise<string>;
+  addFile(bytes: string, filename: string): Promise<string>;
+  fetchAgain(id: string): Promise<string>;
   watchInApollo(text: string, listener: (data: string) => void): void;
 }
 
@@ -28,7 +30,11 @@ const notInHermes = `
 async function request(url: string, init: RequestInit) {
   const response = await fetch(url, init);
   const responseHeaders = Array.from(response.headers, ([name, value]) => `${name}: ${value}`).join('\r\n');
-  return { status: response.status, responseHeaders, responseText: await response.text() };
+  const isFile = response.headers.has('content-disposition');
+  const body = isFile
+    ? { bytes: [...new Uint8Array(await response.arrayBuffer())] }
+    : { responseText: await response.text() };
+  return { status: response.status, responseHeaders, ...body };
 }
 
 /** @param before runs before the bundle */

@@ -34,7 +34,7 @@ const work = `mutation {
   updateJob(id: "pump", increment: { visits: 1 }) { __typename }
   upsertJob(job: { title: "Valve ü", site: "https://example.com", tags: ["b", "a"] }) { __typename }
 }`;
-const before = { title: 'Pump 水泵', tags: [], visits: 0 };
+const before = { title: 'Pump水泵', tags: [], visits: 0 };
 const after = {
   jobs: {
     nodes: [
@@ -128,11 +128,30 @@ it('pages and searches on the device, and finds the routes beside the endpoint',
   const second = await ask(app, page, { after: (await ask(app, page)).data.jobs.pageInfo.endCursor });
 
   expect(second).toMatchObject(fromDevice({ jobs: { nodes: [{ title: 'Valve ü' }] } }));
-  for (const search of ['pump', '水泵'])
-    expect(await ask(app, `{ jobs(search: "${search}") { totalCount } }`)).toEqual(
-      fromDevice({ jobs: { totalCount: 1 } }),
-    );
+  for (const [search, source] of Object.entries({ pump: 'device', 水泵: 'server' }))
+    expect(await ask(app, `{ jobs(search: "${search}") { totalCount } }`)).toMatchObject({
+      data: { jobs: { totalCount: 1 } },
+      extensions: { source },
+    });
   expect(JSON.parse(await app.post('api/v1/replication/jobs/pull')).documents).toHaveLength(1);
+});
+
+it('attaches bytes offline, and fetches them again', async () => {
+  const { server, link, app, start } = await syncedApp();
+  const bytes = [0, 255, 128, 10];
+
+  link.cut();
+  const id = await app.addFile(JSON.stringify(bytes), 'Maße.bin');
+  await ask(app, `mutation { updateJob(id: "pump", set: { plan: "${id}" }) { __typename } }`);
+  await app.close();
+  link.heal();
+  const restarted = start();
+  await restarted.synced();
+
+  expect(await asAdmin(server, '{ job(id: "pump") { plan { filename base64 } } }')).toEqual({
+    job: { plan: { filename: 'Maße.bin', base64: Buffer.from(bytes).toString('base64') } },
+  });
+  expect(JSON.parse(await restarted.fetchAgain(id))).toEqual(bytes);
 });
 
 it('makes other ids on each device with SQLite, even if Math.random and the clocks are the same', () => {
