@@ -1,7 +1,8 @@
 /**
  * `npm run bench -- device` measures `tideline/client` in Chromium, beside Zero's client and the adapter for TanStack DB.
  * Options: `--rows N,N`, `--runs N`, `--limit SECONDS` for one step, and `--only NAME,NAME` (prints, and leaves the guide
- * alone) with the names `client`, `zero` and `tanstack`.
+ * alone) with the names `client`, `zero` and `tanstack`. `--part lists` measures only that, and `--part field` only
+ * field-app.ts, with `--photos N` and `--documents N`.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,6 +17,7 @@ import { formatNumber, median } from '../results.ts';
 import { markdownTable } from '../table.ts';
 import { type Backend, tidelineBackend, zeroBackend } from './backends.ts';
 import { serveBundle } from './bundle.ts';
+import { measureFieldApp } from './field-app.ts';
 import { memberOf, rowsOf } from './rows.ts';
 import { edits, type Figures, figureNames, measure, queueSeconds } from './run.ts';
 
@@ -25,11 +27,15 @@ const { values: options } = parseArgs({
     runs: { type: 'string', default: '3' },
     limit: { type: 'string', default: '120' },
     only: { type: 'string' },
+    part: { type: 'string' },
+    photos: { type: 'string', default: '200' },
+    documents: { type: 'string', default: '1000000' },
   },
 });
 const isChosen = (name: string) => options.only?.split(',').includes(name) ?? true;
 const [sizes, runs, limitSeconds] = [options.rows.split(',').map(Number), Number(options.runs), Number(options.limit)];
 if (!sizes.every((size) => size >= 8_000)) throw new RangeError('--rows must be at least 8000, to fill all lists');
+if (![undefined, 'lists', 'field'].includes(options.part)) throw new RangeError('--part must be lists or field');
 
 /** Each run has a member of its own, and so a full rate limit. */
 const members = 3 * sizes.length * runs;
@@ -112,9 +118,13 @@ writes in the background, which no time here waits for. Neither server compresse
 
 const folder = mkdtempSync(join(tmpdir(), 'tideline-bench-'));
 try {
-  if (isChosen('client') || isChosen('tanstack')) await measureOurs(folder);
-  if (isChosen('zero')) await measureZero();
-  publish('GraphQL on the device', [...tables(), ...notes, '## Method', '', method]);
+  if (options.part !== 'field') {
+    if (isChosen('client') || isChosen('tanstack')) await measureOurs(folder);
+    if (isChosen('zero')) await measureZero();
+    publish('GraphQL on the device', [...tables(), ...notes, '## Method', '', method]);
+  }
+  if (options.part === 'field' || (options.part === undefined && options.only === undefined))
+    publish('A field app', await measureFieldApp(folder, Number(options.photos), Number(options.documents)));
 } finally {
   rmSync(folder, { recursive: true });
 }
