@@ -733,6 +733,13 @@ const serverLimits = /* @__PURE__ */ computed(() => ({
     /** The most for `transactions(perSecond:)`, which holds as many back. More than anybody can watch. */
     transactionsPerSecond: 100,
   },
+  deprecations: {
+    /** A crash loses the counts of this time. */
+    storeMilliseconds: 60_000,
+    /** Clients choose their names, so each field keeps only so many users, the latest. Its totals have all. */
+    users: 20,
+    nameCharacters: 100,
+  },
   schedules: {
     /** Each has its own lease. */
     count: 100,

@@ -17,14 +17,6 @@ import { withinTime } from '../traffic/within-time.ts';
 import { DeprecatedNames } from './deprecated-names.ts';
 import { UseFinder } from './use-finder.ts';
 
-export const deprecationLimits = {
-  /** A crash loses the counts of this time. */
-  storeMilliseconds: 60_000,
-  /** Clients choose their names, so each field keeps only so many users, the latest. Its totals have all. */
-  users: 20,
-  nameCharacters: 100,
-} as const;
-
 const collection = '__deprecatedUses';
 
 /** A document of that collection. Each field has a `start`, whose time is when the counting began. */
@@ -114,13 +106,13 @@ export class Deprecations {
       lastAtMilliseconds: Math.max(tally.lastAtMilliseconds, lastAt),
     });
     this.#unstored.set(tally.field, own);
-    if (own.size <= 2 * deprecationLimits.users) return;
+    if (own.size <= 2 * limits.deprecations.users) return;
     const [oldest = ''] = [...own].find(([, { of }]) => of === 'user') ?? [];
     own.delete(oldest);
   }
 
   #storeLater(): void {
-    this.#timer = this.#options.timers.after(deprecationLimits.storeMilliseconds, () => {
+    this.#timer = this.#options.timers.after(limits.deprecations.storeMilliseconds, () => {
       if (this.#fields.length > 0 || !this.#options.replica.status.ready) this.#storeLater();
       void this.#storeOrWarn();
     });
@@ -174,7 +166,7 @@ export class Deprecations {
 function writeField(writer: DocumentWriter, stored: readonly Tally[], added: readonly Tally[]): void {
   const all = [...added, ...stored].sort(latestFirst);
   const users = new Set(all.filter(({ of }) => of === 'user').map(idOf));
-  const dropped = new Set([...users].slice(deprecationLimits.users));
+  const dropped = new Set([...users].slice(limits.deprecations.users));
   for (const id of stored.map(idOf)) if (dropped.has(id)) writer.remove(collection, id);
   for (const tally of added.filter((one) => !dropped.has(idOf(one)))) {
     // Another replica may have stored a later use.
@@ -196,7 +188,7 @@ function storedIn(reader: DocumentReader): ReadonlyMap<string, Tally[]> {
 
 function userOf({ definition }: Operation, request: OperationRequest) {
   const shown = (name: unknown) =>
-    typeof name === 'string' ? name.slice(0, deprecationLimits.nameCharacters).replace(/[\p{Cc}\p{Cs}]/gu, '') : null;
+    typeof name === 'string' ? name.slice(0, limits.deprecations.nameCharacters).replace(/[\p{Cc}\p{Cs}]/gu, '') : null;
   const { 'apollographql-client-name': name, 'apollographql-client-version': version } = request.traceHeaders ?? {};
   const sender = request.replicated ? 'an adapter' : isFromDevice(request) ? 'a device' : null;
   return { operation: shown(definition.name?.value), client: shown(name) ?? sender, version: shown(version) };

@@ -64,8 +64,8 @@ const fromApt = missing.map(sourcesOf).flatMap(({ debian }) => (mayUseApt && deb
 const fromConda = missing
   .map(sourcesOf)
   .flatMap(({ debian, conda }) => (hasConda && conda && !(mayUseApt && debian) ? [conda] : []));
-const folders =
-  asked.length > 0 ? [] : ['test/clients', 'test/clients/react-native', 'examples/todo', 'examples/tracker', 'console'];
+const examples = ['examples/todo', 'examples/tracker', 'examples/inspections'];
+const folders = asked.length > 0 ? [] : ['test/clients', 'test/clients/react-native', ...examples, 'console'];
 
 if (fromApt.length > 0) console.log(`To install with apt-get, for the whole system: ${fromApt.join(', ')}`);
 if (fromConda.length > 0) console.log(`To install from conda-forge, below node_modules: ${fromConda.join(', ')}`);
