@@ -8,7 +8,15 @@ import type { CollectionDefinition } from '../definitions/definitions.ts';
 import { limitedFields, overfullField, valueGivenBy } from '../definitions/index-entries.ts';
 import { readAs } from '../definitions/kinds.ts';
 import { migrated } from '../definitions/migrate.ts';
-import { backfillOf, isDefaultAt, operationsFor, type Plan, sequelOf } from '../definitions/migrated-fields.ts';
+import {
+  type BackfillOptions,
+  backfillOf,
+  isDefaultAt,
+  operationsFor,
+  outdatedFields,
+  type Plan,
+  sequelOf,
+} from '../definitions/migrated-fields.ts';
 import { fieldLost } from '../definitions/required.ts';
 import { uniqueKeysOf } from '../definitions/unique-keys.ts';
 import { failureOf } from '../definitions/value-checks.ts';
@@ -65,21 +73,23 @@ export class MigratedWrites {
     const isVoid = ({ state }: StoredDocument) => isRemnant(state) && livenessOf(state.root) === 1;
     const found = writer.get(collection, id);
     if (found === undefined) return undefined;
-    const first = checkedBackfill(definition, found);
+    const planOf = (one: StoredDocument) =>
+      checkedBackfill(definition, one, { outdated: outdatedFields(definition, one) });
+    const first = planOf(found);
     if (first.problem !== undefined) return { problem: first.problem };
     if (first.operations.length === 0 && !isVoid(found)) return undefined;
     writer.require(collection, id);
     const document = writer.get(collection, id);
     if (document === undefined) return undefined;
     if (isVoid(document)) return writer.remove(collection, id) ? { after: undefined } : undefined;
-    const { operations, problem } = document.state === found.state ? first : checkedBackfill(definition, document);
+    const { operations, problem } = document.state === found.state ? first : planOf(document);
     if (problem !== undefined) return { problem };
     return operations.length === 0 ? undefined : { after: this.#asOfNow(definition, document, operations) };
   }
 
   /** D31. Brings a document up to date before a write, unless that could make the write fail. */
   prepare({ definition, replaced }: MigratedWrite, document: StoredDocument): void {
-    const { operations } = checkedBackfill(definition, document, replaced);
+    const { operations } = checkedBackfill(definition, document, { replaced });
     const mayFail = operations.some(({ path }) => constrainedPaths(definition).some((one) => overlaps(one, path)));
     // M31. Default data that came with an unseen edit would outlive the removal of its field.
     const lost = this.#writer.isEarlier ? replaced.filter((key) => isDefaultAt(document, key)) : [];
@@ -145,13 +155,9 @@ function problemAt(definition: CollectionDefinition, path: Path, value: Value | 
 }
 
 /** A remnant is not filled: it would look like a whole document. */
-function checkedBackfill(
-  definition: CollectionDefinition,
-  document: StoredDocument,
-  replaced?: readonly string[],
-): Plan {
+function checkedBackfill(definition: CollectionDefinition, document: StoredDocument, options: BackfillOptions): Plan {
   if (isRemnant(document.state)) return { operations: [] };
-  const plan = backfillOf(definition, document, replaced);
+  const plan = backfillOf(definition, document, options);
   const { operations } = plan;
   if (operations.length === 0) return plan;
   const overfull = atOnce(

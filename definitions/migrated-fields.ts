@@ -33,18 +33,22 @@ const differs = (one: Migrated, other: Migrated, key: string): boolean =>
 export const isDefaultAt = ({ state }: StoredDocument, key: string): boolean =>
   livenessOf(nodeAt(state.root, [key])) === 1;
 
-/**
- * D31. Brings a stored document up to date, with default data.
- * @param replaced the keys of fields to leave alone
- */
+export interface BackfillOptions {
+  /** The keys of fields to leave alone. */
+  readonly replaced?: readonly string[];
+  /** @see outdatedFields */
+  readonly outdated?: Fields;
+}
+
+/** D31. Brings a stored document up to date, with default data. */
 export function backfillOf(
   definition: CollectionDefinition,
   document: StoredDocument,
-  replaced: readonly string[] = [],
+  { replaced = [], outdated = new Map() }: BackfillOptions = {},
 ): Plan {
-  const result = migrated(definition, document);
+  const result = migrated(definition, document, outdated);
   if (result.problem !== undefined) return { operations: [], problem: result.problem };
-  const operations = [...result.fields].flatMap(([key, value]) => {
+  const operations = [...new Map([...outdated, ...result.fields])].flatMap(([key, value]) => {
     const some = replaced.includes(key) ? [] : operationsFor(definition, document, [key], value, true);
     return some.length > 0 && isEdited(definition, document, result, key) ? [] : some;
   });
@@ -52,6 +56,23 @@ export function backfillOf(
   const disputed = conflicts.find(({ path }) => operations.some((operation) => overlaps(operation.path, path)));
   if (disputed === undefined) return { operations };
   return { operations: [], problem: `${formatKeypath(disputed.path)} has a conflict: settle it, and migrate again` };
+}
+
+/**
+ * D36. The backfilled fields that no longer follow from their old fields, with their present results. A replica or spoke
+ * without the function changes an old field alone.
+ */
+export function outdatedFields(definition: CollectionDefinition, document: StoredDocument): Fields {
+  const filled = Object.keys(definition.fields).filter((key) => !isOld(definition, key) && isDefaultAt(document, key));
+  if (filled.length === 0) return new Map();
+  const anew = migrated(definition, document, without(filled));
+  const old = [...anew.read].filter((key) => isOld(definition, key));
+  const other = [...anew.fields].filter(
+    ([key, value]) => filled.includes(key) && !equalValues(value, valueIn(document, key)),
+  );
+  if (other.length === 0 || old.length === 0) return new Map();
+  const never = migrated(definition, document, without([...filled, ...old]));
+  return new Map(other.filter(([key]) => differs(anew, never, key)));
 }
 
 /** D32. Whether a result comes from old fields, and would replace what somebody has written or cleared since. */

@@ -48,8 +48,16 @@ function changesOf(was: ShownCollection, is: ShownCollection): readonly Change[]
   if (was.type !== is.type)
     changes.push({ effect: 'breaking', plural, what: `has the type ${is.type}, which was ${was.type}` });
   const [gone, come] = [missingIn(is.fields, was.fields), missingIn(was.fields, is.fields)];
+  // A field whose `was` has only other names is the new name of another.
+  const heirsOf = (field: string) =>
+    new Map(
+      [...come].filter(([path]) => {
+        const names = namesOf(path, is.fields);
+        return names.length === 1 || namesOf(field, was.fields).some((name) => names.includes(name));
+      }),
+    );
   for (const [field, definition] of gone)
-    changes.push({ plural, field, ...removal(field, definition, come, was.fields), isRemoved: true });
+    changes.push({ plural, field, ...removal(field, definition, heirsOf(field), was.fields), isRemoved: true });
   for (const field of come.keys()) changes.push({ effect: 'additive', plural, field, what: 'is new' });
   for (const [field, now] of is.fields) {
     const former = was.fields.get(field);

@@ -44,7 +44,8 @@ async function migrate(named: readonly string[], options: Options): Promise<void
   const unknown = named.find((name) => !deployed.includes(name));
   if (unknown !== undefined) command.error(`error: ${unknown} has no migrate at ${url}: deploy its definition first`);
   const collections = named.length > 0 ? named : deployed;
-  if (collections.length === 0) console.log(`no collection has migrate at ${url}: there is nothing to do`);
+  if (collections.length === 0)
+    console.log(`no collection has migrate at ${url}: there is nothing to do, unless a deploy is still due`);
   for (const [index, collection] of collections.entries()) {
     const progress: Progress = { written: 0, after: index === 0 ? after : undefined, isFinished: false };
     if ((await migrateCollection(server, collection, options, stopped, progress)) > 0) process.exitCode = 1;

@@ -76,6 +76,12 @@ describe('a change of fields', () => {
     expect(removal?.steps?.[0]).toBe("If body is its new name, give that field the option was: 'text'. Otherwise:");
   });
 
+  it('suggests no field that is the new name of another', () => {
+    const before = { notes: string(), legacy: string() };
+    const [removal] = changesOf(before, { remarks: string({ was: 'notes' }) });
+    expect(removal?.steps?.[0]).toMatch(/^1\. Keep the field/);
+  });
+
   it('asks for all former names at a second rename, and calls that additive', () => {
     const once = { b: int({ was: 'a' }) };
     for (const c of [int(), int({ was: 'a' }), int({ was: 'b' }), int({ was: ['b', 'a'] })]) {

@@ -35,6 +35,20 @@ describe.each(['guarded', 'guardedByBoth', 'unguarded', 'consuming'])('a split w
     }
   });
 
+  it('D36: is made again by the command after a replica without it has changed the old field', async () => {
+    await site.store(people, { _id: 'outdated', contact }, { _id: 'corrected', contact });
+    await site.migrate(people, ['outdated', 'corrected']);
+    await site.edit(people, 'corrected', { first: 'Anna' });
+    await site.follow(site.young);
+    await site.store(people, { _id: 'outdated', contact: 'Bea New' }, { _id: 'corrected', contact: 'Ann Wed' });
+
+    await site.migrate(people, ['outdated', 'corrected']);
+
+    expect(await site.read(people, 'outdated')).toMatchObject({ first: 'Bea', last: 'New' });
+    expect(await site.read(people, 'corrected')).toMatchObject({ first: 'Anna' });
+    expect(await site.migrate(people, ['outdated', 'corrected'])).toEqual([]);
+  });
+
   it('D32: keeps what users write to the new fields, or remove', async () => {
     await site.store(people, { _id: 'edited', contact }, { _id: 'cleared', contact });
     await site.edit(people, 'edited', { first: 'Anna' });
