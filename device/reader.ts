@@ -18,7 +18,7 @@ import { Reads } from './reads.ts';
 import { type NotSyncedError, needsServer } from './results.ts';
 import type { Row, Slot } from './row.ts';
 import { GroupedView, SortedView, type View, type ViewClass } from './views.ts';
-import { provenPage, shortageOf, type WindowRead } from './window.ts';
+import { provenPage, shortageOf, shortPage, type WindowRead } from './window.ts';
 
 /** All that an operation runs on. */
 export interface Ground {
@@ -42,6 +42,8 @@ export const hasId = (id: string): Filter => ({ kind: 'eq', path: idPath, value:
 
 export interface Shortage extends Growth {
   readonly error: NotSyncedError;
+  /** Whether the result has a right beginning of the page, and tells that more follows. */
+  isTold?: boolean;
 }
 
 export class LocalReader implements SharedReader, Evidence {
@@ -163,7 +165,12 @@ export class LocalReader implements SharedReader, Evidence {
     const [{ scope }, size] = [edge.window, edge.size + least.rows];
     const window = JSON.stringify({ collection, where: scope.where, orderBy: scope.orderBy, first: size });
     if (this.shortages === undefined) return miss(window);
-    this.shortages.push({ scope, size, error: coverage.missing(collection, filter, window) });
+    const shortage: Shortage = { scope, size, error: coverage.missing(collection, filter, window) };
+    this.shortages.push(shortage);
+    const short = shortPage(least.read, miss, () => {
+      shortage.isTold = true;
+    });
+    if (short) return short;
     // Any row shows whether the selection needs the server anyway.
     const documents = page.documents.length > 0 ? page.documents : view.all().slice(0, 1);
     return { ...page, documents, totalCount: () => miss() };

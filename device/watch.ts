@@ -52,7 +52,8 @@ export class Watch {
     if (shortage === undefined || answer.kind === 'uncovered') return answer;
     this.#former = undefined;
     const growths = reader.shortages.map(({ scope, size }) => ({ scope, size }));
-    return { ...uncovered(notSynced(shortage.error)), growths };
+    const isTold = reader.shortages.every((one) => one.isTold);
+    return { ...uncovered(isTold ? answer.result : notSynced(shortage.error)), growths };
   }
 
   #run(plan: Plan, reader: LocalReader): LocalAnswer {

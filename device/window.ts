@@ -143,6 +143,26 @@ export function provenPage({ edge, cut, page, hasAllMatches, hasEdge }: WindowRe
   return { ...page, [outward]: hasMore, totalCount: () => done(miss()) };
 }
 
+/**
+ * For a first page that the window would cover but for unsent writes: its rows up to the edge.
+ * @param told is called if the reader asks whether more follow
+ */
+export function shortPage(
+  { edge, cut, page, hasEdge }: WindowRead,
+  miss: () => never,
+  told: () => void,
+): Page | undefined {
+  const { near, far, count = Number.POSITIVE_INFINITY } = endsOf(edge, cut);
+  if (near || far || cut.offset > 0 || count > edge.size || hasEdge) return undefined;
+  const hasMore = () => {
+    told();
+    return done(true);
+  };
+  const documents = page.documents.filter((document) => edge.follows(document));
+  const outward = edge.isOpposite ? 'hasPreviousPage' : 'hasNextPage';
+  return { ...page, documents, [outward]: hasMore, totalCount: () => done(miss()) };
+}
+
 /** `near` is the cursor on the side of the window's start, and `count` counts from there. */
 const endsOf = ({ isOpposite }: Edge, { first, last, after, before }: PageCut) =>
   isOpposite

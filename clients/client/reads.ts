@@ -6,14 +6,17 @@ import { type KeyedScope, nameOf, type WindowSizes } from './scopes.ts';
 import { askServer, haveArrived, whileOnline } from './server-operations.ts';
 import { ServerWatch } from './server-watch.ts';
 import type { Session } from './session.ts';
-import { neverSynced } from './shown-state.ts';
+import { neverSynced, withSchemaHint } from './shown-state.ts';
 import type { Result } from './types.ts';
 
 export async function runQuery(session: Session, request: ClientRequest): Promise<Result> {
   const answer = session.shown.engine?.query(request) ?? neverSynced;
   if (answer.kind === 'answered') return resultFrom('device', answer.result);
   const hasWrites = await whileOnline(session, haveArrived(session));
-  return (hasWrites ? await askServer(session, request.body) : undefined) ?? resultFrom('device', answer.offline);
+  return (
+    (hasWrites ? await askServer(session, request.body) : undefined) ??
+    resultFrom('device', withSchemaHint(answer.offline))
+  );
 }
 
 export interface Watch {
@@ -35,7 +38,8 @@ export function runWatch(session: Session, { request, next, ended }: Watch, sign
   let uncovered: Uncovered | undefined;
   let isGrowing = false;
   const isOver = () => uncovered === undefined || signal.aborted;
-  const offline = () => uncovered && next(resultFrom('device', uncovered.offline));
+  const offline = () =>
+    uncovered && !uncovered.offline.data && next(resultFrom('device', withSchemaHint(uncovered.offline)));
   const seek = async () => {
     isGrowing = true;
     for (let round = 0; round < mostGrowths && uncovered?.growths && !signal.aborted; round += 1)
@@ -49,7 +53,12 @@ export function runWatch(session: Session, { request, next, ended }: Watch, sign
       atServer?.stop();
       atServer = undefined;
       next(resultFrom('device', answer.result));
-    } else if (!isGrowing) void seek();
+      return;
+    }
+    // V17. A short page shows the user's own writes at once, unless the server is answering.
+    const isServed = atServer !== undefined && session.connection.status.get().isConnected;
+    if (answer.offline.data && !isServed) next(resultFrom('device', answer.offline));
+    if (!isGrowing) void seek();
   };
   signal.addEventListener('abort', () => atServer?.stop());
   session.shown.watch(request, take, signal);

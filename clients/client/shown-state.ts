@@ -1,4 +1,5 @@
 /** V4. What a tab shows: the confirmed rows, with the operations that these do not include replayed on top. */
+import type { FormattedExecutionResult, GraphQLFormattedError } from 'graphql';
 import { Engine, type OptimisticFunctions } from '../../device/engine.ts';
 import type {
   LocalAnswer,
@@ -22,6 +23,17 @@ export const neverSynced: Uncovered = {
   kind: 'uncovered',
   offline: { errors: temporaryErrors('NOT_SYNCED', 'this device has never synced for this user: go online once') },
 };
+
+/** For a result that the device gives offline. An updated app may know a newer schema than its last sync has brought. */
+export function withSchemaHint(result: FormattedExecutionResult): FormattedExecutionResult {
+  const isInvalid = ({ message, extensions }: GraphQLFormattedError) =>
+    extensions?.code === 'GRAPHQL_VALIDATION_FAILED' || message.startsWith('Variable "$');
+  const hint = ' The device has the schema of its last sync: if the app is newer, go online once.';
+  const errors = result.errors?.map((error) =>
+    isInvalid(error) ? { ...error, message: error.message + hint } : error,
+  );
+  return errors ? { ...result, errors } : result;
+}
 
 interface LocalWatch {
   readonly request: LocalRequest;

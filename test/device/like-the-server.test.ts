@@ -33,9 +33,22 @@ async function inWorlds(play: (scene: Scene) => AsyncIterable<boolean>, hasWindo
 const about = ({ text, variables }: TestOperation, { scopes }: Device) =>
   `${text} ${JSON.stringify({ variables, scopes })}`;
 
+let shortPages = 0;
+
+/** V17. A short page begins as the server's does, and is right that more follows. */
+function expectShortPage(short: unknown, whole: unknown, { variables }: TestOperation): void {
+  const [own, theirs] = [Object(short).tasks, Object(whole).tasks];
+  const outward = variables.last ? 'hasPreviousPage' : 'hasNextPage';
+  const start = variables.last ? theirs.edges.length - own.edges.length : 0;
+  shortPages += 1;
+  expect(own.edges).toStrictEqual(theirs.edges.slice(start, start + own.edges.length));
+  expect([own.pageInfo[outward], theirs.edges.length > own.edges.length]).toEqual([true, true]);
+}
+
 async function compare(query: TestOperation, { site, device }: Scene): Promise<LocalAnswer> {
   const answer = device.engine.query(query);
   if (answer.kind === 'answered') expect(answer.result, about(query, device)).toStrictEqual(await site.send(query));
+  else if (answer.offline.data) expectShortPage(answer.offline.data, (await site.send(query)).data, query);
   else expect(answer.offline.errors?.[0]?.message, about(query, device)).toContain('add the scope');
   return answer;
 }
@@ -118,6 +131,7 @@ it('V17: answers a page within a window as the server does once it has the outbo
   }, true);
 
   expect(share).toBeGreaterThan(0.3);
+  expect(shortPages).toBeGreaterThan(0);
 });
 
 it('V10: begins a subscription with the event that the server sends', async () => {

@@ -47,3 +47,20 @@ it.each([
     checks: { nodes: [{ job: { title: 'Pump' } }] },
   });
 });
+
+it('tells an updated app that starts offline to go online once', async () => {
+  await using site = await createTestSite({ collections: second });
+  const device = await site.user('ann').device({ sync });
+  await device.goOffline();
+  await site.deploy(first);
+  const job = { floor: '2' };
+
+  for (const result of [
+    await device.execute('{ jobs { nodes { floor } } }'),
+    await device.execute(addJob('_id'), { job }),
+  ])
+    expect(result.errors?.[0]?.message).toMatch(/floor.*go online once/s);
+  await device.goOnline();
+
+  expect((await device.execute(addJob('floor'), { job })).data).toEqual({ upsertJob: { job } });
+});

@@ -63,9 +63,33 @@ it('V17: refuses offline what lies beyond the edge, and names the scope to add',
   await client.execute(remove, { id: `${job}-100` });
 
   expect(await timesOn(client, job, 29)).toEqual(latest(99, 29));
-  expect((await client.execute(chatQuery, { job })).errors?.[0]?.message).toContain(
+  expect((await client.execute(chatQuery.replace('hasNextPage', ''), { job })).errors?.[0]?.message).toContain(
     JSON.stringify({ ...window, orderBy: [window.orderBy], first: 31 }),
   );
+});
+
+it('V17: gives a first page that unsent removals have made short, if it tells that more follow', async () => {
+  const { job, message, device, options } = await openChat(100, server);
+  const first = await device.syncedTab(options);
+  const list = watched(first, chatQuery, { job });
+  device.goOffline();
+
+  for (const time of [100, 99]) await first.execute(remove, { id: `${job}-${time}` });
+  await first.execute(send, { message: message(101) });
+  await soon(() => timesIn(list.result?.data)).toEqual([101, ...latest(98, 28)]);
+  await first.close();
+  const client = device.tab(options);
+  const { data, errors } = await client.execute(chatQuery, { job });
+  const again = watched(client, chatQuery, { job });
+
+  expect([timesIn(data), Object(data).messages.pageInfo.hasNextPage, errors]).toEqual([
+    [101, ...latest(98, 28)],
+    true,
+    undefined,
+  ]);
+  await soon(() => timesIn(again.result?.data)).toEqual([101, ...latest(98, 28)]);
+  device.goOnline();
+  await soon(() => timesIn(again.result?.data)).toEqual([101, ...latest(98, 29)]);
 });
 
 it('V17: answers everything from a window that has all matches, until it has not', async () => {
