@@ -96,6 +96,8 @@ export const limits = {
     metadataBytes: 4 * kibibyte,
     /** A device counts on an upload that no document contains for so long: well within the server's week. */
     uploadKeptMilliseconds: 3 * 24 * 3_600_000,
+    /** The cache keeps an added file that no mutation names yet for so long after its last use. */
+    draftMilliseconds: 24 * 3_600_000,
   },
   attachmentMetadataBytes: 16 * kibibyte,
   filenameBytes: 255,

@@ -93,5 +93,15 @@ export interface FieldRules {
   readonly write: readonly UpdateRule[] | undefined;
 }
 
+/** The collections that a condition reads through a reverse field. @param isBehind whether it stands behind one */
+export function collectionsBehindSome(condition: Condition | undefined, isBehind = false): readonly string[] {
+  if (condition === undefined) return [];
+  if ('conditions' in condition) return condition.conditions.flatMap((one) => collectionsBehindSome(one, isBehind));
+  if (!('condition' in condition)) return [];
+  const isSome = isBehind || condition.kind === 'some';
+  const own = isSome && condition.kind !== 'not' ? [condition.collection] : [];
+  return [...own, ...collectionsBehindSome(condition.condition, isSome)];
+}
+
 /** The rules of a collection that defines none: only the admin may read and write it. */
 export const noRules: AccessRules = { read: [], create: [], update: [], remove: [] };

@@ -12,7 +12,7 @@ import type { SharedDefinitions } from '../resolvers/shared-context.ts';
 import { storedValue } from './row.ts';
 import { mapMembers, schemaOf } from './schema.ts';
 
-export type LocalDefinition = CollectionDefinition & Pick<ManifestCollection, 'names' | 'hidden'>;
+export type LocalDefinition = CollectionDefinition & Pick<ManifestCollection, 'names' | 'hidden' | 'decidesRights'>;
 
 interface LocalDefinitions extends SharedDefinitions {
   readonly collections: readonly LocalDefinition[];

@@ -48,7 +48,7 @@ export interface QueuedOperation extends LocalRequest {
 
 /** V23. The documents that an operation touches, each as its collection and id. */
 export interface Footprint {
-  /** What it writes. A removal also counts for what its document referred to, such as a membership for its team. */
+  /** What it writes. */
   readonly changes: readonly string[];
   /** Those of them that it creates or removes; all, for a custom mutation. */
   readonly decides: readonly string[];
@@ -67,7 +67,7 @@ export interface EngineUpdate {
   readonly operations?: readonly QueuedOperation[];
 }
 
-/** The device cannot answer. `offline` has the errors to give if the server cannot either: mostly `NOT_SYNCED`. */
+/** The device cannot answer. `offline` stands in if the server cannot either: `NOT_SYNCED`, or a short page (V17). */
 export interface Uncovered {
   readonly kind: 'uncovered';
   readonly offline: FormattedExecutionResult;

@@ -14,7 +14,10 @@ const mostDocuments = 200;
 
 const keyOf = ({ collection, id }: IdRead): string => `${collection} ${id}`;
 
-/** @param isCustom whether a resolver may do more than the device knows @returns undefined if nothing is known */
+/**
+ * @param isCustom whether a resolver may do more than the device knows
+ * @returns undefined if it may touch anything
+ */
 export function footprintOf({ api, version }: Ground, { writes }: Effect, isCustom: boolean): Footprint | undefined {
   const targetsOf = (row: Slot): readonly IdRead[] => {
     const definition = row && api.definitions.get(row.collection);
@@ -26,6 +29,7 @@ export function footprintOf({ api, version }: Ground, { writes }: Effect, isCust
     });
   };
   const [changes, decides, needs] = [new Set<string>(), new Set<string>(), new Map<string, IdRead>()];
+  let decidesRights = false;
   writes.each((collection, id, after) => {
     if (collection === attachmentsCollection) return;
     const before = version.rows(collection).get(id);
@@ -33,13 +37,13 @@ export function footprintOf({ api, version }: Ground, { writes }: Effect, isCust
     changes.add(keyOf({ collection, id }));
     if (!before || !after) decides.add(keyOf({ collection, id }));
     for (const target of targets) needs.set(keyOf(target), target);
-    if (!after) for (const target of targets) changes.add(keyOf(target));
+    decidesRights ||= api.definitions.get(collection)?.decidesRights === true;
   });
   for (const { collection, id } of needs.values()) {
     if (changes.size + needs.size > mostDocuments) return undefined;
     for (const target of targetsOf(version.rows(collection).get(id))) needs.set(keyOf(target), target);
   }
-  if (changes.size === 0 || changes.size > mostDocuments) return undefined;
+  if (decidesRights || changes.size === 0 || changes.size > mostDocuments) return undefined;
   return { changes: [...changes], decides: [...(isCustom ? changes : decides)], needs: [...needs.keys()] };
 }
 

@@ -47,6 +47,8 @@ export interface ManifestCollection
   readonly names: Pick<DerivedNames, 'upsertMany' | 'updateMany' | 'removeMany' | 'aggregateField'>;
   /** The fields that the user may read in no document. */
   readonly hidden: readonly Path[];
+  /** V23. Whether rules look for its documents from others, as for memberships. */
+  readonly decidesRights?: boolean | undefined;
 }
 
 export interface Manifest {

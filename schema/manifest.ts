@@ -10,7 +10,7 @@ import { sha256Hex } from '../common/sha256.ts';
 import { ApiNames } from '../definitions/api-names.ts';
 import { claimAt } from '../definitions/claims.ts';
 import type { CollectionDefinition, Definitions } from '../definitions/definitions.ts';
-import { noRules } from '../definitions/rules.ts';
+import { type Condition, collectionsBehindSome, noRules } from '../definitions/rules.ts';
 import { type Json, jsonFromValue } from '../replica/values/json.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { Value } from '../replica/values/value.ts';
@@ -80,6 +80,14 @@ function hasRuleFor({ access = noRules }: CollectionDefinition, { subject, roles
   return [...read, ...create, ...update, ...remove].some(({ grantee }) => isGranted(grantee, holder));
 }
 
+function conditionsOf(definition: CollectionDefinition): readonly (Condition | undefined)[] {
+  const { read, create, update, remove } = definition.access ?? noRules;
+  const ofFields = (definition.fieldRules ?? []).flatMap((field) => [...(field.read ?? []), ...(field.write ?? [])]);
+  return [...read, ...create, ...update, ...remove, ...ofFields].flatMap((rule) =>
+    'where' in rule ? [rule.where] : [rule.before, rule.after],
+  );
+}
+
 function newPart(
   { schema, definitions }: ManifestOptions,
   seen: readonly SeenCollection[],
@@ -88,6 +96,7 @@ function newPart(
   const { names } = schema.extensions;
   invariant(names instanceof ApiNames, 'a schema has its names');
   const known = new Set(seen.map(({ definition }) => definition.name));
+  const deciding = new Set(definitions.collections.flatMap(conditionsOf).flatMap((one) => collectionsBehindSome(one)));
   const api = {
     names: {
       Node: names.builtIn('Node'),
@@ -95,7 +104,10 @@ function newPart(
       nodes: names.builtIn('nodes', 'query'),
       viewer: names.builtIn('viewer', 'query'),
     },
-    collections: seen.map((one) => manifestCollection(one, known, names)),
+    collections: seen.map((one) => ({
+      ...manifestCollection(one, known, names),
+      decidesRights: deciding.has(one.definition.name) || undefined,
+    })),
     mutations,
   };
   const omitted = definitions.collections.filter(({ name }) => !known.has(name));

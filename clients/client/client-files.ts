@@ -95,9 +95,8 @@ export class ClientFiles implements Files {
 
   async #read(id: string, { width }: GetOptions = {}): Promise<FileContent> {
     if (!isAttachmentId(id)) throw badInput('files: pass the id of an attachment, which begins with attachment_');
-    if (width !== undefined && !(Number.isInteger(width) && width > 0))
-      throw badInput('width: pass a whole number of pixels');
-    return await (await this.#present()).reads.read(id, width);
+    if (width !== undefined && !(Number.isFinite(width) && width > 0)) throw badInput('width: pass a number of pixels');
+    return await (await this.#present()).reads.read(id, width && Math.ceil(width));
   }
 
   #changed(ids: readonly string[]): void {

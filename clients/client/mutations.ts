@@ -14,7 +14,7 @@ import { badInput, type ClientRequest, documentOf, failure, requestOf, resultFro
 import { askServer, haveArrived, isOnline, tokenIn, whileOnline } from './server-operations.ts';
 import type { Session } from './session.ts';
 import type { SessionFiles } from './session-files.ts';
-import { neverSynced } from './shown-state.ts';
+import { neverSynced, withSchemaHint } from './shown-state.ts';
 import type { RefusedOperation, Result } from './types.ts';
 
 /** A mutation that the server has answered waits so long for its effects to show on the device. */
@@ -36,6 +36,8 @@ export class Mutations {
   readonly #waiting = new Set<string>();
   readonly #deferred = new Map<string, RequestError['errors']>();
   readonly #refused = new Map<string, { readonly write: OutboxWrite; readonly entry: RefusedOperation }>();
+  /** The keys of the operations whose callers get a refusal themselves. */
+  readonly #unlisted = new Set<string>();
   /** Keeps mutations in their order while one of them asks whether the server answers. */
   #line: Promise<unknown> = Promise.resolve();
 
@@ -97,7 +99,7 @@ export class Mutations {
     );
     const stored = store.add(write, replaced?.key);
     if (replaced) await stored;
-    return [stored.then(() => (isCovered ? local : this.#answerTo(write, local)))];
+    return [stored.then(() => (isCovered ? local : this.#answerTo(write, local, replaced !== undefined)))];
   }
 
   async #direct({ body }: ClientRequest, trial: Trial | undefined, replaced?: OutboxWrite): Promise<Result> {
@@ -112,7 +114,7 @@ export class Mutations {
     if (hasEarlier()) queue.outbox.accepted({ source: queue.name }, token);
     releaseLater();
     if (result === undefined) {
-      const { errors = [] } = trial?.result ?? neverSynced.offline;
+      const { errors = [] } = withSchemaHint(trial?.result ?? neverSynced.offline);
       const doubt = wasConnected ? '. The connection was lost on the way, so the mutation may have counted' : '';
       return resultFrom('device', { errors: errors.map((error) => ({ ...error, message: error.message + doubt })) });
     }
@@ -122,8 +124,11 @@ export class Mutations {
     return result;
   }
 
-  /** The server's result of a queued operation. @param guess stands in offline, unless it has errors */
-  async #answerTo(write: OutboxWrite, guess: Result): Promise<Result> {
+  /**
+   * The server's result of a queued operation.
+   * @param guess stands in offline, unless it has errors @param isRetry whether a refusal must stay listed
+   */
+  async #answerTo(write: OutboxWrite, guess: Result, isRetry: boolean): Promise<Result> {
     const session = this.#session;
     const [{ queue }, { key }] = [session, write];
     let last = write;
@@ -132,11 +137,11 @@ export class Mutations {
       return isJudged(last);
     };
     queue.answers.set(key, undefined);
+    if (!isRetry) this.#unlisted.add(key);
     try {
       const hasVerdict = await (guess.errors ? session.until(isOver) : whileOnline(session, isOver));
       if (last.state === 'refused') {
-        // The caller gets the refusal.
-        await queue.outbox.dismiss(key);
+        if (!isRetry) await queue.outbox.dismiss(key);
         return resultFrom('server', { data: null, errors: last.errors });
       }
       if (hasVerdict) {
@@ -152,6 +157,7 @@ export class Mutations {
       return guess.errors ? resultFrom('device', { errors: temporaryErrors('OUTCOME_UNKNOWN', unanswered) }) : guess;
     } finally {
       queue.answers.delete(key);
+      this.#unlisted.delete(key);
     }
   }
 
@@ -173,7 +179,7 @@ export class Mutations {
       if (write?.state !== 'refused') this.#refused.delete(key);
       else if (!this.#refused.has(key)) {
         shown.remove(key);
-        if (!queue.answers.has(key)) this.#refused.set(key, { write, entry: this.#entryOf(write) });
+        if (!this.#unlisted.has(key)) this.#refused.set(key, { write, entry: this.#entryOf(write) });
       }
     }
     const refused = [...this.#refused.values()].sort((one, other) => inOrder(one.write, other.write));

@@ -49,6 +49,7 @@ export class OperationFiles implements Uploads {
   async recordsFor(body: object): Promise<Readonly<Record<string, RecordFields>> | undefined> {
     const [{ store, cache }, records] = [this.#files, new Map<string, RecordFields>()];
     for (const id of attachmentIdsIn(JSON.stringify(body))) {
+      this.#sentAgain.delete(id);
       const entry = await store.refresh(id).catch(() => store.entries.get(id));
       if (entry?.own?.errors) await store.changeOwn(id, { errors: undefined });
       const record = cache.inRows.get(id) ?? (isWhole(entry) ? entry.own?.fields : undefined);
@@ -76,8 +77,9 @@ export class OperationFiles implements Uploads {
   async join(ids: readonly string[], signal: AbortSignal): Promise<boolean> {
     const [{ outbox, name, user }, { store }] = [this.#queue, this.#files];
     for (const id of ids) {
-      const token = store.entries.get(id)?.own?.uploaded?.token;
-      if (token === undefined || this.#joined.get(id) === token) continue;
+      const own = store.entries.get(id)?.own;
+      const token = own?.uploaded?.token;
+      if (own === undefined || token === undefined || this.#joined.get(id) === token) continue;
       let timesBehind = 0;
       const failed = (error: unknown) => {
         if (isReplicaBehind(error) && ++timesBehind === mostTimesBehind) throw error;
@@ -88,15 +90,25 @@ export class OperationFiles implements Uploads {
         outbox.accepted({ source: name }, (await outbox.connection.post('', body, options)).token);
       } catch (error) {
         if (!(error instanceof RequestError)) throw error;
-        if (!this.#sentAgain.has(id)) {
-          this.#sentAgain.add(id);
-          await store.changeOwn(id, { uploaded: undefined, isAttached: false });
-          return false;
-        }
+        if (await this.#sendAgain(id, own.fields)) return false;
       }
       this.#joined.set(id, token);
     }
     return true;
+  }
+
+  async mend({ files = {} }: OperationWrite, { code, message }: RequestError): Promise<boolean> {
+    if (code !== 'ATTACHMENT_NOT_FOUND') return false;
+    const [id = ''] = attachmentIdsIn(message);
+    const fields = Object.hasOwn(files, id) ? files[id] : undefined;
+    return fields !== undefined && (await this.#sendAgain(id, fields));
+  }
+
+  /** Once for each file, so that a refusal with another cause ends. */
+  async #sendAgain(id: string, fields: RecordFields): Promise<boolean> {
+    if (this.#sentAgain.has(id)) return false;
+    this.#sentAgain.add(id);
+    return await this.#files.uploadAgain(id, fields).catch(() => false);
   }
 
   #findAside(): ReadonlySet<string> {
@@ -105,7 +117,8 @@ export class OperationFiles implements Uploads {
     if (![...this.#writes.values()].some(waits)) return aside;
     for (const write of [...this.#queue.store.writes.values()].filter((one) => !isJudged(one)).sort(inOrder)) {
       const { footprint }: OperationWrite = write;
-      if (!waits(write) && (write.state !== 'queued' || held.mayPass(footprint))) continue;
+      // A batch has marked as sent also those behind its first failure.
+      if (!waits(write) && held.mayPass(footprint)) continue;
       aside.add(write.key);
       held.add(footprint);
     }
@@ -120,9 +133,6 @@ export class OperationFiles implements Uploads {
       else this.#writes.delete(key);
       if (former === undefined) for (const id of fileIdsOf(write)) this.#name(id);
       else if (write === undefined) for (const id of fileIdsOf(former)) this.#release(id, former);
-      else if (former.state !== 'refused' && write.errors?.[0]?.extensions?.code === 'ATTACHMENT_NOT_FOUND')
-        for (const id of fileIdsOf(write))
-          void this.#files.store.changeOwn(id, { uploaded: undefined, isAttached: false }).catch(ignore);
     }
   }
 

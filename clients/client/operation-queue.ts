@@ -38,6 +38,8 @@ export interface Uploads {
   isAside(write: OutboxWrite): boolean;
   /** Lets the outbox's token include the uploads of these files. @returns false if one has to be made again */
   join(ids: readonly string[], signal: AbortSignal): Promise<boolean>;
+  /** @returns whether a file for which the server has refused the operation is uploaded again */
+  mend(write: OperationWrite, refusal: RequestError): Promise<boolean>;
 }
 
 /** Proxies refuse more than a megabyte by default. */
@@ -142,7 +144,10 @@ export class OperationQueue implements WriteSource {
     if (!(await this.#hasUploads([write], signal))) return undefined;
     const verdict = await turn.post();
     if (verdict?.kind === 'accepted') this.arrived(write, verdict.token, verdict.answer);
-    return verdict;
+    if (verdict?.kind !== 'refused' || !(await this.uploads?.mend(write, verdict.error))) return verdict;
+    // W36. Its next attempt finds its key fenced, and goes on under the next.
+    await this.store.update([write.key], (writes) => byKey(writes.map((one) => ({ ...one, state: 'queued' }))));
+    return undefined;
   }
 
   /** The request of an operation, with its key. */

@@ -3,8 +3,15 @@
  * V21. The cache is bounded. It never drops a file that the server may lack, or that a mutation in the outbox names.
  * V22. Any other file stays only while a confirmed row names it, and so leaves with the right to read it.
  */
+import { limits } from '../../common/shared-limits.ts';
 import type { RecordFields } from '../../uploads/records/attachments.ts';
-import { type FileEntry, type FileStore, isOnlyHere } from './file-store.ts';
+import { type FileEntry, type FileStore, isAdded, isOnlyHere } from './file-store.ts';
+
+/** A form may still be open, and its mutation needs the file's record. */
+const isDraft = (entry: FileEntry): boolean =>
+  isAdded(entry) &&
+  !entry.own?.isAttached &&
+  Math.abs(Date.now() - entry.usedAt) < limits.deviceFiles.draftMilliseconds;
 
 export class FileCache {
   /** By id, the attachments of the confirmed rows. */
@@ -36,7 +43,7 @@ export class FileCache {
   }
 
   mayKeep(id: string): boolean {
-    return this.inRows.has(id) || this.named.has(id) || this.#store.entries.get(id)?.own !== undefined;
+    return this.inRows.has(id) || this.named.has(id) || isAdded(this.#store.entries.get(id));
   }
 
   /** Lets a file follow the rows. @throws {StorageError} */
@@ -46,7 +53,7 @@ export class FileCache {
     if (isConfirmed(this.#store.entries.get(id)))
       await this.#store.change(id, (entry) => (isConfirmed(entry) ? { ...entry, own: undefined } : entry));
     // Another tab may have added the file just now.
-    if (!this.mayKeep(id)) await this.drop(id, (entry) => entry.own === undefined && !this.mayKeep(id));
+    if (!this.mayKeep(id)) await this.drop(id, (entry) => !isAdded(entry) && !this.mayKeep(id));
   }
 
   /** Deletes a file and its thumbnails. @throws {StorageError} */
@@ -63,7 +70,7 @@ export class FileCache {
     const fits = () => store.bytes + bytes <= this.mostBytes;
     if (fits()) return true;
     const mayGo = (key: string, entry: FileEntry) =>
-      !isOnlyHere(entry) && !this.named.has(key) && !this.busy.has(key) && !isSpared(key);
+      !isOnlyHere(entry) && !isDraft(entry) && !this.named.has(key) && !this.busy.has(key) && !isSpared(key);
     const droppable = [...store.entries].filter(([key, entry]) => mayGo(key, entry));
     const kept = store.bytes - droppable.reduce((sum, [, { size }]) => sum + size, 0);
     if (bytes > 0 && kept + bytes > this.mostBytes) return false;

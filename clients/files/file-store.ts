@@ -15,6 +15,8 @@ export interface OwnFile {
   readonly uploaded?: { readonly at: number; readonly token: string | undefined } | undefined;
   /** The server has accepted a mutation that names the file, so the upload does not expire. */
   readonly isAttached?: boolean | undefined;
+  /** The file came from the server, which now lacks it or the user's right to it. Only its mutations keep it. */
+  readonly isBorrowed?: boolean | undefined;
   /** Why the server refuses the upload. */
   readonly errors?: readonly GraphQLAnswerError[] | undefined;
 }
@@ -41,6 +43,9 @@ export function isOnlyHere(entry: FileEntry | undefined): entry is FileEntry & {
   const { uploaded } = entry.own;
   return uploaded === undefined || Math.abs(Date.now() - uploaded.at) > uploadKeptMilliseconds;
 }
+
+/** Whether the user has added the file, so that it needs no row to stay. */
+export const isAdded = (entry: FileEntry | undefined): boolean => entry?.own !== undefined && !entry.own.isBorrowed;
 
 const entryPrefix = 'file entry ';
 const chunkKey = (key: string, place: number) => `file chunk ${key} ${place} `;

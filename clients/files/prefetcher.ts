@@ -49,12 +49,11 @@ export class Prefetcher {
 
   forget(id: string): void {
     this.#wanted.delete(id);
-    if (this.#failed.delete(id) && this.#failed.size === 0) this.error = undefined;
-    this.#setDue(id, false);
+    this.#end(id);
   }
 
   changed(id: string): void {
-    if (isWhole(this.#options.store.entries.get(id))) this.#setDue(id, false);
+    if (isWhole(this.#options.store.entries.get(id))) this.#end(id);
   }
 
   retry(): void {
@@ -66,6 +65,11 @@ export class Prefetcher {
 
   wake(): void {
     if (!this.#isRunning) void this.#run();
+  }
+
+  #end(id: string): void {
+    if (this.#failed.delete(id) && this.#failed.size === 0) this.error = undefined;
+    this.#setDue(id, false);
   }
 
   #setDue(id: string, isDue: boolean): void {

@@ -1,6 +1,7 @@
 /** One user's files in one tab: it wires the store, the cache and the transfers together. The leading tab transfers. */
 
 import { limits } from '../../common/shared-limits.ts';
+import { utf8Length } from '../../common/utf8.ts';
 import { isAttachmentId, type RecordFields } from '../../uploads/records/attachments.ts';
 import type { Connection } from '../connection/connection.ts';
 import { RequestError } from '../connection/request-error.ts';
@@ -11,7 +12,7 @@ import { joinTabs, type TellTabs } from '../storage/tabs.ts';
 import { FileCache } from './file-cache.ts';
 import { FileReads } from './file-reads.ts';
 import { FileRoute } from './file-route.ts';
-import { type FileEntry, FileStore, isOnlyHere, isWhole } from './file-store.ts';
+import { type FileEntry, FileStore, isAdded, isOnlyHere, isWhole } from './file-store.ts';
 import type { AddOptions, FileInfo, FileState, FilesStatus, FileTransfer } from './file-types.ts';
 import { badFile, chunksOf, describe } from './new-file.ts';
 import { Prefetcher } from './prefetcher.ts';
@@ -142,7 +143,13 @@ export class UserFiles {
     const blank = { id, type: fields.contentType, size: fields.size, chunks: 0 };
     const write = async () => {
       // An earlier upload of the same file may have been refused, or its document removed.
-      const own = (former: FileEntry | undefined) => ({ ...former?.own, fields, errors: undefined, isAttached: false });
+      const own = (former: FileEntry | undefined) => ({
+        ...former?.own,
+        fields,
+        errors: undefined,
+        isAttached: false,
+        isBorrowed: false,
+      });
       const begun = await store.change(id, (entry) => ({ ...blank, ...entry, usedAt: Date.now(), own: own(entry) }));
       let place = 0;
       if (!isWhole(begun)) for await (const chunk of chunksOf(content)) await store.append(id, place++, chunk);
@@ -157,6 +164,14 @@ export class UserFiles {
       if (error instanceof RequestError && !(error instanceof StorageError)) throw error;
       throw new StorageError(storageErrorOf(error).cause, 'The file is not saved: add it again afterwards');
     }
+  }
+
+  /** Has the server get a file again. @returns false if the device lacks it @throws {StorageError} */
+  async uploadAgain(id: string, fields: RecordFields): Promise<boolean> {
+    if (utf8Length(fields.metadata) > limits.deviceFiles.metadataBytes) return false;
+    const due = (entry: FileEntry | undefined) =>
+      isWhole(entry) ? { ...entry, own: { fields, isBorrowed: !isAdded(entry) } } : entry;
+    return isWhole(await this.store.change(id, due));
   }
 
   async state(id: string): Promise<FileState> {

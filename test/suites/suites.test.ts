@@ -61,7 +61,10 @@ describe('the suites of this repository', () => {
     const included = (configuration.test?.projects ?? []).flatMap((project) =>
       typeof project === 'object' && 'test' in project ? (project.test?.include ?? []) : [],
     );
-    const all = files.map(({ path }) => path).filter((path) => path.endsWith('.test.ts'));
+    // The tests of templates and examples run in their own projects, which test/package and test/browser start.
+    const all = files
+      .map(({ path }) => path)
+      .filter((path) => /^(?!create-tideline\/|examples\/).*\.test\.ts$/.test(path));
     expect(included.toSorted()).toEqual(all.toSorted());
   });
 

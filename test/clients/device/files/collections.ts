@@ -13,7 +13,7 @@ export default defineCollections(
     memberships: collection(
       'Membership',
       { board: reference('boards', { reverse: 'memberships' }), user: string({ index: true }) },
-      { access: { read: ofMyBoard, remove: ofMyBoard } },
+      { access: { read: ofMyBoard, update: ofMyBoard, remove: ofMyBoard } },
     ),
     jobs: collection(
       'Job',

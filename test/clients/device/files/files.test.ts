@@ -347,6 +347,16 @@ describe('the cache', () => {
     expect(await client.files.state(ids[4] ?? '')).toBe('SYNCED');
   });
 
+  it('V21: keeps the files of a form that is not saved yet', async () => {
+    const { ann, job } = await newCrew(site);
+    const client = await ann.syncedTab({ ...app, fileCacheBytes: 0 });
+    const { id } = await client.files.add(photoOf(1_000));
+    await client.synced();
+    ann.goOffline();
+
+    expect((await client.execute(addPhoto, { job, image: id })).errors).toBeUndefined();
+  });
+
   it('V21: says so if the files of a scope do not fit, and fetches none twice', async () => {
     const { ann, bob, job } = await newCrew(site);
     const author = await ann.syncedTab(app);

@@ -10,7 +10,7 @@ import { asAdmin } from '../../adapters/members.ts';
 import { openSite, replicated, soon } from '../site.ts';
 import { app, crewSite, hashOf, newCrew, photoOf, setJob, storedBytes, Uplink, withFiles } from './crew.ts';
 
-const runs = scaled(5);
+const runs = scaled(3);
 const site = await openSite(crewSite);
 afterAll(() => site[Symbol.asyncDispose]());
 

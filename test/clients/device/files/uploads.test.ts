@@ -3,8 +3,22 @@ import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { limits } from '../../../../common/limits.ts';
 import { openServer } from '../../../servers/tideline.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
-import { admit, Device, newMember, openSite, replicated, soon } from '../site.ts';
-import { addPhoto, app, crewSite, hashOf, imagesAt, jobAt, newCrew, photoOf, setJob, snap, Uplink } from './crew.ts';
+import { admit, Device, expel, newMember, openSite, replicated, soon } from '../site.ts';
+import {
+  addPhoto,
+  app,
+  crewSite,
+  hashOf,
+  imagesAt,
+  jobAt,
+  newCrew,
+  photoOf,
+  setJob,
+  snap,
+  storedBytes,
+  Uplink,
+  withFiles,
+} from './crew.ts';
 
 const site = await openSite(crewSite);
 const [server] = site.replicas;
@@ -124,6 +138,43 @@ describe('an upload', () => {
   });
 });
 
+describe("a colleague's file that the device has", () => {
+  async function sharedPhoto() {
+    const crew = await newCrew(site);
+    const [author, blob] = [await crew.ann.syncedTab(app), photoOf(1_000)];
+    const id = await snap(author, crew.job, blob);
+    await author.synced();
+    const client = await crew.bob.syncedTab(withFiles);
+    crew.bob.goOffline();
+    await client.execute(`mutation { removePhotos(where: { jobId: { eq: "${crew.job}" } }) { __typename } }`);
+    await client.execute(addPhoto, { job: crew.otherJob, image: id });
+    return { ...crew, client, id };
+  }
+
+  it('is uploaded if the user has lost the right to it before their mutation arrives', async () => {
+    const { bob, job, otherJob, client, id } = await sharedPhoto();
+    await client.execute(setJob, { job: otherJob, set: { status: 'DONE' } });
+
+    bob.goOnline();
+    await client.synced();
+
+    expect(client.status.get().refused).toEqual([]);
+    expect([await imagesAt(server, job), await imagesAt(server, otherJob)]).toMatchObject([[], [{ id }]]);
+  });
+
+  it('V22: does not stay once its mutation is refused and dismissed', async () => {
+    const { bob, board, members, client } = await sharedPhoto();
+    await expel(server, board, members.bob);
+
+    bob.goOnline();
+    await client.synced();
+    expect(client.status.get().refused.flatMap(({ files }) => files)).toHaveLength(1);
+    for (const { dismiss } of client.status.get().refused) await dismiss();
+
+    await soon(() => storedBytes(bob)).toBe(0);
+  });
+});
+
 describe('V23: while a large file is on its way', () => {
   it('unrelated mutations arrive, those with a small file too', async () => {
     const { job, otherJob, client, finish } = await slowCrew();
@@ -158,6 +209,26 @@ describe('V23: while a large file is on its way', () => {
     expect(await asAdmin(server, `{ photo(id: "${job}-p") { caption job { status } } }`)).toEqual({
       photo: { caption: 'leak', job: { status: 'DONE' } },
     });
+  });
+
+  it('a change of what the rules look for keeps its order', async () => {
+    const { board, job, otherJob, members, client, finish } = await slowCrew();
+    const id = await snap(client, job, film());
+
+    await client.execute(setJob, { job: otherJob, set: { title: 'passed' } });
+    await client.execute(
+      `mutation { updateMembership(id: "${board} ${members.bob.name}", set: { user: "nobody" }) { __typename } }`,
+    );
+    await soon(() => client.status.get().waiting).toBe(2);
+    const count = `{ memberships(where: { boardId: { eq: "${board}" }, user: { eq: "nobody" } }) { totalCount } }`;
+    await client.execute(`{ board(id: "${board}") { _id } }`);
+    expect(await asAdmin(server, count)).toEqual({ memberships: { totalCount: 0 } });
+    await finish();
+
+    expect([await imagesAt(server, job), await asAdmin(server, count)]).toMatchObject([
+      [{ id }],
+      { memberships: { totalCount: 1 } },
+    ]);
   });
 
   it('one that is refused only because it has passed is sent again in its turn', async () => {
@@ -206,6 +277,25 @@ describe('a refused mutation', () => {
     await client.synced();
 
     expect(await imagesAt(server, otherJob)).toMatchObject([{ id }]);
+  });
+
+  it('stays listed with its file if a retry outside the scopes is refused again', async () => {
+    const { ann, job } = await newCrew(site);
+    const client = await ann.syncedTab({ ...app, sync: [{ collection: 'jobs', where: { title: { eq: 'new' } } }] });
+    ann.goOffline();
+    const { id } = await client.files.add(photoOf(10));
+    await client.execute(setJob, { job, set: { cover: id } });
+    await asAdmin(server, `mutation { removeJob(id: "${job}") { ids } }`);
+    ann.goOnline();
+    await client.synced();
+
+    const result = await client.status.get().refused[0]?.retry();
+
+    expect(result).toMatchObject({
+      errors: [{ extensions: { code: 'DOCUMENT_NOT_FOUND' } }],
+      extensions: { source: 'server' },
+    });
+    expect(client.status.get().refused).toMatchObject([{ variables: { job }, files: [id] }]);
   });
 
   it('is one whose file is too large, and later ones arrive', async () => {
