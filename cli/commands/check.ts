@@ -40,6 +40,12 @@ export const command = new Command('check')
       ];
       const findings = await allFindings(server, definitions, changes, stopped);
       console.log(reportOf(changes, findings));
+      const unfit = new Set(findings.map(({ plural }) => plural));
+      const names = definitions.collections.flatMap(({ name, plural, migrate }) =>
+        migrate && unfit.has(plural) ? name : [],
+      );
+      if (names.length > 0)
+        console.log(`\nAfter the deploy, run migrate over these documents: npx tideline migrate ${names.join(' ')}`);
       process.exitCode = changes.every(({ effect }) => effect === 'additive') ? 0 : 1;
     } catch (error) {
       if (!stopped.aborted) throw error;

@@ -58,6 +58,13 @@ it('ends with 0 if clients keep working, and counts documents that do not fit', 
   expect(code).toBe(0);
 });
 
+it('names the command that fills a new required field', async () => {
+  const fields = `text: t.string(), ${unchanged}, old: t.int(), site: t.string({ required: true })`;
+  const migrate = "(note) => (note.site === null ? { site: 'unknown' } : undefined)";
+  const { code, stdout } = await check(`notes: t.collection('Note', { ${fields} }, { migrate: ${migrate} })`);
+  expect([code, stdout]).toEqual([0, expect.stringMatching(/: npx tideline migrate notes\n$/)]);
+});
+
 it('ends with 1 if clients would fail, and names the steps that avoid it', async () => {
   const { code, stdout } = await check(
     "notes: t.collection('Note', { rating: t.string(), status: t.enumeration('Status', ['OPEN']) })",
