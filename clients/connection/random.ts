@@ -1,31 +1,24 @@
-/**
- * Random keys. React Native has no `crypto`, and a few values of its `Math.random` tell all later ones. There, a key is
- * a hash of a secret and a count. The secret takes in SQLite's random bytes, which come from the operating system.
- */
-import { sha256Hex } from '../../common/sha256.ts';
+/** Random keys. React Native has no `crypto`, so there they come from SQLite, whose bytes the operating system seeds. */
 
-let secret = '';
-let count = 0;
+let standIn: (() => string) | undefined;
 
-const hasCrypto = (): boolean => typeof globalThis.crypto?.getRandomValues === 'function';
-
-/** @param source gives a text that others cannot guess. If it fails, the secret stays as good as it was. */
-export function addEntropy(source: () => string): void {
-  if (hasCrypto()) return;
-  try {
-    secret = sha256Hex(secret + source());
-  } catch {
-    // The storage reports its own failures.
-  }
+/** @param source gives 32 hex digits that others cannot guess, for platforms without `crypto` */
+export function offerKeys(source: () => string): void {
+  standIn = source;
 }
+
+const hexOf = (bytes: ArrayLike<number>): string =>
+  Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 
 /** A random `_id` or `Idempotency-Key`. `crypto.randomUUID` exists only on pages that came over HTTPS. */
 export function newKey(): string {
-  if (hasCrypto()) {
-    const bytes = crypto.getRandomValues(new Uint8Array(16));
-    return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
+  if (typeof globalThis.crypto?.getRandomValues === 'function')
+    return hexOf(crypto.getRandomValues(new Uint8Array(16)));
+  try {
+    if (standIn) return standIn();
+  } catch {
+    // The storage reports its own failures.
   }
-  // Without SQLite this is all: the 64 bits with which Hermes seeds `Math.random`, and the clocks.
-  addEntropy(() => [Math.random(), Math.random(), Date.now(), performance.now()].join());
-  return sha256Hex(`${++count} ${secret}`).slice(0, 32);
+  // Hermes seeds `Math.random` with 64 bits. That keeps keys apart, but not secret.
+  return hexOf(Array.from({ length: 16 }, () => Math.floor(Math.random() * 256)));
 }

@@ -1,5 +1,5 @@
 /** A device's data in one table of the app's SQLite database. The app opens and closes the handle. */
-import { addEntropy } from '../connection/random.ts';
+import { offerKeys } from '../connection/random.ts';
 import { type Prepare, preparerOf, type Row, type SqliteHandle } from './sqlite-handle.ts';
 import { type DeviceStorage, type Entries, StorageError, storageErrorOf, withOwnBytes } from './storage.ts';
 import { textOfValue, valueOfText } from './value-text.ts';
@@ -20,7 +20,7 @@ const lastCalls = new WeakMap<SqliteHandle, Promise<unknown>>();
 /** @throws {RequestError} the handle is of no known driver */
 export function sqliteStorage(handle: SqliteHandle): DeviceStorage {
   const prepare = preparerOf(handle);
-  addEntropy(() => JSON.stringify(prepare('SELECT hex(randomblob(32))').all()));
+  offerKeys(() => String(Object(prepare('SELECT lower(hex(randomblob(16))) AS key').all()[0]).key));
   const inTurn = <Result>(work: () => Result): Promise<Result> => {
     const until = performance.now() + patienceMilliseconds;
     const call = Promise.resolve(lastCalls.get(handle)).then(() => onceFree(work, until));
