@@ -25,6 +25,7 @@ const tools = new Set([
   '@graphql-typed-document-node/core',
   'graphql',
   'fake-indexeddb',
+  '@sqlite.org/sqlite-wasm',
   'react',
   '@types/react',
   '@types/react-dom',
