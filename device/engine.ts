@@ -85,7 +85,9 @@ export class Engine implements LocalEngine {
 
   footprintOf(operation: QueuedOperation): Footprint | undefined {
     const run = this.#runOf(operation, this.#store);
-    return run instanceof MutationRun ? footprintOf(this.#ground, run.replay(), run.isCustom) : undefined;
+    if (!(run instanceof MutationRun)) return undefined;
+    const writes = run.touched();
+    return writes && footprintOf(this.#ground, writes, run.isCustom);
   }
 
   watch(request: LocalRequest, listener: Listener): () => void {

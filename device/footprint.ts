@@ -4,10 +4,10 @@ import { memberAt } from '../definitions/required.ts';
 import { definedFields, referenceIn } from '../definitions/values.ts';
 import { attachmentsCollection } from '../replica/values/collections.ts';
 import type { Footprint } from './engine-types.ts';
+import type { ByDocument } from './keyed.ts';
 import type { Ground } from './reader.ts';
 import type { IdRead } from './reads.ts';
 import type { Slot } from './row.ts';
-import type { Effect } from './store.ts';
 
 /** A larger operation keeps its place among all others. */
 const mostDocuments = 200;
@@ -18,7 +18,11 @@ const keyOf = ({ collection, id }: IdRead): string => `${collection} ${id}`;
  * @param isCustom whether a resolver may do more than the device knows
  * @returns undefined if it may touch anything
  */
-export function footprintOf({ api, version }: Ground, { writes }: Effect, isCustom: boolean): Footprint | undefined {
+export function footprintOf(
+  { api, version }: Ground,
+  writes: ByDocument<Slot>,
+  isCustom: boolean,
+): Footprint | undefined {
   const targetsOf = (row: Slot): readonly IdRead[] => {
     const definition = row && api.definitions.get(row.collection);
     if (!row || !definition) return [];

@@ -82,6 +82,16 @@ export class MutationRun implements SharedTransaction {
     return { reads: this.#writer.reads, writes, replaced: this.replaced };
   }
 
+  /** V23. All that it would write, also outside the scopes. @returns undefined if the device cannot tell */
+  touched(): ByDocument<Slot> | undefined {
+    try {
+      for (const field of this.#plan.fields) this.#write(field);
+    } catch {
+      return undefined;
+    }
+    return this.#writer.misses === 0 ? this.#writer.writes : undefined;
+  }
+
   requestInSteps<Result>(run: (writer: SharedWriter, newId: NewId) => Steps<Result>): Steps<Result> {
     return run(this.#writer, noOtherId);
   }

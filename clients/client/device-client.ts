@@ -53,7 +53,7 @@ const isOperation = (write: RefusedWrite): write is RefusedOperation => 'retry' 
 export class DeviceClient {
   readonly connection: Connection;
   readonly status: WritableStore<ClientStatus>;
-  readonly files = new ClientFiles(async () => (await this.#present()).files.files);
+  readonly files = new ClientFiles(async () => (await this.#present()).files.userFiles);
   readonly #storage: DeviceStorage;
   readonly #fileCacheBytes: number;
   readonly #scopes: readonly ScopeName[];
@@ -166,14 +166,14 @@ export class DeviceClient {
     for (;;) {
       const { session, mutations, files } = await this.#onceKnown();
       const isEmpty = () => !session.store.findPending();
-      files.files.hurry();
+      files.userFiles.hurry();
       await mutations.settled();
       await session.catchUp(undefined);
       if (!isEmpty() && (await session.until(() => isEmpty() || session.refusal !== undefined)))
         await session.catchUp(undefined);
       if (session.refusal) throw session.refusal;
-      if (!files.files.isIdle) await files.idle();
-      else if (!session.signal.aborted && isEmpty()) return void (await files.files.settled());
+      if (!files.userFiles.isIdle) await files.idle();
+      else if (!session.signal.aborted && isEmpty()) return void (await files.userFiles.settled());
     }
   };
 
@@ -259,7 +259,7 @@ export class DeviceClient {
       const next = await this.#open(user);
       if (this.#opened !== opened) return next;
       this.#session = next.session;
-      this.files.follow(next.files.files);
+      this.files.follow(next.files.userFiles);
       this.#opening.set({ loading: undefined, error: undefined });
       for (const watch of [...this.#watches.keys()]) this.#start(watch);
       return next;
@@ -312,5 +312,5 @@ const ignore = (): void => {};
 async function closeSession(opened: Opened | undefined, isCleared: boolean): Promise<void> {
   await opened?.mutations.settled();
   await opened?.session.close(isCleared);
-  await opened?.files.files.closed();
+  await opened?.files.userFiles.closed();
 }

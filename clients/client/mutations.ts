@@ -80,7 +80,7 @@ export class Mutations {
       // Only the tab that sends can hold later mutations back.
       await session.lead();
       const direct = () => this.#direct(request, trial, replaced);
-      const added = Object.keys(files ?? {}).filter((id) => this.#files.files.store.entries.get(id)?.own);
+      const added = this.#files.ownAmong(Object.keys(files ?? {}));
       return [added.length > 0 ? this.#files.uploaded(added).then(direct) : direct()];
     }
     const [local, isCovered] = [resultFrom('device', trial.result), trial.kind === 'answered'];

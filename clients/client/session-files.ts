@@ -13,7 +13,7 @@ import { storageOf } from './user-storage.ts';
 const probeMilliseconds = 3_000;
 
 export class SessionFiles {
-  readonly files: UserFiles;
+  readonly userFiles: UserFiles;
   readonly operations: OperationFiles;
   readonly #session: Session;
   #scopeKeys = '';
@@ -23,18 +23,18 @@ export class SessionFiles {
     // Node warns of more than ten listeners on one signal.
     const signal = anySignal([session.signal]);
     this.#session = session;
-    this.files = new UserFiles({
+    this.userFiles = new UserFiles({
       ...{ connection, user, signal, status, name, cacheBytes },
       storage: storageOf(storage, user, name, signal),
       isLeader: queue.isReady,
       token: () => shown.basedOn || undefined,
     });
-    this.operations = new OperationFiles(queue, this.files);
+    this.operations = new OperationFiles(queue, this.userFiles);
   }
 
   /** Call it before the session opens, so that no operation leaves without its files. */
   async load(): Promise<void> {
-    await this.files.store.load().catch(() => undefined);
+    await this.userFiles.store.load().catch(() => undefined);
     void this.#follow();
   }
 
@@ -42,7 +42,7 @@ export class SessionFiles {
     const [{ filesScopes, store }, wanted] = [this.#session, new Set<string>()];
     for (const [collection, id, row] of changes) {
       // `RowAttachments` has made these rows of records.
-      if (collection === attachmentsCollection) this.files.rowsChanged(id, row?.value as RecordFields | undefined);
+      if (collection === attachmentsCollection) this.userFiles.rowsChanged(id, row?.value as RecordFields | undefined);
       else if (
         row?.attachments &&
         filesScopes.some((one) => one.collection === collection && store.copy.has(one.key, id))
@@ -55,7 +55,12 @@ export class SessionFiles {
     for (const { key } of isAll ? filesScopes : [])
       for (const { attachments = {} } of store.copy.rowsOf(key))
         for (const id of Object.keys(attachments)) wanted.add(id);
-    this.files.prefetcher.want(wanted, isAll);
+    this.userFiles.prefetcher.want(wanted, isAll);
+  }
+
+  /** Those of these files that the device has uploaded, or has to. */
+  ownAmong(ids: readonly string[]): readonly string[] {
+    return ids.filter((id) => this.userFiles.store.entries.get(id)?.own);
   }
 
   /** Waits for uploads as long as the server answers. @throws {RequestError} one of them is refused */
@@ -73,7 +78,7 @@ export class SessionFiles {
 
   /** Resolves once no file waits for the network, or the tab has lost the lead: only the leader knows what failed. */
   async idle(): Promise<void> {
-    const [session, { files }] = [this.#session, this];
+    const [session, { userFiles: files }] = [this.#session, this];
     await session.lead();
     while (!files.isIdle && session.queue.isReady() && !session.signal.aborted)
       await this.#until(() => files.isIdle, timeoutSignal(probeMilliseconds));
@@ -85,7 +90,7 @@ export class SessionFiles {
     let leave = () => {};
     await new Promise<void>((resolve) => {
       const check = () => (holds() || signal.aborted) && resolve();
-      const unsubscribe = this.files.subscribe(check);
+      const unsubscribe = this.userFiles.subscribe(check);
       signal.addEventListener('abort', check);
       leave = () => {
         unsubscribe();
@@ -102,7 +107,7 @@ export class SessionFiles {
     for (let last = ''; await this.#session.until(() => role() !== last); ) {
       if (this.#session.signal.aborted) return;
       last = role();
-      if (queue.isReady()) await this.files.resume();
+      if (queue.isReady()) await this.userFiles.resume();
     }
   }
 }

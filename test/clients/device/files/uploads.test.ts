@@ -211,6 +211,25 @@ describe('V23: while a large file is on its way', () => {
     });
   });
 
+  it('an upsert outside the scopes keeps its order, and holds up no other', async () => {
+    const { ann, job, otherJob, options, client: first } = await slowCrew();
+    await first.close();
+    const client = await ann.syncedTab({ ...options, sync: [{ collection: 'jobs' }] });
+    const { id } = await client.files.add(film());
+    ann.goOffline();
+
+    await client.execute(
+      `mutation { upsertPhoto(photo: { _id: "${job}-p", job: "${job}", image: "${id}" }) { __typename } }`,
+    );
+    await client.execute(setJob, { job: otherJob, set: { title: 'passed' } });
+    await client.execute(setJob, { job, set: { status: 'DONE' } });
+    ann.goOnline();
+
+    await soon(() => jobAt(server, otherJob)).toMatchObject({ title: 'passed' });
+    await soon(() => client.status.get().waiting).toBe(2);
+    expect(await jobAt(server, job)).toMatchObject({ status: 'OPEN' });
+  });
+
   it('a change of what the rules look for keeps its order', async () => {
     const { board, job, otherJob, members, client, finish } = await slowCrew();
     const id = await snap(client, job, film());
