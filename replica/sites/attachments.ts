@@ -11,13 +11,14 @@ export type PushedRecord = Message<'push'>['records'][number];
 export const attachmentsPutIn = ({ operations }: DocumentOperations): readonly string[] =>
   operations.flatMap((operation) => (operation.kind === 'assign' ? [...attachmentsIn(operation.value)] : []));
 
-/** Only what makes the attachment's id, and the hub's receipt. */
+/** Only what makes the attachment's id, its detected type, and the hub's receipt. */
 export function pushedRecord(id: string, state: DocumentState): PushedRecord {
-  const { sha256, size, filename, contentType, metadata, receipt } = documentValue(state);
+  const { sha256, size, filename, contentType, detectedType, metadata, receipt } = documentValue(state);
   const textOf = (value: Value | undefined) => (typeof value === 'string' ? value : undefined);
   return {
     ...{ id, sha256: textOf(sha256) ?? '', size: typeof size === 'number' ? size : 0, filename: textOf(filename) },
     ...{ contentType: textOf(contentType) ?? '', metadata: textOf(metadata) ?? '', receipt: textOf(receipt) },
+    ...(typeof detectedType === 'string' && { detectedType }),
   };
 }
 

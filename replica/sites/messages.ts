@@ -118,6 +118,29 @@ const attachment = record({
   ...{ id: text, sha256: text, size: count, filename: optional(text), contentType: text, metadata: text },
   receipt: optional(text),
 });
+
+type AttachmentRecord = ReturnType<typeof attachment.read> & { readonly detectedType?: string | undefined };
+
+const attachments: Codec<readonly AttachmentRecord[]> = list(attachment);
+const detectedTypes = optionalField(1, list(record({ id: text, type: text })));
+
+/** V20. Adds the detected types of a message's attachments, as a last field. */
+const withDetectedTypes = <Values extends { readonly records: readonly AttachmentRecord[] }>(
+  codec: Codec<Values>,
+): Codec<Values> => ({
+  write(writer, values) {
+    const types = values.records.flatMap(({ id, detectedType: type }) => (type === undefined ? [] : { id, type }));
+    codec.write(writer, values);
+    detectedTypes.write(writer, types.length > 0 ? types : undefined);
+  },
+  read(reader) {
+    const values = codec.read(reader);
+    const types = new Map(detectedTypes.read(reader)?.map(({ id, type }) => [id, type]));
+    const typed = (one: AttachmentRecord) => (types.has(one.id) ? { ...one, detectedType: types.get(one.id) } : one);
+    return { ...values, records: values.records.map(typed) };
+  },
+});
+
 const answer = record({ question: text, isReached: flag });
 const names = list(record({ collection: name, id: text }));
 /** The last range of a collection has no end. */
@@ -152,7 +175,7 @@ const kinds = {
   open: record({ cursor: optional(head) }),
   opened: record({ continues: flag }),
   /** S21. With the records of the attachments that the writes name. S7. `refused` has indexes of `deltas`. */
-  push: record({ deltas: list(bytes), refused: list(count), records: list(attachment), isOverdue: flag }),
+  push: withDetectedTypes(record({ deltas: list(bytes), refused: list(count), records: attachments, isOverdue: flag })),
   pushed: record({}),
   compare: record({ collection: name, ranges: list(comparedRange), listsAll: flag }),
   listing: record({ collection: name, ranges: list(listedRange) }),
@@ -177,7 +200,7 @@ const kinds = {
   /** S19. The end of a page has the answers. */
   ask: record({ tokens: list(text) }),
   /** S38. Only a recalled spoke sends it. `known` has numbers up to which the hub had all writes at the cursor. */
-  copies: record({ documents, records: list(attachment), known: numbers }),
+  copies: withDetectedTypes(record({ documents, records: attachments, known: numbers })),
   returned: record({}),
 } as const;
 

@@ -35,6 +35,9 @@ export default defineCollections(
     ),
   },
   {
+    spokes: {
+      shop: { boards: { read: true }, memberships: { read: true }, jobs: { write: true }, photos: { write: true } },
+    },
     extend(builder, { transaction }) {
       builder.mutationFields((t) => {
         const args = { job: t.arg.id({ required: true }), image: t.arg.id({ required: true }) };
