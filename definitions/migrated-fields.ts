@@ -59,8 +59,8 @@ export function backfillOf(
 }
 
 /**
- * D36. The backfilled fields that no longer follow from their old fields, with their present results. A replica or spoke
- * without the function changes an old field alone.
+ * D36. The backfilled fields that no longer follow from their old fields, with their present results. A replica
+ * or spoke without the function changes an old field alone.
  */
 export function outdatedFields(definition: CollectionDefinition, document: StoredDocument): Fields {
   const filled = Object.keys(definition.fields).filter((key) => !isOld(definition, key) && isDefaultAt(document, key));

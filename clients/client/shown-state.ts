@@ -24,7 +24,7 @@ export const neverSynced: Uncovered = {
   offline: { errors: temporaryErrors('NOT_SYNCED', 'this device has never synced for this user: go online once') },
 };
 
-/** For a result that the device gives offline. An updated app may know a newer schema than its last sync has brought. */
+/** For a result that the device gives offline: an updated app may know a newer schema than the device. */
 export function withSchemaHint(result: FormattedExecutionResult): FormattedExecutionResult {
   const isInvalid = ({ message, extensions }: GraphQLFormattedError) =>
     extensions?.code === 'GRAPHQL_VALIDATION_FAILED' || message.startsWith('Variable "$');

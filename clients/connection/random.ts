@@ -1,4 +1,4 @@
-/** Random keys. React Native has no `crypto`, so there they come from SQLite, whose bytes the operating system seeds. */
+/** Random keys. React Native has no `crypto`, so there they come from SQLite, which the operating system seeds. */
 
 let standIn: (() => string) | undefined;
 
