@@ -1,10 +1,10 @@
 /** `client.files`: it passes each call to the files of the user who is signed in. */
 import { isAttachmentId } from '../../uploads/records/attachments.ts';
+import { badInput } from '../connection/request-error.ts';
 import { guarded, type Store, WritableStore } from '../connection/store.ts';
 import type { FileContent } from '../files/file-reads.ts';
 import type { AddOptions, FileInfo, FileState, Files, FilesStatus, GetOptions } from '../files/file-types.ts';
 import type { UserFiles } from '../files/user-files.ts';
-import { badInput } from './requests.ts';
 
 const quiet: FilesStatus = { uploads: [], downloads: [], error: undefined };
 

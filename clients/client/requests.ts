@@ -3,7 +3,7 @@ import { type DocumentNode, GraphQLError, getOperationAST, type OperationTypeNod
 import { memoized } from '../../common/memoized.ts';
 import type { LocalRequest, Variables } from '../../device/engine-types.ts';
 import { jsonFieldsOf } from '../connection/json.ts';
-import { finalErrors, RequestError } from '../connection/request-error.ts';
+import { badInput, finalErrors, RequestError } from '../connection/request-error.ts';
 import type { OperationOptions, Result } from './types.ts';
 
 export interface RequestBody {
@@ -52,8 +52,6 @@ export function requestOf(given: unknown, values: unknown, options: OperationOpt
     body: { query, operationName, variables, extensions: { trusted } },
   };
 }
-
-export const badInput = (problem: string): RequestError => new RequestError(finalErrors('BAD_USER_INPUT', problem));
 
 export const resultFrom = (source: Result['extensions']['source'], result: unknown): Result => ({
   ...Object(result),

@@ -3,9 +3,8 @@ import { limits } from '../../common/shared-limits.ts';
 import type { LoadedScope } from '../../device/engine-types.ts';
 import { canonicalJson } from '../../replica/values/canonical-json.ts';
 import { jsonFieldsOf } from '../connection/json.ts';
-import type { RequestError } from '../connection/request-error.ts';
+import { badInput, type RequestError } from '../connection/request-error.ts';
 import type { DeviceStorage, Entries } from '../storage/storage.ts';
-import { badInput } from './requests.ts';
 
 /** A scope as canonical JSON. Only the names of `checkedName` have `files`. */
 export type ScopeName = string;

@@ -48,6 +48,8 @@ export const temporaryErrors = (code: string, message: string): readonly GraphQL
   { message, extensions: { code, retry: 'same' } },
 ];
 
+export const badInput = (problem: string): RequestError => new RequestError(finalErrors('BAD_USER_INPUT', problem));
+
 export const notReached = (url: Address, problem: string): BlockedError =>
   new BlockedError(
     finalErrors(

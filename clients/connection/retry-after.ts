@@ -6,7 +6,7 @@ import { RequestError, temporaryErrors } from './request-error.ts';
 export const longestQuietWait = 10_000;
 
 /** A wrong header of a proxy stops a page for no longer, in seconds. */
-const longestRetryAfter = 3_600;
+export const longestRetryAfter = 3_600;
 
 /** The rate limit of a connection. It is the user's, so it holds back all requests and subscriptions. */
 export class RateLimit {

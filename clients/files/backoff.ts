@@ -1,10 +1,7 @@
 /** The pauses of a loop that moves files in the background. */
 import { pause } from '../connection/pause.ts';
 import { RequestError } from '../connection/request-error.ts';
-import { sleep } from '../connection/retry-after.ts';
-
-/** A wrong header of a proxy stops a loop for no longer. */
-const longestSeconds = 3_600;
+import { longestRetryAfter, sleep } from '../connection/retry-after.ts';
 
 export class Backoff {
   readonly #signal: AbortSignal;
@@ -21,7 +18,7 @@ export class Backoff {
 
   /** Resolves when the next attempt may be made. */
   async failed(error: unknown): Promise<void> {
-    const seconds = Math.min((error instanceof RequestError && error.retryAfterSeconds) || 0, longestSeconds);
+    const seconds = Math.min((error instanceof RequestError && error.retryAfterSeconds) || 0, longestRetryAfter);
     await sleep(performance.now() + seconds * 1_000, this.#signal);
     await pause(this.#failures++, this.#signal, this.#hurry.signal);
   }

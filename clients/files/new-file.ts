@@ -8,7 +8,7 @@ import type { Json } from '../../replica/values/json.ts';
 import { attachmentOf, type RecordFields, UploadedFile } from '../../uploads/records/attachments.ts';
 import { contentTypeOf, filenameOf, unknownContentType } from '../../uploads/records/names.ts';
 import { jsonFieldsOf } from '../connection/json.ts';
-import { finalErrors, RequestError } from '../connection/request-error.ts';
+import { badInput, finalErrors, RequestError } from '../connection/request-error.ts';
 import type { AddOptions } from './file-types.ts';
 
 type Content = Blob | Uint8Array;
@@ -17,8 +17,6 @@ export interface NewFile {
   readonly id: string;
   readonly fields: RecordFields;
 }
-
-export const badFile = (problem: string): RequestError => new RequestError(finalErrors('BAD_USER_INPUT', problem));
 
 /** The beginnings of common files, in hex. With these, even a wrong type mostly gives the id of a plain upload. */
 const signatures: ReadonlyMap<string, RegExp> = new Map([
@@ -53,7 +51,7 @@ async function bytesOf(blob: Blob): Promise<Uint8Array<ArrayBuffer>> {
     // The Blob of React Native has no `arrayBuffer`.
     return new Uint8Array(await ('arrayBuffer' in blob ? blob : new Response(blob)).arrayBuffer());
   } catch (error) {
-    throw badFile(`files.add: the file cannot be read (${String(error)}): choose it again`);
+    throw badInput(`files.add: the file cannot be read (${String(error)}): choose it again`);
   }
 }
 
@@ -61,10 +59,10 @@ async function bytesOf(blob: Blob): Promise<Uint8Array<ArrayBuffer>> {
 export async function describe(content: Content, options: AddOptions): Promise<NewFile> {
   const { name, type, size: blobSize } = Object(content);
   if (!isBytes(content) && typeof blobSize !== 'number')
-    throw badFile('files.add: pass a Blob, a File or a Uint8Array');
+    throw badInput('files.add: pass a Blob, a File or a Uint8Array');
   const { filename = name ?? '', contentType = type ?? '' } = options;
   for (const [option, value] of Object.entries({ filename, contentType }))
-    if (typeof value !== 'string') throw badFile(`${option}: pass a text`);
+    if (typeof value !== 'string') throw badInput(`${option}: pass a text`);
   // `jsonFieldsOf` has checked the value.
   const metadata = (jsonFieldsOf({ metadata: options.metadata }, []).metadata ?? null) as Json;
   const { metadataBytes } = limits.deviceFiles;

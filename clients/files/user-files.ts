@@ -4,7 +4,7 @@ import { limits } from '../../common/shared-limits.ts';
 import { utf8Length } from '../../common/utf8.ts';
 import { isAttachmentId, type RecordFields } from '../../uploads/records/attachments.ts';
 import type { Connection } from '../connection/connection.ts';
-import { RequestError } from '../connection/request-error.ts';
+import { badInput, RequestError } from '../connection/request-error.ts';
 import type { Status } from '../connection/status.ts';
 import type { User } from '../connection/users.ts';
 import { type DeviceStorage, StorageError, storageErrorOf } from '../storage/storage.ts';
@@ -14,7 +14,7 @@ import { FileReads } from './file-reads.ts';
 import { FileRoute } from './file-route.ts';
 import { type FileEntry, FileStore, isAdded, isOnlyHere, isWhole } from './file-store.ts';
 import type { AddOptions, FileInfo, FileState, FilesStatus, FileTransfer } from './file-types.ts';
-import { badFile, chunksOf, describe } from './new-file.ts';
+import { chunksOf, describe } from './new-file.ts';
 import { Prefetcher } from './prefetcher.ts';
 import { Uploader } from './uploader.ts';
 
@@ -197,9 +197,9 @@ export class UserFiles {
   async evict(id: string, force: boolean): Promise<void> {
     const mayGo = (entry: FileEntry | undefined) => force || !isOnlyHere(entry);
     if (this.cache.named.has(id))
-      throw badFile(`files.evict: an unsent or refused mutation names ${id}: wait until it is sent, or dismiss it`);
+      throw badInput(`files.evict: an unsent or refused mutation names ${id}: wait until it is sent, or dismiss it`);
     if (!mayGo(await this.store.refresh(id)))
-      throw badFile(`files.evict: the server lacks ${id}: wait for its upload, or discard it with { force: true }`);
+      throw badInput(`files.evict: the server lacks ${id}: wait for its upload, or discard it with { force: true }`);
     await this.cache.drop(id, mayGo);
   }
 
