@@ -10,7 +10,14 @@ import { checkSchedules } from './check-schedules.ts';
 import { checkSinks } from './check-sinks.ts';
 import { checkSpokes } from './check-spokes.ts';
 import { checkSequences, checkUnique } from './check-unique.ts';
-import type { CollectionDefinition, Definitions, Extension, FieldDefinition, Judge } from './definitions.ts';
+import type {
+  ApiOptions,
+  CollectionDefinition,
+  Definitions,
+  Extension,
+  FieldDefinition,
+  Judge,
+} from './definitions.ts';
 import { checkIndexes, indexesOf, withIndexesOfExpiry } from './indexes.ts';
 import { singularField } from './names.ts';
 import { connectReferences } from './references.ts';
@@ -58,9 +65,9 @@ export function checkDefinitions(source: unknown): Definitions {
   return definitionsOf(collections, options);
 }
 
-type CheckedOptions = Pick<Definitions, 'otherRules' | 'extend' | 'sinks' | 'schedules' | 'spokes'>;
+type CheckedOptions = Pick<Definitions, 'otherRules' | 'api' | 'extend' | 'sinks' | 'schedules' | 'spokes'>;
 
-const siteOptionNames = ['otherCollections', 'extend', 'sinks', 'schedules', 'spokes'];
+const siteOptionNames = ['api', 'otherCollections', 'extend', 'sinks', 'schedules', 'spokes'];
 const collectionOptionNames = [
   'description',
   'plural',
@@ -86,7 +93,7 @@ function checkOptions(
   fieldsOf: Scope['others'],
   faults: string[],
 ): CheckedOptions {
-  const nothing = { otherRules: noRules };
+  const nothing = { otherRules: noRules, api: checkApi(faults) };
   if (options === undefined) return nothing;
   if (!isRecord(options)) {
     faults.push('the second argument of defineCollections must be { otherCollections: { access: … }, extend: … }');
@@ -105,11 +112,21 @@ function checkOptions(
   const spokes = checkSpokes(options.spokes, fieldsOf, defined, faults);
   return {
     otherRules: otherRules ?? noRules,
+    api: checkApi(faults, options.api),
     extend: isExtension(extend) ? extend : undefined,
     sinks,
     schedules,
     spokes,
   };
+}
+
+function checkApi(faults: string[], given: unknown = {}): ApiOptions {
+  if (!isRecord(given)) faults.push('api must be an object, such as { generic: false, nonNull: true }');
+  const options = isRecord(given) ? given : {};
+  const names = ['generic', 'nonNull'];
+  faults.push(...unknownOptions(options, names, 'api'));
+  for (const name of names) if (!isFlag(options[name])) faults.push(`api.${name} must be true or false`);
+  return { generic: options.generic !== false, nonNull: options.nonNull === true };
 }
 
 const isExtension = (value: unknown): value is Extension => typeof value === 'function';

@@ -204,12 +204,21 @@ export type Judge = (change: {
 /** The function of a definitions file that adds custom resolvers to the schema. */
 export type Extension = (builder: object, tools: object) => void;
 
+/** The shape of the schema that users see. */
+export interface ApiOptions {
+  /** Whether it has the generic fields and those of the admin. */
+  readonly generic: boolean;
+  /** Whether required fields are non-null in outputs. */
+  readonly nonNull: boolean;
+}
+
 export interface Definitions {
   readonly collections: readonly CollectionDefinition[];
   readonly indexes: readonly IndexDefinition[];
   get(collection: string): CollectionDefinition | undefined;
   /** The rules of all collections without a definition. */
   readonly otherRules: AccessRules;
+  readonly api: ApiOptions;
   readonly extend?: Extension | undefined;
   readonly sinks?: readonly SinkDefinition[] | undefined;
   readonly schedules?: readonly ScheduleDefinition[] | undefined;

@@ -114,6 +114,13 @@ export type CollectionSources = Readonly<Record<string, CollectionSource>>;
 
 /** Options of the whole file. */
 export interface SiteOptions<Sources extends CollectionSources = CollectionSources> {
+  /** The shape of the schema that users see. */
+  readonly api?: {
+    /** False: it has no generic and no admin fields. The console, the commands and the adapters work all the same. */
+    readonly generic?: boolean | undefined;
+    /** True: required fields are non-null in outputs, and a document that lacks one is left out of typed reads. */
+    readonly nonNull?: boolean | undefined;
+  };
   /** The rules of all collections without a definition. */
   readonly otherCollections?: { readonly access: Access<FieldDefinitions> };
   /** Called at the start with the builder of the schema, which is that of Pothos: https://pothos-graphql.dev */
