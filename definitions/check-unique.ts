@@ -1,8 +1,9 @@
 /** Checks the keys of a collection: its unique fields and combinations, and the fields that choose a sequence. */
 import { DefinitionError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
+import { pathAs, withoutForm } from '../replica/query/filters/fields.ts';
 import type { Path } from '../replica/values/keypath.ts';
-import { reported } from './check-conditions.ts';
+import { isRecord, reported } from './check-conditions.ts';
 import type { FieldDefinition, FieldDefinitions, Sequence } from './definitions.ts';
 import { fieldNamed, isNames, spelled } from './indexes.ts';
 import { definedFields, kindName } from './values.ts';
@@ -11,24 +12,34 @@ type Fault = (problem: string) => void;
 
 /** The fields with `unique: true`, then the combinations of the option `unique`; undefined if there are none. */
 export function checkUnique(source: unknown, fields: FieldDefinitions, fault: Fault): (readonly Path[])[] | undefined {
-  const keys = definedFields({ fields }).flatMap(({ path, field }) =>
-    'unique' in field && field.unique ? [[path]] : [],
-  );
-  const combinations = source ?? [];
-  if (!Array.isArray(combinations) || !combinations.every(isNames)) {
-    fault("its unique must be a list of lists of fields, such as [['project', 'user']]");
+  const keys = definedFields({ fields }).flatMap(({ path, field }) => {
+    const unique = 'unique' in field && field.unique;
+    return unique ? [[unique !== true && unique.ignoreCase ? pathAs(path, 'folded') : path]] : [];
+  });
+  const combinations = Array.isArray(source) ? source.map(combinationOf) : source === undefined ? [] : [undefined];
+  if (!combinations.every((combination) => combination !== undefined)) {
+    const examples = "[['project', 'user']] or [{ fields: ['project', 'name'], ignoreCase: true }]";
+    fault(`its unique must be a list of lists of fields, such as ${examples}`);
     return undefined;
   }
-  for (const names of combinations) {
+  for (const { names, ignoreCase } of combinations) {
     reported(`unique ${spelled(names)}`, fault, () => {
       if (names.length === 0) throw new DefinitionError('it needs at least one field');
-      const key = keyOf(names, fields);
+      const key = keyOf(names, fields, ignoreCase);
+      if (ignoreCase && key.every((path) => path === withoutForm(path)))
+        throw new DefinitionError('it has no string, whose case it could ignore: remove ignoreCase');
       if (keys.some((other) => textOf(other) === textOf(key)))
         throw new DefinitionError('these fields are unique already: remove one of the two');
       keys.push(key);
     });
   }
   return keys.length === 0 ? undefined : keys;
+}
+
+function combinationOf(source: unknown): { names: readonly string[]; ignoreCase: boolean } | undefined {
+  const { fields: names, ignoreCase = false, ...others } = isRecord(source) ? source : { fields: source };
+  const fits = isNames(names) && typeof ignoreCase === 'boolean' && Object.keys(others).length === 0;
+  return fits ? { names, ignoreCase } : undefined;
 }
 
 /** Undefined if there are none. */
@@ -55,7 +66,7 @@ function sequencePer(field: FieldDefinition): readonly string[] | undefined {
 const unfitKinds: readonly FieldDefinition['kind'][] = ['list', 'setOf', 'mapOf', 'json', 'counter', 'attachment'];
 
 /** @throws {DefinitionError} */
-function keyOf(names: readonly string[], fields: FieldDefinitions): Path[] {
+function keyOf(names: readonly string[], fields: FieldDefinitions, ignoreCase = false): Path[] {
   if (names.length > limits.indexFields) throw new DefinitionError(`it may have at most ${limits.indexFields} fields`);
   return names.map((name, place) => {
     const { path, field } = fieldNamed(name, fields);
@@ -64,8 +75,8 @@ function keyOf(names: readonly string[], fields: FieldDefinitions): Path[] {
         `${name} is ${kindName(field)}: name fields with one value, such as a string or a reference`,
       );
     if (names.indexOf(name) < place) throw new DefinitionError(`it has ${name} twice: remove one`);
-    return path;
+    return ignoreCase && field.kind === 'string' ? pathAs(path, 'folded') : path;
   });
 }
 
-const textOf = (key: readonly Path[]): string => JSON.stringify(key.map(String).sort());
+const textOf = (key: readonly Path[]): string => JSON.stringify(key.map(withoutForm).map(String).sort());

@@ -21,6 +21,8 @@ interface FieldOptions {
   readonly renamed?: string | undefined;
   /** The names between its key and its present name, if it was renamed more than once. */
   readonly interimNames?: readonly string[] | undefined;
+  /** The key cannot be a name in GraphQL, such as `Flight Date` or `id`, so the API shows only the later names. */
+  readonly hidesKey?: true | undefined;
   /** Whether new documents need a value other than null, which later writes may not take away. */
   readonly required?: boolean | undefined;
   /** As given. A filter may name other collections, so `fieldRules` of the collection has the checked rules. */
@@ -67,7 +69,9 @@ export interface SingleValue extends OneValue, ValueChecks, Indexable {
   /** Undefined if clients write the field. */
   readonly serverValue?: ServerValue | undefined;
   /** Whether no two documents may have the same value. */
-  readonly unique?: boolean | undefined;
+  readonly unique?: boolean | { readonly ignoreCase?: boolean | undefined } | undefined;
+  /** Of a string: the language that orders it. */
+  readonly collation?: string | undefined;
   /** Of a dateTime: whether the site removes the document after this instant. */
   readonly expires?: boolean | undefined;
 }
@@ -167,7 +171,10 @@ export interface CollectionDefinition {
   readonly indexes: readonly (readonly IndexField[])[];
   /** The keypaths of the fields that a search finds, the most important first; undefined without a text index. */
   readonly search?: readonly Path[] | undefined;
-  /** The fields, or combinations of fields, whose values no two documents may share; undefined if there are none. */
+  /**
+   * The fields, or combinations of fields, whose values no two documents may share; undefined if there are none. A
+   * keypath ends in the form `folded` if its case does not count.
+   */
   readonly unique?: readonly (readonly Path[])[] | undefined;
   /** Undefined if there are none. */
   readonly sequences?: readonly Sequence[] | undefined;

@@ -4,7 +4,7 @@ import { pathAs } from '../replica/query/filters/fields.ts';
 import type { Comparison, Filter } from '../replica/query/filters/filter.ts';
 import { membersPath } from '../replica/query/members.ts';
 import { foldCase } from '../replica/values/case.ts';
-import { type Form, isTime, sortKey } from '../replica/values/forms.ts';
+import { type Collated, type Form, isTime, sortKey } from '../replica/values/forms.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { FieldDefinition } from './definitions.ts';
 import { formOf } from './kinds.ts';
@@ -21,7 +21,18 @@ export function fieldComparison(filter: Comparison, kind: string | undefined): F
 }
 
 /** The filter that compares texts without regard to case. Other values are compared as usual. */
-export const ignoringCase = (filter: Comparison): Filter => comparisonAs(filter, 'caseless');
+export const ignoringCase = (filter: Comparison): Filter =>
+  comparisonAs(filter, ['eq', 'ne', 'in'].includes(filter.kind) ? 'folded' : 'caseless');
+
+export const collationOf = (field: FieldDefinition | undefined): Collated | undefined =>
+  field?.kind === 'string' && field.collation !== undefined ? { collation: field.collation } : undefined;
+
+/** Q91. The filter of a request. A language orders whole texts, so the parts of a text are found as it is stored. */
+export function requestedComparison(filter: Comparison, field: FieldDefinition | undefined): Filter {
+  const collated = collationOf(field);
+  if (collated === undefined) return fieldComparison(filter, field?.kind);
+  return filter.kind === 'contains' ? filter : comparisonAs(filter, collated);
+}
 
 function comparisonAs(filter: Comparison, form: Form): Filter {
   const path = pathAs(filter.path, form);
@@ -32,7 +43,7 @@ function comparisonAs(filter: Comparison, form: Form): Filter {
   return isTime(form) && /^\d/.test(filter.value) ? { ...filter, path } : filter;
 }
 
-/** The keypath by which orders, groups and indexes sort the values of a field. */
+/** The keypath by which the values of a kind sort. Q92: rules take it, so no collation decides a right. */
 export function sortedPath(path: Path, kind: string | undefined): Path {
   const form = formOf(kind);
   return form === undefined ? path : pathAs(path, form);
@@ -46,9 +57,11 @@ export const innermostKind = (field: FieldDefinition | undefined): string | unde
 export const queriedPath = (path: Path, field: FieldDefinition | undefined): Path =>
   field?.kind === 'setOf' ? membersPath(path) : path;
 
-/** The keypath at which the values of a field are compared and sorted. */
-export const comparedPath = (path: Path, field: FieldDefinition | undefined): Path =>
-  sortedPath(queriedPath(path, field), innermostKind(field));
+/** The keypath by which filters, orders, groups and indexes compare the values of a field. */
+export function comparedPath(path: Path, field: FieldDefinition | undefined): Path {
+  const collated = collationOf(field);
+  return collated ? pathAs(path, collated) : sortedPath(queriedPath(path, field), innermostKind(field));
+}
 
 /** A counter that was never written is shown as 0, so a comparison that holds for 0 holds for an absent counter. */
 const orUncounted = (filter: Comparison): Filter =>

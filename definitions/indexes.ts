@@ -8,7 +8,7 @@ import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
 import { reported, suggestion } from './check-conditions.ts';
 import type { CollectionDefinition, FieldDefinition, FieldDefinitions } from './definitions.ts';
 import { expiringPaths, instantPath } from './expiry.ts';
-import { comparedPath, sortedPath } from './field-comparison.ts';
+import { collationOf, comparedPath } from './field-comparison.ts';
 import { referenceShownBy, storedKey } from './names.ts';
 import { indexOfReference } from './reference-paths.ts';
 import { withIndexesOfRules } from './rule-reach.ts';
@@ -98,15 +98,19 @@ function remedy(name: string, fields: FieldDefinitions): string {
 /** What an index has of a defined field. */
 export function indexField({ path, field }: DefinedField): IndexField {
   if (hasItems(field)) return { kind: 'members', path: comparedPath(path, field) };
-  return field.kind === 'mapOf' ? { kind: 'keys', path } : { kind: 'value', path: sortedPath(path, field.kind) };
+  if (field.kind === 'mapOf') return { kind: 'keys', path };
+  const { icu, cldr } = process.versions;
+  return { kind: 'value', path: comparedPath(path, field), ...(collationOf(field) && { collator: `${icu} ${cldr}` }) };
 }
 
 /** Q12. The declared indexes, and those that unique keys, references and rules need and no declared one serves. */
 export function indexesOf(collections: readonly CollectionDefinition[]): readonly IndexDefinition[] {
   const declared = collections.flatMap(({ name, indexes }) => indexes.map((fields) => ({ collection: name, fields })));
-  const ofKeys = collections
-    .flatMap(uniqueKeysOf)
-    .map((key) => ({ collection: key.collection, fields: indexFieldsOf(key) }));
+  // A key that ignores case, or has a collated text, compares otherwise than queries do: then each needs an index.
+  const ofKeys = collections.flatMap(uniqueKeysOf).flatMap((key) => [
+    { collection: key.collection, fields: indexFieldsOf(key) },
+    { collection: key.collection, fields: key.fields.map(indexField) },
+  ]);
   const ofReferences = collections
     .flatMap(({ referencedBy = [], dependents = [] }) => [...referencedBy, ...dependents])
     .map(({ collection, path }): IndexDefinition => ({ collection, fields: [indexOfReference(path)] }));

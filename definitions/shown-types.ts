@@ -44,6 +44,7 @@ export type ShownField = {
   readonly required?: boolean;
   readonly default?: Json;
   readonly unique?: boolean;
+  readonly collation?: string;
   readonly expires?: boolean;
   readonly min?: Json;
   readonly max?: Json;
@@ -74,6 +75,8 @@ export type ShownDefinition = {
   /** The declared ones, and those that unique keys, references and rules need. */
   readonly indexes: readonly (readonly string[])[];
   readonly unique: readonly (readonly string[])[];
+  /** Those of `unique` that ignore the case of their strings. */
+  readonly ignoreCase?: readonly (readonly string[])[];
   /** Empty without a text index. */
   readonly search: readonly string[];
   readonly strict: boolean;

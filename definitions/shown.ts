@@ -12,21 +12,25 @@ import type {
   ServerValue,
 } from './definitions.ts';
 import type { ShownDefinition, ShownField, ShownFields, ShownServerValue } from './shown-types.ts';
+import { ignoresCase, uniqueKeysOf } from './unique-keys.ts';
 import { fieldBelow, rootOf } from './values.ts';
 
 export function shownDefinition(definition: CollectionDefinition, { indexes }: Definitions): ShownDefinition {
   const { name, type, description, fields, unique = [], search = [] } = definition;
   const keypath = (path: Path) => formatKeypath(storedPath(path));
   const isDefined = (path: Path) => fieldBelow(rootOf(definition), storedPath(path)) !== undefined;
+  const spelled = indexes
+    .filter((index) => index.collection === name)
+    .filter((index) => index.fields.every(({ path }) => path.length > 0 && isDefined(path)))
+    .map((index) => index.fields.map(({ path }) => keypath(path)));
+  const caseless = uniqueKeysOf(definition).filter((key) => key.fields.some(ignoresCase));
   return {
     type,
     ...given({ description }),
     fields: shownFields(fields, [], optionsOf),
-    indexes: indexes
-      .filter((index) => index.collection === name)
-      .filter((index) => index.fields.every(({ path }) => path.length > 0 && isDefined(path)))
-      .map((index) => index.fields.map(({ path }) => keypath(path))),
+    indexes: [...new Map(spelled.map((index) => [JSON.stringify(index), index])).values()],
     unique: unique.map((key) => key.map(keypath)),
+    ...(caseless.length > 0 && { ignoreCase: caseless.map((key) => key.fields.map(({ path }) => keypath(path))) }),
     search: search.map(keypath),
     strict: definition.strict ?? false,
     api: definition.api ?? true,
@@ -63,11 +67,19 @@ function optionsOf(field: FieldDefinition): Partial<ShownField> {
   if (field.kind === 'map' || field.kind === 'mapOf') return common;
   if (field.kind === 'list') return { ...common, ...given({ default: jsonOf(field.default) }) };
   if (field.kind === 'setOf') return { ...common, ...given({ default: jsonOf(membersOf(field.default ?? null)) }) };
-  const { unique, expires, minLength, maxLength, format, pattern, serverValue } = field;
+  const { unique, collation, expires, minLength, maxLength, format, pattern, serverValue } = field;
   return {
     ...common,
     ...given({ default: jsonOf(field.default), min: jsonOf(field.min), max: jsonOf(field.max) }),
-    ...given({ unique, expires, minLength, maxLength, format, pattern: pattern?.toString() }),
+    ...given({
+      unique: unique && true,
+      collation,
+      expires,
+      minLength,
+      maxLength,
+      format,
+      pattern: pattern?.toString(),
+    }),
     ...(serverValue && { serverValue: shownServerValue(serverValue) }),
     ...(field.kind === 'reference' &&
       given({ to: field.to, reverse: field.reverse, onRemove: field.onRemove, mustExist: field.mustExist })),

@@ -1,7 +1,7 @@
 /** Comparisons of the generic API at the keypath of a defined field. They read their values as writes do. */
 
 import type { FieldDefinition } from '../definitions/definitions.ts';
-import { fieldComparison, innermostKind } from '../definitions/field-comparison.ts';
+import { collationOf, fieldComparison, innermostKind, requestedComparison } from '../definitions/field-comparison.ts';
 import { formOf, readAs } from '../definitions/kinds.ts';
 import { hasItems } from '../definitions/values.ts';
 import { refusalOf } from '../definitions/written-values.ts';
@@ -37,6 +37,7 @@ export function definedComparison(
   const field = operandField(filter.kind, compared);
   if (field === undefined) return filter;
   if (field.kind === 'setOf') return ofWholeSet(filter);
+  if (collationOf(field) !== undefined) return requestedComparison(filter, field);
   const kind = innermostKind(field);
   const form = formOf(kind);
   if (form === undefined) return inAnySpelling(filter, field, place.has);

@@ -2,6 +2,7 @@
 import type { Json, ShownDefinition, ShownField, ShownFields } from '../../definitions/shown-types.ts';
 import { compareNumbers } from '../../definitions/value-checks.ts';
 import { valueFromJson } from '../../replica/values/json.ts';
+import { readKeypath } from '../../replica/values/keypath.ts';
 import type { Change } from './definition-changes.ts';
 
 type Tightening = Pick<Change, 'field' | 'what' | 'steps'>;
@@ -73,16 +74,22 @@ const isNarrower = (was: Json | undefined, is: Json | undefined, inwards: 1 | -1
 
 function ofUniqueKeys(was: ShownDefinition, is: ShownDefinition): readonly Tightening[] {
   const at = ({ fields }: ShownDefinition, path: string) =>
-    path.split('.').reduce<ShownField | undefined>((map, key) => fieldAt(map?.fields, key), { kind: 'map', fields });
+    readKeypath(path).reduce<ShownField | undefined>((map, key) => fieldAt(map?.fields, key), { kind: 'map', fields });
   // Old clients leave a new field empty, and a sequence does not repeat itself.
   const mayRepeat = (path: string) => {
     const field = at(is, path);
     return field && field.serverValue?.source !== 'sequence' && (at(was, path) !== undefined || isFilledIn(field));
   };
+  const ignoresCase = ({ ignoreCase = [] }: ShownDefinition, key: readonly string[]) =>
+    ignoreCase.some((other) => JSON.stringify(other) === JSON.stringify(key));
+  const follows = (key: readonly string[], old: readonly string[]) =>
+    old.every((path) => key.includes(path)) &&
+    (!ignoresCase(is, key) || ignoresCase(was, old) || old.every((path) => at(is, path)?.kind !== 'string'));
   return is.unique
-    .filter((key) => key.every(mayRepeat) && !was.unique.some((old) => old.every((path) => key.includes(path))))
-    .map(([field = '', ...others]) => ({
-      field,
-      what: others.length === 0 ? 'becomes unique' : `becomes unique together with ${others.join(', ')}`,
-    }));
+    .filter((key) => key.every(mayRepeat) && !was.unique.some((old) => follows(key, old)))
+    .map((key) => {
+      const [field = '', ...others] = key;
+      const together = others.length === 0 ? '' : ` together with ${others.join(', ')}`;
+      return { field, what: `becomes unique${together}${ignoresCase(is, key) ? ', whatever its case' : ''}` };
+    });
 }

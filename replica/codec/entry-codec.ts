@@ -4,7 +4,7 @@
  */
 import { limits } from '../../common/limits.ts';
 import { codeUnitAt } from '../values/code-units.ts';
-import type { Value } from '../values/value.ts';
+import { CollatedText, type Value } from '../values/value.ts';
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
 import { readValue, writeValue } from './value-codec.ts';
@@ -12,7 +12,7 @@ import { readValue, writeValue } from './value-codec.ts';
 type Field = Value | undefined;
 
 /** The first byte of a field. That of a text also holds how many of its units it shares, added to `text`. */
-const tags = { same: 0, missing: 1, value: 2, hex: 3, text: 4 } as const;
+const tags = { same: 0, missing: 1, value: 2, hex: 3, text: 4, collated: 255 } as const;
 
 /** A longer text is written as a value. */
 const longestText = 64;
@@ -57,7 +57,11 @@ export class EntryWriter {
     const writer = this.#writer;
     if (value === before) writer.byte(tags.same);
     else if (value === undefined) writer.byte(tags.missing);
-    else if (typeof value !== 'string' || value.length > longestText) {
+    else if (value instanceof CollatedText) {
+      writer.byte(tags.collated);
+      this.#field(value.collation, collatedIn(before)?.collation);
+      this.#field(value.text, collatedIn(before)?.text);
+    } else if (typeof value !== 'string' || value.length > longestText) {
       writer.byte(tags.value);
       writeValue(writer, value);
     } else if (packHex(value)) {
@@ -79,6 +83,8 @@ export class EntryWriter {
     for (let at = shared; at < length; at += 1) writer.varint(codeUnitAt(text, at));
   }
 }
+
+const collatedIn = (field: Field): CollatedText | undefined => (field instanceof CollatedText ? field : undefined);
 
 const fieldOf = (tuple: Field, place: number): Field => (Array.isArray(tuple) ? tuple[place] : undefined);
 
@@ -133,6 +139,14 @@ export class EntryReader {
 
   #field(before: Field): Field {
     const tag = this.#reader.byte();
+    if (tag !== tags.collated) return this.#plain(tag, before);
+    const collation = this.#plain(this.#reader.byte(), collatedIn(before)?.collation);
+    const text = this.#plain(this.#reader.byte(), collatedIn(before)?.text);
+    if (typeof collation !== 'string' || typeof text !== 'string') throw this.#reader.malformed('a key is no text');
+    return new CollatedText(collation, text);
+  }
+
+  #plain(tag: number, before: Field): Field {
     if (tag === tags.same) return before;
     if (tag === tags.missing) return undefined;
     if (tag === tags.value) return readValue(this.#reader, limits.documentDepth);

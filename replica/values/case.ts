@@ -15,4 +15,8 @@ export const foldCase = (text: string): string =>
         .replaceAll('ς', 'σ')
         .replace(/i\u0307+/g, 'i');
 
+/** Equal for whole texts that differ only in case, or in how their accents are composed. */
+export const foldWhole = (text: string): string =>
+  isAscii(text) ? text.toLowerCase() : foldCase(text.normalize('NFD')).normalize('NFC');
+
 export const isAscii = (text: string): boolean => !/[\u0080-\uffff]/.test(text);

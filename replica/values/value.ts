@@ -1,5 +1,6 @@
 /** Values that a register can hold, with their equality and their order across types. */
 import { codeUnitAt } from './code-units.ts';
+import { collatorOf } from './collators.ts';
 
 /** A reference to an attachment; its JSON is `{"$attachment": id}`. */
 export class AttachmentToken {
@@ -24,6 +25,17 @@ class Members {
 // React Native's Babel preset refuses a static block.
 Reflect.deleteProperty(Members.prototype, 'constructor');
 Object.setPrototypeOf(Members.prototype, null);
+
+/** Q91. The key of a text that a language orders. No document holds such a value: orders, filters and indexes do. */
+export class CollatedText extends Members {
+  readonly collation: string;
+  readonly text: string;
+  constructor(collation: string, text: string) {
+    super();
+    this.collation = collation;
+    this.text = text;
+  }
+}
 
 /** A new object without members. */
 export const emptyObject = (): Record<string, Value> => new Members();
@@ -92,6 +104,7 @@ export function compareValues(a: Value | undefined, b: Value | undefined): numbe
   if (isNumeric(a) && isNumeric(b)) return a < b ? -1 : a > b ? 1 : 0;
   if (typeof a === 'string' && typeof b === 'string') return compareStrings(a, b);
   if (isArray(a) && isArray(b)) return compareArrays(a, b);
+  if (a instanceof CollatedText && b instanceof CollatedText) return compareCollated(a, b);
   const rank = rankOf(a) - rankOf(b);
   if (rank !== 0) return rank;
   if (a instanceof AttachmentToken && b instanceof AttachmentToken) return compareStrings(a.id, b.id);
@@ -124,6 +137,12 @@ function compareArrays(a: readonly Value[], b: readonly Value[]): number {
     if (order !== 0) return order;
   }
   return a.length - b.length;
+}
+
+/** Texts that the language cannot tell apart go by code point, so that only the same text is equal. */
+function compareCollated(a: CollatedText, b: CollatedText): number {
+  if (a.collation !== b.collation) return compareStrings(a.collation, b.collation);
+  return a.text === b.text ? 0 : collatorOf(a.collation)(a.text, b.text) || compareStrings(a.text, b.text);
 }
 
 function compareObjects(a: ValueObject, b: ValueObject): number {

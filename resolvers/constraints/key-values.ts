@@ -1,9 +1,8 @@
 /** The values that a document holds in a unique key. */
 import { hash } from 'node:crypto';
 import { memoized } from '../../common/memoized.ts';
-import { formOf } from '../../definitions/kinds.ts';
 import { memberAt } from '../../definitions/required.ts';
-import type { KeyField, UniqueKey } from '../../definitions/unique-keys.ts';
+import { ignoresCase, type KeyField, keyedPath, type UniqueKey } from '../../definitions/unique-keys.ts';
 import type { DocumentNode } from '../../replica/crdt/document-node.ts';
 import { type Entry, sameStamp } from '../../replica/crdt/stamp.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
@@ -33,10 +32,9 @@ export function keyValuesBy(
   valueAt: (path: Path) => Value | undefined,
 ): KeyValues | undefined {
   const values: Value[] = [];
-  for (const { path, kind } of fields) {
+  for (const { path, form } of fields) {
     const value = valueAt(path) ?? null;
     if (value === null) return undefined;
-    const form = formOf(kind);
     values.push(form === undefined ? value : sortKey(form, value));
   }
   return values;
@@ -68,8 +66,9 @@ export function hasOnly({ state }: StoredDocument, path: Path, value: Value | un
   return node.registers.length === 1 && equalValues(node.registers[0]?.value, value);
 }
 
+/** C27. A key that ignores case is another key than the one that heeds it, with claims and deciders of its own. */
 const nameOf = memoized(({ collection, fields }: UniqueKey) =>
-  JSON.stringify([collection, fields.map(({ path }) => path)]),
+  JSON.stringify([collection, fields.map((field) => (ignoresCase(field) ? keyedPath(field) : field.path))]),
 );
 
 const spelled = (_: string, value: unknown): unknown => (typeof value === 'bigint' ? { $: String(value) } : value);

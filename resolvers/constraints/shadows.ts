@@ -20,7 +20,7 @@ export const shadowKeyOf = memoized((key: UniqueKey): UniqueKey => {
   return {
     collection: shadowsOf(key.collection),
     fields: [
-      { name, kind: 'string', path: [`hash${idOfKey(key)}`] },
+      { name, field: { kind: 'string' }, form: undefined, path: [`hash${idOfKey(key)}`] },
       ...numbers.map((field) => ({ ...field, path: [`number${idOfKey(key)}`] })),
     ],
     isSequence: key.isSequence,

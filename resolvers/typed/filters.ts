@@ -10,7 +10,7 @@ import type {
   ReferenceDefinition,
   ReverseReference,
 } from '../../definitions/definitions.ts';
-import { fieldComparison, ignoringCase, queriedPath, sortedPath } from '../../definitions/field-comparison.ts';
+import { comparedPath, ignoringCase, queriedPath, requestedComparison } from '../../definitions/field-comparison.ts';
 import { referenceShownBy, storedKey } from '../../definitions/names.ts';
 import { idsIn } from '../../definitions/reference-paths.ts';
 import { fieldAt, hasItems } from '../../definitions/values.ts';
@@ -138,10 +138,10 @@ const comparisons = (field: FieldDefinition | undefined, { mode, ...conditions }
     const argument = `${place.argument}.${kind}`;
     place.budget.spend(1, argument);
     const filter = comparison(kind, place.path, operand, argument);
-    if (filter.kind === 'exists') return { ...filter, path: sortedPath(filter.path, field?.kind) };
+    if (filter.kind === 'exists') return { ...filter, path: comparedPath(filter.path, field) };
     if (mode === 'INSENSITIVE') return ignoringCase(filter);
     if (field?.kind === 'reference') return inAnySpelling(filter, field, hasInSight(place.sight));
-    return fieldComparison(filter, field?.kind);
+    return requestedComparison(filter, field);
   });
 
 const hasInSight =
@@ -275,7 +275,7 @@ function orderField(fields: Fields, input: TypedInput, argument: string): OrderF
   }
   if (member !== 'ASC' && member !== 'DESC') throw new BadUserInputError(argument, 'must be ASC or DESC');
   return {
-    path: sortedPath(path, field?.kind),
+    path: comparedPath(path, field),
     direction: member,
     isMissingNull: true,
     ...(field?.kind === 'counter' && { isMissingZero: true }),

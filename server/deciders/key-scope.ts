@@ -1,8 +1,7 @@
 /** S40 to S44. The parts of keys that the scope of a spoke fixes, and the system documents that it gets for them. */
 
 import type { Definitions } from '../../definitions/definitions.ts';
-import { sortedPath } from '../../definitions/field-comparison.ts';
-import { haveUniqueKeys, type UniqueKey, uniqueKeysOf } from '../../definitions/unique-keys.ts';
+import { haveUniqueKeys, keyedPath, type UniqueKey, uniqueKeysOf } from '../../definitions/unique-keys.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { fixedBy } from '../../replica/sites/filters.ts';
@@ -38,8 +37,9 @@ export function writtenKeys(definitions: Definitions, scope: Spoke['scope']): re
     const definition = mayWrite ? definitions.get(collection) : undefined;
     const conditions = filter ? fixedBy(filter).filter(({ value }) => value !== null) : [];
     return (definition ? uniqueKeysOf(definition) : []).map((key) => {
-      const found = dividingFields(key).map(({ path, kind }) =>
-        conditions.find((condition) => equalValues(condition.path, sortedPath(path, kind))),
+      const found = dividingFields(key).map((field) =>
+        // C27. A scope fixes only one spelling of a text, so it never divides a field that ignores case.
+        conditions.find((condition) => equalValues(condition.path, keyedPath(field))),
       );
       return { key, fixed: found.map((one) => one?.value), filters: found.filter((one) => one !== undefined) };
     });

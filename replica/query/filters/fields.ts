@@ -16,14 +16,20 @@ export const idPath: Path = ['_id'];
 
 export const isIdPath = (path: Path): boolean => path.length === 1 && path[0] === '_id';
 
+/** The keypath of a request cannot have half of a surrogate pair, so only a definition chooses a collation. */
+const collatedBy = '\udc00';
+
 /** No document has such a key of its own. Indexes are stored under their keypath: other keys need another end. */
-const endOf = (form: Form): string => `\u0000as ${form}`;
+const endOf = (form: Form): string => (typeof form === 'string' ? `\u0000as ${form}` : collatedBy + form.collation);
 const formsByEnd = new Map(forms.map((form) => [endOf(form), form]));
 
 /** The keypath under which filters, orders, groups and indexes find a value as its key in a form. */
 export const pathAs = (path: Path, form: Form): Path => [...path, endOf(form)];
 
-export const formAt = (path: Path): Form | undefined => formsByEnd.get(path.at(-1) ?? '');
+export function formAt(path: Path): Form | undefined {
+  const end = path.at(-1) ?? '';
+  return end.startsWith(collatedBy) ? { collation: end.slice(collatedBy.length) } : formsByEnd.get(end);
+}
 
 /** The keypath at which a document stores what is read at a path. */
 export const storedPath = (path: Path): Path => withoutMembers(withoutForm(path));

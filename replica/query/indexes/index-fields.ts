@@ -15,7 +15,12 @@ import { type WordsField, wordKeys } from '../text/word-keys.ts';
 /** A `value` gives each document one key. The other kinds give it any number. */
 export type IndexField =
   /** The value at a keypath, the members of the list there, or the keys of the map. */
-  | { readonly kind: 'value' | 'members' | 'keys'; readonly path: Path }
+  | {
+      readonly kind: 'value' | 'members' | 'keys';
+      readonly path: Path;
+      /** Q92. Of collated texts: the version of the runtime's tables. Under another version, it is another index. */
+      readonly collator?: string;
+    }
   /** The attachments at all keypaths. */
   | { readonly kind: 'attachments'; readonly path: readonly [] }
   /** The key true, for the few documents that have it at a keypath of conflicts. The others have no entry. */

@@ -3,6 +3,7 @@ import { invariant } from '../../../common/invariant.ts';
 import type { EntryChange, IndexPage, PagesBelow } from '../../codec/index-codec.ts';
 import { Tally } from '../../crdt/memory.ts';
 import { memoryOf } from '../../values/memory-costs.ts';
+import { CollatedText } from '../../values/value.ts';
 import type { Key } from '../filters/key-set.ts';
 import { compareEntries, compareToEntry, type IndexEntry } from './sorted-index.ts';
 
@@ -205,6 +206,7 @@ export function bytesOfKey(key: Key): number {
   if (typeof key === 'string') return memoryOf.text + key.length;
   if (typeof key !== 'object' || key === null) return 0;
   if (Array.isArray(key)) return memoryOf.array + memoryOf.scalar * key.length + bytesOfKeys(key);
+  if (key instanceof CollatedText) return memoryOf.array + bytesOfKey(key.text);
   const tally = new Tally();
   tally.addValue(key);
   return tally.memoryBytes;

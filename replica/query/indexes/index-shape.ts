@@ -117,8 +117,8 @@ export function tupleOf(keys: readonly Key[]): readonly Value[] {
 /** No keypath has the key `__proto__`, so no filter or order can name an index that is not on its own keypath. */
 function nameOf(fields: readonly IndexField[]): Path {
   const [first] = fields;
-  const isPlain = fields.length === 1 && (first?.kind === 'value' || first?.kind === 'attachments');
-  if (isPlain) return first.path;
+  const isPlain = first?.kind === 'attachments' || (first?.kind === 'value' && first.collator === undefined);
+  if (isPlain && fields.length === 1) return first.path;
   return ['__proto__', ...fields.map((field) => JSON.stringify(Object.entries(field).sort()))];
 }
 

@@ -13,9 +13,10 @@ import { memoized } from '../../../common/memoized.ts';
 import { sha256Base64Url } from '../../../common/sha256.ts';
 import { limits } from '../../../common/shared-limits.ts';
 import { base64UrlOf, textOfBase64Url } from '../../../common/utf8.ts';
+import { sortKey } from '../../values/forms.ts';
 import { jsonFromValue, objectFromJson, valueFromJson } from '../../values/json.ts';
 import type { Path } from '../../values/keypath.ts';
-import { AttachmentToken, compareValues, isValueObject, type Value } from '../../values/value.ts';
+import { AttachmentToken, CollatedText, compareValues, isValueObject, type Value } from '../../values/value.ts';
 import { formAt, storedPath, valueType } from '../filters/fields.ts';
 import { comparerOf, compileKeys, type OrderField, type OrderKeys, type Ranked } from '../filters/order.ts';
 import type { StoredDocument } from '../stored-document.ts';
@@ -57,7 +58,7 @@ export function decodeCursor(text: string, order: readonly OrderField[], argumen
   if (mark !== markOf(order) || keys.length !== order.length) {
     throw new BadUserInputError(argument, 'is a cursor of another order: start again without it');
   }
-  return { id, keys: keys.map((key: unknown) => decodeKey(key, argument)) };
+  return { id, keys: order.map(({ path }, field) => collatedAt(path, decodeKey(keys[field], argument))) };
 }
 
 /** Replaces shortened values by those of the cursor's document, as far as their digests agree. */
@@ -103,7 +104,8 @@ function compareToKey(value: Value | undefined, key: CursorKey, compare = compar
 
 function encodeKey(value: OrderKeys[number]): unknown {
   if (value === undefined) return null;
-  if (charactersLeft(value, limits.cursorValueCharacters) >= 0) return [jsonFromValue(value)];
+  const spelled = value instanceof CollatedText ? value.text : value;
+  if (charactersLeft(spelled, limits.cursorValueCharacters) >= 0) return [jsonFromValue(spelled)];
   // The prefix may end with half of a code point; it still sorts where the whole one does.
   const beginning = typeof value === 'string' ? value.slice(0, limits.cursorValueCharacters) : null;
   return [beginning, valueType(value), digestOf(value)];
@@ -128,6 +130,13 @@ function decodeKey(key: unknown, argument: string): CursorKey {
     default:
       throw noCursor(argument);
   }
+}
+
+/** A cursor has only the text of a collated key. A prefix tells nothing of its place, so a long text is an object. */
+function collatedAt(path: Path, key: CursorKey): CursorKey {
+  const form = formAt(path);
+  const isText = key.shortened === undefined && typeof key.value === 'string';
+  return isText && typeof form === 'object' ? { ...key, value: sortKey(form, key.value) } : key;
 }
 
 function decodeValue(json: unknown, argument: string): Value {
@@ -175,7 +184,9 @@ const markOf = memoized((order: readonly OrderField[]): string => {
 /** Clients keep cursors from one release to the next, so a mark follows neither variants nor the names of forms. */
 function markedPath(path: Path): Path {
   if (isSearchPath(path)) return searchPath({ ...searchAt(path), variants: [] });
-  return formAt(path) === 'decimal' ? [...storedPath(path), '\u0000decimal'] : storedPath(path);
+  const form = formAt(path);
+  if (typeof form === 'object') return [...storedPath(path), '\u0000collated', form.collation];
+  return form === 'decimal' ? [...storedPath(path), '\u0000decimal'] : storedPath(path);
 }
 
 function parse(text: string, argument: string): unknown {
