@@ -13,7 +13,7 @@ import type {
   ValueChecks,
 } from './definitions.ts';
 import { readAs } from './kinds.ts';
-import { idField, idsField } from './names.ts';
+import { idField, idsField, isFieldKey } from './names.ts';
 import { compareNumbers } from './value-checks.ts';
 import { described, kindName } from './values.ts';
 import { checkValue } from './written-values.ts';
@@ -118,7 +118,10 @@ export function checkFieldsOf(source: unknown, place: Place): FieldDefinitions |
     const field = checkField(value, { ...place, path });
     if (field === undefined) continue;
     const former: readonly unknown[] = [was].flat();
-    const names = former.filter((each): each is string => typeof each === 'string' && !problemOfName(each, place));
+    const names = former.filter(
+      (each, at): each is string =>
+        typeof each === 'string' && (at === 0 ? isStorable(each, place) : !problemOfName(each, place)),
+    );
     const [key, ...interimNames] = names;
     const taken = names.find(
       (each, at) =>
@@ -126,14 +129,23 @@ export function checkFieldsOf(source: unknown, place: Place): FieldDefinitions |
     );
     for (const each of names) formerNames.add(each);
     if (was === undefined) fields[name] = field;
-    else if (key === undefined || names.length < former.length)
-      place.fault(path, 'its option was must be the former name of the field, or a list of them, the oldest first');
+    else if (key === undefined || names.length < former.length) place.fault(path, faultyWas);
     else if (taken !== undefined)
       place.fault(path, `its former name, ${taken}, is that of another field: rename one of them`);
-    else fields[key] = { ...field, renamed: name, ...(interimNames.length > 0 && { interimNames }) };
+    else {
+      const hidesKey = problemOfName(key, place) !== undefined;
+      const more = { ...(interimNames.length > 0 && { interimNames }), ...(hidesKey && { hidesKey }) };
+      fields[key] = { ...field, renamed: name, ...more };
+    }
   }
   return fields;
 }
+
+const faultyWas =
+  'its option was must be the former name of the field, or a list of them, the oldest first: ' +
+  'that one may be any stored key but _id and __proto__, the others are GraphQL names';
+
+const isStorable = (key: string, { path }: Place): boolean => isFieldKey(key) && (path.length > 0 || key !== '_id');
 
 function problemOfName(name: string, { path }: Place): string | undefined {
   if (!isGraphqlName(name))

@@ -10,8 +10,9 @@ interface CommonOptions {
   /** What clients should use instead. GraphiQL and code generators then mark the field as deprecated. */
   readonly deprecated?: string | undefined;
   /**
-   * The name under which documents store the field, if it was renamed. Clients may use both names. Keep the option:
-   * without it, the stored values are not found. After another rename, list all former names, the oldest first.
+   * The key under which documents store the field: a former name, which clients may still use, or any other text, such
+   * as `Flight Date`. Keep the option: without it, the stored values are not found. After another rename, list all
+   * former names, the oldest first.
    */
   readonly was?: string | readonly [string, ...string[]] | undefined;
   /** Those who may see the field; with a filter, only in the documents that match. Elsewhere it does not exist. */

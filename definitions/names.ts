@@ -1,5 +1,6 @@
 /** The GraphQL names that are generated from a collection's definition. */
 
+import { isWellFormed } from '../replica/values/value.ts';
 import type { CollectionDefinition, EnumerationDefinition, FieldDefinition, FieldDefinitions } from './definitions.ts';
 import { hasItems } from './values.ts';
 
@@ -32,17 +33,24 @@ export function renameIn(deprecated = ''): { readonly to: string; readonly isSto
 /** The names of a field in the API. A renamed one also has its former names, so clients need not change at once. */
 export const shownNames = (
   key: string,
-  { renamed, interimNames = [], deprecated }: FieldDefinition,
+  { renamed, interimNames = [], hidesKey, deprecated }: FieldDefinition & Named,
 ): readonly ShownName[] =>
   renamed === undefined
     ? [{ name: key, deprecated }]
     : [
         { name: renamed, deprecated },
         ...interimNames.map((name) => ({ name, deprecated: `Renamed again: use ${renamed}.` })),
-        { name: key, deprecated: `Renamed: use ${renamed}.` },
+        ...(hidesKey ? [] : [{ name: key, deprecated: `Renamed: use ${renamed}.` }]),
       ];
 
-type Named = Pick<FieldDefinition, 'renamed' | 'interimNames'>;
+type Named = Pick<FieldDefinition, 'renamed' | 'interimNames'> & { readonly hidesKey?: true | undefined };
+
+/** The first name that a field had in the API. The types of a map are called after it, so that no rename changes them. */
+export const firstName = (key: string, { renamed = key, interimNames = [], hidesKey }: Named): string =>
+  hidesKey ? (interimNames[0] ?? renamed) : key;
+
+/** Whether a field can be stored under a key. Those that begin with NUL stand for computed keypaths. */
+export const isFieldKey = (key: string): boolean => key !== '__proto__' && !key.startsWith('\0') && isWellFormed(key);
 
 /** The names of a field other than its key, the present one first. */
 export const laterNames = ({ renamed, interimNames = [] }: Named): readonly string[] =>
@@ -118,7 +126,7 @@ function* nestedTypeNames(
   for (const [name, field] of Object.entries(fields)) {
     const nested = innermost(field);
     if (nested.kind !== 'map') continue;
-    const nestedName = nestedType(type, name);
+    const nestedName = nestedType(type, firstName(name, field));
     const nestedPath = [...path, name];
     const suffixes = field.kind === 'map' ? ['', 'Input', 'Filter', 'Order', 'Increment'] : ['', 'Input'];
     for (const suffix of suffixes) yield [`${nestedName}${suffix}`, nestedPath.join('.')];

@@ -6,7 +6,7 @@
 import type { InputRefShape } from '@pothos/core';
 import { type ComparedType, testsOf, typesByKind } from '../../definitions/comparisons.ts';
 import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
-import { idField, nestedType, shownNames } from '../../definitions/names.ts';
+import { firstName, idField, nestedType, shownNames } from '../../definitions/names.ts';
 import { isServerSet } from '../../definitions/server-fields.ts';
 import { hasItems } from '../../definitions/values.ts';
 import { type MemberChange, takesChange } from '../../resolvers/member-operations.ts';
@@ -38,7 +38,7 @@ function inputFields(
   typeOf: (field: FieldDefinition, nested: string) => InputField['type'] | undefined,
 ): readonly InputField[] {
   return Object.entries(fields).flatMap(([key, field]) => {
-    const fieldType = typeOf(field, nestedType(type, key));
+    const fieldType = typeOf(field, nestedType(type, firstName(key, field)));
     if (fieldType === undefined) return [];
     return shownNames(key, field).map(({ name, deprecated }) => ({
       name,

@@ -3,7 +3,7 @@
 import type { FieldMap, OutputRefShape } from '@pothos/core';
 import { type ComparedType, typesByKind } from '../../definitions/comparisons.ts';
 import type { FieldDefinition } from '../../definitions/definitions.ts';
-import { idField, idsField, nestedType, shownNames } from '../../definitions/names.ts';
+import { firstName, idField, idsField, nestedType, shownNames } from '../../definitions/names.ts';
 import { hasItems, referenceIn } from '../../definitions/values.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Value } from '../../replica/values/value.ts';
@@ -33,7 +33,7 @@ export function outputFields(
   types: SharedTypes,
 ): readonly OutputField[] {
   return Object.entries(fields).flatMap(([key, field]) => {
-    const named = namedType(builder, nestedType(type, key), field, types);
+    const named = namedType(builder, nestedType(type, firstName(key, field)), field, types);
     return shownNames(key, field).map(
       (shown): OutputField => ({
         ...shown,

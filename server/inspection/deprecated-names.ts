@@ -8,7 +8,7 @@ import {
   isObjectType,
 } from 'graphql';
 import type { Definitions, FieldDefinition, FieldDefinitions } from '../../definitions/definitions.ts';
-import { capitalised, idField, idsField, nestedType, shownNames } from '../../definitions/names.ts';
+import { capitalised, firstName, idField, idsField, nestedType, shownNames } from '../../definitions/names.ts';
 import { hasItems, referenceIn } from '../../definitions/values.ts';
 import type { DeprecatedField, UseKind } from '../../resolvers/inspection.ts';
 
@@ -72,7 +72,9 @@ export class DeprecatedNames {
       this.fields.push(...shown.flatMap(({ named }) => named ?? []));
       const [item, path] = [itemOf(field), `${above}${field.renamed ?? key}.`];
       const within =
-        item.kind === 'map' ? this.#namesOf(collection, nestedType(type, key), item.fields, path) : undefined;
+        item.kind === 'map'
+          ? this.#namesOf(collection, nestedType(type, firstName(key, field)), item.fields, path)
+          : undefined;
       for (const { name, named } of shown) {
         const ofIds = referenceIn(field) ? [field.kind === 'setOf' ? idsField(name) : idField(name)] : [];
         for (const each of [name, ...ofIds]) names.set(each, { named, present: shown[0]?.named, within });
