@@ -36,6 +36,8 @@ export const limits = {
   /** The maximum of `first` and `last`, and of what a query gathers: groups, documents behind a reference. */
   pageSize: 10_000,
   orderFields: 16,
+  /** Days of all time zones whose offsets from UTC are kept: nearly three centuries, in some 15 MB. */
+  timeZoneDays: 100_000,
   /** Members of a list or keys of a map that a write may leave in one index: each is an entry, written in one turn. */
   indexEntries: 1_000,
   /** The text of a search, and its words: a long sentence. Each word is a range of the index to read. */

@@ -53,7 +53,7 @@ export const genericTypes: readonly string[] = [
   ...['StorageKind', 'VersionEntry', 'Peer', 'Replica', 'Viewer'],
   ...['LiveInsertion', 'LiveUpdate', 'LiveRemoval', 'LiveMove', 'LiveDocuments', 'LiveDocument', 'RemovalReason'],
   ...['ChangeKind', 'Change', 'TransactionEvent', 'Changes', 'RemovedDocument'],
-  ...['Computation', 'AggregateGroup', 'Aggregate', 'LiveAggregate', 'NumberAggregate', 'DecimalAggregate'],
+  ...['Period', 'Computation', 'AggregateGroup', 'Aggregate', 'LiveAggregate', 'NumberAggregate', 'DecimalAggregate'],
   ...['Presence', 'PresenceMember', 'SyncScope', 'SyncOperation', 'SyncEvent'],
   ...['ReplicaInspection', 'InspectedReplica', 'InspectedReplicaState', 'InspectedSecond', 'InspectedFinding'],
   ...['InspectedOperation', 'InspectedRead', 'InspectedSubscription', 'InspectedIndex'],

@@ -5,7 +5,7 @@ import { BadUserInputError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
 import type { MaybePromise } from '../replica/environment/turns.ts';
 import type { Group, GroupingDefinition } from '../replica/query/aggregates/grouping.ts';
-import { formAt } from '../replica/query/filters/fields.ts';
+import { formAt, storedPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import { type GroupsChange, groupsIn, type LiveAggregateDefinition } from '../replica/query/live/live-aggregate.ts';
 import type { LiveEvent } from '../replica/replica.ts';
@@ -13,7 +13,14 @@ import { type Json, jsonFromValue } from '../replica/values/json.ts';
 import { checkPageSize, type Resuming } from './arguments.ts';
 import type { Context } from './context.ts';
 import { checkComparedPath, checkFilter, type FilterInput, type Scope, scopeOf } from './filters.ts';
-import { type AggregateQuery, type AggregateShape, checkGroupPaths, grouped } from './groups.ts';
+import {
+  type AggregateQuery,
+  type AggregateShape,
+  checkGroupPaths,
+  checkPeriods,
+  grouped,
+  type PeriodArguments,
+} from './groups.ts';
 import { OpenLiveSource, prepare, waitForAfter } from './live.ts';
 import { openCollection } from './open-collections.ts';
 import { checkSearch, type SearchArgument } from './search.ts';
@@ -22,7 +29,7 @@ import { Source } from './streams.ts';
 /** Exactly one member is set, as the schema declares it @oneOf. */
 export type ComputationInput = Readonly<Partial<Record<GroupingDefinition['compute'][number]['kind'], string | null>>>;
 
-export interface AggregateArguments extends SearchArgument {
+export interface AggregateArguments extends SearchArgument, PeriodArguments {
   readonly collection: string;
   readonly where?: FilterInput | null | undefined;
   readonly groupBy?: readonly string[] | null | undefined;
@@ -105,13 +112,17 @@ export const removedKeys = (event: LiveAggregateShape): readonly (readonly Json[
   event.change.removed.map(groupKey);
 
 /** @throws {BadUserInputError} */
-function checkGrouping({ groupBy, compute }: AggregateArguments, scope: Scope): GroupingDefinition {
+function checkGrouping(args: AggregateArguments, scope: Scope): GroupingDefinition {
+  const { groupBy, compute } = args;
   for (const [argument, list] of Object.entries({ groupBy, compute })) {
     if ((list?.length ?? 0) <= limits.orderFields) continue;
     throw new BadUserInputError(argument, `may have at most ${limits.orderFields} members`);
   }
+  const paths = (groupBy ?? []).map((text, index) => checkComparedPath(text, `groupBy.${index}`, scope));
+  const fields = paths.map((path) => scope.fieldAt(storedPath(path)));
   return {
-    groupBy: checkGroupPaths((groupBy ?? []).map((text, index) => checkComparedPath(text, `groupBy.${index}`, scope))),
+    groupBy: checkGroupPaths(paths),
+    periods: checkPeriods(args, fields),
     compute: (compute ?? []).map((input, index) => computationOf(input, `compute.${index}`, scope)),
   };
 }

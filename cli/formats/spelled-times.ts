@@ -1,4 +1,6 @@
 /** Days and times as spreadsheets write them: `28.02.2026`, `2/28/26 1:05 PM`, `28-Feb-2026`. */
+import { invariant } from '../../common/invariant.ts';
+import { dayMilliseconds, timeZoneNamed } from '../../replica/values/time-zones.ts';
 import { dayFrom, instantFrom, lacksZone } from '../../replica/values/times.ts';
 import { type DateOrder, Doubt, type Notation, shown } from '../client/notation.ts';
 
@@ -105,42 +107,17 @@ export function instantIn(text: string, notation: Notation): string | Doubt | un
   }
   if (isOffset(timeZone)) return instantFrom(`${local}${timeZone}`);
   const onClock = Date.parse(instantFrom(`${local}Z`) ?? '');
-  const [before, after] = [
-    offsetAt(onClock - dayMilliseconds, timeZone),
-    offsetAt(onClock + dayMilliseconds, timeZone),
-  ];
+  const zone = timeZoneNamed(timeZone);
+  invariant(zone !== undefined, 'the time zone of a notation has been checked');
+  const [before, after] = [zone.offsetAt(onClock - dayMilliseconds), zone.offsetAt(onClock + dayMilliseconds)];
   const fitting =
-    before === after ? [before] : [before, after].filter((offset) => offsetAt(onClock - offset, timeZone) === offset);
+    before === after ? [before] : [before, after].filter((offset) => zone.offsetAt(onClock - offset) === offset);
   const read = new Date(onClock - (fitting[0] ?? before)).toISOString();
   if (fitting.length !== 1)
     warn?.('clocks', `the clocks of ${timeZone} skip or repeat ${shown(text)}: it is read as ${read}`);
   return read;
 }
 
-const dayMilliseconds = 86_400_000;
-
 const isOffset = (zone: string): boolean => /^(?:Z|UTC|[+-](?:[01]\d|2[0-3])(?::?[0-5]\d)?)$/i.test(zone);
 
-/** A run has one zone, and a format takes long to make. */
-let format: { readonly timeZone: string; readonly offsets: Intl.DateTimeFormat } | undefined;
-
-/** How far the clocks of a zone are ahead of UTC, in milliseconds. @throws {RangeError} there is no such zone */
-function offsetAt(milliseconds: number, timeZone: string): number {
-  if (format?.timeZone !== timeZone) {
-    format = { timeZone, offsets: new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' }) };
-  }
-  const [, sign, hours = 0, minutes = 0, seconds = 0] =
-    /GMT([+-])(\d\d):(\d\d)(?::(\d\d))?/.exec(format.offsets.format(milliseconds)) ?? [];
-  return (sign === '-' ? -1000 : 1000) * (Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds));
-}
-
-/** Abbreviations such as IST and BST stand for several zones, so they do not count. */
-export function isTimeZone(name: string): boolean {
-  if (isOffset(name)) return true;
-  try {
-    offsetAt(0, name);
-    return name.includes('/') || /^gmt$/i.test(name);
-  } catch {
-    return false;
-  }
-}
+export const isTimeZone = (name: string): boolean => isOffset(name) || timeZoneNamed(name) !== undefined;

@@ -11,7 +11,14 @@ import { membersPath } from '../../replica/query/members.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import type { Value } from '../../replica/values/value.ts';
 import { checkPageSize } from '../arguments.ts';
-import { type AggregateQuery, type AggregateShape, checkGroupPaths, grouped } from '../groups.ts';
+import {
+  type AggregateQuery,
+  type AggregateShape,
+  checkGroupPaths,
+  checkPeriods,
+  grouped,
+  type PeriodArguments,
+} from '../groups.ts';
 import { checkSearch, type SearchArgument } from '../search.ts';
 import type { Info } from '../selection.ts';
 import { isSelected, selectedFields } from '../selection.ts';
@@ -40,7 +47,7 @@ export const groupedValue = (field: FieldDefinition): FieldDefinition => (hasIte
 const groupPath = (name: string, field: FieldDefinition | undefined): Path =>
   sortedPath(hasItems(field) ? membersPath([name]) : [name], innermostKind(field));
 
-export interface TypedAggregateArguments extends SearchArgument {
+export interface TypedAggregateArguments extends SearchArgument, PeriodArguments {
   readonly where?: TypedInput | null | undefined;
   readonly groupBy?: readonly string[] | null | undefined;
   readonly first?: number | null | undefined;
@@ -56,21 +63,24 @@ export interface TypedGroup {
 export function typedAggregates(definition: CollectionDefinition) {
   /** @param lists the fields in which the client gets groups */
   const queryOf = (
-    { groupBy, first }: TypedAggregateArguments,
+    args: TypedAggregateArguments,
     info: Info,
     lists: readonly string[],
     filter: Filter | undefined,
-  ): AggregateQuery => ({
-    collection: definition.name,
-    filter,
-    first: checkPageSize(first, 'first'),
-    definition: {
-      groupBy: checkGroupPaths(
-        Array.from(new Set(groupBy), (name) => groupPath(name, fieldAt(definition.fields, name))),
-      ),
-      compute: computationsIn(definition, info, lists),
-    },
-  });
+  ): AggregateQuery => {
+    const names = [...new Set(args.groupBy)];
+    const fields = names.map((name) => fieldAt(definition.fields, name));
+    return {
+      collection: definition.name,
+      filter,
+      first: checkPageSize(args.first, 'first'),
+      definition: {
+        groupBy: checkGroupPaths(names.map((name, place) => groupPath(name, fields[place]))),
+        periods: checkPeriods(args, fields),
+        compute: computationsIn(definition, info, lists),
+      },
+    };
+  };
   function* groupsOf(args: TypedAggregateArguments, context: SharedContext, info: Info): Steps<AggregateShape> {
     const addSearch = checkSearch(definition.name, args, context);
     const filter = yield* typedFilter(definition, args.where, context);

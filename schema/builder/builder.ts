@@ -5,6 +5,7 @@ import type { Principal } from '../../access/principal.ts';
 import type { FieldVariant } from '../../replica/crdt/document.ts';
 import type { WriteStrategy } from '../../replica/crdt/writes.ts';
 import type { Member, RoomEvent } from '../../replica/presence/room.ts';
+import type { Period } from '../../replica/query/aggregates/periods.ts';
 import type { RemovalReason } from '../../replica/query/live/removal-reason.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { LoggedChange, LoggedTransaction } from '../../replica/replica.ts';
@@ -48,6 +49,7 @@ export interface ApiTypes {
     CausalToken: Same<string>;
     Direction: Same<'ASC' | 'DESC'>;
     QueryMode: Same<QueryMode>;
+    Period: Same<Period['unit']>;
     WriteStrategy: Same<WriteStrategy>;
     StoreAs: Same<'REGISTER' | 'MAP'>;
     FieldType: Same<FieldVariant['type']>;

@@ -2,6 +2,7 @@
 
 import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
 import { shownNames } from '../../definitions/names.ts';
+import { hasTimes } from '../../resolvers/groups.ts';
 import {
   groupedValue,
   isExact,
@@ -15,7 +16,7 @@ import {
 import { typedSubscriptions } from '../../resolvers/typed/subscriptions.ts';
 import { type Arguments, resumeArgument } from '../builder/arguments.ts';
 import type { Builder } from '../builder/builder.ts';
-import { addAggregate, addLiveAggregate, aggregateDescriptions } from '../types/aggregate.ts';
+import { addAggregate, addLiveAggregate, aggregateDescriptions, periodArguments } from '../types/aggregate.ts';
 import { fieldValues } from './document.ts';
 import { fieldDescription } from './field-descriptions.ts';
 import { selectingArguments } from './references.ts';
@@ -32,6 +33,7 @@ export function addTypedAggregates(builder: Builder, definition: CollectionDefin
   const args = (arg: Arguments) => ({
     ...selectingArguments(arg, types.of(name)),
     ...(groupField && { groupBy: arg({ type: [groupField], description: aggregateDescriptions.groupBy }) }),
+    ...(groupable.some(([, field]) => hasTimes(field)) && periodArguments(arg)),
     first: arg.int({ description: aggregateDescriptions.first }),
   });
 

@@ -32,6 +32,16 @@ const computationDescriptions = {
 } as const;
 
 export function addAggregates(builder: Builder): void {
+  builder.enumType('Period', {
+    description: 'A span of the calendar by which to group.',
+    values: {
+      DAY: { description: 'From midnight.' },
+      WEEK: { description: 'From Monday.' },
+      MONTH: { description: 'From its first day.' },
+      YEAR: { description: 'From January 1.' },
+    },
+  });
+
   builder.inputType('Computation', {
     description:
       'Each of the paths that are numbers there; others are left out. Integers of any size are exact, sums are the same to the last bit on every replica.',
@@ -121,11 +131,17 @@ export function addAggregates(builder: Builder): void {
   }));
 }
 
+export const periodArguments = (arg: Arguments) => ({
+  period: arg({ type: 'Period', description: 'Groups the times in `groupBy` by period. The key is its start.' }),
+  timeZone: arg.string({ description: 'The IANA time zone of `period`. UTC by default.' }),
+});
+
 const aggregateArguments = (arg: Arguments) => ({
   collection: collectionArgument(arg),
   where: arg({ type: 'Filter', description: argumentDescriptions.where }),
   search: searchArgument(arg),
   groupBy: arg.stringList({ description: `Keypaths. ${aggregateDescriptions.groupBy}` }),
+  ...periodArguments(arg),
   compute: arg({ type: ['Computation'], description: 'What to compute for each group, besides the count.' }),
   first: arg.int({ description: aggregateDescriptions.first }),
 });

@@ -75,6 +75,7 @@ const values = {
   day: ['2026-01-31', '2027-05-01'],
   at: ['2026-01-31T10:00:00.000Z', '2026-01-31T12:00:00+03:00'],
 };
+const zones = ['UTC', 'Pacific/Kiritimati', 'Pacific/Honolulu', 'Nowhere/Known'];
 const guarded = { secret: ['pump', 'key'], pay: [10, 20] };
 const others: Choices = {
   extra: [{ a: { b: 1 } }, { c: [1, null] }, 'text', { $int64: '9007199254740993' }],
@@ -271,8 +272,10 @@ export class World {
 
   #aggregate(selection: string): string {
     const by = this.#random.pick(['', 'status', 'tags', 'price, isUrgent', 'project', 'size', 'pay', 'tags, labels']);
-    return `($where: TaskFilter, $search: String, $first: Int) { live: tasksAggregate(where: $where, search: $search, first: $first, groupBy: [${by}]) { ${selection} } }
-      fragment G on TasksAggregateGroup { count key { status tags price isUrgent project size pay } weight { sum avg } price { sum } big { min max } votes { max } }`;
+    const period = `period: ${this.#random.pick(['DAY', 'WEEK', 'YEAR'])}, timeZone: "${this.#random.pick(zones)}"`;
+    const groups = this.#random.chance(0.3) ? `groupBy: [${by} at day], ${period}` : `groupBy: [${by}]`;
+    return `($where: TaskFilter, $search: String, $first: Int) { live: tasksAggregate(where: $where, search: $search, first: $first, ${groups}) { ${selection} } }
+      fragment G on TasksAggregateGroup { count key { status tags price isUrgent project size pay at day } weight { sum avg } price { sum } big { min max } votes { max } }`;
   }
 
   #id(globalShare = 0.2): string {

@@ -14,6 +14,7 @@ import { type FieldReader, fieldReader, formAt, valueReader, withoutForm } from 
 import { isMembersPath } from '../members.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { type Accumulator, accumulatorOf, type ComputationKind, type Retained } from './accumulators.ts';
+import { compilePeriod, type Period } from './periods.ts';
 
 export interface Computation {
   readonly kind: ComputationKind;
@@ -29,6 +30,8 @@ export interface GroupingDefinition {
    * D23. At most one is a keypath of members. A document is in the group of each, or without any in that of null.
    */
   readonly groupBy: readonly Path[];
+  /** By the places in `groupBy`. Where there is one, a time counts as the beginning of its period. */
+  readonly periods?: readonly (Period | undefined)[] | undefined;
   readonly compute: readonly Computation[];
 }
 
@@ -89,6 +92,8 @@ export class Grouping {
   readonly #ranks: readonly FieldReader[];
   /** Undefined if ranks are the keys. */
   readonly #keys: readonly FieldReader[] | undefined;
+  /** By the places in `groupBy`. */
+  readonly #periods: readonly (((value: Value) => Value) | undefined)[];
   /** The place of the keypath of members; -1 if there is none. */
   readonly #several: number;
   readonly #computations: readonly { readonly read: FieldReader; readonly begin: () => Accumulator }[];
@@ -98,12 +103,20 @@ export class Grouping {
 
   /** @param mayShrink whether documents will be removed */
   constructor(definition: GroupingDefinition, mayShrink: boolean) {
-    const { groupBy, compute } = definition;
+    const { groupBy, periods = [], compute } = definition;
     this.#definition = definition;
     this.#mayShrink = mayShrink;
     const retained = mayShrink ? this.#retained : undefined;
-    this.#ranks = groupBy.map(fieldReader);
-    this.#keys = groupBy.some(formAt) ? groupBy.map(valueReader) : undefined;
+    this.#periods = periods.map((period, place) => period && compilePeriod(period, formAt(groupBy[place] ?? [])));
+    const readers = (readerOf: (path: Path) => FieldReader) =>
+      groupBy.map((path, place): FieldReader => {
+        const beginningOf = this.#periods[place];
+        if (beginningOf === undefined) return readerOf(path);
+        const read = fieldReader(withoutForm(path));
+        return (document) => beginningOf(read(document) ?? null);
+      });
+    this.#ranks = readers(fieldReader);
+    this.#keys = groupBy.some((path, place) => formAt(path) && !periods[place]) ? readers(valueReader) : undefined;
     this.#several = groupBy.findIndex(isByMembers);
     this.#computations = compute.map(({ kind, path, isDecimal = false }) => ({
       read: valueReader(path),
@@ -147,7 +160,7 @@ export class Grouping {
    * @param values at the `readPaths` of the definition
    */
   addAlike(values: readonly (Value | undefined)[], count: number): void {
-    const rank = this.#ranks.map((_, place) => values[place] ?? null);
+    const rank = this.#ranks.map((_, place) => (this.#periods[place] ?? itself)(values[place] ?? null));
     const group = this.#opened(rank);
     this.#count(group, this.#keys && rank, count);
     this.#documents += count;
@@ -256,6 +269,8 @@ export class Grouping {
     }
   }
 }
+
+const itself = (value: Value): Value => value;
 
 const valuesOf = (readers: readonly FieldReader[], document: StoredDocument): readonly Value[] =>
   readers.map((read) => read(document) ?? null);
