@@ -20,7 +20,7 @@ export interface Cause {
   readonly needs?: string;
   /** The claims that it compares, and that the token lacks. */
   readonly missingClaims?: readonly string[];
-  readonly unsettled?: Unsettled;
+  readonly unsettled?: Unsettled | undefined;
 }
 
 /** Why one rule does not allow an action. */
@@ -79,7 +79,7 @@ export function reasonsOf({ about: { action, field }, id, allowed, rules }: Acco
   return rules.flatMap((one) => (one.failed === undefined ? [] : `${one.rule} ${problemOf(one)}`)).join('; ');
 }
 
-function problemOf(failure: Failure): string {
+export function problemOf(failure: Failure): string {
   switch (failure.failed) {
     case 'signedIn':
       return 'needs a signed-in user';

@@ -733,6 +733,25 @@ const serverLimits = /* @__PURE__ */ computed(() => ({
     /** The most for `transactions(perSecond:)`, which holds as many back. More than anybody can watch. */
     transactionsPerSecond: 100,
   },
+  /** The failed and denied requests that each replica keeps for its admin. */
+  failures: {
+    /** Equal failures share one. More than anybody reads. */
+    entries: 200,
+    /** Of their JSON, which one write carries to the replica that asks. */
+    bytes: 128 * 1_024,
+    keptMilliseconds: 24 * 60 * 60 * 1_000,
+    /** Clients choose their names, and how many root fields they ask for. Also for roles and rules. */
+    nameCharacters: 200,
+    names: 8,
+    ruleCharacters: 400,
+    /** An invalid operation is parsed once more, for its names. This much takes a fraction of a millisecond. */
+    parsedCharacters: 4_000,
+    /** Replicas look for a question once a second, and one look may be late. */
+    waitMilliseconds: 4_000,
+    lookMilliseconds: 50,
+    /** Nobody waits for an older question, even if the clocks of replicas differ. */
+    questionMilliseconds: 5 * 60 * 1_000,
+  },
   deprecations: {
     /** A crash loses the counts of this time. */
     storeMilliseconds: 60_000,

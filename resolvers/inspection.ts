@@ -99,6 +99,31 @@ export interface Deprecation extends DeprecatedField {
   readonly users: readonly UseTally[];
 }
 
+export interface Denial {
+  readonly action: string;
+  readonly field?: string | undefined;
+  readonly rules: readonly { readonly name: string; readonly text?: string | undefined; readonly problem: string }[];
+}
+
+/** Requests of one sender that have failed in the same way. It travels between replicas as JSON. */
+export interface FailedRequest
+  extends Readonly<Partial<Record<'subject' | 'address' | 'code' | 'route' | 'kind' | 'operation', string>>> {
+  readonly count: number;
+  readonly firstAtMilliseconds: number;
+  readonly lastAtMilliseconds: number;
+  readonly roles: readonly string[];
+  readonly isAdmin: boolean;
+  readonly fields: readonly string[];
+  readonly collection?: string;
+  readonly denial?: Denial;
+}
+
+export interface ReplicaFailures {
+  readonly replica: string;
+  /** Undefined if the replica has not answered. */
+  readonly requests: readonly FailedRequest[] | undefined;
+}
+
 export interface Finding {
   /** `fault`: data may be lost, or the server does not work as it should. `advice`: that may be meant. */
   readonly kind: 'good' | 'advice' | 'fault';
@@ -123,6 +148,7 @@ export interface Inspection {
   sinks(): readonly SinkReport[];
   schedules(): readonly ScheduleReport[];
   deprecations(): Promise<readonly Deprecation[]>;
+  failures(): Promise<readonly ReplicaFailures[]>;
   findings(): Promise<readonly Finding[]>;
   linkFindings(): Promise<readonly Finding[]>;
 }

@@ -24,6 +24,7 @@ import { Inspector } from './inspection/inspector.ts';
 import type { Schedule } from './jobs/schedule.ts';
 import { schedulesHandler } from './jobs/schedule-commands.ts';
 import type { AuditLog } from './operation/audit-log.ts';
+import { FailedRequests } from './operation/failed-requests.ts';
 import type { PersistedDocuments } from './operation/persisted-documents.ts';
 import { restHandler } from './rest/rest.ts';
 import { commandsHandler } from './sinks/commands.ts';
@@ -96,6 +97,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
   const secrets = configuration.compression === 'off' ? undefined : new Secrets(definitions);
   const deprecations = new Deprecations({ definitions, schema, replica, timers, logger });
   closers.push(() => deprecations.close());
+  const failures = new FailedRequests(definitions, timers.now);
   const execution: Execution = new Execution({
     schema,
     documents,
@@ -122,6 +124,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     awaited: sites.awaited,
     checkWritable: () => sinks.checkRegistered(),
     audit,
+    failures,
     logsRefusals: ['debug', 'trace'].includes(configuration.logLevel),
     viewedAs: (described) => identity.viewedAs(described),
     spending: new Spending({ budget: costs, time, elapsed, processorTime }),
@@ -132,7 +135,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     warns: isDevelopment(policy),
     slowMilliseconds: configuration.slowOperationMilliseconds,
   });
-  const inspected = { replica, execution, deprecations, schedules: jobs.schedules, links: sites.links };
+  const inspected = { replica, execution, deprecations, failures, schedules: jobs.schedules, links: sites.links };
   const inspector = new Inspector({ ...system, ...parts, ...inspected });
   closers.push(async () => inspector[Symbol.dispose]());
   return new Router({
@@ -147,6 +150,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     isSchemaPublic,
     metrics,
     audit,
+    failures,
     logger,
     elapsed,
     maximumSockets: system.maximumSockets ?? limits.sockets,

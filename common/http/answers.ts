@@ -26,7 +26,11 @@ export const errorAnswer = (code: string, message: string, details: object = {})
   body: { errors: [{ message, extensions: { code, ...details, retry: retryOf(code) } }] },
 });
 
+/** The code of the error with which a response is sent, for the list of failed requests. */
+export const errorCodes = new WeakMap<ServerResponse, unknown>();
+
 export function answerError(response: ServerResponse, code: string, message: string, details: object = {}): void {
+  errorCodes.set(response, code);
   const { status, body } = errorAnswer(code, message, details);
   answerJson(response, status, body);
 }

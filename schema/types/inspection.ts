@@ -9,6 +9,7 @@ import {
 } from '../../resolvers/inspection.ts';
 import type { Builder } from '../builder/builder.ts';
 import { deprecationType } from './inspected-deprecations.ts';
+import { failuresType } from './inspected-failures.ts';
 import { jobTypes } from './inspected-jobs.ts';
 import { queryTypes } from './inspected-queries.ts';
 
@@ -17,6 +18,7 @@ export function addInspection(builder: Builder): void {
   const { slowOperation, subscription, index } = queryTypes(builder);
   const { sink, schedule } = jobTypes(builder);
   const deprecation = deprecationType(builder);
+  const failures = failuresType(builder);
 
   const type = builder.objectRef<Inspection>('ReplicaInspection').implement({
     description: 'What a replica knows of its site and of its own work.',
@@ -66,6 +68,11 @@ export function addInspection(builder: Builder): void {
         type: [deprecation],
         description: 'The deprecated fields, and their uses at all replicas. Those at others come up to a minute late.',
         resolve: (inspection) => inspection.deprecations(),
+      }),
+      failures: t.field({
+        type: [failures],
+        description: 'Failed and denied requests: at this replica, then at the others. Each request asks them anew.',
+        resolve: (inspection) => inspection.failures(),
       }),
       findings: t.field({
         type: [finding],

@@ -18,6 +18,7 @@ import type { AuditLog } from '../operation/audit-log.ts';
 import { tokensOf } from '../operation/causality.ts';
 import { earlierIn, earlierWriteOf } from '../operation/earlier.ts';
 import { withExactVariables } from '../operation/exact-variables.ts';
+import type { FailedRequests } from '../operation/failed-requests.ts';
 import { publicError, requestError } from '../operation/graphql-errors.ts';
 import { checkLargeVariables } from '../operation/large-variables.ts';
 import { type Operation, Operations } from '../operation/operation-cache.ts';
@@ -59,6 +60,7 @@ export interface ExecutionOptions extends RunnerOptions, ExplainerOptions, Trial
   /** Counts the deprecated fields that a request names. */
   readonly deprecations?: { count(operation: Operation, request: OperationRequest): void };
   readonly audit?: AuditLog | undefined;
+  readonly failures?: FailedRequests;
   /** Whether the log takes debug lines, which say why rules have refused a write. */
   readonly logsRefusals?: boolean;
   /** Undefined if tracing is off. */
@@ -145,6 +147,7 @@ export class Execution {
     this.#options.observer.finished('invalid', codeOf(result), 0);
     this.#options.tracer?.begin(undefined, request)?.end(codeOf(result));
     this.#options.audit?.operation(undefined, request, result);
+    this.#options.failures?.operation(undefined, request, result);
     return result.errors;
   }
 
@@ -153,11 +156,11 @@ export class Execution {
     const { operation, request: asked } = prepared;
     if (this.#presence.has(operation)) return this.#setPresence(operation, asked);
     const profile = this.#explainer.begin(asked);
-    const touched = this.#options.audit || this.#options.logsRefusals ? new TouchedDocuments() : undefined;
+    const isMutation = operation.definition.operation === 'mutation';
+    const touched = isMutation ? new TouchedDocuments(this.#options.audit !== undefined) : undefined;
     const trace = this.#options.tracer?.begin(operation, asked);
     // In Node 20, members after a spread take ten times as long as members before it.
     const request = { profile, trace, touched, ...asked };
-    const isMutation = operation.definition.operation === 'mutation';
     return this.#observed(
       operation,
       request,
@@ -212,7 +215,7 @@ export class Execution {
     work: () => MaybePromise<Outcome>,
     give: (outcome: Outcome | Result) => Given,
   ): Promise<Given> {
-    const { elapsed, observer, audit } = this.#options;
+    const { elapsed, observer, audit, failures } = this.#options;
     const begun = elapsed();
     this.#running += 1;
     const finished = (outcome: Outcome | Result): Given => {
@@ -222,6 +225,7 @@ export class Execution {
       const milliseconds = elapsed() - begun;
       observer.finished(operation.definition.operation, codeOf(result), milliseconds);
       audit?.operation(operation, request, result);
+      failures?.operation(operation, request, result);
       if (request.touched?.refusal) this.#logRefusal(request, request.touched.refusal);
       if (request.profile) this.#explainer.finished(operation, request.profile, milliseconds);
       request.trace?.end(codeOf(result), request.profile);
@@ -281,7 +285,7 @@ export class Execution {
 
   /** E6. */
   async #setPresence(operation: Operation, request: OperationRequest): Promise<Answer> {
-    const { elapsed, observer, audit } = this.#options;
+    const { elapsed, observer, audit, failures } = this.#options;
     const begun = elapsed();
     let result: Result;
     try {
@@ -293,6 +297,7 @@ export class Execution {
     }
     observer.finished('presence', codeOf(result), elapsed() - begun);
     if (result.errors !== undefined) audit?.operation(operation, request, result);
+    failures?.operation(operation, request, result);
     return { result, token: undefined };
   }
 

@@ -7,6 +7,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createYoga, type GraphQLParams, type Plugin } from 'graphql-yoga';
 import type { Principal } from '../../access/principal.ts';
 import { BadUserInputError } from '../../common/errors.ts';
+import { errorCodes } from '../../common/http/answers.ts';
 import type { Logger } from '../../common/logger.ts';
 import { turns } from '../../replica/store/machine.ts';
 import { checkIntegers, jsonProblem, keepDigits } from '../../replica/values/json-text.ts';
@@ -200,6 +201,9 @@ function bodies(options: GraphQLHandlerOptions): Plugin<object, ServerContext> {
           'a GraphQL request must be sent as application/json, or with files as multipart/form-data, uncompressed';
         throw requestError(problem, 'UNSUPPORTED_MEDIA_TYPE');
       });
+    },
+    onResultProcess({ result, serverContext: { res } }) {
+      if ('errors' in result && result.errors) errorCodes.set(res, result.errors[0]?.extensions.code);
     },
   };
 }

@@ -6,7 +6,7 @@ import type { GraphQLSchema } from 'graphql';
 import { anonymous, type Principal } from '../../access/principal.ts';
 import { hiddenMessage, StoreUnavailableError, TidelineError, UnauthenticatedError } from '../../common/errors.ts';
 import { heapBytes } from '../../common/heap.ts';
-import { answerError, answerThrown } from '../../common/http/answers.ts';
+import { answerError, answerThrown, errorCodes } from '../../common/http/answers.ts';
 import { limits } from '../../common/limits.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
@@ -15,6 +15,7 @@ import type { Replica } from '../../replica/replica.ts';
 import { consoleHandler } from '../console/console.ts';
 import { graphiqlHandler } from '../graphiql/graphiql.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
+import type { FailedRequests } from '../operation/failed-requests.ts';
 import { healthOf } from '../telemetry/health.ts';
 import { type Sender, senderOf } from '../traffic/clients.ts';
 import { LeastRate, type Pace } from '../traffic/least-rate.ts';
@@ -64,12 +65,18 @@ export interface RouterOptions
   /** Whether everybody may open GraphiQL; otherwise the admin alone. */
   readonly isSchemaPublic: boolean;
   readonly audit: AuditLog | undefined;
+  readonly failures: FailedRequests;
   readonly maximumSockets: number;
   readonly pace: Pace | undefined;
   /** Whether the replica serves requests. */
   isReady(): boolean;
   /** What a new spoke waits for, or why the settings do not fit its site. */
   linkProblem(): string | undefined;
+}
+
+/** Who has sent a request: nobody, until its token is verified. */
+interface Identified {
+  principal: Principal;
 }
 
 export class Router {
@@ -142,11 +149,13 @@ export class Router {
     const isResolved = resolveTarget(request);
     const pathname = pathOf(request);
     const route = this.#routes.find((route) => matches(route, pathname, request)) ?? this.#notFound;
+    const identified: Identified = { principal: anonymous };
     // `on` is cheaper than `once`, and the event comes only once.
     const exchange = this.#leastRate.begin(request, response);
     response.on('close', () => {
       this.#leastRate.end(exchange);
       metrics.requested(route.label, response.statusCode, elapsed() - begun);
+      this.#noteFailure(route, request, response, identified);
     });
     closeWithConnection(response);
     if (this.#isDraining) response.shouldKeepAlive = false;
@@ -158,19 +167,27 @@ export class Router {
       else answerError(response, 'INTERNAL_SERVER_ERROR', hiddenMessage);
     };
     try {
-      if (isResolved) this.#check(route, request, response)?.catch(failed);
+      if (isResolved) this.#check(route, request, response, identified)?.catch(failed);
       else answerError(response, 'BAD_REQUEST', unresolved);
     } catch (error) {
       failed(error);
     }
   }
 
+  /** Paths that lead nowhere, and probes, would only be noise in the list. */
+  #noteFailure(route: Route, request: IncomingMessage, response: ServerResponse, { principal }: Identified): void {
+    const code = errorCodes.get(response) ?? (response.statusCode < 400 ? undefined : `HTTP_${response.statusCode}`);
+    if (code === undefined || route === this.#notFound || route.identity === 'probe') return;
+    const sender = { principal, address: clientAddress(request, this.#policy), traceHeaders: request.headers };
+    this.#options.failures.request(sender, `${request.method} ${route.label}`, String(code));
+  }
+
   /** Checks the host and origin of a request, answers a preflight, and passes the others on. */
-  #check(route: Route, request: IncomingMessage, response: ServerResponse): MaybePromise<void> {
+  #check(route: Route, request: IncomingMessage, response: ServerResponse, identified: Identified): MaybePromise<void> {
     const policy = this.#policy;
     const refused = refusal(request, policy);
     if ('writesHeaders' in route && refused === undefined && !this.#isClosing) {
-      return this.#identify(route, request, response, accessHeaders(request, policy));
+      return this.#identify(route, request, response, accessHeaders(request, policy), identified);
     }
     setHeaders(response, pageHeaders);
     if (route.identity === 'probe') return route.answer(request, response);
@@ -180,7 +197,8 @@ export class Router {
     if (answerCors(request, response, policy)) return;
     if (route.identity !== 'client' && route.identity !== 'admin') return route.answer(request, response);
     const crossSite = route.refusesCrossSite && crossSiteRefusal(request, policy);
-    return crossSite ? this.#refuse(request, response, crossSite) : this.#identify(route, request, response, []);
+    if (crossSite) return this.#refuse(request, response, crossSite);
+    return this.#identify(route, request, response, [], identified);
   }
 
   /**
@@ -193,6 +211,7 @@ export class Router {
     request: IncomingMessage,
     response: ServerResponse,
     headers: HeaderList,
+    identified: Identified,
   ): MaybePromise<void> {
     const { identity, costs, audit, logger } = this.#options;
     const refuse = (error: unknown, sender?: Sender) => {
@@ -214,6 +233,7 @@ export class Router {
       return route.answer(request, response, sender, headers);
     };
     const admit = (principal: Principal) => {
+      identified.principal = principal;
       const sender = senderOf(principal, clientAddress(request, this.#policy));
       return this.#slowdown.before(sender.client)?.then(() => begin(sender)) ?? begin(sender);
     };
@@ -282,6 +302,8 @@ export class Router {
     if (!isResolved) refuseUpgrade(socket, 400, unresolved);
     else if (refused !== undefined) {
       this.#logRefusal(request, refused);
+      const sender = { principal: anonymous, address: clientAddress(request, this.#policy) };
+      this.#options.failures.request(sender, 'WebSocket', 'FORBIDDEN');
       refuseUpgrade(socket, 403, refused.problem);
     } else if (webSockets === undefined) {
       refuseUpgrade(socket, 404, `WebSockets are at ${routes.flatMap(({ listedAs }) => listedAs ?? []).join(' and ')}`);

@@ -23,8 +23,9 @@ import { diagnose, type Examined, judgeReplica } from './diagnosis.ts';
 import { judgeDuplicates, judgeLinks } from './link-findings.ts';
 import { openSubscriptions } from './open-subscriptions.ts';
 import { release } from './release.ts';
+import { SiteFailures, type SiteFailuresOptions } from './site-failures.ts';
 
-export interface InspectorOptions {
+export interface InspectorOptions extends SiteFailuresOptions {
   readonly configuration: Examined;
   readonly definitions: Definitions;
   readonly schema: GraphQLSchema;
@@ -43,6 +44,7 @@ export interface InspectorOptions {
 export class Inspector implements Inspection, Disposable {
   readonly #options: InspectorOptions;
   readonly #activity: Activity;
+  readonly #failures: SiteFailures;
   /** Those who ask meanwhile share it, and its connection to Redis. */
   #diagnosis: Promise<readonly Finding[]> | undefined;
 
@@ -54,6 +56,8 @@ export class Inspector implements Inspection, Disposable {
     };
     this.#options = options;
     this.#activity = new Activity({ timers, elapsed, totals });
+    this.#failures = new SiteFailures(options);
+    this.#activity.watch(() => this.#failures.answer());
   }
 
   /** Call it for each query and mutation. */
@@ -149,6 +153,10 @@ export class Inspector implements Inspection, Disposable {
 
   deprecations() {
     return this.#options.deprecations.list();
+  }
+
+  failures() {
+    return this.#failures.list(this.members());
   }
 
   async findings(): Promise<readonly Finding[]> {

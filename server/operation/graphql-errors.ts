@@ -2,6 +2,7 @@
  * Makes errors safe for clients: ours keep their codes, GraphQL's get the customary ones, and all others are hidden.
  */
 import { GraphQLError, type GraphQLErrorOptions, Kind } from 'graphql';
+import { type Refusal, refusalIn } from '../../access/refusals.ts';
 import { hiddenMessage, retryOf, TidelineError, withoutStack } from '../../common/errors.ts';
 import type { Logger } from '../../common/logger.ts';
 import { placeInVariable } from '../../schema/graphql-versions.ts';
@@ -55,6 +56,17 @@ function variableOf({ nodes, message }: GraphQLError): string | undefined {
 export const isStackOverflow = (error: unknown): boolean =>
   error instanceof RangeError && error.message === 'Maximum call stack size exceeded';
 
+const refusals = new WeakMap<GraphQLError, Refusal>();
+
+/** The operator's account of a public error that access rules have caused. */
+export const refusalBehind = (error: GraphQLError): Refusal | undefined => refusals.get(error);
+
+function causedBy(cause: TidelineError, shown: GraphQLError): GraphQLError {
+  const refusal = refusalIn(cause);
+  if (refusal !== undefined) refusals.set(shown, refusal);
+  return shown;
+}
+
 /**
  * The error as the client sees it. An error that was not thrown on purpose is logged, and becomes `Unexpected error`.
  * Idempotent.
@@ -72,12 +84,12 @@ export function publicError(error: unknown, logger: Logger): GraphQLError {
       logger.error({ err: error }, 'a request failed unexpectedly');
       return requestError(hiddenMessage, 'INTERNAL_SERVER_ERROR');
     }
-    return clientError(shorten(known.message), { extensions: { code: known.code, ...known.details } });
+    return causedBy(known, clientError(shorten(known.message), { extensions: { code: known.code, ...known.details } }));
   }
   const { message, nodes, source, positions, path, extensions } = error;
   const visible = (text: string, fields: object) =>
     clientError(text, { nodes, source, positions, path, extensions: { ...fields } });
-  if (known !== undefined) return visible(shorten(message), { code: known.code, ...known.details });
+  if (known !== undefined) return causedBy(known, visible(shorten(message), { code: known.code, ...known.details }));
   if (!isGraphQLError(root)) {
     logger.error({ err: root, path }, 'a resolver failed unexpectedly');
     return visible(hiddenMessage, { code: 'INTERNAL_SERVER_ERROR' });

@@ -64,5 +64,5 @@ function withoutValues(schema: GraphQLSchema, { document, definition }: Operatio
 export const keyOf = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 16);
 
 /** Through bytes, as a part of a text keeps the whole of it in memory. */
-const cut = (text: string, characters: number): string =>
+export const cut = (text: string, characters: number): string =>
   Buffer.from(text.length > characters ? `${text.slice(0, characters - 1)}…` : text).toString();

@@ -40,7 +40,7 @@ export interface OperationRequest {
   readonly mustRemove?: boolean | undefined;
   /** Set in the batch of a device. */
   readonly chain?: MutationChain | undefined;
-  /** Set while a mutation runs, if there is an audit log or a debug log. */
+  /** Set while a mutation runs. */
   readonly touched?: TouchedDocuments | undefined;
   /** Set while the operation runs. */
   readonly profile?: Profile | undefined;

@@ -3,15 +3,20 @@ import { limits } from '../../common/limits.ts';
 
 /** The documents to which an operation writes. Its requests may run again at the commit, and may then add others. */
 export class TouchedDocuments {
-  readonly #ids = new Map<string, Set<string>>();
+  readonly #ids: Map<string, Set<string>> | undefined;
   /** The number of listed documents, and how often a document was left out. */
   #listed = 0;
   #more = 0;
   /** The last one: a refusal that throws ends the operation. */
   #refusal: Refusal | undefined;
 
+  /** @param listsIds false without an audit log: only a refusal is kept then */
+  constructor(listsIds = true) {
+    this.#ids = listsIds ? new Map() : undefined;
+  }
+
   add(collection: string, id: string): void {
-    if (this.#ids.get(collection)?.has(id)) return;
+    if (this.#ids === undefined || this.#ids.get(collection)?.has(id)) return;
     if (this.#listed >= limits.auditedDocuments) {
       this.#more += 1;
       return;
@@ -31,7 +36,7 @@ export class TouchedDocuments {
   }
 
   get members(): object {
-    if (this.#listed === 0) return {};
+    if (this.#ids === undefined || this.#listed === 0) return {};
     const documents = Object.fromEntries(Array.from(this.#ids, ([collection, ids]) => [collection, [...ids]]));
     return {
       documents,

@@ -5,7 +5,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { GraphQLError } from 'graphql';
 import { BadUserInputError, statusByCode } from '../../common/errors.ts';
-import { answerError, answerJson, answerThrown } from '../../common/http/answers.ts';
+import { answerError, answerJson, answerThrown, errorCodes } from '../../common/http/answers.ts';
 import { canonicalJson } from '../../replica/values/canonical-json.ts';
 import { type GraphQLHandler, type GraphQLHandlerOptions, requestOf, roomFor } from '../http/graphql-http.ts';
 import { isJsonPost } from '../http/json-post.ts';
@@ -91,6 +91,7 @@ async function answerPost(
     ...(errors === undefined && operation !== undefined ? endpoint.answerFor(result.data, operation) : { errors }),
     ...(idempotency && { extensions: { idempotency } }),
   };
+  if (errors !== undefined) errorCodes.set(response, errors[0]?.extensions.code);
   const status = errors === undefined ? 200 : Math.max(...errors.map(statusOf));
   await send(
     response,

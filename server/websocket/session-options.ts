@@ -3,6 +3,7 @@ import type { Presence } from '../../replica/presence/presence.ts';
 import type { Execution } from '../execution/execution.ts';
 import type { Identity } from '../identity/identity.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
+import type { FailedRequests } from '../operation/failed-requests.ts';
 import type { Admissions } from '../subscriptions/admissions.ts';
 import type { ClientBudget } from '../traffic/client-budget.ts';
 import type { ClientShares } from '../traffic/client-shares.ts';
@@ -22,6 +23,7 @@ export interface SessionServices {
   readonly presence: Presence;
   readonly identity: Identity;
   readonly audit: AuditLog | undefined;
+  readonly failures: FailedRequests;
   readonly logger: Logger;
   readonly socketBuffers: SocketBuffers;
   readonly costs: ClientBudget;

@@ -11,11 +11,10 @@ import { anonymous, type Principal } from '../../access/principal.ts';
 import { StoreUnavailableError, UnauthenticatedError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Visitor } from '../../replica/presence/visitor.ts';
-import { checkIntegers, hasManyDigits, jsonProblem, keepDigits } from '../../replica/values/json-text.ts';
+import { checkIntegers, hasManyDigits, keepDigits } from '../../replica/values/json-text.ts';
 import { hasEvents } from '../execution/watched-queries.ts';
 import type { Holder } from '../identity/identity.ts';
 import { isStackOverflow, publicError, requestError } from '../operation/graphql-errors.ts';
-import { costOfText } from '../operation/operation-cost.ts';
 import { Prepared } from '../operation/request.ts';
 import { codeOf, type Result, type SecretFinder } from '../operation/result.ts';
 import { Connection } from '../subscriptions/connection.ts';
@@ -34,6 +33,7 @@ import {
   withQuery,
 } from './messages.ts';
 import { serviceRestart, tryAgainLater, WebSocketOutlet } from './outlet.ts';
+import { noteFailure, refusalOf } from './refusals.ts';
 import type { SessionOptions } from './session-options.ts';
 import { SignsOfLife } from './signs-of-life.ts';
 
@@ -143,7 +143,7 @@ export class WebSocketSession implements Holder, Dismissible {
   received(message: string): Promise<void> {
     // The connection is closing, so a response could not be sent.
     if (!this.outlet.isOpen || this.#isDismissed) return Promise.resolve();
-    const refusal = this.#refusalOf(message);
+    const refusal = refusalOf(message, this, this.#options);
     if (refusal !== undefined) {
       this.#refuse(message, refusal);
       return Promise.resolve();
@@ -155,21 +155,6 @@ export class WebSocketSession implements Holder, Dismissible {
     const text = isPersisted ? withQuery(message) : message;
     if ((isPersisted || mayHaveEvents(message)) && this.#hasBegun(text)) return Promise.resolve();
     return this.handle?.(text) ?? Promise.resolve();
-  }
-
-  /** Why a message is not parsed. */
-  #refusalOf(message: string): GraphQLError | undefined {
-    const { costs, logger, audit, address } = this.#options;
-    if (message.length > limits.smallBodyBytes) {
-      try {
-        costs.spend(this.client, costOfText(message.length));
-      } catch (error) {
-        audit?.refused({ principal: this.principal, address }, 'RATE_LIMITED');
-        return publicError(error, logger);
-      }
-    }
-    const problem = jsonProblem(message);
-    return problem === undefined ? undefined : requestError(problem, 'BAD_REQUEST');
   }
 
   /** Handles a rejection of `received`. */
@@ -187,6 +172,7 @@ export class WebSocketSession implements Holder, Dismissible {
    * the connection.
    */
   #refuse(message: string, refusal: GraphQLError): void {
+    noteFailure(this.#options, this.principal, refusal.extensions.code);
     const id = subscribedId(message);
     if (id === undefined || !this.context?.acknowledged || id in this.context.subscriptions) {
       this.outlet.close(CloseCode.BadRequest, refusal.message);
@@ -210,6 +196,7 @@ export class WebSocketSession implements Holder, Dismissible {
     if (!this.#belongsTo(clientOf(principal, this.#options.address))) {
       this.#options.limited();
       this.#options.audit?.refused({ principal, address: this.#options.address }, 'RATE_LIMITED');
+      noteFailure(this.#options, principal, 'RATE_LIMITED');
       this.outlet.close(tryAgainLater, 'you have too many connections open here: close some');
       return false;
     }
@@ -251,7 +238,8 @@ export class WebSocketSession implements Holder, Dismissible {
   }
 
   /** The token no longer counts, or never did. Clients connect again after 4403, but not after 4401. */
-  refused({ message, isExpired }: UnauthenticatedError): void {
+  refused({ code, message, isExpired }: UnauthenticatedError): void {
+    if (this.outlet.isOpen) noteFailure(this.#options, this.principal, code);
     this.outlet.close(isExpired ? CloseCode.Forbidden : CloseCode.Unauthorized, message);
   }
 
@@ -363,19 +351,24 @@ export class WebSocketSession implements Holder, Dismissible {
     }
   }
 
+  #failed(error: GraphQLError): Asked {
+    noteFailure(this.#options, this.principal, error.extensions.code);
+    return [error];
+  }
+
   #prepare(id: string, payload: SubscribePayload): Asked {
     const { execution, logger, address, isClosing } = this.#options;
     if (isClosing()) return [requestError('this server is shutting down', 'STORE_UNAVAILABLE')];
     if (this.#executed.size + this.#connection.size >= limits.subscriptionsPerSocket) {
       const problem = `a connection may run ${limits.subscriptionsPerSocket} operations at once: open another, or complete some`;
-      return [requestError(problem, 'BAD_REQUEST')];
+      return this.#failed(requestError(problem, 'BAD_REQUEST'));
     }
     const text = this.#withManyDigits ?? '';
     this.#withManyDigits = undefined;
     try {
       checkIntegers(text, '', ['payload', 'variables']);
     } catch (error) {
-      return [publicError(error, logger)];
+      return this.#failed(publicError(error, logger));
     }
     keepDigits({ payload }, text);
     const { query, operationName, variables, extensions } = payload;

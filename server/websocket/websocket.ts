@@ -82,7 +82,7 @@ export class WebSockets {
 
   /** Upgrades an accepted request to a WebSocket. */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer, client: Upgraded): void {
-    const { admissions, maximumSockets, limited, audit } = this.#options;
+    const { admissions, maximumSockets, limited, audit, failures } = this.#options;
     const sender = clientOf(anonymous, client.address);
     if (this.#turnsAway(socket)) return;
     if (this.#server.clients.size + this.#handshakes.waiting >= maximumSockets) {
@@ -92,6 +92,7 @@ export class WebSockets {
     if (!this.#shares.hasRoom(sender)) {
       limited();
       audit?.refused({ principal: anonymous, address: client.address }, 'RATE_LIMITED');
+      failures.request({ principal: anonymous, address: client.address }, 'WebSocket', 'RATE_LIMITED');
       refuseUpgrade(socket, 429, 'too many connections from this address');
       return;
     }

@@ -1,0 +1,30 @@
+/** What a session refuses before an operation has begun. */
+import type { GraphQLError } from 'graphql';
+import type { Principal } from '../../access/principal.ts';
+import { limits } from '../../common/limits.ts';
+import { jsonProblem } from '../../replica/values/json-text.ts';
+import { publicError, requestError } from '../operation/graphql-errors.ts';
+import { costOfText } from '../operation/operation-cost.ts';
+import type { Sender } from '../traffic/clients.ts';
+import type { SessionOptions } from './session-options.ts';
+
+/** Why a message is not parsed. */
+export function refusalOf(
+  message: string,
+  { principal, client }: Pick<Sender, 'principal' | 'client'>,
+  { costs, logger, audit, address }: SessionOptions,
+): GraphQLError | undefined {
+  if (message.length > limits.smallBodyBytes) {
+    try {
+      costs.spend(client, costOfText(message.length));
+    } catch (error) {
+      audit?.refused({ principal, address }, 'RATE_LIMITED');
+      return publicError(error, logger);
+    }
+  }
+  const problem = jsonProblem(message);
+  return problem === undefined ? undefined : requestError(problem, 'BAD_REQUEST');
+}
+
+export const noteFailure = ({ failures, address }: SessionOptions, principal: Principal, code: unknown): void =>
+  failures.request({ principal, address }, 'WebSocket', String(code));
