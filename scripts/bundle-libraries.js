@@ -16,6 +16,8 @@ export function bundleLibraries(folder) {
     ...bundle(join(folder, 'uploads/http/tus.js')),
     // AWS's SDK takes 11 MB.
     ...bundle(join(folder, 'uploads/blobs/s3.js')),
+    // The reader of workbooks takes 4 MB, most of it for other platforms.
+    ...bundle(join(folder, 'cli/formats/workbook/xlsx-libraries.js')),
     compressGraphiql(join(folder, 'server/graphiql')),
   ]);
   writeFileSync(join(folder, 'THIRD-PARTY-LICENSES.txt'), [...packageFolders].sort().map(noticeOf).join('\n\n\n'));

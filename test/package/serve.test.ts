@@ -85,6 +85,7 @@ it('The package serves GraphiQL and resumes an upload, with libraries that it co
     '@aws-sdk/client-s3',
     '@graphql-yoga/render-graphiql',
     '@opentelemetry/sdk-trace',
+    'read-excel-file',
   ]) {
     expect(licences).toContain(name);
     expect(existsSync(join(app.path, 'node_modules', name))).toBe(false);

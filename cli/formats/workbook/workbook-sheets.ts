@@ -2,14 +2,13 @@
  * The sheets of an .xlsx file. read-excel-file reads them, but gets the archive unpacked: by itself it would unpack any
  * amount, and in workers from blobs, which the console's content security policy forbids.
  */
-import { strFromU8, strToU8, type Unzipped, unzipSync, zipSync } from 'fflate';
-import readWorkbook from 'read-excel-file/universal';
 import { limits } from '../../../common/limits.ts';
 import { messageOf } from '../../client/server.ts';
 import type { Cell, Sheet } from './sheet.ts';
 import { areaOf, withAddresses, withValuesMended } from './workbook-cells.ts';
 import { formatsOf } from './workbook-formats.ts';
 import { attributeOf, tagsOf, withoutCdata } from './workbook-xml.ts';
+import { readWorkbook, strFromU8, strToU8, type Unzipped, unzipSync, zipSync } from './xlsx-libraries.ts';
 
 const tooLarge = (limit = `${limits.workbookBytes / 2 ** 20} MiB, packed or unpacked`): Error =>
   new Error(`a workbook may have ${limit}: save the sheet as CSV, which may have any size`);
