@@ -1,6 +1,7 @@
 /** Checks the fields of a collection definition. */
 import { DefinitionError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
+import { isCollation } from '../replica/values/collators.ts';
 import { valueFromJson } from '../replica/values/json.ts';
 import type { Value } from '../replica/values/value.ts';
 import { asDefinition, isRecord, type Members, suggestion } from './check-conditions.ts';
@@ -34,7 +35,7 @@ const ofNumbers = [...ofPlainValues, 'min', 'max'];
 
 /** The options of each kind of field, besides those that every field has. */
 const optionsByKind: Readonly<Record<FieldDefinition['kind'], readonly string[]>> = {
-  string: [...ofPlainValues, 'minLength', 'maxLength', 'pattern'],
+  string: [...ofPlainValues, 'minLength', 'maxLength', 'pattern', 'collation'],
   id: ofPlainValues,
   enumeration: ofPlainValues,
   int: ofNumbers,
@@ -64,6 +65,7 @@ const ofKeypaths = new Map([
   ['required', 'required'],
   ['default', 'a default'],
   ['unique', 'unique'],
+  ['collation', 'a collation'],
   ['onCreate', 'onCreate'],
   ['onWrite', 'onWrite'],
   ['expires', 'expires'],
@@ -206,7 +208,8 @@ function fieldOf(source: unknown, place: Place): FieldDefinition | undefined {
       const field = {
         ...options,
         index: flagOf(source, 'index'),
-        unique: flagOf(source, 'unique'),
+        unique: uniqueOf(source),
+        collation: collationOf(source),
         expires: flagOf(source, 'expires'),
         serverValue: serverValueOf(source, inValue),
       };
@@ -255,6 +258,23 @@ function flagOf(source: Members, name: string): boolean | undefined {
   const flag = source[name];
   if (flag === undefined || typeof flag === 'boolean') return flag;
   throw new DefinitionError(`its ${name} must be true or false`);
+}
+
+function uniqueOf({ kind, unique }: Members): ScalarDefinition['unique'] {
+  if (unique === undefined || typeof unique === 'boolean') return unique;
+  const { ignoreCase = false, ...others } = isRecord(unique) ? unique : { unique };
+  if (typeof ignoreCase !== 'boolean' || Object.keys(others).length > 0)
+    throw new DefinitionError('its unique must be true, false or { ignoreCase: true }');
+  if (ignoreCase && kind !== 'string') throw new DefinitionError('only a string has a case: write unique: true');
+  return ignoreCase ? { ignoreCase } : true;
+}
+
+function collationOf({ collation }: Members): string | undefined {
+  if (collation === undefined) return undefined;
+  if (typeof collation === 'string' && isCollation(collation)) return Intl.getCanonicalLocales(collation)[0];
+  throw new DefinitionError(
+    "its collation must be a language tag that Node knows, such as 'sv' or 'de-u-co-phonebk', or 'und' for no language",
+  );
 }
 
 /** The field with its default, which must pass its checks. */

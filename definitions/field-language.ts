@@ -80,6 +80,13 @@ interface TextChecks {
   readonly pattern?: RegExp | undefined;
 }
 
+interface TextOptions extends Omit<PlainValueOptions, 'unique'>, WithDefault<string> {
+  /** No two documents may have the same value; with `ignoreCase`, not in another case or normal form either. */
+  readonly unique?: boolean | { readonly ignoreCase?: boolean | undefined } | undefined;
+  /** Orders the texts as a language does, such as `sv`; `und` is no language in particular. Indexes serve it. */
+  readonly collation?: string | undefined;
+}
+
 interface ReferenceOptions {
   /** A field of the other documents that lists the documents that refer to them. It keeps an index. */
   readonly reverse?: string | undefined;
@@ -118,12 +125,12 @@ const scalar = <const Kind, Options extends object>(kind: Kind, options: string 
 });
 
 export const string = <const Given>(
-  options?: Noted<string | (PlainValueOptions & WithDefault<string> & TextChecks), Given>,
+  options?: Noted<string | (TextOptions & TextChecks), Given>,
 ): ScalarField<'string'> & RowTraits<IsPresent<Given>, FormerName<Given>> => scalar('string', options);
 
 /** A text that is an email address. */
 export const email = <const Given>(
-  options?: Noted<OptionsOf<string>, Given>,
+  options?: Noted<string | TextOptions, Given>,
 ): ScalarField<'string'> & RowTraits<IsPresent<Given>, FormerName<Given>> => ({
   kind: 'string',
   format: 'email',
@@ -132,7 +139,7 @@ export const email = <const Given>(
 
 /** A text that is an address of the web: http: or https:. */
 export const url = <const Given>(
-  options?: Noted<OptionsOf<string>, Given>,
+  options?: Noted<string | TextOptions, Given>,
 ): ScalarField<'string'> & RowTraits<IsPresent<Given>, FormerName<Given>> => ({
   kind: 'string',
   format: 'url',

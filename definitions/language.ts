@@ -69,6 +69,8 @@ type IndexedName<Fields> = string extends keyof Fields
         : Name;
     }[keyof Fields & string];
 
+type Combination<Name> = readonly Name[] | { readonly fields: readonly Name[]; readonly ignoreCase?: boolean };
+
 /** Options of a collection; a string is its description. */
 export type CollectionOptions<Fields = FieldDefinitions> =
   | string
@@ -89,8 +91,11 @@ export type CollectionOptions<Fields = FieldDefinitions> =
        * strings. It keeps a text index.
        */
       readonly search?: readonly IndexedName<Fields>[] | undefined;
-      /** Combinations of fields whose values no two documents may share, such as `[['workspace', 'user']]`. */
-      readonly unique?: readonly (readonly IndexedName<Fields>[])[] | undefined;
+      /**
+       * Combinations of fields whose values no two documents may share, such as `[['workspace', 'user']]`, or
+       * `[{ fields: ['workspace', 'name'], ignoreCase: true }]`.
+       */
+      readonly unique?: readonly Combination<IndexedName<Fields>>[] | undefined;
       /** Refuses fields that the definition lacks, through the generic API too. */
       readonly strict?: boolean | undefined;
       /** False: the collection has no root fields, and is closed to the generic API. For own code and the admin. */

@@ -86,7 +86,7 @@ function manifestField(
   const blocksDefaults = path.length > 1 && field.required && membersOf(field, ['default']).length === 0;
   return {
     kind: field.kind,
-    ...Object.fromEntries(membersOf(field, ['renamed', 'interimNames', 'hidesKey', 'name', 'values'])),
+    ...Object.fromEntries(membersOf(field, ['renamed', 'interimNames', 'hidesKey', 'name', 'values', 'collation'])),
     // Stray values and suggestions depend on whether a field has rules, but not on what these say.
     ...Object.fromEntries(membersOf(field, ['read', 'write']).map(([right]) => [right, []])),
     ...(isOpen ? checksOf(field) : blocksDefaults && { required: true }),

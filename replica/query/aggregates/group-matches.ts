@@ -4,6 +4,7 @@
  *      keys. They cost by the number of different keys, and read no document.
  */
 import type { Steps } from '../../environment/turns.ts';
+import { CollatedText } from '../../values/value.ts';
 import { formAt, isIdPath } from '../filters/fields.ts';
 import { compileMasks, type Filter, type Mask } from '../filters/filter.ts';
 import type { Key } from '../filters/key-set.ts';
@@ -98,5 +99,5 @@ function* groupKeys(
 /** A large number may be a float or an integer, and a form puts a text that it cannot read into a list. */
 function isOwnValue(key: Key): boolean {
   if (typeof key === 'number') return Math.abs(key) <= Number.MAX_SAFE_INTEGER;
-  return key === null || (typeof key !== 'object' && typeof key !== 'bigint');
+  return key === null || key instanceof CollatedText || (typeof key !== 'object' && typeof key !== 'bigint');
 }

@@ -9,7 +9,7 @@ import { canonicalJson } from '../../values/canonical-json.ts';
 import { inForm } from '../../values/forms.ts';
 import { jsonFromValue } from '../../values/json.ts';
 import type { Path } from '../../values/keypath.ts';
-import { AttachmentToken, compareValues, isValueObject, type Value } from '../../values/value.ts';
+import { AttachmentToken, CollatedText, compareValues, isValueObject, type Value } from '../../values/value.ts';
 import { type FieldReader, fieldReader, formAt, valueReader, withoutForm } from '../filters/fields.ts';
 import { isMembersPath } from '../members.ts';
 import type { StoredDocument } from '../stored-document.ts';
@@ -162,7 +162,7 @@ export class Grouping {
   addAlike(values: readonly (Value | undefined)[], count: number): void {
     const rank = this.#ranks.map((_, place) => (this.#periods[place] ?? itself)(values[place] ?? null));
     const group = this.#opened(rank);
-    this.#count(group, this.#keys && rank, count);
+    this.#count(group, this.#keys && rank.map((key) => (key instanceof CollatedText ? key.text : key)), count);
     this.#documents += count;
     for (const [place, accumulator] of group.accumulators.entries()) {
       const value = values[rank.length + place];
