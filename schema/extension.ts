@@ -3,7 +3,6 @@ import {
   defaultFieldResolver,
   type GraphQLField,
   type GraphQLFieldResolver,
-  type GraphQLInputField,
   type GraphQLResolveInfo,
   type GraphQLSchema,
   type GraphQLUnionType,
@@ -62,8 +61,11 @@ function prepareUnion(type: GraphQLUnionType): void {
     isTypedDocument(value, context) ? value.definition.type : resolveType?.(value, context, info, union);
 }
 
-export const isCustomField = ({ extensions }: GraphQLField<unknown, unknown> | GraphQLInputField): boolean =>
-  extensions[customMark] === true;
+export const isCustomField = ({
+  extensions,
+}: {
+  readonly extensions?: Readonly<Record<string, unknown>> | null | undefined;
+}): boolean => extensions?.[customMark] === true;
 
 /** What a custom resolver gets for a document, or for an event of a live query. */
 function own(source: unknown, context: Context, info: GraphQLResolveInfo): unknown {

@@ -6,6 +6,7 @@ import { ApiNames } from '../definitions/api-names.ts';
 import type { Definitions, Extension } from '../definitions/definitions.ts';
 import type { IssueToken } from '../definitions/extension.ts';
 import { extensionTools } from '../resolvers/typed/extension-tools.ts';
+import { prepareForApps } from './app-schema.ts';
 import { type Builder, createBuilder } from './builder/builder.ts';
 import { builtInView, collectionsView, runExtension } from './builder/views.ts';
 import { addClientMutationIds } from './client-mutation-ids.ts';
@@ -56,6 +57,7 @@ export function buildSchema(definitions: Definitions, issueToken = withoutServer
   addDeviceOperations(schema);
   profileFields(schema);
   paceLists(schema);
+  prepareForApps(schema, definitions);
   return schema;
 }
 

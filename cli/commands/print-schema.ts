@@ -1,6 +1,7 @@
-/** `tideline print-schema`: prints the GraphQL schema that a server would serve, as SDL. */
+/** `tideline print-schema`: prints the GraphQL schema that a server would serve to users, as SDL. */
 import { Command } from 'commander';
 import { printSchema } from 'graphql';
+import { appSchema } from '../../schema/app-schema.ts';
 import { buildSchema } from '../../schema/schema.ts';
 import { serverDefinitions } from '../site/settings.ts';
 
@@ -8,5 +9,5 @@ export const command = new Command('print-schema')
   .description('Prints the GraphQL schema of your definitions as SDL. Needs no server.')
   .action(async () => {
     const definitions = await serverDefinitions();
-    process.stdout.write(`${printSchema(buildSchema(definitions))}\n`);
+    process.stdout.write(`${printSchema(appSchema(buildSchema(definitions)))}\n`);
   });

@@ -149,8 +149,8 @@ export class Runner {
     return { errors: errors.map((error) => publicError(error, this.#options.logger)) };
   }
 
-  #argumentsOf({ document }: Operation, request: RunRequest, contextValue: SchemaContext, rootValue: unknown) {
-    const { schema, isSchemaPublic } = this.#options;
+  #argumentsOf({ schema, document }: Operation, request: RunRequest, contextValue: SchemaContext, rootValue: unknown) {
+    const { isSchemaPublic } = this.#options;
     const { operationName, variables: variableValues } = request;
     const hideSuggestions = !isSchemaPublic;
     return { schema, document, operationName, variableValues, contextValue, rootValue, hideSuggestions };

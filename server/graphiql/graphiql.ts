@@ -8,6 +8,7 @@ import { brotliCompress, constants, createGunzip, gzip } from 'node:zlib';
 import { type GraphQLSchema, parse, validate } from 'graphql';
 import Negotiator from 'negotiator';
 import type { Definitions } from '../../definitions/definitions.ts';
+import { appSchema } from '../../schema/app-schema.ts';
 import { commonExamples, type Example, sampleExamples } from './examples.ts';
 import { ownExamples } from './own-examples.ts';
 import { graphiqlPage } from './page.ts';
@@ -67,7 +68,7 @@ export function asksForPage({ headers }: IncomingMessage): boolean {
 export function graphiqlHandler(schema: GraphQLSchema, definitions: Definitions) {
   let page: Promise<Page> | undefined;
   return async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    page ??= makePage(examplesFor(schema, definitions));
+    page ??= makePage(examplesFor(appSchema(schema), definitions));
     const { etag, contentSecurityPolicy, brotli, gzip: gzipped } = await page;
     response.setHeader('ETag', etag);
     response.setHeader('Cache-Control', 'no-cache');

@@ -34,6 +34,8 @@ import { withUnconvertedLiterals } from './unconverted.ts';
 
 /** One operation of a valid document. */
 export interface Operation {
+  /** The one by which it is valid, and on which it runs. */
+  readonly schema: GraphQLSchema;
   readonly document: DocumentNode;
   readonly definition: OperationDefinitionNode;
   /** True if the operation selects only the schema: it does not need the store. */
@@ -102,6 +104,7 @@ export class Operations {
     const room = runsCustomResolvers ? 0 : characters / limits.charactersPerPlannedField;
     const readsSchemaOnly = isIntrospection(definition, document);
     return {
+      schema: this.#schema,
       document,
       definition,
       isIntrospection: readsSchemaOnly,
