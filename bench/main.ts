@@ -12,6 +12,7 @@ const benches: Readonly<Record<string, Needs>> = {
   access: {},
   app: { folders: ['bench/app/postgraphile'] },
   attachments: { programs: ['redis-server', 'nginx', 'weed'] },
+  collation: {},
   compare: {},
   console: { programs: ['chromium'], folders: ['console'], build: 'console' },
   crdt: {},
