@@ -1017,6 +1017,18 @@ const serverLimits = /* @__PURE__ */ computed(() => ({
   consoleTextBytes: 64_000,
   /** The queries with which the console follows `onRemove` before it asks: a second or two. */
   consoleCascadeRequests: 40,
+  /** What `tideline infer` and the console propose. */
+  infer: {
+    /** Of a collection, with those of its maps. Each adds to several types of the schema. */
+    fields: 2_000,
+    /** An object with more keys has data as keys, and becomes `json`. */
+    mapFields: 50,
+    /** Texts are an enumeration if there are at most so many, and each comes so often on average. */
+    enumerationValues: 12,
+    enumerationRepeats: 4,
+    /** A first column that is not called an id is none if it has fewer rows: they may differ by chance. */
+    unnamedIds: 20,
+  },
   /** The rows of a table that show its separator, and those of them that may be its header. */
   csvSampleRows: 200,
   csvTitleRows: 30,

@@ -14,7 +14,7 @@ import type {
   ValueChecks,
 } from './definitions.ts';
 import { readAs } from './kinds.ts';
-import { idField, idsField, isFieldKey } from './names.ts';
+import { idField, idsField, isFieldKey, reservedFields } from './names.ts';
 import { compareNumbers } from './value-checks.ts';
 import { described, kindName } from './values.ts';
 import { checkValue } from './written-values.ts';
@@ -23,9 +23,6 @@ import { checkValue } from './written-values.ts';
 export const isGraphqlName = (name: string): boolean => /^(?!__)[_A-Za-z][_0-9A-Za-z]*$/.test(name);
 
 export const isTypeName = (name: unknown): name is string => typeof name === 'string' && /^[A-Z]\w*$/.test(name);
-
-/** `and`, `or`, `not` are members of filters; the enum of field names cannot contain `true`, `false`, `null`. */
-export const reservedFields = new Set(['_id', 'id', 'document', 'and', 'or', 'not', 'true', 'false', 'null']);
 
 const everywhere = ['description', 'deprecated', 'was', 'read', 'write'];
 const ofValues = ['required', 'default', 'index'];

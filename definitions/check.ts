@@ -19,7 +19,7 @@ import type {
   Judge,
 } from './definitions.ts';
 import { checkIndexes, indexesOf, withIndexesOfExpiry } from './indexes.ts';
-import { singularField } from './names.ts';
+import { reservedSingulars, singularField } from './names.ts';
 import { connectReferences } from './references.ts';
 import { defaultsOf, requiredPaths } from './required.ts';
 import { noRules } from './rules.ts';
@@ -28,12 +28,6 @@ import { siteOptions } from './site-options.ts';
 import { checkOperation } from './updates.ts';
 import { fieldAt, fieldBelow, rootOf } from './values.ts';
 import { checkFields } from './written-values.ts';
-
-/**
- * The singular field is also an argument of the upsert, next to `strategy`, and a field of the live document, next to
- * these.
- */
-const reservedSingulars = new Set(['strategy', 'initial', 'merged', 'token']);
 
 /** @throws {DefinitionError} lists all faults, one per line, with collection and field */
 export function checkDefinitions(source: unknown): Definitions {

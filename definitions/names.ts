@@ -9,8 +9,18 @@ export const capitalised = (name: string): string => name.charAt(0).toUpperCase(
 /** `person` for `Person`: the field that reads one document. */
 export const singularField = (type: string): string => type.charAt(0).toLowerCase() + type.slice(1);
 
+/**
+ * The singular field is also an argument of the upsert, next to `strategy`, and a field of the live document, next to
+ * these.
+ */
+export const reservedSingulars = new Set(['strategy', 'initial', 'merged', 'token']);
+
+/** `and`, `or`, `not` are members of filters; the enum of field names cannot contain `true`, `false`, `null`. */
+export const reservedFields = new Set(['_id', 'id', 'document', 'and', 'or', 'not', 'true', 'false', 'null']);
+
 /** `LivePeople`: the type of a subscription to the collection. */
-export const liveCollectionType = ({ plural }: CollectionDefinition): string => `Live${capitalised(plural)}`;
+export const liveCollectionType = ({ plural }: Pick<CollectionDefinition, 'plural'>): string =>
+  `Live${capitalised(plural)}`;
 
 /** `projectId`: the field that shows the id of the reference `project`. */
 export const idField = (reference: string): string => `${reference}Id`;
@@ -33,7 +43,7 @@ export function renameIn(deprecated = ''): { readonly to: string; readonly isSto
 /** The names of a field in the API. A renamed one also has its former names, so clients need not change at once. */
 export const shownNames = (
   key: string,
-  { renamed, interimNames = [], hidesKey, deprecated }: FieldDefinition & Named,
+  { renamed, interimNames = [], hidesKey, deprecated }: FieldDefinition,
 ): readonly ShownName[] =>
   renamed === undefined
     ? [{ name: key, deprecated }]
@@ -43,7 +53,7 @@ export const shownNames = (
         ...(hidesKey ? [] : [{ name: key, deprecated: `Renamed: use ${renamed}.` }]),
       ];
 
-type Named = Pick<FieldDefinition, 'renamed' | 'interimNames'> & { readonly hidesKey?: true | undefined };
+type Named = Pick<FieldDefinition, 'renamed' | 'interimNames' | 'hidesKey'>;
 
 /** The first name that a field had in the API. The types of a map are called after it, so that no rename changes them. */
 export const firstName = (key: string, { renamed = key, interimNames = [], hidesKey }: Named): string =>
@@ -108,7 +118,9 @@ export const nestedType = (type: string, field: string): string => `${type}${cap
  * Each of a collection's own type names, with the field that it comes from (`address.city`; empty for the collection
  * itself).
  */
-export function* typeNames(definition: CollectionDefinition): Generator<readonly [string, string]> {
+export function* typeNames(
+  definition: Pick<CollectionDefinition, 'type' | 'plural' | 'fields'>,
+): Generator<readonly [string, string]> {
   const { type, fields } = definition;
   for (const suffix of ['', 'Edge', 'Connection', 'Filter', 'Order', 'Input', 'Increment', 'Field', 'Payload']) {
     yield [`${type}${suffix}`, ''];
@@ -151,7 +163,7 @@ export function* enumerationsIn(
 const innermost = (field: FieldDefinition): FieldDefinition => (hasItems(field) ? innermost(field.of) : field);
 
 /** The types that an enumeration adds to the schema. */
-export const enumerationTypes = ({ name }: EnumerationDefinition): readonly string[] => [
+export const enumerationTypes = ({ name }: Pick<EnumerationDefinition, 'name'>): readonly string[] => [
   name,
   filterType(name),
   listFilterType(name),

@@ -1,10 +1,10 @@
 /** References: fields with the `_id` of a document of another collection. */
 
 import { suggestion } from './check-conditions.ts';
-import { isGraphqlName, reservedFields } from './check-fields.ts';
+import { isGraphqlName } from './check-fields.ts';
 import type { CollectionDefinition, FieldDefinition } from './definitions.ts';
 import { queriedPath } from './field-comparison.ts';
-import { idsField, referenceShownBy, shownNames, storedKey } from './names.ts';
+import { idsField, referenceShownBy, reservedFields, shownNames, storedKey } from './names.ts';
 import { definedFields, referenceIn } from './values.ts';
 
 /** @returns the definitions, each with the references that lead to its documents */

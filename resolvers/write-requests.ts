@@ -5,7 +5,7 @@ import { ForbiddenError, PreconditionFailedError, TypeMismatchError } from '../c
 import { isRecord } from '../definitions/check-conditions.ts';
 import { takesDigitsIn } from '../definitions/kinds.ts';
 import { hasTwoNames, withStoredKeys } from '../definitions/renames.ts';
-import { rootOf } from '../definitions/values.ts';
+import { fieldBelow, rootOf } from '../definitions/values.ts';
 import { withFittingAsStored } from '../definitions/written-values.ts';
 import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
 import { converted, done, type MaybePromise, mapped, type Steps } from '../replica/environment/turns.ts';
@@ -57,7 +57,11 @@ export function checkDefined(
   const read =
     hasTwoNames(root, json) && isRecord(json) && typeof json._id === 'string' && reader.get(collection, json._id);
   const { after } = withStoredKeys(root, { before: read && documentJson(read), after: json }, argument);
-  const { id, fields } = checkDocument(after, argument, takesDigitsIn(root));
+  // Without an `_id`, a sole field that is stored as `$…` would be taken for a tag such as `$int64`.
+  const [key = '', other] = definition && isRecord(after) ? Object.keys(after) : [];
+  const isLikeTag = other === undefined && key.startsWith('$') && fieldBelow(root, [key]) !== undefined;
+  const checked = checkDocument(isLikeTag ? { ...Object(after), _id: key } : after, argument, takesDigitsIn(root));
+  const [id, fields] = [isLikeTag ? undefined : checked.id, checked.fields];
   // An app shows a placeholder until the server has set a field, and the placeholder need not fit.
   const given = definition ? givenFields(definition, principal, fields) : fields;
   const stored = definition?.migrate
