@@ -178,10 +178,13 @@ interface SentFilter<Type> {
   readonly [typeOf]: Type;
 }
 
-interface Query<Source extends Sources[string]> {
+interface Matching<Source extends Sources[string]> {
   readonly where?: Where<Source['fields']> | SentFilter<Source['type']> | null | undefined;
   /** Words to find, if the collection has `search`. Without `orderBy`, the most relevant documents come first. */
   readonly search?: string | null | undefined;
+}
+
+interface Query<Source extends Sources[string]> extends Matching<Source> {
   /** Each member names one field. */
   readonly orderBy?: readonly Order<Source['fields']>[] | undefined;
   /** At most 10,000, which is also the default. */
@@ -201,6 +204,8 @@ export interface Reader<Collections extends Sources> {
     collection: Name,
     query?: Query<Collections[Name]> & Offset,
   ): Promise<readonly DocumentOf<Collections[Name]>[]>;
+  /** The number of all matches that the caller may see. */
+  count<Name extends keyof Collections>(collection: Name, query?: Matching<Collections[Name]>): Promise<number>;
 }
 
 interface Precondition {
@@ -210,6 +215,13 @@ interface Precondition {
 
 /** Reads and writes within a transaction. Refused writes throw, and undo the whole operation. */
 export interface Writer<Collections extends Sources> extends Pick<Reader<Collections>, 'get'> {
+  /** Sees the writes of the transaction so far, and of other replicas those that have arrived. */
+  find<Name extends keyof Collections>(
+    collection: Name,
+    query?: Query<Collections[Name]> & Offset,
+  ): readonly DocumentOf<Collections[Name]>[];
+  /** The number of all matches that `find` sees. */
+  count<Name extends keyof Collections>(collection: Name, query?: Matching<Collections[Name]>): number;
   /** Creates or merges. Without `_id`, one is generated. */
   upsert<Name extends keyof Collections>(
     collection: Name,

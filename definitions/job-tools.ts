@@ -1,7 +1,7 @@
 /** The types of the tools that own code gets outside of a request: in the handler of a sink, and in a schedule. */
 import type { Reader, Sources, Writer } from './extension.ts';
 
-/** Each call of `get` or `find` reads the present version. */
+/** Each call of `get`, `find` or `count` reads the present version. */
 export interface JobTools<Collections extends Sources> extends Reader<Collections> {
   /** Aborts when the work should end: its time is over, the server stops, or another replica takes over. */
   readonly signal: AbortSignal;

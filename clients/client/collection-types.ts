@@ -129,6 +129,8 @@ type AnyDocument = AnyFields & { readonly _id: string };
 
 interface AnyWriter {
   get(collection: string, id: string): AnyDocument | undefined;
+  find(collection: string, query?: object): readonly AnyDocument[];
+  count(collection: string, query?: object): number;
   upsert(collection: string, document: object): AnyDocument;
   update(collection: string, id: string, changes: object): AnyDocument;
   remove(collection: string, id: string, options?: object): boolean;

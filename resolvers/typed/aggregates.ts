@@ -1,7 +1,7 @@
 /** Resolvers of a defined collection's aggregates, translated into those of the generic API. */
 
 import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
-import { innermostKind, sortedPath } from '../../definitions/field-comparison.ts';
+import { comparedPath, innermostKind, sortedPath } from '../../definitions/field-comparison.ts';
 import { shownNames } from '../../definitions/names.ts';
 import { fieldAt, fitsField, hasItems } from '../../definitions/values.ts';
 import type { MaybePromise, Steps } from '../../replica/environment/turns.ts';
@@ -45,7 +45,7 @@ export const isGroupable = (field: FieldDefinition): boolean => groupKinds.inclu
 export const groupedValue = (field: FieldDefinition): FieldDefinition => (hasItems(field) ? field.of : field);
 
 const groupPath = (name: string, field: FieldDefinition | undefined): Path =>
-  sortedPath(hasItems(field) ? membersPath([name]) : [name], innermostKind(field));
+  hasItems(field) ? sortedPath(membersPath([name]), innermostKind(field)) : comparedPath([name], field);
 
 export interface TypedAggregateArguments extends SearchArgument, PeriodArguments {
   readonly where?: TypedInput | null | undefined;

@@ -5,17 +5,25 @@
 
 import type { GuardedWriter } from '../../access/guarded-writer.ts';
 import { handled } from '../../common/handled.ts';
+import type { Steps } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
-import { checkPage } from '../arguments.ts';
 import type { Context } from '../context.ts';
 import { type NewId, seeded } from '../device-operation.ts';
 import { openLiveBy } from '../live.ts';
 import { withSelection } from '../live-selection.ts';
 import { RequestMemory } from '../request-memory.ts';
 import type { LiveResult, Source } from '../streams.ts';
-import { type TypedLiveArguments, type TypedQueryArguments, typedReads } from './documents.ts';
+import type { TypedLiveArguments, TypedQueryArguments } from './documents.ts';
 import { ResolverDocument } from './resolver-documents.ts';
-import { definitionOf, getDocument, shown, writerIn } from './resolver-writer.ts';
+import {
+  countDocuments,
+  definitionOf,
+  findDocuments,
+  getDocument,
+  type ResolverQuery,
+  shown,
+  writerIn,
+} from './resolver-writer.ts';
 import { liveBy } from './subscriptions.ts';
 
 /** An event of a live query, as a custom resolver sees it. */
@@ -25,24 +33,15 @@ interface ResolverEvent {
   readonly token: string;
 }
 
-export interface ResolverQuery extends TypedQueryArguments {
-  readonly first?: number | null | undefined;
-  readonly offset?: number | null | undefined;
-}
-
-async function find(
-  context: Context,
-  collection: string,
-  query: ResolverQuery = {},
-): Promise<readonly ResolverDocument[]> {
-  const request = await context.turns.run(typedReads(definitionOf(context, collection)).query(query, context));
-  const page = context.reader.page({ ...request, ...checkPage({ first: query.first, offset: query.offset }) });
-  return (await context.turns.run(page)).documents.map((document) => shown(document, context));
-}
+/** A read that fails at once rejects, too. */
+const inTurns = async <Result>(context: Context, read: Steps<Result>): Promise<Result> => context.turns.run(read);
 
 const reader = (context: Context) => ({
   get: (collection: string, id: string) => getDocument(context, collection, id),
-  find: (collection: string, query?: ResolverQuery) => handled(find(context, collection, query)),
+  find: (collection: string, query?: ResolverQuery) =>
+    handled(inTurns(context, findDocuments(context, collection, query))),
+  count: (collection: string, query?: TypedQueryArguments) =>
+    handled(inTurns(context, countDocuments(context, collection, query))),
 });
 
 /** Each run of a transaction reads what it has written so far, and counts the memory of its own writes. */

@@ -1,14 +1,16 @@
 /** The helpers of `transaction` in a custom resolver, which an optimistic function gets on a device. */
 
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
-import { atOnce } from '../../replica/environment/turns.ts';
+import { atOnce, type Steps } from '../../replica/environment/turns.ts';
+import type { Page } from '../../replica/query/pages/page-request.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import { checkPage } from '../arguments.ts';
 import type { NewId } from '../device-operation.ts';
 import { checkName, namedId, writableId } from '../document-names.ts';
 import { checkPrecondition, type PreconditionArguments } from '../preconditions.ts';
 import type { SharedContext, SharedWriter } from '../shared-context.ts';
 import { removeDocument } from '../write-requests.ts';
-import { typedReads } from './documents.ts';
+import { type TypedQueryArguments, typedReads } from './documents.ts';
 import type { TypedInput } from './filters.ts';
 import { type ResolverDocument, resolverDocument } from './resolver-documents.ts';
 import { checkChanges, checkUpsert, type TypedChanges } from './writes.ts';
@@ -28,9 +30,38 @@ export function getDocument(context: SharedContext, collection: string, id: stri
   return found && resolverDocument(found);
 }
 
+export interface ResolverQuery extends TypedQueryArguments {
+  readonly first?: number | null | undefined;
+  readonly offset?: number | null | undefined;
+}
+
+function* pageOf(context: SharedContext, collection: string, query: ResolverQuery): Steps<Page> {
+  const request = yield* typedReads(definitionOf(context, collection)).query(query, context);
+  return yield* context.reader.page({ ...request, ...checkPage({ first: query.first, offset: query.offset }) });
+}
+
+export function* findDocuments(
+  context: SharedContext,
+  collection: string,
+  query: ResolverQuery = {},
+): Steps<readonly ResolverDocument[]> {
+  return (yield* pageOf(context, collection, query)).documents.map((document) => shown(document, context));
+}
+
+/** As `totalCount` counts: an index that decides the filter spares the documents. */
+export function* countDocuments(
+  context: SharedContext,
+  collection: string,
+  { where, search }: TypedQueryArguments = {},
+): Steps<number> {
+  return yield* (yield* pageOf(context, collection, { where, search, first: 0 })).totalCount();
+}
+
 /** Own code may catch the error of a write, so each is atomic. */
 export const writerIn = (context: SharedContext, writer: SharedWriter, newId: NewId) => ({
   get: (collection: string, id: string) => getDocument(context, collection, id),
+  find: (collection: string, query?: ResolverQuery) => atOnce(findDocuments(context, collection, query)),
+  count: (collection: string, query?: TypedQueryArguments) => atOnce(countDocuments(context, collection, query)),
 
   upsert(collection: string, document: TypedInput): ResolverDocument {
     const upsert = checkUpsert(definitionOf(context, collection), document, 'document', 'MERGE', context);

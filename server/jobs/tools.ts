@@ -126,6 +126,8 @@ export class JobAccess {
       },
       find: (collection, query) =>
         handled(this.read(actor, (context) => extensionTools.reader(context).find(collection, query))),
+      count: (collection, query) =>
+        handled(this.read(actor, (context) => extensionTools.reader(context).count(collection, query))),
       transaction: (run, name) => {
         signal.throwIfAborted();
         if (name !== undefined && typeof name !== 'string') throw new Error("a transaction's name must be a string");
