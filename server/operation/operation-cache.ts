@@ -6,6 +6,7 @@ import {
   BREAK,
   type DocumentNode,
   GraphQLError,
+  type GraphQLField,
   type GraphQLSchema,
   getOperationAST,
   Kind,
@@ -120,12 +121,14 @@ export class Operations {
     if (!('kind' in document)) return document;
     // The words alone may also stand in a string or a comment.
     const readsSchema =
-      /\b__(?:schema|type)\b/.test(query) &&
-      validate(this.#schema, document, [NoSchemaIntrospectionCustomRule]).length > 0;
+      (/\b__(?:schema|type)\b/.test(query) &&
+        validate(this.#schema, document, [NoSchemaIntrospectionCustomRule]).length > 0) ||
+      (query.includes('_service') &&
+        selects(this.#schema, document, ({ extensions }) => extensions.readsSchema === true));
     const known = {
       document,
       readsSchema,
-      runsCustomResolvers: runsCustomResolvers(this.#schema, document),
+      runsCustomResolvers: selects(this.#schema, document, isCustomField),
       operations: new Map(),
     };
     this.#documentsByQuery.set(query, known);
@@ -133,12 +136,16 @@ export class Operations {
   }
 }
 
-function runsCustomResolvers(schema: GraphQLSchema, document: DocumentNode): boolean {
+function selects(
+  schema: GraphQLSchema,
+  document: DocumentNode,
+  isWanted: (field: GraphQLField<unknown, unknown>) => boolean,
+): boolean {
   const types = new TypeInfo(schema);
   let isFound = false;
   const look = () => {
     const field = types.getFieldDef();
-    isFound = field != null && isCustomField(field);
+    isFound = field != null && isWanted(field);
     return isFound ? BREAK : undefined;
   };
   visit(document, visitWithTypeInfo(types, { Field: look }));

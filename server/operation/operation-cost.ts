@@ -34,7 +34,7 @@ const writeCost = 10;
 export const costOfText = (bytes: number): number => Math.ceil(bytes / 1_024);
 
 /** Arguments that determine the length of a list: a number, or another list. */
-const sizeArguments: ReadonlySet<string> = new Set(['first', 'last', 'ids', 'documents']);
+const sizeArguments: ReadonlySet<string> = new Set(['first', 'last', 'ids', 'documents', 'representations']);
 
 type Variables = Readonly<Record<string, unknown>> | null | undefined;
 
