@@ -8,6 +8,7 @@ import type { AccessRules } from '../definitions/rules.ts';
 import { definedFields, rootOf } from '../definitions/values.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, isWithin, overlaps, type Path } from '../replica/values/keypath.ts';
+import { equalValues } from '../replica/values/value.ts';
 import { everything } from './judgement.ts';
 import { type Account, mayNot, Refusal, type Refused } from './refusals.ts';
 import type { MaskRule, RuleFilter } from './rule-filter.ts';
@@ -110,7 +111,7 @@ export class CollectionRights {
         one.right === 'read' &&
         (judged
           ? isWithin(path, one.path) && !one.rules.allows(judged)
-          : overlaps(path, one.path) && this.hidden.includes(one.path)),
+          : overlaps(path, one.path) && this.hidden.some((other) => equalValues(other, one.path))),
     );
     return (
       field && this.#refusal({ collection, action: 'read', field: formatKeypath(field.path) }, field.rules, judged)

@@ -58,7 +58,7 @@ export const genericTypes: readonly string[] = [
   ...['ReplicaInspection', 'InspectedReplica', 'InspectedReplicaState', 'InspectedSecond', 'InspectedFinding'],
   ...['InspectedOperation', 'InspectedRead', 'InspectedSubscription', 'InspectedIndex'],
   ...['InspectedSink', 'InspectedSchedule', 'InspectedDeprecation', 'InspectedUse', 'InspectedUseKind'],
-  ...['InspectedFailures', 'InspectedFailure', 'InspectedDenial', 'InspectedDenialRule'],
+  ...['InspectedFailures', 'InspectedFailure', 'InspectedDenial', 'InspectedDenialRule', 'InspectedExample'],
   ...['UniqueKeyDecider', 'UniqueKeyDuplicate', 'MigratedDocument'],
   ...['LinkState', 'HubLink', 'SpokeLink', 'SpokeCollection', 'RefusedWrite', 'RefusedWrites', 'AppliedRefusedWrites'],
   ...['AccessRule', 'CollectionAccessRules', 'AccessRules', 'EndedSessions'],

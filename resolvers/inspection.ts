@@ -124,6 +124,17 @@ export interface ReplicaFailures {
   readonly requests: readonly FailedRequest[] | undefined;
 }
 
+export interface OperationExample {
+  readonly title: string;
+  readonly query: string;
+  /** As JSON. */
+  readonly variables: string;
+  /** What its sender must do for it to succeed. */
+  readonly notes: readonly string[];
+  /** Whether the schema that users see lacks it, or refuses them its collection. */
+  readonly isForAdmin: boolean;
+}
+
 export interface Finding {
   /** `fault`: data may be lost, or the server does not work as it should. `advice`: that may be meant. */
   readonly kind: 'good' | 'advice' | 'fault';
@@ -149,6 +160,7 @@ export interface Inspection {
   schedules(): readonly ScheduleReport[];
   deprecations(): Promise<readonly Deprecation[]>;
   failures(): Promise<readonly ReplicaFailures[]>;
+  examples(collection: string): readonly OperationExample[];
   findings(): Promise<readonly Finding[]>;
   linkFindings(): Promise<readonly Finding[]>;
 }

@@ -76,7 +76,7 @@ export const appSchema = memoized((schema: GraphQLSchema): GraphQLSchema => {
   });
 });
 
-function namesOf({ extensions: { names } }: GraphQLSchema): ApiNames {
+export function namesOf({ extensions: { names } }: GraphQLSchema): ApiNames {
   invariant(names instanceof ApiNames, 'a schema has its names');
   return names;
 }

@@ -1,10 +1,12 @@
 /** Adds `Replica.inspection` to the schema: the site, as the admin may see it from one replica. */
+import { checkCollection } from '../../resolvers/arguments.ts';
 import {
   type ActivitySample,
   activity,
   type Finding,
   type Inspection,
   inspectionFor,
+  type OperationExample,
   type SiteMember,
 } from '../../resolvers/inspection.ts';
 import type { Builder } from '../builder/builder.ts';
@@ -18,7 +20,7 @@ export function addInspection(builder: Builder): void {
   const { slowOperation, subscription, index } = queryTypes(builder);
   const { sink, schedule } = jobTypes(builder);
   const deprecation = deprecationType(builder);
-  const failures = failuresType(builder);
+  const [failures, example] = [failuresType(builder), exampleType(builder)];
 
   const type = builder.objectRef<Inspection>('ReplicaInspection').implement({
     description: 'What a replica knows of its site and of its own work.',
@@ -73,6 +75,12 @@ export function addInspection(builder: Builder): void {
         type: [failures],
         description: 'Failed and denied requests: at this replica, then at the others. Each request asks them anew.',
         resolve: (inspection) => inspection.failures(),
+      }),
+      examples: t.field({
+        type: [example],
+        description: 'The usual operations of a collection, in an order in which they run.',
+        args: { collection: t.arg.string({ required: true, description: 'With or without a definition.' }) },
+        resolve: (inspection, { collection }) => inspection.examples(checkCollection(collection)),
       }),
       findings: t.field({
         type: [finding],
@@ -141,6 +149,18 @@ const sampleType = (builder: Builder) =>
         description: 'The median of their durations, within a tenth; null if there were none.',
       }),
       p99Milliseconds: t.exposeFloat('p99Milliseconds', { nullable: true, description: 'Their 99th percentile.' }),
+    }),
+  });
+
+const exampleType = (builder: Builder) =>
+  builder.objectRef<OperationExample>('InspectedExample').implement({
+    description: 'An operation to copy. It may have ids and values of stored documents.',
+    fields: (t) => ({
+      title: t.exposeString('title', { description: 'What it does.' }),
+      query: t.exposeString('query', { description: 'Its text.' }),
+      variables: t.exposeString('variables', { description: 'As the text of a JSON object.' }),
+      notes: t.exposeStringList('notes', { description: 'What its sender must do for it to succeed.' }),
+      isForAdmin: t.exposeBoolean('isForAdmin', { description: 'Whether users cannot send it, whatever the rules.' }),
     }),
   });
 

@@ -7,7 +7,11 @@ export interface Example {
   readonly query: string;
   /** As JSON. */
   readonly variables?: string;
+  /** The page puts the first collection that its visitor sees in the place of `anyCollection`. */
+  readonly isOfAnyCollection?: true;
 }
+
+export const anyCollection = 'notes';
 
 /** A tour of the sample data. */
 export const sampleExamples: readonly Example[] = [

@@ -10,7 +10,7 @@ import Negotiator from 'negotiator';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { appSchema } from '../../schema/app-schema.ts';
 import { commonExamples, type Example, sampleExamples } from './examples.ts';
-import { ownExamples } from './own-examples.ts';
+import { ownExamples, withoutCollections } from './own-examples.ts';
 import { graphiqlPage } from './page.ts';
 
 interface Page {
@@ -23,14 +23,18 @@ interface Page {
 /** Brotli's quality: 5 takes 0.14 s where 11 takes 20 s, and its output is a tenth larger. */
 const brotliQuality = 5;
 
-/** The tabs of a first visit. The first one has no variables, as GraphiQL opens it without them. */
+/** The tabs of a first visit. */
 export function examplesFor(schema: GraphQLSchema, { collections }: Definitions): readonly Example[] {
   const isValid = ({ query }: Example): boolean => validate(schema, parse(query)).length === 0;
   const first = sampleExamples.every(isValid)
     ? sampleExamples
-    : ownExamples(collections.filter(({ api }) => api !== false));
+    : ownExamples(
+        schema,
+        collections.filter(({ api }) => api !== false),
+      );
   // A user's name may have taken the place of a built-in one.
-  return [...first, ...commonExamples].filter(isValid);
+  const valid = first.filter(isValid);
+  return [...(valid.length > 0 ? valid : [withoutCollections]), ...commonExamples].filter(isValid);
 }
 
 async function makePage(examples: readonly Example[]): Promise<Page> {

@@ -6,7 +6,7 @@
 import { readFile } from 'node:fs/promises';
 import { limits } from '../../common/limits.ts';
 import { readAssets } from './assets.ts';
-import type { Example } from './examples.ts';
+import { anyCollection, type Example } from './examples.ts';
 
 const icon = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 40 40" width="40" height="40"><rect width="40" height="40" rx="9" fill="#0b6e8a"/><g fill="none" stroke="#fff" stroke-width="3" stroke-linecap="round"><path d="M7 15c4.3-4 8.7-4 13 0s8.7 4 13 0"/><path d="M7 22c4.3-4 8.7-4 13 0s8.7 4 13 0" opacity=".75"/><path d="M7 29c4.3-4 8.7-4 13 0s8.7 4 13 0" opacity=".45"/></g></svg>`;
 
@@ -25,6 +25,8 @@ const explainSwitch = `<label title="Show which index serves each field, and whi
  */
 const start = `
 const endpoint = new URL(location.pathname, location.href);
+// The console links to an operation with query, variables and asAdmin.
+const linked = new URL(location.href).searchParams;
 const connect = (headers) => graphqlWs.createClient({
   url: endpoint.href.replace(/^http/, 'ws'),
   connectionParams: headers,
@@ -105,6 +107,7 @@ function onEditQuery(query, documentAST) {
   // The handler that this one replaces does so, too: the address can be shared.
   const address = new URL(location.href);
   address.searchParams.set('query', query);
+  if (query !== linked.get('query')) address.searchParams.delete('variables');
   history.replaceState({}, '', address);
 }
 
@@ -117,24 +120,38 @@ async function treeOf(query, passed) {
 async function fetcher({ query, operationName, variables }, { headers, documentAST: passed } = {}) {
   const documentAST = await treeOf(query, passed);
   const isGone = documentAST !== passed && !operationsOf(documentAST).some(isNamed(operationName));
-  const extensions = document.querySelector('#explain').checked ? { explain: true } : undefined;
+  const [explain, asAdmin] = [document.querySelector('#explain').checked || undefined, linked.has('asAdmin') || undefined];
+  const extensions = (explain || asAdmin) && { explain, asAdmin };
   const request = { query, operationName: isGone ? undefined : operationName ?? undefined, variables, extensions };
   return isSubscription(documentAST, operationName)
     ? clientWith(headers).iterate(request)
     : post(request, headers, documentAST);
 }
 
-YogaGraphiQL.renderYogaGraphiQL(document.querySelector('#root'), {
-  title: 'Tideline',
-  logo: settings.icon,
-  fetcher,
-  onEditQuery,
-  defaultTabs: settings.tabs.map(({ query, variables }) => ({
-    query: query.replaceAll('{origin}', location.origin),
+// The page is the same for all visitors, so it asks which collection this one may see.
+async function firstCollection() {
+  if (!settings.tabs.some((tab) => tab.isOfAnyCollection)) return undefined;
+  const { data } = await post({ query: 'query TidelineCollections { collections { name } }' });
+  return data?.collections[0]?.name;
+}
+
+firstCollection().then((name = settings.anyCollection) => {
+  const tabs = settings.tabs.map(({ query, variables, isOfAnyCollection }) => ({
+    query: isOfAnyCollection
+      ? query.replace(JSON.stringify(settings.anyCollection), () => JSON.stringify(name))
+      : query.replaceAll('{origin}', location.origin),
     variables,
-  })),
-  // A visitor who returns finds the tabs as they were left; without this, with an empty one more each time.
-  query: settings.tabs[0]?.query,
+  }));
+  YogaGraphiQL.renderYogaGraphiQL(document.querySelector('#root'), {
+    title: 'Tideline',
+    logo: settings.icon,
+    fetcher,
+    onEditQuery,
+    defaultTabs: tabs,
+    // A visitor who returns finds the tabs as they were left; without this, with an empty one more each time.
+    query: linked.get('query') || tabs[0]?.query,
+    variables: linked.get('variables') ?? undefined,
+  });
 });
 `;
 
@@ -157,6 +174,7 @@ export async function graphiqlPage(tabs: readonly Example[]): Promise<GraphiQLPa
   const settings = {
     icon,
     tabs,
+    anyCollection,
     retryMilliseconds: limits.pageRetryMilliseconds,
     longestRetryMilliseconds: limits.pageLongestRetryMilliseconds,
   };

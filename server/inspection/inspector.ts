@@ -16,6 +16,7 @@ import type { Finding, Inspection, NamedIndex, ScheduleReport, SiteMember } from
 import type { Links } from '../../resolvers/link-status.ts';
 import type { Environment } from '../config/kinds.ts';
 import type { Execution } from '../execution/execution.ts';
+import { examplesOf } from '../graphiql/collection-examples.ts';
 import type { Sinks } from '../sinks/sinks.ts';
 import { Activity } from './activity.ts';
 import type { Deprecations } from './deprecations.ts';
@@ -157,6 +158,12 @@ export class Inspector implements Inspection, Disposable {
 
   failures() {
     return this.#failures.list(this.members());
+  }
+
+  examples(collection: string) {
+    const { schema, definitions, replica } = this.#options;
+    using reader = replica.read();
+    return examplesOf({ schema, collection, definition: definitions.get(collection), reader });
   }
 
   async findings(): Promise<readonly Finding[]> {

@@ -72,6 +72,6 @@ it('No write is offered if no value is known to pass', async () => {
 it('Without definitions, the examples use the generic API', async () => {
   const { names, shown } = await tried('');
 
-  expect(names).toEqual(['Notes', 'Add', 'Watch', 'Files', 'ThisReplica']);
+  expect(names).toEqual(['Documents', 'Add', 'Watch', 'Files', 'ThisReplica']);
   expect(shown).toEqual({ documents: { totalCount: 1, nodes: [{ _id, value: { _id, text: 'Hello' } }] } });
 });
