@@ -81,7 +81,7 @@ export function namesOf({ extensions: { names } }: GraphQLSchema): ApiNames {
   return names;
 }
 
-const rootsOf = (schema: GraphQLSchema) =>
+export const rootsOf = (schema: GraphQLSchema) =>
   new Map(
     (
       [
