@@ -15,6 +15,7 @@ const commands: Readonly<Record<string, readonly [summary: string, load: () => P
   dev: ['start it again whenever the definitions change', () => import('./commands/dev.ts')],
   watch: ['show a collection as a table that follows every change', () => import('./commands/watch.ts')],
   import: ['upsert the documents of a file', () => import('./commands/import.ts')],
+  infer: ['propose a definition for a file, or for stored documents', () => import('./commands/infer.ts')],
   export: ['write collections to files', () => import('./commands/export.ts')],
   update: ['update or remove any number of documents', () => import('./commands/update.ts')],
   migrate: ['bring stored documents up to date with migrate', () => import('./commands/migrate.ts')],

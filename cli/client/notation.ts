@@ -9,7 +9,7 @@ export type DateOrder = (typeof dateOrders)[number];
 
 export const epochUnits = ['seconds', 'milliseconds'] as const;
 
-/** Each member is named after the flag that sets it. */
+/** A member that a flag sets is named after it. */
 export interface Notation {
   readonly decimal?: DecimalMark | undefined;
   readonly dates?: DateOrder | undefined;
@@ -19,6 +19,8 @@ export interface Notation {
   readonly epoch?: (typeof epochUnits)[number] | undefined;
   /** What stands between the items of a list in one cell. */
   readonly items?: string | undefined;
+  /** For `tideline infer`: a number without a definition comes as `{"$number": "1.50"}` if its spelling matters. */
+  readonly marksNumbers?: boolean | undefined;
   /** Hears of a reading that a user should check. Only the first message on a topic is printed. */
   readonly warn?: ((topic: string, message: string) => void) | undefined;
 }

@@ -13,7 +13,7 @@ export interface Item {
 }
 
 /** What the flags of `tideline import` say about a file. What they leave open is taken from the file. */
-export interface FileOptions extends Omit<Notation, 'warn'> {
+export interface FileOptions extends Omit<Notation, 'warn' | 'marksNumbers'> {
   readonly format?: 'json' | 'csv' | undefined;
   readonly encoding?: string | undefined;
   /** The keys that lead to the documents in JSON. */
@@ -56,6 +56,8 @@ export interface DocumentFile {
   /** The key that the documents have for `Reading.idField`. */
   readonly idField: string | undefined;
   readonly items: AsyncIterable<Item>;
+  /** Of a table. */
+  readonly headings?: readonly { readonly path: Path; readonly isJson: boolean }[];
   /** The kinds and marks by which a table is read, as lines for the user. */
   readonly choices?: readonly string[];
   /** The share of the bytes read so far whose items were given; all, if undefined. A workbook is read at once. */

@@ -95,5 +95,6 @@ function readNumber(text: string, field: Field | undefined, notation: Notation, 
     if (isExact) return decimalFrom(text)?.replace(/\.0+$/, '') ?? text;
   }
   if (double !== undefined) return double;
+  if (notation.marksNumbers) return { $number: text };
   return field?.kind === 'float' && Number.isFinite(Number(text)) ? Number(text) : numberOf(text);
 }

@@ -141,6 +141,7 @@ export const folders: readonly Folder[] = [
   { path: 'cli/formats/workbook/' },
   { path: 'cli/import/' },
   { path: 'cli/export/' },
+  { path: 'cli/infer/' },
   { path: 'cli/check/' },
   { path: 'cli/access/' },
   { path: 'cli/site/' },

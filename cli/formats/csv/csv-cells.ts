@@ -54,7 +54,11 @@ export function valueOfCell(field: Field, cell: string, notation: Notation): unk
   switch (field.kind) {
     case 'number': {
       const decimal = numberIn(cell.trim(), notation, false);
-      return typeof decimal !== 'string' ? decimal : /e/i.test(cell) ? Number(decimal) : numberOf(decimal);
+      if (typeof decimal !== 'string') return decimal;
+      const hasExponent = /e/i.test(cell);
+      if (notation.marksNumbers && !/^\s*-?\d+\s*$/.test(cell))
+        return { $number: `${decimal}${hasExponent ? 'e0' : ''}` };
+      return hasExponent ? Number(decimal) : numberOf(decimal);
     }
     case 'json':
       return jsonOfCell(field, cell, notation) ?? textOfCell(cell);
@@ -80,7 +84,7 @@ const shownDigits = 15;
 export function valueOfNumber(field: Field, digits: string, notation: Notation): unknown {
   const isKept = /^(?:number|float)$/.test(field.kind) || !digits.includes('.');
   const text = isKept ? digits : String(Number(Number(digits).toPrecision(shownDigits)));
-  return valueOfCell(field, text, { ...notation, decimal: 'point' });
+  return valueOfCell(field, text, { ...notation, decimal: 'point', marksNumbers: false });
 }
 
 /** Undefined if the cell is not JSON. @throws {JsonProblem} */

@@ -26,6 +26,7 @@ export async function tableDocuments(found: Table, reading: Reading): Promise<Do
     unit: 'line',
     idField: id?.heading.path[0],
     items: itemsOf(table, reading),
+    headings: columns.flatMap((column) => column?.heading ?? []),
     choices: choicesOf(table),
     shareGiven,
   };

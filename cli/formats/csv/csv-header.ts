@@ -30,6 +30,8 @@ export function headingOf(cell: string, definition: Field | undefined): Heading 
 
 /** A name such as `No.` or `Price incl. VAT` is one key. */
 function keysOf(text: string): Path {
+  // No document can have this key.
+  if (text === '__proto__') return ['_proto_'];
   if (!text.includes('["') && !/^[^\s.]+(?:\.[^\s.]+)+$/.test(text)) return [text];
   try {
     return parseKeypath(text, 'column');

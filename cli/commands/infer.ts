@@ -1,0 +1,63 @@
+/** `tideline infer`: docs/guide/from-a-file.md. */
+import { basename } from 'node:path';
+import { Command } from 'commander';
+import { printable } from '../../common/printable.ts';
+import { bearerIn, urlOption } from '../client/command-line.ts';
+import { quoted } from '../client/notation.ts';
+import type { FileOptions } from '../client/reading.ts';
+import { Server } from '../client/server.ts';
+import { pageReaderOf } from '../export/export-collection.ts';
+import { openSource } from '../import/document-source.ts';
+import { line, withReadingOptions } from '../import/reading-options.ts';
+import { collectionFor } from '../infer/names.ts';
+import { proposalOfFile, proposalOfStored } from '../infer/proposals.ts';
+import { definitionsSource } from '../infer/source.ts';
+
+interface Options extends FileOptions {
+  readonly collection?: string;
+  readonly id?: string;
+  readonly url: string;
+}
+
+/** It writes nothing before its end, so Ctrl-C may end it at once. */
+const stopped = new AbortController().signal;
+
+const topics = new Set<string>();
+function warn(topic: string, message: string): void {
+  if (!topics.has(topic)) console.error(`warning: ${printable(message)}`);
+  topics.add(topic);
+}
+
+export const command = new Command('infer')
+  .description('Prints a definitions file for the data of a file, or for the stored documents of a collection.')
+  .argument('[file]', 'any file that tideline import reads; - reads standard input')
+  .option('--collection <name>', "by default the file's name; without a file, the collection of a running server")
+  .option('--id <field>', "the field whose value is to become the document's _id")
+  .addOption(urlOption())
+  .option('--to <line>', 'the last line (or element) to read', line);
+
+withReadingOptions(command).action(async (path: string | undefined, options: Options) => {
+  process.stdout.write(await (path === undefined ? ofStored(options) : ofFile(path, options)));
+});
+
+async function ofStored({ collection, url }: Options): Promise<string> {
+  if (collection === undefined) throw new Error('name a file, or a stored collection with --collection');
+  const server = new Server({ url, bearer: bearerIn(process.env), stopped });
+  const { fields } = await proposalOfStored(pageReaderOf(server, collection), stopped, warn);
+  return definitionsSource(collection, fields);
+}
+
+async function ofFile(path: string, options: Options): Promise<string> {
+  const { collection = collectionFor(basename(path)), id } = options;
+  await using source = await openSource(path);
+  const { fields, idField } = await proposalOfFile(source, { ...options, idField: id, stopped, warn });
+  // The same flags give the same values.
+  const typed = process.argv.slice(process.argv.indexOf('infer') + 1);
+  const isOwn = (word: string, at: number) => /^--collection(?:=|$)/.test(word) || typed[at - 1] === '--collection';
+  const words = [collection, ...typed.filter((word, at) => !isOwn(word, at))];
+  if (id === undefined && idField !== undefined) words.push('--id', idField);
+  const next = `npx tideline import ${words.map(quoted).join(' ')}`;
+  const definitions = definitionsSource(collection, fields, [`Import the data with: ${next}`]);
+  if (!process.stdout.isTTY) console.error(`Start a server with these definitions, then run\n  ${next}`);
+  return definitions;
+}
