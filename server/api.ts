@@ -18,6 +18,7 @@ import type { Configuration } from './config/configuration.ts';
 import { Execution } from './execution/execution.ts';
 import { Spending } from './execution/spending.ts';
 import { type AccessPolicy, clientAddress, isDevelopment } from './http/origin-policy.ts';
+import { proposalsHandler } from './http/proposed-collections.ts';
 import { Router } from './http/router.ts';
 import { Deprecations } from './inspection/deprecations.ts';
 import { Inspector } from './inspection/inspector.ts';
@@ -182,6 +183,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     feed: new Feed({ sinks, replica, definitions, identity, rightsOf, costs, dismissals, timers, logger }),
     sinksHandler: commandsHandler(sinks, replica.turns, logger),
     schedulesHandler: schedulesHandler(parts.schedules, logger),
+    proposalsHandler: system.saveProposal && proposalsHandler(system.saveProposal, definitions),
     backups: new Backups({
       store: parts.store,
       dataFolder: configuration.dataFolder,

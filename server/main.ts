@@ -6,6 +6,7 @@ import { limits } from '../common/limits.ts';
 import { type ProcessConfiguration, readConfiguration } from './config/configuration.ts';
 import { checkSettingsFiles } from './config/settings-file.ts';
 import { faultsOf, firstWords } from './process/banner.ts';
+import { devChannel } from './process/dev-channel.ts';
 import { faultOfListening, isPortTaken } from './process/listening.ts';
 import { type Server, serve } from './process/server.ts';
 import { onEndingSignal } from './process/signals.ts';
@@ -44,7 +45,7 @@ function fail(error: unknown, configuration?: ProcessConfiguration, other?: Erro
 }
 
 const configuration = configure();
-const system = openSystem(configuration.logLevel);
+const system = { ...openSystem(configuration.logLevel), saveProposal: devChannel() };
 const { logger } = system;
 for (const event of ['uncaughtException', 'unhandledRejection'] as const) {
   process.on(event, (err: unknown) => {

@@ -8,6 +8,7 @@ import type { FormatRange } from '../replica/log/formats.ts';
 import type { ReplicaTiming } from '../replica/options.ts';
 import { random, timers } from '../replica/store/machine.ts';
 import type { Environment } from './config/kinds.ts';
+import type { SaveProposal } from './http/proposed-collections.ts';
 import type { JobTimers } from './jobs/waiting.ts';
 import type { LinkLimits } from './sites/link-socket.ts';
 import { readableLine } from './telemetry/log-lines.ts';
@@ -26,6 +27,8 @@ export interface System {
   readonly logger: Logger;
   /** The variables that definitions name, such as the URLs of webhooks. */
   readonly environment?: Environment;
+  /** Only under `tideline dev`. */
+  readonly saveProposal?: SaveProposal | undefined;
   /** Overrides the scheduler of the process; tests hold work back. */
   readonly turns?: Turns;
   /** Overrides `timers` for sinks, schedules and expiry; a test site wakes them itself. */

@@ -3,17 +3,21 @@
  * the repository of the server it also does so when the server's own source changes. Prints how the schema changed. If
  * the definitions file is invalid, the running server stays as it is.
  */
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, type StdioOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, type FSWatcher, watch } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Command } from 'commander';
 import { definitionsFileIn } from '../../server/config/configuration.ts';
+import type { Saved } from '../../server/http/proposed-collections.ts';
+import { devFlag } from '../../server/process/dev-channel.ts';
 import { onEndingSignal } from '../../server/process/signals.ts';
 import { filesOf } from '../check/imported-files.ts';
 import { schemaChanges } from '../check/schema-changes.ts';
+import { isRecord, messageOf } from '../client/server.ts';
+import { saveProposal } from '../infer/saving.ts';
 import { type AdoptOptions, adoptOption, applyAdopt } from '../site/adopt-option.ts';
 
 /** Debounces changes: editors write a file in several steps, and saving all touches many. */
@@ -52,14 +56,30 @@ function note(part: 'definitions' | 'source'): void {
 function startServer(): void {
   // No other replica takes over, so a delay would only slow each restart.
   const env = { ...process.env, SHUTDOWN_DELAY_SECONDS: '0' };
-  const child = spawn(process.execPath, [compiled('server/main.js')], { stdio: 'inherit', env });
+  const stdio: StdioOptions = ['inherit', 'inherit', 'inherit', 'ipc'];
+  const child = spawn(process.execPath, [compiled('server/main.js'), devFlag], { stdio, env });
   server = child;
+  child.on('message', async (message) => {
+    // The user's code may send messages too. The server may have ended when the answer is ready.
+    if (isRecord(message) && 'proposal' in message) child.send(await saved(message.proposal), () => {});
+  });
   child.once('exit', (code) => {
     if (server !== child) return;
     server = undefined;
     if (isEnding) process.exit(code ?? 1);
     say(`the server ended with exit code ${code}: it restarts after the next change`);
   });
+}
+
+/** The change of the file restarts the server, as any other does. */
+async function saved(proposal: unknown): Promise<Saved> {
+  try {
+    await saveProposal(proposal, definitionsFile, schema, readSchema);
+    say(`the console has added a collection to ${definitionsFile}`);
+    return { file: basename(definitionsFile) };
+  } catch (error) {
+    return { problem: messageOf(error) };
+  }
 }
 
 async function stopServer(): Promise<void> {
@@ -70,11 +90,12 @@ async function stopServer(): Promise<void> {
   await once(child, 'exit');
 }
 
-/** @returns the SDL, or the message if there is none */
-async function readSchema(): Promise<{ readonly sdl: string } | { readonly problem: string }> {
+/** @param file another than the definitions file @returns the SDL, or the message if there is none */
+async function readSchema(file?: string): Promise<{ readonly sdl: string } | { readonly problem: string }> {
   try {
     const args = [compiled('cli/main.js'), 'print-schema'];
-    return { sdl: (await run(process.execPath, args, { maxBuffer: schemaBytes })).stdout };
+    const env = { ...process.env, ...(file && { COLLECTIONS: file }) };
+    return { sdl: (await run(process.execPath, args, { maxBuffer: schemaBytes, env })).stdout };
   } catch (error) {
     return { problem: outputOf(error) };
   }

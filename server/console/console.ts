@@ -30,7 +30,7 @@ const builtFolder = () =>
  * The files hold no data, so everybody gets them; the API checks the secret. They are read for each request, as a build
  * may end after the server has started.
  */
-export function consoleHandler(access: ConsoleAccess, folder = builtFolder) {
+export function consoleHandler(access: ConsoleAccess, folder = builtFolder, isDev = false) {
   const read = (name: string) => readFile(join(folder(), name)).catch(unlessMissing);
 
   async function answerAsset(request: IncomingMessage, response: ServerResponse, name: string): Promise<void> {
@@ -54,7 +54,7 @@ export function consoleHandler(access: ConsoleAccess, folder = builtFolder) {
   return async (request: IncomingMessage, response: ServerResponse, path: string): Promise<void> => {
     if (path.startsWith(assetsPath)) return answerAsset(request, response, path.slice(assetsPath.length));
     const template = await read('index.html');
-    const { status, headers, html } = template ? consolePage(String(template), path, access) : unbuiltPage;
+    const { status, headers, html } = template ? consolePage(String(template), path, access, isDev) : unbuiltPage;
     response.writeHead(status, {
       ...headers,
       'Content-Type': 'text/html; charset=utf-8',

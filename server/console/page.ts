@@ -29,7 +29,7 @@ const policyFor = (nonce: string): string =>
  * Its addresses are relative, as a proxy or an application may have taken a prefix off the path.
  * @param template console/index.html as it was built @param path of the request
  */
-export function consolePage(template: string, path: string, access: ConsoleAccess): Page {
+export function consolePage(template: string, path: string, access: ConsoleAccess, isDev: boolean): Page {
   const nonce = randomBytes(18).toString('base64');
   // A browser would have resolved backslashes and dots, so the slashes tell the depth.
   const root = '../'.repeat(Math.min(path.split('/').length - 2, deepestPath)) || './';
@@ -37,7 +37,8 @@ export function consolePage(template: string, path: string, access: ConsoleAcces
     .replaceAll('"./assets/', `"${root}console/assets/`)
     .replaceAll('{nonce}', nonce)
     .replace('{root}', root)
-    .replace('{access}', access);
+    .replace('{access}', access)
+    .replace('{dev}', String(isDev));
   const headers = { 'Content-Security-Policy': policyFor(nonce), 'Cross-Origin-Opener-Policy': 'same-origin' };
   return { status: 200, headers, html };
 }

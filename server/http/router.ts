@@ -53,6 +53,7 @@ export interface RouterOptions
       | 'feed'
       | 'sinksHandler'
       | 'schedulesHandler'
+      | 'proposalsHandler'
       | 'backups'
       | 'metrics'
       | 'maximumUploadBytes'
@@ -105,7 +106,11 @@ export class Router {
     const { sockets, limited } = metrics;
     this.#webSockets = new WebSockets({ ...options, socketBuffers, sockets, limited: () => limited('sockets') });
     const { isOpen, hasAdmin } = options.identity;
-    const showConsole = consoleHandler(isOpen ? 'open' : hasAdmin ? 'secret' : 'closed');
+    const showConsole = consoleHandler(
+      isOpen ? 'open' : hasAdmin ? 'secret' : 'closed',
+      undefined,
+      options.proposalsHandler !== undefined,
+    );
     this.#routes = routesOf({
       ...options,
       graphql: this.#graphql,

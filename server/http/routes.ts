@@ -82,6 +82,8 @@ export interface Handlers {
   /** The commands of operators. */
   readonly sinksHandler: OpenRoute['answer'];
   readonly schedulesHandler: OpenRoute['answer'];
+  /** Only under `tideline dev`. */
+  readonly proposalsHandler?: OpenRoute['answer'] | undefined;
   readonly backups: { answer(request: IncomingMessage, response: ServerResponse, sender: Sender): Promise<void> };
   readonly socketBuffers: SocketBuffers;
   readonly metrics: Metrics;
@@ -147,6 +149,7 @@ export function routesOf(handlers: Handlers): readonly Route[] {
       refusal: 'schedules are run by the admin: send `Authorization: Bearer` and ADMIN_SECRET',
       answer: handlers.schedulesHandler,
     },
+    ...(handlers.proposalsHandler ? [proposalsRoute(handlers.proposalsHandler)] : []),
     {
       paths: [linkPath],
       label: linkPath,
@@ -204,6 +207,15 @@ export function routesOf(handlers: Handlers): readonly Route[] {
 }
 
 const at = (path: string) => ({ paths: [path], label: path, listedAs: path });
+
+const proposalsRoute = (answer: OpenRoute['answer']): Route => ({
+  paths: ['/dev/collections'],
+  methods: ['POST'],
+  label: '/dev/collections',
+  identity: 'admin',
+  refusal: 'definitions are saved by the admin: send `Authorization: Bearer` and ADMIN_SECRET',
+  answer,
+});
 
 /** The route of the requests that match no other. */
 export function notFound(routes: readonly Route[]): Route {

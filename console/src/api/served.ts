@@ -8,5 +8,8 @@ export const serverUrl = new URL(meta('name=tideline-root')?.content ?? '/', loc
 /** `open`: everybody is the admin. `secret`: whoever has ADMIN_SECRET. `closed`: nobody. */
 export const access = meta('name=tideline-access')?.content;
 
+/** Whether `tideline dev` has started the server, which can then save definitions. */
+export const isDev = meta('name=tideline-dev')?.content === 'true';
+
 /** The content security policy admits only style elements that have it. */
 export const nonce = meta('property=csp-nonce')?.nonce ?? '';
