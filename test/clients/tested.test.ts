@@ -34,6 +34,9 @@ const tools = new Set([
   'wonka',
   '@gql.tada/internal',
   '@graphql-codegen/core',
+  '@envelop/core',
+  '@pothos/core',
+  'graphql-yoga',
 ]);
 
 const installed = { ...clientsPackage.dependencies, 'graphql-ws': rootPackage.dependencies['graphql-ws'] };
