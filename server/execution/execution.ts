@@ -13,6 +13,7 @@ import type { MaybePromise } from '../../replica/environment/turns.ts';
 import type { Presence } from '../../replica/presence/presence.ts';
 import type { SlowOperation } from '../../resolvers/inspection.ts';
 import { PrivateSource, Source } from '../../resolvers/streams.ts';
+import { appSchema } from '../../schema/app-schema.ts';
 import type { Secrets } from '../compression/secrets.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
 import { tokensOf } from '../operation/causality.ts';
@@ -27,6 +28,7 @@ import { type OperationKind, type OperationRequest, Prepared } from '../operatio
 import { type Answer, answerTo, codeOf, type Result, shows } from '../operation/result.ts';
 import { TouchedDocuments } from '../operation/touched-documents.ts';
 import type { OperationTrace } from '../operation/trace.ts';
+import { needsWholeSchema } from '../operation/whole-schema.ts';
 import { type Admissions, waitingBytesOf } from '../subscriptions/admissions.ts';
 import { executionKey, sharingKey } from '../subscriptions/sharing-key.ts';
 import { Subscription } from '../subscriptions/subscription.ts';
@@ -79,6 +81,8 @@ export interface ExecutionOptions extends RunnerOptions, ExplainerOptions, Trial
 export class Execution {
   readonly #options: ExecutionOptions;
   readonly #operations: Operations;
+  /** The same, unless users see a smaller schema. */
+  readonly #operationsOfUsers: Operations;
   readonly #runner: Runner;
   readonly #mutations: Mutations;
   readonly #presence: PresenceOperations;
@@ -92,7 +96,9 @@ export class Execution {
 
   constructor(options: ExecutionOptions) {
     this.#options = options;
-    this.#operations = new Operations(options.schema, { hideSuggestions: !options.isSchemaPublic });
+    const [ofUsers, validation] = [appSchema(options.schema), { hideSuggestions: !options.isSchemaPublic }];
+    this.#operations = new Operations(options.schema, validation);
+    this.#operationsOfUsers = ofUsers === options.schema ? this.#operations : new Operations(ofUsers, validation);
     this.#runner = new Runner(options);
     this.#mutations = new Mutations(options, this.#runner);
     this.#presence = new PresenceOperations(options, this.#runner);
@@ -191,7 +197,12 @@ export class Execution {
     try {
       this.#options.spending?.checkTime(request);
       const query = this.#options.documents.textOf(request);
-      const operation = this.#operations.find(query, request.operationName ?? undefined);
+      const isOne = this.#operations === this.#operationsOfUsers;
+      const isWhole = isOne || needsWholeSchema(request, query, this.#options.rightsOf(request.principal));
+      const operation = (isWhole ? this.#operations : this.#operationsOfUsers).find(
+        query,
+        request.operationName ?? undefined,
+      );
       if (!('definition' in operation)) return operation;
       if (operation.readsSchema && !this.#options.isSchemaPublic && !request.principal.isAdmin) {
         throw new ForbiddenError('the schema is for the admin only: send ADMIN_SECRET, or set INTROSPECTION=everyone');

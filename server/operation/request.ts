@@ -15,6 +15,8 @@ export interface OperationRequest {
   readonly documentId?: unknown;
   /** The collection, if the server has made the query from a request to its replication endpoint. */
   readonly replicated?: string | undefined;
+  /** D11. Whether the server has made the query from a request without GraphQL. */
+  readonly isTranslated?: boolean | undefined;
   readonly operationName?: string | null | undefined;
   readonly variables?: Readonly<Record<string, unknown>> | null | undefined;
   /** D37. If `variables` were rearranged: as an earlier attempt has sent them to a replica without `migrate`. */

@@ -75,6 +75,7 @@ async function answerPost(
     operation = endpoint.operationFor(body, collection);
     const prepared = execution.prepare({
       replicated: collection || undefined,
+      isTranslated: true,
       mustRemove: endpoint.mustRemove,
       ...requestOf(operation, request, sender),
     });
