@@ -4,7 +4,12 @@
  * A11. The rules judge each run of a request: the one at commit sees what others wrote meanwhile.
  */
 
-import { AttachmentNotFoundError, AttachmentUnavailableError, DocumentNotFoundError } from '../common/errors.ts';
+import {
+  AttachmentNotFoundError,
+  AttachmentUnavailableError,
+  DocumentNotFoundError,
+  NotUniqueError,
+} from '../common/errors.ts';
 import { invariant } from '../common/invariant.ts';
 import type { DefinedCollections } from '../definitions/definitions.ts';
 import { owedCollection } from '../replica/attachment-debts.ts';
@@ -51,6 +56,8 @@ export interface RuleObserver {
 /** What a definition adds to a write. D4. Rules judge the document with it, and only the fields that were given. */
 export interface Completion {
   readonly values: ServerValues;
+  /** D13. Whether an upsert must not find a document. */
+  readonly isCreation?: boolean | undefined;
   /** The members of sets that an upsert removes. Rules judge these like given fields. */
   readonly discarded?: readonly Path[] | undefined;
   /** The operations that bring the written fields into the form of their definition first. Rules do not judge these. */
@@ -175,7 +182,9 @@ export class GuardedWriter extends GuardedReader {
     this.#checkAttachments({ collection, id }, fields);
     this.#noting(() => checkFields(rights, collection, fields));
     const before = this.#writer.stored(collection, id);
-    const isTaken = before ? !this.#isVisible(before) : isNamedByHidden(rights, { collection, id }, this.#writer);
+    const isTaken = before
+      ? completion?.isCreation || !this.#isVisible(before)
+      : isNamedByHidden(rights, { collection, id }, this.#writer);
     // An evicted document counts as absent, so each strategy writes to it.
     const isAbsent = strategy !== 'MERGE' && this.#writer.get(collection, id) === undefined;
     const discarded = completion?.discarded ?? [];
@@ -186,6 +195,7 @@ export class GuardedWriter extends GuardedReader {
       this.#noting(() => {
         const created = createdDocument(collection, id, completed, isCounter, defaults);
         rights.checkUpsert(undefined, created, fields, this.referred);
+        if (completion?.isCreation) throw new NotUniqueError(collection, id, ['_id']);
         throw takenId(collection, id, before ? 'taken' : 'named');
       });
     const former = before && this.#noting(() => rights.former(before, () => leavesOf(fields), this.referred));

@@ -51,7 +51,7 @@ function isAfter(creation: Stamp, { time, stamp }: Moment): boolean {
 const asForRemnant = memoized((rule: RuleFilter): RuleFilter => {
   if (rule === unsettled) return everything;
   if ('filters' in rule) return { ...rule, filters: rule.filters.map(asForRemnant) };
-  return 'filter' in rule && !isJoin(rule) && rule.kind !== 'masked'
+  return 'filter' in rule && !isJoin(rule) && rule.kind !== 'masked' && rule.kind !== 'complete'
     ? { ...rule, filter: asForRemnant(rule.filter) }
     : rule;
 });

@@ -19,7 +19,7 @@ export type RuleFilter =
   | { readonly kind: 'not'; readonly filter: RuleFilter }
   | { readonly kind: 'certain'; readonly filter: RuleFilter }
   | Join
-  | Extract<Filter, { readonly kind: 'masked' }>
+  | Extract<Filter, { readonly kind: 'masked' | 'complete' }>
   | Extract<Filter, { readonly path: Path }>;
 
 /** A mask whose filter may follow references. */

@@ -719,6 +719,8 @@ const serverLimits = /* @__PURE__ */ computed(() => ({
 
   /** What a server keeps for `Replica.inspection`. */
   inspection: {
+    /** The ids that a finding lists of a collection's incomplete documents: enough to begin with, and still a line. */
+    incompleteIds: 10,
     /** One for each second: five minutes. */
     samples: 300,
     /** A quicker run costs one comparison. Below this, nobody would look for a remedy. */
@@ -1028,6 +1030,8 @@ const serverLimits = /* @__PURE__ */ computed(() => ({
     enumerationRepeats: 4,
     /** A first column that is not called an id is none if it has fewer rows: they may differ by chance. */
     unnamedIds: 20,
+    /** How long the console waits for the server's restart after it has saved a definition. */
+    restartMilliseconds: 120_000,
   },
   /** The rows of a table that show its separator, and those of them that may be its header. */
   csvSampleRows: 200,

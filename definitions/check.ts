@@ -20,6 +20,7 @@ import type {
 } from './definitions.ts';
 import { checkIndexes, indexesOf, withIndexesOfExpiry } from './indexes.ts';
 import { reservedSingulars, singularField } from './names.ts';
+import { incompleteIndexOf } from './non-null.ts';
 import { connectReferences } from './references.ts';
 import { defaultsOf, requiredPaths } from './required.ts';
 import { noRules } from './rules.ts';
@@ -56,7 +57,8 @@ export function checkDefinitions(source: unknown): Definitions {
   const givenOptions = siteOptions in source ? source[siteOptions] : undefined;
   const options = checkOptions(givenOptions, Object.keys(source), others, faults);
   if (faults.length > 0) throw new DefinitionError(faults.join('\n'));
-  return definitionsOf(collections, options);
+  const { nonNull } = options.api;
+  return definitionsOf(nonNull ? collections.map((one) => ({ ...one, nonNull })) : collections, options);
 }
 
 type CheckedOptions = Pick<Definitions, 'otherRules' | 'api' | 'extend' | 'sinks' | 'schedules' | 'spokes'>;
@@ -196,7 +198,11 @@ function definitionsOf(collections: readonly CollectionDefinition[], options: Ch
   const byName = new Map(collections.map((definition) => [definition.name, definition]));
   return {
     collections,
-    indexes: [...withIndexesOfExpiry(collections, indexesOf(collections)), ...collections.flatMap(textIndexOf)],
+    indexes: [
+      ...withIndexesOfExpiry(collections, indexesOf(collections)),
+      ...collections.flatMap(textIndexOf),
+      ...collections.flatMap(incompleteIndexOf),
+    ],
     get: (name) => byName.get(name),
     ...options,
     isDefined(name, path) {

@@ -186,6 +186,8 @@ export interface CollectionDefinition {
   readonly fieldRules?: readonly FieldRules[] | undefined;
   /** The fields of a new document about which its writer says nothing. */
   readonly defaults?: ValueObject | undefined;
+  /** D12. Whether its required fields are non-null in outputs. */
+  readonly nonNull?: boolean | undefined;
   /** The keypaths of required fields. */
   readonly required?: readonly Path[] | undefined;
   /** The references of other documents that have a reverse field here. */

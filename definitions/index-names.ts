@@ -14,7 +14,7 @@ export function indexName(definition: CollectionDefinition | undefined, fields: 
   const names: string[] = [];
   for (const field of fields) {
     if (field.kind === 'words') return 'search';
-    if (field.kind === 'conflicts') return spelled(['conflicts']);
+    if (field.kind === 'conflicts' || field.kind === 'incomplete') return spelled([field.kind]);
     const path = storedPath(field.path);
     // The keypaths of merges begin with a control character.
     names.push(definedAt(definition, path)?.name ?? path.join('.').replace('\u0000', ''));

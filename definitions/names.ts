@@ -97,6 +97,8 @@ export function derivedNames(
     referenceFilter: free(`${type}ReferenceFilter`),
     referencesFilter: free(`${type}ReferencesFilter`),
     manyPayload: free(`${many}Payload`),
+    create: free(`create${type}`, 'mutation'),
+    createInput: free(`${type}CreateInput`),
     upsertMany: free(`upsert${many}`, 'mutation'),
     updateMany: free(`update${many}`, 'mutation'),
     removeMany: free(`remove${many}`, 'mutation'),

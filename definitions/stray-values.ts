@@ -33,14 +33,19 @@ const isGuarded = (field: FieldDefinition): boolean =>
   isServerSet(field) ||
   (field.kind === 'map' && Object.values(field.fields).some(isGuarded));
 
+/** The keys under which a value of the field counts, in the order of their precedence. */
+export const namesRead = (key: string, field: FieldDefinition): readonly string[] =>
+  isGuarded(field) ? [key] : [key, ...laterNames(field)];
+
 /** The value of a field, with stored keys within it. @param read gives a member of the map that has the field */
-function unitedValue(
+export function unitedValue(
   key: string,
   field: FieldDefinition,
   read: (name: string) => Value | undefined,
 ): Value | undefined {
-  const names = isGuarded(field) ? [key] : [key, ...laterNames(field)];
-  const value = names.map(read).find((each) => each !== undefined);
+  const value = namesRead(key, field)
+    .map(read)
+    .find((each) => each !== undefined);
   if (field.kind !== 'map' || !isValueObject(value)) return value;
   const members = Object.assign(emptyObject(), value);
   for (const [innerKey, inner] of withRenames(field.fields)) {

@@ -234,6 +234,7 @@ function mutations(definition: LocalDefinition): Bindings {
     deletedIds: ({ written }: Payload<IdsPayload>) => deletedIds(written),
   };
   return {
+    ...(names.create && { [names.create]: [writes.create, one] }),
     [`upsert${type}`]: [writes.upsert, one],
     [`update${type}`]: [writes.update, one],
     [`remove${type}`]: [writes.remove, ids],

@@ -2,7 +2,7 @@
 import type { Completion } from '../access/guarded-writer.ts';
 import { nobody, ServerValues } from '../access/server-values.ts';
 import { checkFields, checkOperations } from '../access/sight.ts';
-import { DocumentNotFoundError } from '../common/errors.ts';
+import { DocumentNotFoundError, NotUniqueError } from '../common/errors.ts';
 import { invariant } from '../common/invariant.ts';
 import { refersTo } from '../definitions/reference-paths.ts';
 import { memberAt } from '../definitions/required.ts';
@@ -76,6 +76,7 @@ export class LocalWriter extends LocalReader implements SharedWriter {
     this.#checkAttachments(fields);
     checkFields(this, collection, fields);
     if (this.writes.in(collection).get(id) === null) throw removedAndUpserted(collection, id);
+    if (completion?.isCreation && this.has(collection, id)) throw new NotUniqueError(collection, id, ['_id']);
     this.#set(this.#upserted.in(collection), id, true);
     try {
       return this.#write({ collection, id }, completion, (draft, before) => {
@@ -87,7 +88,7 @@ export class LocalWriter extends LocalReader implements SharedWriter {
       });
     } catch (error) {
       // The document may exist, and have what the write lacks.
-      if (this.#free.in(collection).get(id) === 'guessed') this.cover(collection, hasId(id));
+      if (this.#free.in(collection).get(id) === 'guessed' && !completion?.isCreation) this.cover(collection, hasId(id));
       throw error;
     }
   }

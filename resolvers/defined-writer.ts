@@ -30,6 +30,9 @@ import { checkTargetsAtCommit } from './reference-targets.ts';
 import type { SharedContext, SharedWriter } from './shared-context.ts';
 import { type ArgumentOf, overfullError } from './write-size.ts';
 
+/** D13. `CREATE` refuses an id that is taken. */
+export type Upserting = WriteStrategy | 'CREATE';
+
 type Convert = (definition: CollectionDefinition, before: StoredDocument) => readonly UpdateOperation[];
 
 export class DefinedWriter {
@@ -60,11 +63,12 @@ export class DefinedWriter {
    * @throws {BadUserInputError} a required field has no value, a field no definition, or an index too many entries
    * @see GuardedWriter.upsert
    */
-  *upsert(id: string, given: ValueObject, strategy: WriteStrategy, argumentOf: ArgumentOf): Steps<StoredDocument> {
+  *upsert(id: string, given: ValueObject, how: Upserting, argumentOf: ArgumentOf): Steps<StoredDocument> {
+    const strategy = how === 'CREATE' ? 'MERGE' : how;
     const definition = this.#definition;
     this.#writer.willUpsert?.(this.#collection, id);
     const fields = definition ? givenFields(definition, this.#principal, given) : given;
-    const merges = strategy === 'MERGE' || strategy === 'UPDATE_DIFFERENT';
+    const merges = how === 'MERGE' || how === 'UPDATE_DIFFERENT';
     const migration = definition?.migrate && migratedUpsert(definition, fields, argumentOf);
     if (migration && merges && migration.given.length > 0) this.#writer.backfill?.(migration, id);
     const before = this.#before(id);
@@ -78,6 +82,7 @@ export class DefinedWriter {
       convert,
       migration,
       before && membersLeftOut(this.#sets, before, fields, strategy),
+      how === 'CREATE',
     );
     const after = this.#writer.upsert(this.#collection, id, fields, strategy, this.#isCounter, defaults, completion);
     if (definition?.strict) checkDefinedValue(definition, [], fields, argumentOf);
@@ -108,12 +113,14 @@ export class DefinedWriter {
     convert: Convert,
     migration: MigratedWrite | undefined,
     discarded?: readonly Path[],
+    isCreation = false,
   ): Completion | undefined {
     const [definition, writer] = [this.#definition, this.#writer];
     if (definition === undefined) return undefined;
     const signer = { claims: this.#principal.claims, needsClaims: !writer.isUnlimited };
     return {
       values: new ServerValues(definition, signer, writer.time),
+      isCreation,
       discarded,
       migration,
       conversions: (before) => convert(definition, before),

@@ -44,7 +44,9 @@ export interface ManifestCollection
     'name' | 'plural' | 'type' | 'indexes' | 'search' | 'strict' | 'required' | 'referencedBy' | 'dependents'
   > {
   readonly fields: ByName<ManifestField>;
-  readonly names: Pick<DerivedNames, 'upsertMany' | 'updateMany' | 'removeMany' | 'aggregateField'>;
+  readonly names: Pick<DerivedNames, 'upsertMany' | 'updateMany' | 'removeMany' | 'aggregateField'> &
+    /** The manifest of an older server lacks it. */
+    Partial<Pick<DerivedNames, 'create'>>;
   /** The fields that the user may read in no document. */
   readonly hidden: readonly Path[];
   /** V23. Whether rules look for its documents from others, as for memberships. */

@@ -7,6 +7,7 @@ import { type Attachment, findAttachment, isAttachmentId } from '../uploads/reco
 import { decodeGlobalId } from './global-ids.ts';
 import { isOpenTo } from './open-collections.ts';
 import type { SharedContext } from './shared-context.ts';
+import { typedDocument } from './typed/complete.ts';
 
 export type Node = StoredDocument | TypedDocument | Attachment;
 
@@ -19,7 +20,7 @@ export function one(_: unknown, { id }: { readonly id: string }, context: Shared
   if (document === undefined || named.view === 'document') return document;
   const definition = context.definitions.get(named.collection);
   // The schema may not have the type of a collection with `api: false`.
-  return definition === undefined || definition.api === false ? undefined : { definition, document };
+  return definition === undefined || definition.api === false ? undefined : typedDocument(definition, document);
 }
 
 export const many = (_: unknown, { ids }: { readonly ids: readonly string[] }, context: SharedContext) =>

@@ -7,7 +7,7 @@ import { takesDigitsIn } from '../definitions/kinds.ts';
 import { hasTwoNames, withStoredKeys } from '../definitions/renames.ts';
 import { fieldBelow, rootOf } from '../definitions/values.ts';
 import { withFittingAsStored } from '../definitions/written-values.ts';
-import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
+import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import { converted, done, type MaybePromise, mapped, type Steps } from '../replica/environment/turns.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { documentJson } from '../replica/store/documents.ts';
@@ -15,7 +15,7 @@ import type { FilterOfMany } from '../replica/transaction.ts';
 import { checkDocumentCount } from '../replica/transaction.ts';
 import { formatKeypath } from '../replica/values/keypath.ts';
 import { type CheckedDocument, checkDocument } from './arguments.ts';
-import { DefinedWriter } from './defined-writer.ts';
+import { DefinedWriter, type Upserting } from './defined-writer.ts';
 import { type NewId, seeded } from './device-operation.ts';
 import { hasIn, membersWithNamedIds, namedId, writableId } from './document-names.ts';
 import { type DocumentName, type DocumentView, encodeGlobalId } from './global-ids.ts';
@@ -98,13 +98,15 @@ export function upsertOf(
   collection: string,
   json: unknown,
   argument: string,
-  strategy: WriteStrategy,
+  strategy: Upserting,
   attachments: readonly string[] = [],
 ): Write {
   const argumentOf: ArgumentOf = (path) => `${argument}.${formatKeypath(path)}`;
   new WriteSize(context, collection, isRecord(json) && json._id).add([], json, argumentOf);
   const { id, fields } = checkDefined(context, collection, json, argument);
   return (writer, newId) => {
+    // D13. Another replica may be creating a document with the same id. A generated id needs no such condition.
+    if (strategy === 'CREATE' && id !== undefined) writer.require(collection, id);
     checkAttachments(writer, attachments);
     return new DefinedWriter(writer, collection, context).upsert(id ?? newId(collection), fields, strategy, argumentOf);
   };

@@ -5,7 +5,11 @@ import {
   type GraphQLFieldResolver,
   type GraphQLResolveInfo,
   type GraphQLSchema,
+  type GraphQLType,
   type GraphQLUnionType,
+  getNullableType,
+  isListType,
+  isNonNullType,
   isObjectType,
   isUnionType,
 } from 'graphql';
@@ -16,6 +20,7 @@ import type { TypedDocument } from '../resolvers/nodes.ts';
 import { contextAt, readsOthers } from '../resolvers/recording.ts';
 import type { LiveResult } from '../resolvers/streams.ts';
 import { Source } from '../resolvers/streams.ts';
+import { isComplete } from '../resolvers/typed/complete.ts';
 import { resolverEvent } from '../resolvers/typed/extension-tools.ts';
 import { splitLongArguments } from '../resolvers/typed/long-arguments.ts';
 import { ResolverDocument, resolverDocument } from '../resolvers/typed/resolver-documents.ts';
@@ -40,7 +45,7 @@ function prepare(field: GraphQLField<unknown, Context>, name: string): void {
   field.resolve = (source, args, context, info) => {
     const run = () => {
       const value = resolve(own(source, context, info), withDoubles(args), contextAt(context, info), info);
-      return typed(value, name, (items) => context.memory.retainList(items, info));
+      return typed(value, field.type, name, (items) => context.memory.retainList(items, info));
     };
     const splitting = info.path.prev === undefined && splitLongArguments(args, context);
     return splitting instanceof Promise ? splitting.then(run) : run();
@@ -84,17 +89,25 @@ const isEvent = (value: unknown, { parentType, schema }: GraphQLResolveInfo): va
   parentType === schema.getSubscriptionType() && typeof value === 'object';
 
 /**
- * The value of a field, with documents in the form that the other resolvers know.
+ * The value of a field, with documents in the form that the other resolvers know. D12. An incomplete document becomes
+ * null, or leaves its list if that has no place for null.
  * @param retain is called with the length of each list
  */
-function typed(value: unknown, name: string, retain: (items: number) => void): unknown {
-  if (value instanceof Promise) return inTime(value, name).then((come) => typed(come, name, retain));
+function typed(value: unknown, type: GraphQLType, name: string, retain: (items: number) => void): unknown {
+  if (value instanceof Promise) return inTime(value, name).then((come) => typed(come, type, name, retain));
   if (Array.isArray(value)) {
     retain(value.length);
-    return value.map((item) => typed(item, name, retain));
+    const list = getNullableType(type);
+    const of = isListType(list) ? list.ofType : list;
+    const shown = isNonNullType(of) ? value.filter((item) => !isIncomplete(item)) : value;
+    return shown.map((item) => typed(item, of, name, retain));
   }
-  return value instanceof ResolverDocument ? ResolverDocument.typed(value) : value;
+  if (!(value instanceof ResolverDocument)) return value;
+  return isIncomplete(value) && !isNonNullType(type) ? null : ResolverDocument.typed(value);
 }
+
+const isIncomplete = (value: unknown): boolean =>
+  value instanceof ResolverDocument && !isComplete(ResolverDocument.typed(value));
 
 /**
  * An endless operation would keep its version of all documents in memory, and block others with its idempotency key.

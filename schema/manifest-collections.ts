@@ -45,7 +45,7 @@ export function manifestCollection(
 ): ManifestCollection {
   const { definition, hidden, masked } = seen;
   const { name, plural, type, search, strict, required = [] } = definition;
-  const { upsertMany, updateMany, removeMany, aggregateField } = names.derived(name);
+  const { create, upsertMany, updateMany, removeMany, aggregateField } = names.derived(name);
   const unset = serverFieldsOf(definition).filter((field) => !isForeseen(seen, field.path, field));
   const unsure = [...hidden, ...masked, ...unset.map(({ path }) => path)];
   return {
@@ -55,7 +55,7 @@ export function manifestCollection(
     search,
     strict,
     hidden,
-    names: { upsertMany, updateMany, removeMany, aggregateField },
+    names: { create, upsertMany, updateMany, removeMany, aggregateField },
     fields: manifestFields(definition.fields, [], seen, known),
     // Only these indexes limit what may be written.
     indexes: [definition.indexes.flat().filter(({ kind, path }) => kind !== 'value' && !isConcealed(seen, path))],

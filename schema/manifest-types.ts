@@ -8,6 +8,7 @@ import {
   type GraphQLSchema,
   type GraphQLType,
   getNamedType,
+  getNullableType,
   isEnumType,
   isInputObjectType,
   isInterfaceType,
@@ -90,11 +91,11 @@ class TypeList {
   }
 
   outputs(fields: readonly Field[]): Record<string, ManifestOutput> {
-    return byName(
-      fields,
-      ({ type, args }): ManifestOutput =>
-        args.length === 0 ? this.#spelt(type) : [this.#spelt(type), byName(args, (one) => this.#input(one))],
-    );
+    return byName(fields, ({ type, args, extensions }): ManifestOutput => {
+      // D12. A row with a waiting write may lack what the server will fill, and must not fail its list.
+      const spelt = this.#spelt(extensions.isRequired ? getNullableType(type) : type);
+      return args.length === 0 ? spelt : [spelt, byName(args, (one) => this.#input(one))];
+    });
   }
 
   #described(type: GraphQLNamedType): ManifestType {

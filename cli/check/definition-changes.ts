@@ -61,7 +61,8 @@ function changesOf(was: ShownCollection, is: ShownCollection): readonly Change[]
   for (const field of come.keys()) changes.push({ effect: 'additive', plural, field, what: 'is new' });
   for (const [field, now] of is.fields) {
     const former = was.fields.get(field);
-    const change = former && (movedKey(field, was.fields, is.fields) ?? difference(former, now));
+    const change =
+      former && (movedKey(field, was.fields, is.fields) ?? difference(former, now) ?? nullability(former, now));
     if (change !== undefined) changes.push({ plural, field, ...change });
   }
   return changes;
@@ -148,6 +149,29 @@ const becomesServerSet: Difference = {
     '2. Give the field its option.',
   ],
 };
+
+export const becomesNonNull: Difference = { effect: 'additive', what: 'becomes non-null' };
+
+const becomesNullable: Difference = {
+  effect: 'twoSteps',
+  what: 'was non-null, and may be null',
+  steps: ['1. Let all clients expect null in it.', '2. Deploy this change when no older client is in use.'],
+};
+
+export const becomesDemanded: Difference = {
+  effect: 'twoSteps',
+  what: 'becomes non-null in the input of a creation',
+  steps: [
+    '1. Let all clients give it there, by its present name, and by a non-null variable if by any.',
+    '2. Deploy this change when no older client is in use, or has unsent writes.',
+  ],
+};
+
+function nullability(was: ShownField, is: ShownField): Difference | undefined {
+  if (was.isNonNull && !is.isNonNull) return becomesNullable;
+  if (was.isDemanded === false && is.isDemanded) return becomesDemanded;
+  return is.isNonNull && !was.isNonNull ? becomesNonNull : undefined;
+}
 
 function difference(was: ShownField, is: ShownField): Difference | undefined {
   const lost = was.values.filter((value) => !is.values.includes(value));

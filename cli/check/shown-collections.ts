@@ -5,9 +5,11 @@ import {
   type GraphQLObjectType,
   type GraphQLSchema,
   getNamedType,
+  getNullableType,
   isEnumType,
   isInputObjectType,
   isListType,
+  isNonNullType,
   isObjectType,
 } from 'graphql';
 import { otherName } from '../../definitions/api-names.ts';
@@ -25,6 +27,9 @@ export interface ShownCollection {
 export interface ShownField {
   /** The field's type in each generated type that has the field, by the ending of that type's name: `Filter`. */
   readonly types: ReadonlyMap<string, string>;
+  /** Whether it is non-null in outputs, and in the input of a creation. `types` does not tell. */
+  readonly isNonNull: boolean;
+  readonly isDemanded: boolean | undefined;
   /** Those of an enumeration; empty for other fields. */
   readonly values: readonly string[];
   readonly deprecated: string | undefined;
@@ -45,12 +50,20 @@ export function collectionsIn(schema: GraphQLSchema): readonly ShownCollection[]
   const roots = [schema.getQueryType(), schema.getMutationType(), schema.getSubscriptionType()];
   const own = roots.flatMap((type): readonly ShownCollection[] => {
     if (type == null) return [];
-    const fields = Object.values(type.getFields()).filter(({ name }) => !generated.has(name));
+    const fields = Object.values(type.getFields()).filter(
+      (field) => !generated.has(field.name) || isOwnCreation(field, type),
+    );
     const shown = new Map(fields.map((field) => [field.name, shownField(schema, type, field)]));
     return [{ plural: type.name, type: type.name, fields: shown }];
   });
   return [...collections, ...own];
 }
+
+/** Many apps have a `createJob` of their own. The generated one then has another name, unless the server is older. */
+const isOwnCreation = ({ name, args }: GraphQLField<unknown, unknown>, root: GraphQLObjectType): boolean =>
+  name.startsWith('create') &&
+  root.name === 'Mutation' &&
+  (otherName('derived', name) in root.getFields() || !String(args[0]?.type).endsWith('CreateInput!'));
 
 function definedIn(schema: GraphQLSchema): readonly ShownCollection[] {
   const roots = Object.values(schema.getQueryType()?.getFields() ?? {});
@@ -95,7 +108,7 @@ function* fieldsOf(
 function shownField(
   schema: GraphQLSchema,
   type: GraphQLObjectType,
-  { name, deprecationReason }: GraphQLField<unknown, unknown>,
+  { name, type: output, deprecationReason }: GraphQLField<unknown, unknown>,
 ): ShownField {
   const types = new Map<string, string>();
   let values: readonly string[] = [];
@@ -105,9 +118,12 @@ function shownField(
     const found = isGenerated ? generated.getFields()[name]?.type : undefined;
     if (found === undefined) continue;
     // A map has a type of its own, whose name begins with that of the collection.
-    types.set(ending, String(found).replace(nestedType(type.name, name), 'map'));
+    types.set(ending, String(getNullableType(found)).replace(nestedType(type.name, name), 'map'));
     const named = getNamedType(found);
     if (isEnumType(named) && ending === '') values = named.getValues().map((value) => value.name);
   }
-  return { types, values, deprecated: deprecationReason ?? undefined };
+  const creation = schema.getType(`${type.name}CreateInput`);
+  const given = isInputObjectType(creation) ? creation.getFields()[name] : undefined;
+  const nullability = { isNonNull: isNonNullType(output), isDemanded: given && isNonNullType(given.type) };
+  return { types, values, ...nullability, deprecated: deprecationReason ?? undefined };
 }

@@ -4,6 +4,7 @@
 
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { fitsWhole } from '../../definitions/misfits.ts';
+import { isNonNullAt } from '../../definitions/non-null.ts';
 import { memberAt } from '../../definitions/required.ts';
 import { serverFieldsOf } from '../../definitions/server-fields.ts';
 import { renamedFields } from '../../definitions/stray-values.ts';
@@ -28,9 +29,11 @@ export interface Finding {
   readonly documents: number;
   /** What distinguishes these documents, to be put after "documents". */
   readonly what: string;
+  /** Whether typed reads leave them out. */
+  readonly isLeftOut?: boolean | undefined;
 }
 
-interface Question {
+interface Question extends Pick<Finding, 'isLeftOut'> {
   /** Without keys if it is about whole documents. */
   readonly path: Path;
   readonly what: string;
@@ -68,7 +71,8 @@ export async function findingsIn(
   }
   const fieldOf = (path: Path) => (path.length === 0 ? undefined : formatKeypath(path));
   return [...counted.map((each) => ({ ...each, field: fieldOf(each.path) })), ...keys].flatMap(
-    ({ field, what, documents }) => (documents === 0 ? [] : [{ plural, field, documents, what }]),
+    ({ field, what, documents, ...rest }) =>
+      documents === 0 ? [] : [{ plural, field, documents, what, isLeftOut: 'isLeftOut' in rest && rest.isLeftOut }],
   );
 }
 
@@ -76,7 +80,8 @@ const questionsAbout = (definition: CollectionDefinition): readonly Question[] =
   ...definedFields(definition).map(
     ({ path, field }): Question => ({
       path,
-      what: `with another kind of value, which clients ${field.kind === 'setOf' ? 'do not see' : 'see as null'}`,
+      what: `with another kind of value, which clients ${field.kind === 'setOf' || isNonNullAt(definition, path) ? 'do not see' : 'see as null'}`,
+      isLeftOut: field.kind !== 'setOf' && isNonNullAt(definition, path),
       holds: (document) => !fitsWhole(field, memberAt(document, path) ?? null),
     }),
   ),
@@ -93,7 +98,8 @@ const questionsAbout = (definition: CollectionDefinition): readonly Question[] =
   ...(definition.required ?? []).map(
     (path): Question => ({
       path,
-      what: 'without a value, although it is required',
+      what: `without a value, ${isNonNullAt(definition, path) ? 'which clients do not see' : 'although it is required'}`,
+      isLeftOut: isNonNullAt(definition, path),
       holds: (document) =>
         isValueObject(memberAt(document, path.slice(0, -1))) && (memberAt(document, path) ?? null) === null,
     }),

@@ -9,6 +9,7 @@ import type { Definitions } from '../../definitions/definitions.ts';
 import { ruleWarnings } from '../../definitions/rule-warnings.ts';
 import { parseKeypath } from '../../replica/values/keypath.ts';
 import { buildSchema } from '../../schema/schema.ts';
+import { genericChanges, withLeftOutDocuments } from '../check/api-changes.ts';
 import { argumentChanges } from '../check/argument-changes.ts';
 import { type Change, definitionChanges } from '../check/definition-changes.ts';
 import { reportOf } from '../check/definition-report.ts';
@@ -33,12 +34,17 @@ export const command = new Command('check')
       for (const warning of ruleWarnings(definitions)) warn(warning);
       const closed = definitions.collections.flatMap(({ api, plural }) => (api === false ? [plural] : []));
       const [before, after] = [await deployedSchema(server, url), buildSchema(definitions)];
-      const shown = [...definitionChanges(before, after, closed), ...argumentChanges(before, after)];
-      const changes = [
+      const shown = [
+        ...definitionChanges(before, after, closed),
+        ...argumentChanges(before, after),
+        ...genericChanges(before, after),
+      ];
+      const found = [
         ...withOptionChanges(shown, await deployedDefinitions(server, warn), definitions),
         ...(await deployedScopeChanges(server, definitions, warn)),
       ];
-      const findings = await allFindings(server, definitions, changes, stopped);
+      const findings = await allFindings(server, definitions, found, stopped);
+      const changes = withLeftOutDocuments(found, findings);
       console.log(reportOf(changes, findings));
       const unfit = new Set(findings.map(({ plural }) => plural));
       const names = definitions.collections.flatMap(({ name, plural, migrate }) =>
@@ -56,7 +62,7 @@ export const command = new Command('check')
 const warn = (warning: string): void => console.log(`Warning: ${warning}.\n`);
 
 async function deployedSchema(server: Server, url: string): Promise<GraphQLSchema> {
-  const data = await server.ask(getIntrospectionQuery({ descriptions: false, inputValueDeprecation: true }), {});
+  const data = await server.ask(getIntrospectionQuery({ schemaDescription: true, inputValueDeprecation: true }), {});
   if (!isIntrospection(data)) throw new UnusableServerError(`${url} does not describe its schema`);
   return buildClientSchema(data);
 }

@@ -6,6 +6,7 @@ import { asError } from '../../common/as-error.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
+import { completeFilter } from '../../definitions/non-null.ts';
 import { each } from '../../replica/environment/turns.ts';
 import { decodeToken } from '../../replica/token.ts';
 import type { Context } from '../context.ts';
@@ -102,10 +103,17 @@ function checkWindow({ orderBy, first }: ScopeInput): void {
     throw new BadUserInputError('first', `a window has 1 to ${most} rows: give their number, or leave orderBy out too`);
 }
 
-/** A deploy may give the same `orderBy` another meaning, so a window's hash has the order itself. */
-function hashOf({ key, collection, where }: ScopeInput, window: Window | undefined): string {
-  const parts = window ? [key, collection, where, window] : [key, collection, where];
-  return shortHash(textOf(parts)).slice(0, scopeHashCharacters);
+/**
+ * A deploy may give the same `orderBy` another meaning, so a window's hash has the order itself. It may also change
+ * which documents are complete.
+ */
+function hashOf(
+  { key, collection, where }: ScopeInput,
+  definition: CollectionDefinition,
+  window: Window | undefined,
+): string {
+  const meanings = [window, completeFilter(definition)?.index].filter((part) => part !== undefined);
+  return shortHash(textOf([key, collection, where, ...meanings])).slice(0, scopeHashCharacters);
 }
 
 async function addScope(
@@ -137,10 +145,10 @@ async function addScope(
     using _ = isList ? await prepare(context, context.replica.prepareLive(live.definition), live.sources) : undefined;
     const hasGrown = window && formerFirst && formerFirst > 0 && formerFirst < window.first;
     const former = hasGrown
-      ? { hash: hashOf(scope, { ...window, first: formerFirst }), first: formerFirst }
+      ? { hash: hashOf(scope, definition, { ...window, first: formerFirst }), first: formerFirst }
       : undefined;
     const [filter, openList] = isList ? [undefined, live.open] : [live.definition.filter, undefined];
-    source.add({ key, hash: hashOf(scope, window), definition, filter, openList, window, former }, after);
+    source.add({ key, hash: hashOf(scope, definition, window), definition, filter, openList, window, former }, after);
   } catch (error) {
     throw scopeError(asError(error), key);
   }

@@ -23,6 +23,7 @@ import { checkSearch, type SearchArgument } from '../search.ts';
 import type { Info } from '../selection.ts';
 import { isSelected, selectedFields } from '../selection.ts';
 import type { SharedContext } from '../shared-context.ts';
+import { onlyComplete } from './complete.ts';
 import { type TypedInput, typedFilter } from './filters.ts';
 
 const exactKinds: readonly string[] = ['int64', 'uint64', 'decimal'];
@@ -83,7 +84,7 @@ export function typedAggregates(definition: CollectionDefinition) {
   };
   function* groupsOf(args: TypedAggregateArguments, context: SharedContext, info: Info): Steps<AggregateShape> {
     const addSearch = checkSearch(definition.name, args, context);
-    const filter = yield* typedFilter(definition, args.where, context);
+    const filter = onlyComplete(definition, yield* typedFilter(definition, args.where, context));
     return yield* grouped(context.reader, addSearch(queryOf(args, info, ['groups'], filter)));
   }
   return {

@@ -14,6 +14,7 @@ import type { TypedDocument } from '../nodes.ts';
 import { checkSearch, type SearchArgument } from '../search.ts';
 import type { Info } from '../selection.ts';
 import type { SharedContext } from '../shared-context.ts';
+import { onlyComplete, typedDocument } from './complete.ts';
 import { type TypedInput, typedFilter, typedOrder } from './filters.ts';
 
 export const globalId = ({ document: { collection, id } }: TypedDocument): string =>
@@ -45,7 +46,7 @@ export function typedReads(definition: CollectionDefinition) {
     info: Info,
   ): Steps<Connection> {
     const { filter, order } = yield* query(args, context);
-    const both = allOf([condition, filter].filter((part) => part !== undefined));
+    const both = onlyComplete(definition, allOf([condition, filter].filter((part) => part !== undefined)));
     return yield* countedPage(context, { collection, filter: both, order, ...checkPage(args) }, info);
   }
   return {
@@ -54,7 +55,7 @@ export function typedReads(definition: CollectionDefinition) {
     one(_: unknown, { id }: { readonly id: string }, context: SharedContext): TypedDocument | undefined {
       const { reader } = context;
       const document = reader.get(collection, namedId(reader, checkName(context, collection, id)));
-      return document && { definition, document };
+      return typedDocument(definition, document);
     },
 
     page(

@@ -25,6 +25,7 @@ import { inAnySpelling } from '../defined-comparisons.ts';
 import type { HasDocument } from '../document-names.ts';
 import { allOf, checkOrderLength, FilterBudget, filled, present } from '../filters.ts';
 import type { SharedDefinitions } from '../shared-context.ts';
+import { onlyComplete } from './complete.ts';
 
 /** An input object that GraphQL has validated against its type. */
 export type TypedInput = Readonly<Record<string, unknown>>;
@@ -190,7 +191,7 @@ function* sourceBehind(collection: string, condition: unknown, place: Place): St
   const definition = sight.definitions.get(collection);
   invariant(definition !== undefined, 'references lead to defined collections');
   const filter = yield* documentFilter(definition, inputOf(condition, argument), { ...place, path: [], references });
-  return { collection, filter };
+  return { collection, filter: onlyComplete(definition, filter) };
 }
 
 /** The documents behind a reference for which a condition holds. An empty condition holds for all. */

@@ -9,6 +9,7 @@ import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { atOnce, type Steps } from '../../replica/environment/turns.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { Context } from '../context.ts';
+import { onlyComplete } from './complete.ts';
 import { type TypedInput, typedFilter } from './filters.ts';
 
 export interface FollowedFilter extends JoinedFilter {
@@ -16,7 +17,7 @@ export interface FollowedFilter extends JoinedFilter {
   readonly readFilter: ((find: Find) => Filter | undefined) | undefined;
 }
 
-/** The filter as of the context's version. @throws {BadUserInputError} */
+/** The filter as of the context's version. It holds only for complete documents. @throws {BadUserInputError} */
 export function* followedFilter(
   definition: CollectionDefinition,
   where: TypedInput | null | undefined,
@@ -26,7 +27,11 @@ export function* followedFilter(
   const filter = yield* typedFilter(definition, where, { definitions, reader, followed: (one) => sources.push(one) });
   const readFilter = (find: Find) => {
     const matching = (collection: string, filter: Filter | undefined) => [find({ collection, filter })];
-    return atOnce(typedFilter(definition, where, { definitions, reader: { matching } }));
+    return onlyComplete(definition, atOnce(typedFilter(definition, where, { definitions, reader: { matching } })));
   };
-  return { filter, sources, readFilter: sources.length === 0 ? undefined : readFilter };
+  return {
+    filter: onlyComplete(definition, filter),
+    sources,
+    readFilter: sources.length === 0 ? undefined : readFilter,
+  };
 }

@@ -16,6 +16,7 @@ import type { OpenLive } from '../live-selection.ts';
 import { checkSearch } from '../search.ts';
 import type { LiveResult, Source } from '../streams.ts';
 import { type TypedAggregateArguments, typedAggregates } from './aggregates.ts';
+import { onlyComplete } from './complete.ts';
 import type { TypedLiveArguments } from './documents.ts';
 import { typedOrder } from './filters.ts';
 import { followedFilter } from './followed-filter.ts';
@@ -40,7 +41,8 @@ export function typedSubscriptions(definition: CollectionDefinition) {
       context: Context,
       info: GraphQLResolveInfo,
     ): Promise<Source<LiveResult>> {
-      return openLiveDocument(context, liveQueryOf(checkName(context, collection, args.id)), args.after, info);
+      const query = liveQueryOf(checkName(context, collection, args.id));
+      return openLiveDocument(context, { ...query, filter: onlyComplete(definition, query.filter) }, args.after, info);
     },
 
     async liveAggregate(

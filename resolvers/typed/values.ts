@@ -12,6 +12,7 @@ import { attachmentIn } from '../../uploads/records/attachments.ts';
 import { type ConflictShape, conflictsIn } from '../document.ts';
 import type { TypedDocument } from '../nodes.ts';
 import type { SharedContext } from '../shared-context.ts';
+import { typedDocument } from './complete.ts';
 
 export const documentField = ({ definition, document }: TypedDocument, name: string): Value | undefined =>
   definedValueAt(definition, document, [name]);
@@ -68,11 +69,11 @@ export function shownValue(
 
 export const shownText = (value: Value | undefined): string | null => (typeof value === 'string' ? value : null);
 
-/** Null if the document does not exist, or the principal does not see it. */
+/** Null if the document does not exist or is incomplete, or if the principal does not see it. */
 function documentOf(collection: string, id: string, { definitions, reader }: SharedContext): TypedDocument | null {
   const definition = definitions.get(collection);
   const document = reader.target(collection, id);
-  return definition === undefined || document === undefined ? null : { definition, document };
+  return (definition && typedDocument(definition, document)) ?? null;
 }
 
 /** The value, with null in place of each member that does not fit. */

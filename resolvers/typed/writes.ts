@@ -10,6 +10,7 @@ import type { MaybePromise } from '../../replica/environment/turns.ts';
 import { converted } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
+import type { Upserting } from '../defined-writer.ts';
 import { checkName, hasIn } from '../document-names.ts';
 import type { TypedDocument } from '../nodes.ts';
 import type { PreconditionArguments } from '../preconditions.ts';
@@ -30,6 +31,7 @@ import {
   writeOne,
 } from '../write-requests.ts';
 import { WriteSize } from '../write-size.ts';
+import { isComplete } from './complete.ts';
 import { isTypedInput, type TypedInput } from './filters.ts';
 import { incrementOperations, typedJson, typedMemberOperations } from './inputs.ts';
 import { selectingFilter, type TypedSelection } from './selecting-filter.ts';
@@ -65,16 +67,16 @@ export function typedWrites(definition: CollectionDefinition) {
     collection,
     filterIn: selectingFilter(definition, selection, definitions, device?.matched),
   });
+  const typedMany = (documents: readonly StoredDocument[]) => documents.map(typed).filter(isComplete);
+  function upsertBy(how: Upserting, args: object, context: SharedContext): MaybePromise<TypedDocument> {
+    const input: unknown = Reflect.get(args, argument);
+    return writeOne(context, checkUpsert(definition, isTypedInput(input) ? input : {}, argument, how, context), typed);
+  }
   return {
-    upsert(
-      _: unknown,
-      args: { readonly strategy: WriteStrategy },
-      context: SharedContext,
-    ): MaybePromise<TypedDocument> {
-      const input: unknown = Reflect.get(args, argument);
-      const upsert = checkUpsert(definition, isTypedInput(input) ? input : {}, argument, args.strategy, context);
-      return writeOne(context, upsert, typed);
-    },
+    create: (_: unknown, args: object, context: SharedContext) => upsertBy('CREATE', args, context),
+
+    upsert: (_: unknown, args: { readonly strategy: WriteStrategy }, context: SharedContext) =>
+      upsertBy(args.strategy, args, context),
 
     upsertMany(
       _: unknown,
@@ -84,7 +86,7 @@ export function typedWrites(definition: CollectionDefinition) {
       const check = (input: TypedInput, argument: string) =>
         checkUpsert(definition, input, argument, args.strategy, context);
       const upserted = upsertAll(args.documents, context, check);
-      return context.turns.run(converted(upserted, (documents) => documents.map(typed)));
+      return context.turns.run(converted(upserted, typedMany));
     },
 
     update(_: unknown, args: TypedUpdateArguments, context: SharedContext): MaybePromise<TypedDocument> {
@@ -100,7 +102,7 @@ export function typedWrites(definition: CollectionDefinition) {
     ): MaybePromise<readonly TypedDocument[]> {
       const selection = selectionIn(args, context);
       const updater = checkChanges(definition, args, context);
-      return updateSelected(context, selection, updater, (documents) => documents.map(typed));
+      return updateSelected(context, selection, updater, typedMany);
     },
 
     remove: (_: unknown, args: TypedRemoveArguments, context: SharedContext): MaybePromise<IdsPayload> =>
@@ -116,7 +118,7 @@ export function checkUpsert(
   { name: collection, fields }: CollectionDefinition,
   input: TypedInput,
   argument: string,
-  strategy: WriteStrategy,
+  strategy: Upserting,
   context: SharedContext,
 ): Write {
   const { json, attachments } = typedJson(fields, input);

@@ -1,6 +1,7 @@
 /** Adds the types `Person`, `PersonField` and `PersonConflict`. */
 import type { CollectionDefinition, Definitions, FieldDefinition } from '../../definitions/definitions.ts';
 import { shownNames } from '../../definitions/names.ts';
+import { hasNonNull } from '../../definitions/non-null.ts';
 import type { ConflictShape } from '../../resolvers/document.ts';
 import { globalId } from '../../resolvers/typed/documents.ts';
 import { documentField, typedConflicts } from '../../resolvers/typed/values.ts';
@@ -21,7 +22,7 @@ export function addTypedDocument(
 ): void {
   const { name, type, fields } = definition;
   const conflict = addConflict(builder, types.of(name).names.conflict, fieldEnum);
-  const own = outputFields(builder, type, fields, types);
+  const own = outputFields(builder, type, fields, types, (field) => definition.nonNull === true && hasNonNull(field));
   types.of(name).document.implement({
     interfaces: ['Node'],
     description: definition.description ?? `A document of the collection \`${name}\`.`,

@@ -7,8 +7,9 @@ import type { InputRefShape } from '@pothos/core';
 import { type ComparedType, testsOf, typesByKind } from '../../definitions/comparisons.ts';
 import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
 import { firstName, idField, nestedType, shownNames } from '../../definitions/names.ts';
+import { defaultsOf } from '../../definitions/required.ts';
 import { isServerSet } from '../../definitions/server-fields.ts';
-import { hasItems } from '../../definitions/values.ts';
+import { definedFields, hasItems } from '../../definitions/values.ts';
 import { type MemberChange, takesChange } from '../../resolvers/member-operations.ts';
 import { unconverted } from '../../resolvers/typed/inputs.ts';
 import { filterDescriptions } from '../builder/arguments.ts';
@@ -24,6 +25,7 @@ interface InputField {
   readonly type: (t: InputFields) => InputType;
   readonly description: string;
   readonly deprecationReason: string | undefined;
+  readonly required: boolean;
 }
 
 /**
@@ -36,6 +38,7 @@ function inputFields(
   fields: Fields,
   describe: (field: FieldDefinition, name: string) => string,
   typeOf: (field: FieldDefinition, nested: string) => InputField['type'] | undefined,
+  isRequired: (field: FieldDefinition) => boolean = () => false,
 ): readonly InputField[] {
   return Object.entries(fields).flatMap(([key, field]) => {
     const fieldType = typeOf(field, nestedType(type, firstName(key, field)));
@@ -45,6 +48,7 @@ function inputFields(
       type: fieldType,
       description: describe(field, `\`${name}\``),
       deprecationReason: deprecated,
+      required: isRequired(field),
     }));
   });
 }
@@ -60,11 +64,49 @@ function mapInput(builder: Builder, name: string, description: string, fields: r
 }
 
 /** Adds `PersonInput`. */
-export function documentInput(builder: Builder, { type, fields, migrate }: CollectionDefinition, types: SharedTypes) {
-  const own = documentFields(builder, type, fields, types);
-  return builder.inputType(`${type}Input`, {
-    description:
-      'What an upsert may carry. A counter is not among it: it starts at 0 and is changed by `increment`. In an update, `_id` here, or a field both here and in `remove`, is BAD_USER_INPUT.',
+export function documentInput(builder: Builder, definition: CollectionDefinition, types: SharedTypes) {
+  const { type, fields } = definition;
+  const description =
+    'What an upsert may carry. A counter is not among it: it starts at 0 and is changed by `increment`. In an update, `_id` here, or a field both here and in `remove`, is BAD_USER_INPUT.';
+  return addInput(builder, definition, `${type}Input`, description, documentFields(type, fields, types));
+}
+
+/** Adds `PersonCreateInput`. D13. With `migrate`, no field is non-null: the function may fill what an old app lacks. */
+export function creationInput(builder: Builder, definition: CollectionDefinition, types: SharedTypes) {
+  const { name, type, fields, migrate } = definition;
+  const own = migrate ? documentFields(type, fields, types) : creationFields(builder, type, fields, types);
+  return addInput(builder, definition, types.of(name).names.createInput, 'The fields of a new document.', own);
+}
+
+/** A renamed field may be given by any of its names, and GraphQL deprecates no input that must be given. */
+const mustBeGiven = (field: FieldDefinition): boolean =>
+  field.required === true &&
+  shownNames('', field).every(({ deprecated }) => deprecated === undefined) &&
+  defaultsOf({ field }) === undefined;
+
+const creationFields = (builder: Builder, type: string, fields: Fields, types: SharedTypes): readonly InputField[] =>
+  inputFields(
+    type,
+    fields,
+    valueDescription,
+    (field, nested) => {
+      if (field.kind !== 'map' || !definedFields(field).some((member) => mustBeGiven(member.field)))
+        return valueType(field, nested, types);
+      const own = creationFields(builder, nested, field.fields, types);
+      return mapInput(builder, types.takeName(`${nested}CreateInput`), fieldDescription(field), own);
+    },
+    mustBeGiven,
+  );
+
+function addInput(
+  builder: Builder,
+  { migrate }: CollectionDefinition,
+  name: string,
+  description: string,
+  own: readonly InputField[],
+) {
+  return builder.inputType(name, {
+    description,
     fields: (t) => ({
       _id: t.id({ description: 'The id in the collection, 1 to 256 bytes. Without it, one is generated.' }),
       ...(migrate && {
@@ -80,8 +122,8 @@ export function documentInput(builder: Builder, { type, fields, migrate }: Colle
   });
 }
 
-const documentFields = (builder: Builder, type: string, fields: Fields, types: SharedTypes): readonly InputField[] =>
-  inputFields(type, fields, valueDescription, (field, nested) => valueType(builder, field, nested, types));
+const documentFields = (type: string, fields: Fields, types: SharedTypes): readonly InputField[] =>
+  inputFields(type, fields, valueDescription, (field, nested) => valueType(field, nested, types));
 
 function valueDescription(field: FieldDefinition): string {
   if (field.kind === 'attachment') return field.description ?? "An attachment's id.";
@@ -90,12 +132,7 @@ function valueDescription(field: FieldDefinition): string {
     : fieldDescription(field);
 }
 
-function valueType(
-  builder: Builder,
-  field: FieldDefinition,
-  nested: string,
-  types: SharedTypes,
-): InputField['type'] | undefined {
+function valueType(field: FieldDefinition, nested: string, types: SharedTypes): InputField['type'] | undefined {
   if (isServerSet(field)) return undefined;
   switch (field.kind) {
     case 'enumeration':
@@ -108,16 +145,15 @@ function valueType(
       return () => 'ID';
     case 'counter':
       return undefined;
-    case 'map':
-      return mapInput(
-        builder,
-        `${nested}Input`,
-        fieldDescription(field),
-        documentFields(builder, nested, field.fields, types),
-      );
+    case 'map': {
+      const own = documentFields(nested, field.fields, types);
+      if (own.length === 0) return undefined;
+      const ref = types.once(`${nested}Input`, fieldDescription(field), (t) => exposed(t, own));
+      return () => ref;
+    }
     case 'list':
     case 'setOf': {
-      const item = valueType(builder, field.of, nested, types);
+      const item = valueType(field.of, nested, types);
       return item && ((t) => t.listRef(item(t)));
     }
     default: {
@@ -239,7 +275,7 @@ export function documentMembers(
     const own = inputFields(type, fields, membersDescription, (field, nested) => {
       if (field.kind === 'map') return inputOf(nested, field.fields);
       if (!takesChange(change, field)) return undefined;
-      return field.kind === 'mapOf' ? (t) => t.listRef('String') : valueType(builder, field, nested, types);
+      return field.kind === 'mapOf' ? (t) => t.listRef('String') : valueType(field, nested, types);
     });
     if (own.length === 0) return undefined;
     return mapInput(builder, types.takeName(nestedType(type, change)), membersDescriptions[change], own);

@@ -12,7 +12,7 @@ import {
 } from '../builder/arguments.ts';
 import type { Builder } from '../builder/builder.ts';
 import type { FieldEnum } from './document.ts';
-import { documentIncrement, documentInput, documentMembers } from './inputs.ts';
+import { creationInput, documentIncrement, documentInput, documentMembers } from './inputs.ts';
 import type { CollectionTypes, SharedTypes } from './shared-types.ts';
 
 export function addMutations(
@@ -25,6 +25,7 @@ export function addMutations(
   const { document, filter, names } = types.of(name);
   const writes = typedWrites(definition);
   const input = documentInput(builder, definition, types);
+  const creation = creationInput(builder, definition, types);
   const increment = documentIncrement(builder, definition);
   const add = documentMembers(builder, definition, 'add', types);
   const discard = documentMembers(builder, definition, 'discard', types);
@@ -33,9 +34,9 @@ export function addMutations(
 
   builder.mutationFields((t) => {
     // The compiler does not know this argument's name. Typed as `object`, it leaves the other argument's type intact.
-    const documentArgument: object = {
-      [singularField(type)]: t.arg({ type: input, required: true, description: 'The fields to write.' }),
-    };
+    const documentArgument = (of: typeof input): object => ({
+      [singularField(type)]: t.arg({ type: of, required: true, description: 'The fields to write.' }),
+    });
     const changes = {
       set: t.arg({ type: input, description: 'Fields and their new values.' }),
       ...(increment && { increment: t.arg({ type: increment, description: 'Counters and what to add to them.' }) }),
@@ -49,10 +50,16 @@ export function addMutations(
       all: allArgument(t.arg),
     };
     return {
+      [names.create]: t.field({
+        type: payload,
+        description: 'Creates a document. If its `_id` is taken, it fails with NOT_UNIQUE.',
+        args: { ...documentArgument(creation) },
+        resolve: writes.create,
+      }),
       [`upsert${type}`]: t.field({
         type: payload,
         description: 'Creates or merges. Without `_id`, one is generated.',
-        args: { ...documentArgument, strategy: strategyArgument(t.arg) },
+        args: { ...documentArgument(input), strategy: strategyArgument(t.arg) },
         resolve: writes.upsert,
       }),
       [`update${type}`]: t.field({

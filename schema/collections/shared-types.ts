@@ -88,7 +88,7 @@ export class SharedTypes {
   readonly #filters: Readonly<Record<ComparedType, Filters>>;
   /** Of maps whose values cannot be compared. */
   readonly #mapOfJson: FilterRef;
-  readonly #references = new Map<string, FilterRef>();
+  readonly #inputs = new Map<string, FilterRef>();
   readonly #enumerations = new Map<string, { readonly type: Enumeration; readonly filters: Filters }>();
 
   /** @param builtIn adds the filters of built-in types, `builder` all else */
@@ -152,7 +152,7 @@ export class SharedTypes {
   /** `ProjectReferenceFilter`: asks about the document to which a reference leads. */
   referenceFilter(collection: string): FilterRef {
     const { names, filter } = this.of(collection);
-    return this.#once(
+    return this.once(
       names.referenceFilter,
       `Asks about a document of \`${collection}\`. All given members must hold.`,
       (t) => ({
@@ -165,7 +165,7 @@ export class SharedTypes {
   /** `NoteReferencesFilter`: asks about the documents that refer to one. */
   referencesFilter(collection: string): FilterRef {
     const { names, filter } = this.of(collection);
-    return this.#once(
+    return this.once(
       names.referencesFilter,
       `Asks about documents of \`${collection}\`. All given members must hold.`,
       (t) => ({
@@ -175,9 +175,10 @@ export class SharedTypes {
     );
   }
 
-  #once(name: string, description: string, fields: (t: InputFields) => InputFieldMap): FilterRef {
-    const known = this.#references.get(name) ?? this.#builder.inputType(name, { description, fields });
-    this.#references.set(name, known);
+  /** The input type of a name, which the first call adds. */
+  once(name: string, description: string, fields: (t: InputFields) => InputFieldMap): FilterRef {
+    const known = this.#inputs.get(name) ?? this.#builder.inputType(name, { description, fields });
+    this.#inputs.set(name, known);
     return known;
   }
 

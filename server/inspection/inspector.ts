@@ -21,6 +21,7 @@ import type { Sinks } from '../sinks/sinks.ts';
 import { Activity } from './activity.ts';
 import type { Deprecations } from './deprecations.ts';
 import { diagnose, type Examined, judgeReplica } from './diagnosis.ts';
+import { incompleteFindings } from './incomplete-findings.ts';
 import { judgeDuplicates, judgeLinks } from './link-findings.ts';
 import { openSubscriptions } from './open-subscriptions.ts';
 import { release } from './release.ts';
@@ -177,6 +178,7 @@ export class Inspector implements Inspection, Disposable {
     return [
       ...found,
       ...judgeReplica({ ...status, peers, problem: this.problem }, timers.now()),
+      ...incompleteFindings(replica, definitions),
       ...(await this.linkFindings()),
     ];
   }
@@ -191,7 +193,8 @@ export class Inspector implements Inspection, Disposable {
 }
 
 const isBuiltIn = (field: IndexField): boolean =>
-  field.kind !== 'words' && (isIdPath(field.path) || mergeTestAt(field.path) !== undefined);
+  field.kind !== 'words' &&
+  (field.kind === 'incomplete' || isIdPath(field.path) || mergeTestAt(field.path) !== undefined);
 
 const memberOf = ({ version, behindWhenSeen, ...peer }: PeerStatus, state: SiteMember['state']): SiteMember => ({
   ...peer,

@@ -75,6 +75,7 @@ function analyse(filter: Filter, costOf: CostOf): Analysis {
     case 'not':
       return negate(analyse(filter.filter, costOf), costOf);
     case 'masked':
+    case 'complete':
       return unknown;
     case 'certain': {
       // It holds for no other documents than its filter, but keys do not tell for which of these.

@@ -21,6 +21,7 @@ export type Filter =
   | { readonly kind: 'not'; readonly filter: Filter }
   /** The filter holds, whatever a merge has taken from the document or put beside its values. */
   | { readonly kind: 'certain'; readonly filter: Filter }
+  | CompleteFilter
   /** The filter holds for what the masks leave of the document. */
   | { readonly kind: 'masked'; readonly filter: Filter; readonly masks: readonly Mask[] }
   | {
@@ -37,6 +38,16 @@ export type Filter =
    */
   | { readonly kind: 'passes'; readonly path: Path; readonly test: Test };
 
+/**
+ * D12. A filter that holds for nearly all documents; an index has the others. The name of that index stands for the
+ * filter, whose tests hold for all versions.
+ */
+export interface CompleteFilter {
+  readonly kind: 'complete';
+  readonly filter: Filter;
+  readonly index: Path;
+}
+
 /** A15. Fields that exist only in the documents that match a filter. The filter reads the whole document. */
 export interface Mask<Condition = Filter> {
   readonly paths: readonly Path[];
@@ -46,7 +57,7 @@ export interface Mask<Condition = Filter> {
 /** A comparison of the value at a path; it never holds if there is none. */
 export type Comparison = Exclude<
   Filter,
-  { readonly kind: 'and' | 'or' | 'not' | 'certain' | 'masked' | 'exists' | 'passes' }
+  { readonly kind: 'and' | 'or' | 'not' | 'certain' | 'complete' | 'masked' | 'exists' | 'passes' }
 >;
 
 export type Predicate = (document: StoredDocument) => boolean;
@@ -91,6 +102,8 @@ function compileWith(filter: Filter, ifMissing: IfMissing): Predicate {
     }
     case 'certain':
       return certain(filter.filter);
+    case 'complete':
+      return compileWith(filter.filter, ifMissing);
     case 'masked': {
       const [shown, predicate] = [compileMasks(filter.masks), compileWith(filter.filter, ifMissing)];
       return (document) => predicate(shown(document));
@@ -138,9 +151,15 @@ export function partsOf(filter: Filter): readonly Filter[] {
   return 'filter' in filter ? [filter.filter] : [];
 }
 
-/** Matches the same settled documents and at least the same unsettled ones. A filter without `certain` stays as is. */
+const always: Filter = { kind: 'and', filters: [] };
+
+/**
+ * Matches the same settled and complete documents, and at least the same others. A filter without `certain` and
+ * `complete` stays as is.
+ */
 export function ifSettled(filter: Filter | undefined): Filter | undefined {
   if (filter?.kind === 'certain') return filter.filter;
+  if (filter?.kind === 'complete') return always;
   if (filter === undefined || !('filters' in filter)) return filter;
   const filters = filter.filters.map((member) => ifSettled(member) ?? member);
   return filters.every((member, place) => member === filter.filters[place]) ? filter : { ...filter, filters };

@@ -21,6 +21,8 @@ function spell(filter: Filter | undefined, hasLists: boolean): unknown {
     case 'not':
     case 'certain':
       return [filter.kind, spell(filter.filter, hasLists)];
+    case 'complete':
+      return [filter.kind, filter.index];
     case 'masked':
       return [filter.kind, spell(filter.filter, hasLists), spellMasks(filter.masks, (one) => spell(one, hasLists))];
     case 'in':
@@ -37,4 +39,4 @@ export const sameFilter = (one: Filter | undefined, other: Filter | undefined): 
 
 /** No spelling tells which values pass a test. */
 const isSpeltOut = (filter: Filter | undefined): boolean =>
-  filter === undefined || (filter.kind !== 'passes' && partsOf(filter).every(isSpeltOut));
+  filter === undefined || filter.kind === 'complete' || (filter.kind !== 'passes' && partsOf(filter).every(isSpeltOut));

@@ -7,8 +7,10 @@ import type { Path } from '../../values/keypath.ts';
 import { distinct } from '../../values/sets.ts';
 import { isValueObject, sortStrings, type Value } from '../../values/value.ts';
 import { fieldReader } from '../filters/fields.ts';
+import { compileFilter, type Filter } from '../filters/filter.ts';
 import type { Key } from '../filters/key-set.ts';
 import { mergeTestAt } from '../filters/merge-paths.ts';
+import { pathsOfFilter } from '../filters/selection.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { type WordsField, wordKeys } from '../text/word-keys.ts';
 
@@ -25,6 +27,8 @@ export type IndexField =
   | { readonly kind: 'attachments'; readonly path: readonly [] }
   /** The key true, for the few documents that have it at a keypath of conflicts. The others have no entry. */
   | { readonly kind: 'conflicts'; readonly path: Path }
+  /** The key true, for the few documents that fail a filter. `path` only names the index. */
+  | { readonly kind: 'incomplete'; readonly path: Path; readonly filter: Filter }
   | WordsField;
 
 export interface KeyReader {
@@ -36,6 +40,7 @@ export interface KeyReader {
 
 export function keyReader(field: IndexField): KeyReader {
   if (field.kind === 'words') return wordsReader(field);
+  if (field.kind === 'incomplete') return failureReader(field.filter);
   const { kind, path } = field;
   if (kind === 'attachments') return attachments;
   const read = fieldReader(path);
@@ -49,6 +54,14 @@ function wordsReader({ paths, tenant }: WordsField): KeyReader {
   const tests = (tenant ? [...paths, tenant] : paths).map(mayDifferAt);
   return {
     keysOf: (document) => wordKeys(document.state, paths, readTenant?.(document)),
+    mayDiffer: (before, after) => tests.some((mayDiffer) => mayDiffer(before, after)),
+  };
+}
+
+function failureReader(filter: Filter): KeyReader {
+  const [holds, tests] = [compileFilter(filter), pathsOfFilter(filter).map(mayDifferAt)];
+  return {
+    keysOf: (document) => (holds(document) ? none : onlyTrue),
     mayDiffer: (before, after) => tests.some((mayDiffer) => mayDiffer(before, after)),
   };
 }

@@ -117,7 +117,10 @@ export function tupleOf(keys: readonly Key[]): readonly Value[] {
 /** No keypath has the key `__proto__`, so no filter or order can name an index that is not on its own keypath. */
 function nameOf(fields: readonly IndexField[]): Path {
   const [first] = fields;
-  const isPlain = first?.kind === 'attachments' || (first?.kind === 'value' && first.collator === undefined);
+  const isPlain =
+    first?.kind === 'attachments' ||
+    first?.kind === 'incomplete' ||
+    (first?.kind === 'value' && first.collator === undefined);
   if (isPlain && fields.length === 1) return first.path;
   return ['__proto__', ...fields.map((field) => JSON.stringify(Object.entries(field).sort()))];
 }

@@ -89,7 +89,7 @@ export class Planner {
     return this.#measured.get(fit);
   }
 
-  /** Q20. Ranges take the filter's `certain` for granted until they pass through here. */
+  /** Q20. Ranges take `certain` and `complete` for granted until they pass through here. */
   settled(ranges: IndexRanges): IndexRanges {
     const { reader, collection, filter } = this;
     return this.#hasCertain && filter !== undefined ? settledRanges(reader, collection, filter, ranges) : ranges;

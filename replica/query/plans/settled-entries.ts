@@ -1,7 +1,9 @@
 /**
  * An index has exactly the matches of a rule only among settled documents (R1, R2). The others are few and have their
  * own index, so a plan tests them, leaves out the entries of those that fail, and still counts without reading.
+ * D12. So it is with incomplete documents.
  */
+import type { Path } from '../../values/keypath.ts';
 import { compileFilter, type Filter, ifSettled } from '../filters/filter.ts';
 import { unsettledPath } from '../filters/merge-paths.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
@@ -32,6 +34,13 @@ export function settledRanges(
   return rangesIn(without(), found.fit, without);
 }
 
+/** The indexes that have the key true for the documents in which `ifSettled` errs. */
+function indexesOfExceptions(filter: Filter): readonly Path[] {
+  if (filter.kind === 'certain') return [unsettledPath];
+  if (filter.kind === 'complete') return [filter.index];
+  return 'filters' in filter ? filter.filters.flatMap(indexesOfExceptions) : [];
+}
+
 /**
  * The documents that would match if they were settled, and do not; undefined if the unsettled ones have no index, or
  * are too many to test.
@@ -43,13 +52,17 @@ function unsettledMisses(
   filter: Filter,
   candidates: number,
 ): readonly StoredDocument[] | undefined {
-  const index = reader.index(collection, unsettledPath);
-  if (index === undefined) return undefined;
-  const { length } = index;
-  const settled = index.countWhile((key) => key !== true);
-  if (settled === length) return [];
-  if (length - settled > Math.min(candidates, mostUnsettled)) return undefined;
+  const ids = new Set<string>();
+  for (const name of new Set(indexesOfExceptions(filter))) {
+    const index = reader.index(collection, name);
+    if (index === undefined) return undefined;
+    const { length } = index;
+    const settled = index.countWhile((key) => key !== true);
+    if (length - settled > Math.min(candidates, mostUnsettled)) return undefined;
+    if (settled < length) for (const id of index.ids(settled, length)) ids.add(id);
+  }
+  if (ids.size === 0) return [];
   const [wouldMatch, isMatch] = [compileFilter(ifSettled(filter)), compileFilter(filter)];
-  const unsettled = [...index.ids(settled, length)].flatMap((id) => reader.get(collection, id) ?? []);
+  const unsettled = [...ids].flatMap((id) => reader.get(collection, id) ?? []);
   return unsettled.filter((document) => wouldMatch(document) && !isMatch(document));
 }

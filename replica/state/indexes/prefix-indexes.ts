@@ -336,9 +336,9 @@ export class PrefixIndexes {
   }
 }
 
-/** Imports add to the index on `_id` in its order, and few documents have attachments or conflicts. */
+/** Imports add to the index on `_id` in its order, and few documents have attachments or conflicts, or are incomplete. */
 const isDeferrable = ({ collection, shape }: StoredIndex): boolean =>
-  shape !== idShape && collection !== everything && shape.fields[0]?.kind !== 'conflicts';
+  shape !== idShape && collection !== everything && !['conflicts', 'incomplete'].includes(shape.fields[0]?.kind ?? '');
 
 /** Some documents that come after those that an index has, and how far it is with them. */
 function nextDocuments(

@@ -1,0 +1,33 @@
+/** What the site option `api` changes for clients. */
+import type { GraphQLSchema } from 'graphql';
+import { narrowedNote } from '../../schema/app-schema.ts';
+import { becomesNonNull, type Change } from './definition-changes.ts';
+import type { Finding } from './stored-findings.ts';
+
+const isNarrowed = ({ description }: GraphQLSchema): boolean => description?.endsWith(narrowedNote) === true;
+
+/** @param before as the admin sees it, like `after` */
+export function genericChanges(before: GraphQLSchema, after: GraphQLSchema): readonly Change[] {
+  if (isNarrowed(before) === isNarrowed(after)) return [];
+  const place = { plural: 'api', field: 'generic' };
+  if (isNarrowed(before)) return [{ ...place, effect: 'additive', what: 'is on, and users get the generic fields' }];
+  const steps = [
+    '1. Let no client of a user name a generic field, such as documents. The adapters and tideline/client may go on.',
+    '2. Deploy this change when no older client is in use.',
+  ];
+  return [{ ...place, effect: 'twoSteps', what: 'is off, and users lose the generic fields', steps }];
+}
+
+const fillingSteps = [
+  '1. Deploy the field without required, or without api.nonNull, and give these documents a value.',
+  '2. Deploy this change.',
+];
+
+/** A field that becomes non-null breaks no client, but it must not take documents out of their lists unnoticed. */
+export const withLeftOutDocuments = (changes: readonly Change[], findings: readonly Finding[]): readonly Change[] =>
+  changes.map((change) => {
+    const isConcerned = ({ plural, field, isLeftOut }: Finding) =>
+      isLeftOut && plural === change.plural && (field === change.field || change.what === becomesNonNull.what);
+    const isHarmless = change.effect !== 'additive' || !findings.some(isConcerned);
+    return isHarmless ? change : { ...change, effect: 'twoSteps', steps: fillingSteps };
+  });
