@@ -61,9 +61,12 @@ export function checkDefinitions(source: unknown): Definitions {
   return definitionsOf(nonNull ? collections.map((one) => ({ ...one, nonNull })) : collections, options);
 }
 
-type CheckedOptions = Pick<Definitions, 'otherRules' | 'api' | 'extend' | 'sinks' | 'schedules' | 'spokes'>;
+type CheckedOptions = Pick<
+  Definitions,
+  'otherRules' | 'api' | 'federation' | 'extend' | 'sinks' | 'schedules' | 'spokes'
+>;
 
-const siteOptionNames = ['api', 'otherCollections', 'extend', 'sinks', 'schedules', 'spokes'];
+const siteOptionNames = ['api', 'federation', 'otherCollections', 'extend', 'sinks', 'schedules', 'spokes'];
 const collectionOptionNames = [
   'description',
   'plural',
@@ -109,6 +112,7 @@ function checkOptions(
   return {
     otherRules: otherRules ?? noRules,
     api: checkApi(faults, options.api),
+    federation: checkFederation(faults, options.federation),
     extend: isExtension(extend) ? extend : undefined,
     sinks,
     schedules,
@@ -123,6 +127,13 @@ function checkApi(faults: string[], given: unknown = {}): ApiOptions {
   faults.push(...unknownOptions(options, names, 'api'));
   for (const name of names) if (!isFlag(options[name])) faults.push(`api.${name} must be true or false`);
   return { generic: options.generic !== false, nonNull: options.nonNull === true };
+}
+
+function checkFederation(faults: string[], given: unknown): Definitions['federation'] {
+  if (isFlag(given)) return given ? { builtIn: true } : undefined;
+  if (isRecord(given) && isFlag(given.builtIn)) faults.push(...unknownOptions(given, ['builtIn'], 'federation'));
+  else faults.push('federation must be true, false or { builtIn: false }');
+  return { builtIn: !isRecord(given) || given.builtIn !== false };
 }
 
 const isExtension = (value: unknown): value is Extension => typeof value === 'function';

@@ -228,6 +228,8 @@ export interface Definitions {
   /** The rules of all collections without a definition. */
   readonly otherRules: AccessRules;
   readonly api: ApiOptions;
+  /** Undefined unless the schema is a subgraph. `builtIn`: whether its SDL has the built-in root fields. */
+  readonly federation?: { readonly builtIn: boolean } | undefined;
   readonly extend?: Extension | undefined;
   readonly sinks?: readonly SinkDefinition[] | undefined;
   readonly schedules?: readonly ScheduleDefinition[] | undefined;

@@ -3,11 +3,14 @@ import { Command } from 'commander';
 import { printSchema } from 'graphql';
 import { appSchema } from '../../schema/app-schema.ts';
 import { buildSchema } from '../../schema/schema.ts';
+import { subgraphSdl } from '../../schema/subgraph-sdl.ts';
 import { serverDefinitions } from '../site/settings.ts';
 
 export const command = new Command('print-schema')
   .description('Prints the GraphQL schema of your definitions as SDL. Needs no server.')
   .action(async () => {
     const definitions = await serverDefinitions();
-    process.stdout.write(`${printSchema(appSchema(buildSchema(definitions)))}\n`);
+    const schema = buildSchema(definitions);
+    const sdl = definitions.federation ? subgraphSdl(schema, definitions) : printSchema(appSchema(schema));
+    process.stdout.write(`${sdl}\n`);
   });
