@@ -179,7 +179,7 @@ function typed(schema: GraphQLSchema, { name, plural, type }: CollectionDefiniti
     list: call('query', plural, { where, orderBy, first: 10 }, `totalCount nodes { ${shown} }`),
     get: call('query', singular, { id }, shown),
     watch: call('subscription', plural, { orderBy, first: 10 }, `initial totalCount nodes { ${shown} }`),
-    create: call('mutation', `upsert${type}`, { [singular]: document }, written),
+    create: call('mutation', namesOf(schema).derived(name).create, { [singular]: document }, written),
     update: call('mutation', `update${type}`, { id: ownId, ...changes }, written),
     remove: call('mutation', `remove${type}`, { id: ownId }, 'ids'),
   };

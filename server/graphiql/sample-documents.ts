@@ -39,7 +39,7 @@ const samples: Partial<Record<FieldDefinition['kind'], readonly Value[]>> = {
 };
 
 /** Some document has the number 1 already. */
-const rareNumber = 987_654_321;
+const rareNumbers = [987_654_321, 987_654_322];
 
 /** A longer stored text would fill the example. */
 const storedCharacters = 100;
@@ -51,7 +51,7 @@ export const isShort = (value: Value | undefined): value is string | number | bi
 export function valuesFor(field: FieldDefinition, stored: Value | undefined): readonly Value[] {
   if (field.kind === 'map' || field.kind === 'mapOf' || field.kind === 'list' || field.kind === 'setOf') return [];
   const own = field.kind === 'enumeration' ? field.values : (samples[field.kind] ?? []);
-  const all = field.unique ? [typeof own[0] === 'number' ? rareNumber : undefined, ...own] : [...own, stored];
+  const all = field.unique ? [...(typeof own[0] === 'number' ? rareNumbers : []), ...own] : [...own, stored];
   return [...all, field.default, field.min, field.max]
     .filter((value) => isShort(value) && fitsField(field, value) && failureOf(field, value) === undefined)
     .filter(isShort);

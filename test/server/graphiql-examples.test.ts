@@ -4,18 +4,22 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { loadDefinitions } from '../../definitions/load.ts';
+import { appSchema } from '../../schema/app-schema.ts';
 import { buildSchema } from '../../schema/schema.ts';
 import { examplesFor } from '../../server/graphiql/graphiql.ts';
 import { openServer } from '../servers/tideline.ts';
 
 /** @returns the names of the tabs, and the answer of the first after the mutation Add, if there is one */
-async function tried(collections: string) {
+async function tried(collections: string, options = '{}') {
   const folder = await mkdtemp(join(tmpdir(), 'tideline-examples-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   const COLLECTIONS = join(folder, 'collections.ts');
-  await writeFile(COLLECTIONS, `import * as t from 'tideline'; export default { ${collections} };`);
+  await writeFile(
+    COLLECTIONS,
+    `import * as t from 'tideline'; export default t.defineCollections({ ${collections} }, ${options});`,
+  );
   const definitions = await loadDefinitions(COLLECTIONS);
-  const queries = examplesFor(buildSchema(definitions), definitions).map(({ query }) => query);
+  const queries = examplesFor(appSchema(buildSchema(definitions)), definitions).map(({ query }) => query);
   await using server = await openServer({ COLLECTIONS });
   for (const query of queries.filter((text) => text.includes('mutation Add'))) await server.run(query);
   const names = queries.map((query) => /^(?:query|mutation|subscription) (\w+)/m.exec(query)?.[1]);
@@ -74,4 +78,17 @@ it('Without definitions, the examples use the generic API', async () => {
 
   expect(names).toEqual(['Documents', 'Add', 'Watch', 'Files', 'ThisReplica']);
   expect(shown).toEqual({ documents: { totalCount: 1, nodes: [{ _id, value: { _id, text: 'Hello' } }] } });
+});
+
+it('Without the generic API, the examples keep to the schema that users see', async () => {
+  const options = '{ api: { generic: false, nonNull: true } }';
+  const defined = await tried(
+    "days: t.collection('Day', { day: t.date({ required: true, was: 'The Day' }) })",
+    options,
+  );
+  const empty = await tried('', options);
+
+  expect(defined.names).toEqual(['Days', 'Add', 'Watch', 'Files']);
+  expect(defined.shown).toEqual({ days: { totalCount: 1, nodes: [{ _id, day: '2026-02-28' }] } });
+  expect(empty).toEqual({ names: ['Viewer', 'Files'], shown: { viewer: { subject: null } } });
 });
