@@ -1,6 +1,6 @@
 /** The parts of the console. Most visits begin with the data; the others load when they are first shown. */
 import { Button } from '@mantine/core';
-import { Archive, Compass, Gauge, GitMerge, Network, ShieldCheck, Table2 } from 'lucide-react';
+import { Archive, CircleX, CodeXml, Compass, Gauge, GitMerge, Network, ShieldCheck, Table2 } from 'lucide-react';
 import { lazy, Suspense } from 'react';
 import { Link, Redirect, Route, Switch, useLocation } from 'wouter';
 import { Page } from '../components/page.tsx';
@@ -16,6 +16,7 @@ export const parts = [
     icon: Table2,
     page: DataPage,
   },
+  { name: 'API', path: '/api', icon: CodeXml, page: lazy(() => import('../examples/examples-page.tsx')) },
   {
     name: 'Conflicts',
     path: '/conflicts',
@@ -23,6 +24,7 @@ export const parts = [
     page: lazy(() => import('../conflicts/conflicts-page.tsx')),
   },
   { name: 'Access', path: '/access', icon: ShieldCheck, page: lazy(() => import('../access/access-page.tsx')) },
+  { name: 'Failures', path: '/failures', icon: CircleX, page: lazy(() => import('../queries/failures-page.tsx')) },
   { name: 'Queries', path: '/queries', icon: Gauge, page: lazy(() => import('../queries/queries-page.tsx')) },
   {
     name: 'Deprecated',

@@ -2,8 +2,11 @@
 import { useMemo, useState } from 'react';
 import type { FieldKind, Json, ShownDefinition, ShownField } from '../../../definitions/shown-types.ts';
 import { formatKeypath } from '../../../replica/values/keypath.ts';
-import type { JsonMap } from '../document/edits/json.ts';
+import { membersOf } from '../document/edits/editable.ts';
+import { isList, type JsonMap } from '../document/edits/json.ts';
 import { isLabel } from '../document/references/references.ts';
+import { mostItems } from '../document/value.tsx';
+import { widthOf } from './column-widths.ts';
 
 export interface Column {
   /** Under which documents store it. */
@@ -20,29 +23,9 @@ export const mostColumns = 60;
 
 const numbers: readonly FieldKind[] = ['int', 'int64', 'uint64', 'float', 'decimal', 'counter'];
 
-/** Enough to tell generated ids apart. On a phone it leaves room for the next column. */
-const idWidth = 132;
-
-const widths: Partial<Record<FieldKind, number>> = {
-  boolean: 90,
-  enumeration: 130,
-  date: 130,
-  dateTime: 190,
-  reference: 140,
-  id: 140,
-};
-
-/** @param examples values of the first documents that have any */
-function columnOf(key: string, field: ShownField | undefined, examples: readonly Json[]): Column {
-  const name = field?.renamed ?? key;
-  const isNumber = field ? numbers.includes(field.kind) : examples.every((value) => typeof value === 'number');
-  const longest = Math.max(0, ...examples.map((value) => JSON.stringify(value).length));
-  // Digits of equal width are wider than the average letter.
-  const characterWidth = isNumber ? 8.5 : 7.5;
-  const ofValues = (field && widths[field.kind]) ?? (longest === 0 && !isNumber ? 130 : characterWidth * longest + 24);
-  const width = Math.round(Math.min(300, Math.max(90, 7.5 * name.length + 44, ofValues)));
-  return { key, path: formatKeypath([key]), name, field, width, isNumber };
-}
+/** A table with more columns than this cuts long texts earlier, except for its name or title. */
+const fewColumns = 6;
+const [widest, widestOfMany] = [300, 200];
 
 const valuesAt = (documents: readonly JsonMap[], key: string): readonly Json[] =>
   documents.flatMap((document) => (Object.hasOwn(document, key) ? [document[key] ?? null] : []));
@@ -62,10 +45,30 @@ export function useColumns(
     const label = all.find((key) => isLabel(fields.get(key)?.renamed ?? key)) ?? '_id';
     const keys = [...new Set(['_id', label, ...all])].slice(0, mostColumns);
     return keys.map((key) => {
-      const column = columnOf(key, fields.get(key), seen.get(key) ?? []);
-      if (key !== '_id') return column;
-      // Without a name or a title, the id is what users know a document by.
-      return { ...column, width: label === '_id' ? Math.max(idWidth, column.width + 16) : idWidth, isNumber: false };
+      const [field, examples] = [fields.get(key), seen.get(key) ?? []];
+      const areNumbers = examples.every((value) => typeof value === 'number' || value === null);
+      const isNumber = key !== '_id' && (field ? numbers.includes(field.kind) : areNumbers);
+      const column = { key, path: formatKeypath([key]), name: field?.renamed ?? key, field, isNumber };
+      const isWide = key === label || (key !== '_id' && keys.length <= fewColumns);
+      return { ...column, width: widthOf(column, examples, isWide ? widest : widestOfMany) };
     });
   }, [definition, seen]);
+}
+
+/** It bounds one live query. Further references show their ids. */
+const mostTargets = 1_000;
+
+/** The ids that the cells of these documents show, by the collection that they lead to. */
+export function targetsIn(columns: readonly Column[], documents: readonly JsonMap[]): ReadonlyMap<string, string[]> {
+  const targets = new Map<string, Set<string>>();
+  for (const { key, field } of columns) {
+    const to = field?.to ?? field?.of?.to;
+    if (to === undefined) continue;
+    for (const value of valuesAt(documents, key)) {
+      const items = (field?.kind === 'setOf' ? membersOf(value) : isList(value) ? value : undefined) ?? [value];
+      for (const id of items.slice(0, mostItems))
+        if (typeof id === 'string' && id !== '') targets.set(to, (targets.get(to) ?? new Set<string>()).add(id));
+    }
+  }
+  return new Map([...targets].map(([to, ids]) => [to, [...ids].slice(0, mostTargets).sort()]));
 }

@@ -1,8 +1,9 @@
 /** The search, the filter and the user of a table. */
 import { Button, CloseButton, Group, TextInput } from '@mantine/core';
 import { useDebouncedCallback } from '@mantine/hooks';
-import { ListFilter, Search } from 'lucide-react';
+import { CodeXml, ListFilter, Search } from 'lucide-react';
 import { useEffect, useRef, useState } from 'react';
+import { Link } from 'wouter';
 import type { ShownDefinition } from '../../../definitions/shown-types.ts';
 import { ViewAsPicker } from '../access/view-as.tsx';
 import { ExportMenu } from '../transfer/export-menu.tsx';
@@ -63,6 +64,18 @@ export function DataToolbar({ definition, columns, query }: DataToolbarProps) {
           </span>
         ))}
         <Group gap="xs" ml="auto">
+          {query && (
+            <Button
+              component={Link}
+              href={`/api?${new URLSearchParams({ collection: query.collection })}`}
+              variant="default"
+              size="xs"
+              leftSection={<CodeXml size={14} aria-hidden />}
+              aria-label={`API of ${query.collection}`}
+            >
+              API
+            </Button>
+          )}
           {query && <ExportMenu selection={query} />}
           <ViewAsPicker />
         </Group>

@@ -59,6 +59,9 @@ interface CellsProps {
   readonly columns: readonly Column[];
 }
 
+/** A narrow column may cut a text. */
+const tipOf = (value: unknown) => (typeof value === 'string' && value.length > 8 ? value.slice(0, 500) : undefined);
+
 /** Scrolling moves a row, and does not draw its values again. */
 export const Cells = memo(({ row, columns }: CellsProps) =>
   columns.map(({ key, field, isNumber }) =>
@@ -70,7 +73,7 @@ export const Cells = memo(({ row, columns }: CellsProps) =>
         {row._id}
       </td>
     ) : (
-      <td key={key} data-number={isNumber || undefined}>
+      <td key={key} data-number={isNumber || undefined} title={tipOf(row.value[key])}>
         {Object.hasOwn(row.value, key) && <Value field={field} value={row.value[key]} />}
       </td>
     ),

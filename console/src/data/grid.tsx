@@ -1,6 +1,7 @@
 /** The table. It has elements only for the rows in view. */
-import { useEffect, useRef } from 'react';
-import type { Column } from './columns.ts';
+import { useEffect, useMemo, useRef } from 'react';
+import { ReferenceNames } from '../document/references/reference-names.tsx';
+import { type Column, targetsIn } from './columns.ts';
 import classes from './grid.module.css';
 import { Cells, Head } from './grid-row.tsx';
 import type { Order } from './query.ts';
@@ -26,6 +27,9 @@ interface GridProps extends Controlled {
 /** Rows that are drawn beyond each edge. */
 const overscan = 8;
 
+/** The names of references are read for whole blocks of rows, so that a small scroll asks nothing anew. */
+const block = 25;
+
 const isFresh = ({ changedAt }: Row) => changedAt !== undefined && performance.now() - changedAt < 1_000;
 
 export function Grid(props: GridProps) {
@@ -38,6 +42,11 @@ export function Grid(props: GridProps) {
 
   const from = Math.max(0, first - overscan);
   const to = Math.min(rowCount, first + length + overscan);
+  const [low, high] = [block * Math.floor(from / block) - offset, block * Math.ceil(to / block) - offset];
+  const targets = useMemo(() => {
+    const near = rows.slice(Math.max(0, low), Math.max(0, high)).map(({ value }) => value);
+    return targetsIn(columns, near);
+  }, [columns, rows, low, high]);
   const size = selection && sizeOf(selection, rowCount);
   const selected = size === undefined ? undefined : size === 0 ? 'none' : size >= rowCount ? 'all' : 'some';
   const widths = [...(selection ? [40] : []), ...columns.map(({ width }) => width)];
@@ -73,30 +82,42 @@ export function Grid(props: GridProps) {
         />
       </thead>
       <tbody style={{ height: scroll.height }}>
-        {Array.from({ length: Math.max(0, to - from) }, (_, at) => {
-          const index = from + at;
-          const row = rows[index - offset];
-          const isChecked = row && selection && isSelected(selection, row._id);
-          return (
-            <tr
-              key={row ? `row ${row._id}` : index}
-              id={index === active ? activeId : undefined}
-              className={classes.row}
-              style={{ top: scroll.topOf(index) }}
-              aria-rowindex={index + 2}
-              aria-selected={isChecked}
-              data-active={index === active || undefined}
-              data-fresh={(row && isFresh(row)) || undefined}
-            >
-              {row && selection && (
-                <td className={classes.check} data-check>
-                  <input type="checkbox" aria-label={`Select ${row._id}`} tabIndex={-1} checked={isChecked} readOnly />
-                </td>
-              )}
-              {row ? <Cells row={row} columns={columns} /> : <td className={classes.missing} aria-label="Not loaded" />}
-            </tr>
-          );
-        })}
+        <ReferenceNames wanted={targets}>
+          {Array.from({ length: Math.max(0, to - from) }, (_, at) => {
+            const index = from + at;
+            const row = rows[index - offset];
+            const isChecked = row && selection && isSelected(selection, row._id);
+            return (
+              <tr
+                key={row ? `row ${row._id}` : index}
+                id={index === active ? activeId : undefined}
+                className={classes.row}
+                style={{ top: scroll.topOf(index) }}
+                aria-rowindex={index + 2}
+                aria-selected={isChecked}
+                data-active={index === active || undefined}
+                data-fresh={(row && isFresh(row)) || undefined}
+              >
+                {row && selection && (
+                  <td className={classes.check} data-check>
+                    <input
+                      type="checkbox"
+                      aria-label={`Select ${row._id}`}
+                      tabIndex={-1}
+                      checked={isChecked}
+                      readOnly
+                    />
+                  </td>
+                )}
+                {row ? (
+                  <Cells row={row} columns={columns} />
+                ) : (
+                  <td className={classes.missing} aria-label="Not loaded" />
+                )}
+              </tr>
+            );
+          })}
+        </ReferenceNames>
       </tbody>
     </table>
   );

@@ -5,12 +5,12 @@ import type { Json } from '../../../definitions/shown-types.ts';
 import { membersOf } from './edits/editable.ts';
 import type { Field } from './edits/fields.ts';
 import { digitsOf, isList, isMap, marked } from './edits/json.ts';
-import { DataLink, documentUrl } from './references/links.tsx';
+import { Reference } from './references/reference-names.tsx';
 import classes from './value.module.css';
 
 /** More than the widest cell shows. */
 const mostCharacters = 160;
-const mostItems = 6;
+export const mostItems = 6;
 
 const localTime = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
 
@@ -51,14 +51,7 @@ const shortened = (text: string, most = mostCharacters): string =>
 
 function shownText(field: Field, text: string): ReactNode {
   if (text === '') return faint('""');
-  if (field?.to !== undefined) {
-    // The table has its own keys, and the drawer has the same link.
-    return (
-      <DataLink className={classes.link} href={documentUrl(field.to, text)} tabIndex={-1}>
-        {shortened(text)}
-      </DataLink>
-    );
-  }
+  if (field?.to !== undefined) return <Reference collection={field.to} id={text} />;
   const time = field?.kind === 'dateTime' && text.endsWith('Z') ? Date.parse(text) : Number.NaN;
   if (!Number.isNaN(time)) {
     return (

@@ -1,7 +1,8 @@
 /** The slowest operations, each with what its fields read, and the index that it lacks. */
-import { Badge, Button, Code, CopyButton, Group, Table, Text } from '@mantine/core';
-import { Check, Copy, Gauge } from 'lucide-react';
+import { Badge, Code, Group, Table, Text } from '@mantine/core';
+import { Gauge } from 'lucide-react';
 import { limits } from '../../../common/limits.ts';
+import { Copy } from '../components/copy.tsx';
 import { formatCount, formatDuration } from '../components/formats.ts';
 import { Section } from '../components/page.tsx';
 import { Empty } from '../components/states.tsx';
@@ -83,19 +84,7 @@ function Suggestion({ collection, line }: { readonly collection: string; readonl
         Add to the definition of <b>{collection}</b>:
       </Text>
       <Code>{line}</Code>
-      <CopyButton value={line}>
-        {({ copied, copy }) => (
-          <Button
-            variant="default"
-            size="compact-xs"
-            h={24}
-            leftSection={copied ? <Check size={12} aria-hidden /> : <Copy size={12} aria-hidden />}
-            onClick={copy}
-          >
-            {copied ? 'Copied' : 'Copy'}
-          </Button>
-        )}
-      </CopyButton>
+      <Copy text={line} />
     </Group>
   );
 }

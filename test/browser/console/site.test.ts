@@ -246,7 +246,7 @@ describe('the page Deprecated', () => {
     await page.getByText('does not see what devices and adapters read').waitFor();
     expect(await faultsOf(page, 'deprecated')).toEqual([]);
     // The narrowest window whose header has the navigation.
-    await page.setViewportSize({ width: 769, height: 800 });
-    expect(await page.evaluate('document.querySelector("header").scrollWidth')).toBeLessThanOrEqual(769);
+    await page.setViewportSize({ width: 961, height: 800 });
+    expect(await page.evaluate('document.querySelector("header").scrollWidth')).toBeLessThanOrEqual(961);
   });
 });

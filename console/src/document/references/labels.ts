@@ -19,14 +19,14 @@ const candidatesQuery = operation<
   }
 }`);
 
-const liveLabels = operation<
+export const liveLabels = operation<
   { readonly documents: Labelled },
   { collection: string; label: string; ids: readonly string[] }
 >(`subscription ConsoleLabels($collection: String!, $label: String!, $ids: [JSON!]!) {
   documents(collection: $collection, where: { path: "_id", in: $ids }) { nodes { _id label: at(path: $label) } }
 }`);
 
-const byId = (nodes: Labelled['nodes']): ReadonlyMap<string, string> =>
+export const labelsById = (nodes: Labelled['nodes']): ReadonlyMap<string, string> =>
   new Map(nodes.map(({ _id, label }) => [_id, typeof label === 'string' && label !== '' ? label.slice(0, 200) : _id]));
 
 export interface Target {
@@ -37,7 +37,7 @@ export interface Target {
 /** The labels of those documents that exist; undefined until they are known. */
 export function useLabels({ collection, definition }: Target, ids: readonly string[]) {
   const { data } = useLive(liveLabels, { collection, label: labelOf(definition), ids }, { skip: ids.length === 0 });
-  return data && byId(data.documents.nodes);
+  return data && labelsById(data.documents.nodes);
 }
 
 /** The labels, by id, of a few documents whose id begins with the text, or whose own text has it. */
@@ -47,5 +47,5 @@ export function useCandidates({ collection, definition }: Target, text: string, 
   const where = text === '' || hasSearch ? null : { path: label, contains: text, mode: 'INSENSITIVE' };
   const variables = { collection, label, text, where, search: text !== '' && hasSearch ? text : null };
   const { data, error } = useRequest(candidatesQuery, variables, options);
-  return { data: useMemo(() => data && byId([...data.byId.nodes, ...data.byText.nodes]), [data]), error };
+  return { data: useMemo(() => data && labelsById([...data.byId.nodes, ...data.byText.nodes]), [data]), error };
 }

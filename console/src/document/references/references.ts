@@ -33,11 +33,12 @@ export function referringTo({ keypath: path, isSet }: Referrer, ids: readonly st
   return isSet ? { or: ids.map((id) => ({ path, contains: id })) } : { path, in: ids };
 }
 
-export const isLabel = (name: string): boolean => /^(name|title|label|displayName)$/.test(name);
+export const isLabel = (name: string): boolean => /^(name|title|label|displayName)$/i.test(name);
 
 /** The keypath of the text by which users know a document. */
 export function labelOf(definition: ShownDefinition | undefined): string {
   const texts = Object.entries(definition?.fields ?? {}).filter(([, { kind }]) => kind === 'string');
   const named = texts.find(([key, { renamed = key }]) => isLabel(renamed));
-  return named?.[0] ?? definition?.search[0] ?? texts[0]?.[0] ?? '_id';
+  if (named) return formatKeypath([named[0]]);
+  return definition?.search[0] ?? formatKeypath([texts[0]?.[0] ?? '_id']);
 }
