@@ -32,6 +32,7 @@ const tools = new Set([
   'react-dom',
   'rxjs',
   'wonka',
+  'vega-datasets',
   '@gql.tada/internal',
   '@graphql-codegen/core',
   '@envelop/core',
