@@ -40,7 +40,7 @@ const spelt = ({ effect, plural, field, what }: Change): string =>
 
 describe('a change of fields', () => {
   it.each<readonly [string, Fields, Fields, readonly string[]]>([
-    ['none', { a: int() }, { a: int({ index: true, required: true, description: 'A.' }) }, []],
+    ['none', { a: int() }, { a: int({ index: true, description: 'A.' }) }, []],
     ['one added', {}, { a: map({ b: int() }) }, ['additive notes.a is new']],
     ['one added in a map', { a: map({ b: int() }) }, { a: map({ b: int(), c: int() }) }, ['additive notes.a.c is new']],
     ['one removed', { a: int() }, {}, ['twoSteps notes.a is removed']],

@@ -1,0 +1,61 @@
+/** What `npx tideline check` says about the option `api`, and about the input of a creation. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { genericChanges } from '../../../cli/check/api-changes.ts';
+import { definitionChanges } from '../../../cli/check/definition-changes.ts';
+import { command } from '../../../cli/commands/check.ts';
+import { checkDefinitions } from '../../../definitions/check.ts';
+import * as t from '../../../definitions/language.ts';
+import { buildSchema } from '../../../schema/schema.ts';
+import { runCommand } from '../../cli/start-script.ts';
+import { openServer } from '../../servers/tideline.ts';
+
+const jobs = (options: t.SiteOptions = {}, more: t.CollectionOptions = {}) =>
+  buildSchema(
+    checkDefinitions(
+      t.defineCollections(
+        { jobs: t.collection('Job', { title: t.string({ required: true }) }, Object(more)) },
+        Object(options),
+      ),
+    ),
+  );
+
+const extend: t.SiteOptions['extend'] = (builder) => {
+  builder.mutationField('createJob', (t) => t.string({ resolve: () => '' }));
+};
+
+it.each([
+  ['additive title becomes non-null', jobs(), jobs({ api: { nonNull: true } })],
+  ['twoSteps title was non-null, and may be null', jobs({ api: { nonNull: true } }), jobs()],
+  ['twoSteps generic is off, and users lose the generic fields', jobs(), jobs({ api: { generic: false } })],
+  ['additive generic is on, and users get the generic fields', jobs({ api: { generic: false } }), jobs()],
+  ['twoSteps title becomes non-null in the input of a creation', jobs({}, { migrate: () => undefined }), jobs()],
+  ['twoSteps createJob is removed', jobs({ extend }), jobs()],
+])('reports: %s', (said, before, after) => {
+  const changes = [...definitionChanges(before, after), ...genericChanges(before, after)];
+
+  expect(changes.map(({ effect, field, what }) => `${effect} ${field} ${what}`)).toEqual([said]);
+});
+
+it('D12: fails if a field that becomes non-null would take documents out of their lists', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'tideline-check-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  onTestFinished(() => void vi.unstubAllEnvs());
+  async function file(name: string, more: string): Promise<string> {
+    const path = join(folder, `${name}.ts`);
+    const source = `{ jobs: t.collection('Job', { title: t.string(), ${more} }) }, { api: { generic: false, nonNull: true } }`;
+    await writeFile(path, `import * as t from 'tideline'; export default t.defineCollections(${source});`);
+    return path;
+  }
+  await using server = await openServer({ COLLECTIONS: await file('deployed', '') });
+  await server.run('mutation { createJob(job: { title: "Pump" }) { __typename } }');
+
+  vi.stubEnv('COLLECTIONS', await file('changed', 'isDone: t.boolean({ required: true, default: false })'));
+  const { code, stdout } = await runCommand(command, '--url', server.url);
+
+  expect(stdout).toContain('jobs.isDone is new; documents without a value, which clients do not see: 1.');
+  expect(stdout).not.toContain('generic');
+  expect(code).toBe(1);
+});
