@@ -6,6 +6,7 @@ import type { ShownDefinition, ShownFields } from '../../definitions/shown-types
 import { isRecord, RefusedError, type Server } from '../client/server.ts';
 import type { Change } from './definition-changes.ts';
 import { isMigrated } from './migrated-changes.ts';
+import { movedKeys } from './stored-keys.ts';
 import { tighteningsOf } from './tightenings.ts';
 
 /** By the names of the collections. */
@@ -46,8 +47,12 @@ export function withOptionChanges(
       ? tighteningsOf(plural, was, is).filter((one) => !isMigrated(definition, was, one))
       : [];
   });
+  const moved = definitions.collections.flatMap(({ name, plural, fields }) =>
+    movedKeys(plural, deployed?.get(name)?.fields ?? {}, fields),
+  );
   const told = new Set(tightenings.map(placeOf));
-  return [...changes.filter((change) => !(isAddition(change) && told.has(placeOf(change)))), ...tightenings];
+  const kept = changes.filter((change) => !(isAddition(change) && told.has(placeOf(change))));
+  return [...kept, ...moved, ...tightenings];
 }
 
 const isAddition = ({ effect, isRemoved }: Change): boolean => effect === 'additive' && !isRemoved;

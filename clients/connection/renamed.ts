@@ -1,5 +1,5 @@
 /** Shows renamed fields under their new names. Writes and filters need no translation: the server takes any name. */
-import { isMap } from './keypath.ts';
+import { isMap, keysOf } from './keypath.ts';
 import type { Conflict } from './status.ts';
 
 /** The new names by the keypaths that documents store: `{ notes: 'remarks', 'place.town': 'city' }`. */
@@ -9,7 +9,9 @@ export type Renamed = Readonly<Record<string, string>>;
 export function renamedRow<Row extends object>(row: Row, renamed: Renamed | undefined): Row {
   if (renamed === undefined) return row;
   const copy = { ...row };
-  for (const key of new Set(Object.keys(renamed).map((keypath) => keypath.replace(/\..*/, '')))) {
+  // A stored key may have dots itself.
+  const keys = Object.keys(renamed).map((path) => (Object.hasOwn(row, path) ? path : path.replace(/\..*/, '')));
+  for (const key of new Set(keys)) {
     const name = nameOf(key, renamed) ?? key;
     const found = [key, name].find((each) => Object.hasOwn(row, each));
     if (found === undefined) continue;
@@ -23,9 +25,10 @@ export function renamedRow<Row extends object>(row: Row, renamed: Renamed | unde
 export const renamedPath = (path: readonly string[], renamed: Renamed): readonly string[] =>
   path.map((key, depth) => nameOf(path.slice(0, depth + 1).join('.'), renamed) ?? key);
 
-/** Defined fields need no brackets, so a keypath has none of them behind a bracket. */
 export const renamedKeypath = (keypath: string, renamed: Renamed): string =>
-  keypath.replace(/^[^[]+/, (start) => renamedPath(start.split('.'), renamed).join('.'));
+  renamedPath(keysOf(keypath), renamed)
+    .map((key, depth) => (/^[^.[\]"]+$/.test(key) ? `${depth === 0 ? '' : '.'}${key}` : `[${JSON.stringify(key)}]`))
+    .join('');
 
 export const renamedConflicts = (conflicts: readonly Conflict[], renamed: Renamed | undefined): readonly Conflict[] =>
   renamed ? conflicts.map((conflict) => ({ ...conflict, path: renamedKeypath(conflict.path, renamed) })) : conflicts;
