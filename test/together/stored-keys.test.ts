@@ -12,7 +12,20 @@ import { Device, newMember, openSite, replicated, type Site } from '../clients/d
 import { temporaryFolder } from '../replica/replicas.ts';
 import { adminSecret, bearer } from '../server/identity/tokens.ts';
 
-const keys = ['Flight Date', 'a.b', 'Größe', '日付', 'say "hi" \\ [0]', '$', '$int64', '1st', '', 'id', 'and', '__x'];
+const keys = [
+  'Flight Date',
+  'a.b',
+  'Größe',
+  '日付',
+  'say "hi" \\ [0]',
+  '$',
+  '$int64',
+  '1st',
+  '',
+  'id',
+  'and',
+  'constructor',
+];
 
 const sourceWith = (was: readonly unknown[]) => `import * as t from 'tideline';
 const isMember = t.signedIn({ team: { is: { members: { contains: t.claim('sub') } } } });
@@ -52,14 +65,14 @@ afterAll(async () => {
 });
 afterEach(() => vi.unstubAllEnvs());
 
-const asAnn = (query: string) => site.replicas[1].ask(query, {}, bearer(ann.token));
+const asAnn = (query: string, variables = {}) => site.replicas[1].ask(query, variables, bearer(ann.token));
 
 describe.each(keys.map((key, at) => [key, at] as const))('a field that is stored as %j', (key, at) => {
   it('is written, read, filtered, ordered, searched, grouped and kept unique under its name', async () => {
-    const add = (id: string) =>
-      `mutation { upsertRow${at}(row${at}: { _id: "${id}", text: "fig", team: "ours" }) { __typename } }`;
-    expect((await asAnn(add('b'))).errors).toEqual([]);
-    expect((await asAnn(add('c'))).errors).toMatchObject([{ message: expect.stringContaining('text') }]);
+    const upsertRow = `mutation ($row: Row${at}Input!) { upsertRow${at}(row${at}: $row) { __typename } }`;
+    const add = (_id: string) => asAnn(upsertRow, { row: { _id, text: 'fig', team: 'ours' } });
+    expect((await add('b')).errors).toEqual([]);
+    expect((await add('c')).errors).toMatchObject([{ message: expect.stringContaining('text') }]);
     const update = `updateRow${at}(id: "b", set: { text: "apple" }, increment: { size: { width: 2 } }) { __typename }`;
     expect((await asAnn(`mutation { ${update} }`)).errors).toEqual([]);
 
