@@ -32,9 +32,17 @@ interface ParsedFile {
 
 /** The compiler that loads definitions shows its tree to a plugin, before it changes the tree. */
 function withParsed<Result>(source: string, filename: string, use: (file: ParsedFile) => Result): Result | undefined {
-  let result: Result | undefined;
+  let outcome = (): Result | undefined => undefined;
   const pre = (file: ParsedFile) => {
-    result = use(file);
+    try {
+      const result = use(file);
+      outcome = () => result;
+    } catch (error) {
+      // jiti would turn it into a compiled file that throws.
+      outcome = () => {
+        throw error;
+      };
+    }
   };
   const jiti = createJiti(import.meta.url, { fsCache: false });
   jiti.transform({
@@ -44,14 +52,14 @@ function withParsed<Result>(source: string, filename: string, use: (file: Parsed
     async: true,
     babel: { plugins: [{ pre, visitor: {} }] },
   });
-  return result;
+  return outcome();
 }
 
 /** The `{ … }` of `export default defineCollections({ … })`, also behind constants and `satisfies`. */
 function collectionsIn({ ast, scope }: ParsedFile): Node | undefined {
   const seen = new Set<Node>();
   let node = ast.program.body.find(({ type }) => type === 'ExportDefaultDeclaration')?.declaration;
-  for (; node !== undefined && node.type !== 'ObjectExpression' && !seen.has(node); ) {
+  while (node !== undefined && node.type !== 'ObjectExpression' && !seen.has(node)) {
     seen.add(node);
     node = node.expression ?? node.arguments?.[0] ?? scope.bindings[node.name ?? '']?.path.node.init ?? undefined;
   }
@@ -104,10 +112,11 @@ export interface Addition {
 
 /** @throws {Error} the file has no place for it, or has the collection already */
 export function withCollection(source: string, filename: string, { collection, fields, taken }: Addition): string {
-  const insertions = withParsed(source, filename, (file): readonly Insertion[] | string | undefined => {
+  const insertions = withParsed(source, filename, (file): readonly Insertion[] | undefined => {
     const object = collectionsIn(file);
     if (object === undefined) return undefined;
-    if (object.properties?.some(({ key }) => (key?.name ?? key?.value) === collection)) return takenProblem(collection);
+    if (object.properties?.some(({ key }) => (key?.name ?? key?.value) === collection))
+      throw new Error(`${shown(collection)} has a definition already: change that one, or choose another name`);
     const last = object.properties?.at(-1);
     const indent = (last && indentOf(source, last)) ?? '  ';
     const { helper, insertions } = helpersOf(source, file);
@@ -120,15 +129,12 @@ export function withCollection(source: string, filename: string, { collection, f
       [end, `${last ? '\n' : ''}\n${indent}${member},${after}`],
     ];
   });
-  if (typeof insertions !== 'object') {
+  if (insertions === undefined) {
     const place = 'export default defineCollections({ … })';
-    throw new Error(insertions ?? `${filename} has an error, or no ${place}: copy the definition into it`);
+    throw new Error(`${filename} has an error, or no ${place}: copy the definition into it`);
   }
   const lineEnd = source.includes('\r\n') ? '\r\n' : '\n';
   return insertions
     .toSorted(([one], [other]) => one - other)
     .reduceRight((text, [at, part]) => text.slice(0, at) + part.replaceAll('\n', lineEnd) + text.slice(at), source);
 }
-
-const takenProblem = (collection: string): string =>
-  `${shown(collection)} has a definition already: change that one, or choose another name`;

@@ -10,6 +10,8 @@ export const elsewhere: readonly (readonly [part: string, reason: string])[] = [
   ['npx tideline dev', 'test/cli/dev.test.ts changes definitions under it'],
   ['npx tideline import ', 'test/cli/import.test.ts'],
   ['name;age;address.city', 'test/cli/csv.test.ts reads this block'],
+  ['npx tideline infer ', 'test/cli/infer.test.ts compares its output with the guide'],
+  ['SKU,Net price', 'test/cli/infer.test.ts reads this block'],
   ['npx tideline export ', 'test/cli/import.test.ts'],
   ['npx tideline update ', 'test/cli/update.test.ts'],
   ['npx tideline migrate ', 'test/together/migrations/migrate.test.ts'],
