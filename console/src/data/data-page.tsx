@@ -1,7 +1,7 @@
 /** The collections, and the table of one. */
 import { Button, Group } from '@mantine/core';
 import { useDisclosure } from '@mantine/hooks';
-import { Database, Plus } from 'lucide-react';
+import { Braces, Database, Plus } from 'lucide-react';
 import { lazy, Suspense } from 'react';
 import { Redirect } from 'wouter';
 import type { ShownDefinition } from '../../../definitions/shown-types.ts';
@@ -21,6 +21,8 @@ import classes from './data.module.css';
 const DocumentDrawer = lazy(async () => ({
   default: (await import('../document/document-drawer.tsx')).DocumentDrawer,
 }));
+
+const StoredDefinition = lazy(() => import('../transfer/stored-definition.tsx'));
 
 export default function DataPage() {
   const collection = useCollectionName();
@@ -86,9 +88,15 @@ function CollectionPage(props: CollectionPageProps) {
   const { collection, definition } = props;
   const [parameters, change] = useAddress();
   const user = useViewAs();
+  const [isDefining, defining] = useDisclosure();
   const id = parameters.get('document') ?? undefined;
   const actions = user === undefined && (
     <>
+      {definition === null && (props.documentCount ?? 0) > 0 && (
+        <Button variant="default" size="xs" leftSection={<Braces size={14} aria-hidden />} onClick={defining.open}>
+          Define
+        </Button>
+      )}
       <ImportZone collection={collection} />
       <Button size="xs" leftSection={<Plus size={14} aria-hidden />} onClick={() => change({ new: '' })}>
         New document
@@ -109,6 +117,7 @@ function CollectionPage(props: CollectionPageProps) {
           </Suspense>
         )}
       </ViewAs>
+      <Suspense>{isDefining && <StoredDefinition collection={collection} onClose={defining.close} />}</Suspense>
     </Page>
   );
 }

@@ -38,14 +38,16 @@ export interface Export {
   onProgress(documents: number, total: number): void;
 }
 
-/** Each page becomes a blob at once, which the browser may move to its disk. */
-export async function exportDocuments({ api, selection, format, signal, onProgress }: Export): Promise<Blob> {
-  const { ids, ...query } = selection;
+export function pageReader(api: Api, { ids, ...query }: Selection, signal: AbortSignal): PageReader {
   const where = ids ? { and: [{ path: '_id', in: ids }, ...(query.where ? [query.where] : [])] } : query.where;
   // A count may read the whole collection, so only the first page asks for it.
-  const read: PageReader = (page) =>
-    api.request(pageQuery, { ...query, where, ...page, isFirst: page.after === undefined }, { signal });
-  const definition = await fieldsOf(api, query.collection, signal);
+  return (page) => api.request(pageQuery, { ...query, where, ...page, isFirst: page.after === undefined }, { signal });
+}
+
+/** Each page becomes a blob at once, which the browser may move to its disk. */
+export async function exportDocuments({ api, selection, format, signal, onProgress }: Export): Promise<Blob> {
+  const read = pageReader(api, selection, signal);
+  const definition = await fieldsOf(api, selection.collection, signal);
   let total: number | undefined;
   const onPage = ({ documents }: { readonly documents: number }, counted: number) => {
     total ??= counted;

@@ -1,19 +1,13 @@
 /** Whether a file belongs in a collection, and what a collection of its own is called. */
 import type { Field } from '../../../cli/client/fields.ts';
 import { definedKey } from '../../../cli/formats/csv/csv-header.ts';
-import { limits } from '../../../common/limits.ts';
+import { stemOf } from '../../../cli/infer/names.ts';
 
-/** Leaves room for a number, as in `cars_2`. */
-const longestName = limits.collectionCharacters - 10;
-
-/** `Sales 2024.csv.gz` becomes `Sales_2024`. */
-export function collectionNameOf(fileName: string): string {
-  const stem = fileName
-    .normalize()
-    .replace(/(\.\w{1,6})?(\.gz)?$/i, '')
-    .slice(0, longestName);
-  return stem.replace(/[^\p{L}\p{M}\p{N}_-]+/gu, '_').replace(/^_+|_+$/g, '') || 'imported';
-}
+/** `Sales 2024.csv.gz` becomes `Sales_2024`. A definition may need another name. */
+export const collectionNameOf = (fileName: string): string =>
+  stemOf(fileName)
+    .replace(/[^\p{L}\p{M}\p{N}_-]+/gu, '_')
+    .replace(/^_+|_+$/g, '') || 'imported';
 
 /** Unrelated tables often share so many names, such as `name` and `year`. */
 const sharedByChance = 2;

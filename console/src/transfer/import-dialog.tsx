@@ -1,17 +1,21 @@
 /** An import: first a look at how the file is read, then the progress and the outcome. */
 import { Alert, Button, Group, Modal, NativeSelect, Progress, SimpleGrid, Stack, Text, TextInput } from '@mantine/core';
 import { useDebouncedValue, useForceUpdate, useWindowEvent } from '@mantine/hooks';
-import { useEffect, useEffectEvent, useMemo, useRef, useState } from 'react';
+import { useCallback, useEffect, useEffectEvent, useMemo, useRef, useState } from 'react';
 import { useLocation } from 'wouter';
 import type { Document } from '../../../cli/client/reading.ts';
+import { proposalOfFile } from '../../../cli/infer/proposals.ts';
+import type { Proposal } from '../../../cli/infer/survey.ts';
 import { useApi } from '../api/api.tsx';
 import { asError } from '../api/errors.ts';
 import { formatBytes, formatCount } from '../components/formats.ts';
 import { Failure, Loading } from '../components/states.tsx';
 import { useCollectionName } from '../data/address.ts';
-import { flags, type Typed, withControls } from './flags.ts';
+import { flags, flagsOf, type Typed, withControls } from './flags.ts';
 import { type FileImport, importFile, newReport, previewOf, type Report } from './import-file.ts';
 import { Findings, PreviewTable } from './import-tables.tsx';
+import { type Propose, ProposedDefinition, type Saving, useProposal, useSaving } from './proposal.tsx';
+import { sourceOf } from './source.ts';
 import { type Target, targetOf } from './target.ts';
 import classes from './transfer.module.css';
 
@@ -23,7 +27,8 @@ interface ImportDialogProps {
 }
 
 export default function ImportDialog({ file, collection, onClose }: ImportDialogProps) {
-  const [work, setWork] = useState<FileImport>();
+  const [{ work, proposal }, setChosen] = useState<{ work?: FileImport; proposal?: Proposal | undefined }>({});
+  const saving = useSaving();
   const { report, isRunning, error, start, stop } = useImport();
   const [, navigate] = useLocation();
   const shown = useCollectionName();
@@ -33,8 +38,8 @@ export default function ImportDialog({ file, collection, onClose }: ImportDialog
   useEffect(() => {
     if (filled !== undefined) show(filled);
   }, [filled]);
-  const begin = (chosen: FileImport) => {
-    setWork(chosen);
+  const begin: OfferProps['onImport'] = (chosen, proposed) => {
+    setChosen({ work: chosen, proposal: proposed });
     start(chosen);
   };
   return (
@@ -48,12 +53,15 @@ export default function ImportDialog({ file, collection, onClose }: ImportDialog
       styles={{ title: { overflowWrap: 'anywhere' } }}
     >
       {work === undefined ? (
-        <Offer file={file} collection={collection} onClose={onClose} onImport={begin} />
+        <Offer file={file} collection={collection} onClose={onClose} onImport={begin} saving={saving} />
       ) : (
         <Stack>
           <Outcome work={work} report={report} isRunning={isRunning} />
           {error && <Failure title="The import did not finish" error={withControls(error.message)} />}
           <Findings report={report} />
+          {proposal && !isRunning && (
+            <ProposedDefinition collection={work.collection} proposal={proposal} saving={saving} />
+          )}
           <Group justify="flex-end" gap="xs">
             {!isRunning && report.progress.next && (
               <Button variant="default" onClick={() => start(work)}>
@@ -137,7 +145,9 @@ function usePreview(typing: FileImport): Preview | undefined {
 }
 
 interface OfferProps extends ImportDialogProps {
-  readonly onImport: (work: FileImport) => void;
+  readonly saving: Saving;
+  /** @param proposal for a new collection */
+  readonly onImport: (work: FileImport, proposal: Proposal | undefined) => void;
 }
 
 function Offer(props: OfferProps) {
@@ -157,17 +167,38 @@ function Offer(props: OfferProps) {
   return <Choices {...props} offered={target} />;
 }
 
-function Choices({ file, collection: open, offered, onClose, onImport }: OfferProps & { readonly offered: Target }) {
+/** Reads the whole file again after each change of an option. */
+function useProposalOf(file: File, typing: Typed, isWanted: boolean) {
+  const [typed] = useDebouncedValue(typing, 250);
+  const propose = useCallback<Propose>(
+    async (stopped) => {
+      const source = sourceOf(file, () => stopped.throwIfAborted());
+      return proposalOfFile(source, { idField: undefined, ...flagsOf(typed), stopped, warn: () => {} });
+    },
+    [file, typed],
+  );
+  const found = useProposal(isWanted ? propose : undefined);
+  // The preview says what is wrong with the file.
+  return { proposal: found instanceof Error ? undefined : found, isRead: typed === typing && found !== undefined };
+}
+
+function Choices(props: OfferProps & { readonly offered: Target }) {
+  const { file, collection: open, offered, saving, onClose, onImport } = props;
   const api = useApi({ asAdmin: true });
   const [collection, setCollection] = useState(offered.collection);
-  const [typed, setTyped] = useState<Typed>({});
+  const [chosen, setChosen] = useState<Typed>({});
+  const isNew = !offered.existing.has(collection);
+  const { proposal, isRead } = useProposalOf(file, chosen, isNew);
+  const idField = proposal?.idField;
+  const typed = useMemo(() => (idField === undefined ? chosen : { '--id': idField, ...chosen }), [idField, chosen]);
   const work = useMemo(() => ({ api, file, collection, typed }), [api, file, collection, typed]);
   const preview = usePreview(work);
   const { documents, error, report } = preview ?? {};
   const problems = [error, ...(report?.rejections ?? [])].map((each) => each?.message ?? '');
   const namesControl = [...problems, ...(report?.warnings.values() ?? [])].some((text) => withControls(text) !== text);
   const isEmpty = documents?.length === 0 && report?.rejections.length === 0;
-  const isReady = preview?.work === work && documents !== undefined && !isEmpty;
+  const isReady =
+    preview?.work === work && documents !== undefined && !isEmpty && (isRead || !isNew) && !saving.isRunning;
   // The options open once by themselves, when a message names one.
   const [isOpen, setIsOpen] = useState<boolean>();
   if (isOpen === undefined && namesControl) setIsOpen(true);
@@ -176,15 +207,15 @@ function Choices({ file, collection: open, offered, onClose, onImport }: OfferPr
       component="form"
       onSubmit={(event) => {
         event.preventDefault();
-        if (isReady) onImport(work);
+        if (isReady) onImport(work, proposal);
       }}
     >
       <TextInput
         label="Collection"
         description={
-          offered.existing.has(collection)
-            ? 'A document whose _id exists already is merged into the stored one.'
-            : 'The import makes this new collection.'
+          isNew
+            ? `The import makes this new collection.${typed['--id'] ? ` The _id is taken from ${typed['--id']}.` : ''}`
+            : 'A document whose _id exists already is merged into the stored one.'
         }
         autoFocus
         data-autofocus
@@ -205,13 +236,16 @@ function Choices({ file, collection: open, offered, onClose, onImport }: OfferPr
       {isEmpty && <Alert color="orange">The file has no documents.</Alert>}
       {documents && documents.length > 0 && <PreviewTable documents={documents} />}
       {report && <Findings report={report} />}
+      {proposal && collection !== '' && (
+        <ProposedDefinition collection={collection} proposal={proposal} saving={saving} />
+      )}
       <details
         className={classes.options}
         open={isOpen}
         onToggle={({ currentTarget }) => setIsOpen(currentTarget.open)}
       >
         <summary>How to read the file</summary>
-        <FlagFields typed={typed} onChange={setTyped} />
+        <FlagFields typed={typed} onChange={(name, value) => setChosen({ ...chosen, [name]: value })} />
       </details>
       <Group justify="flex-end" gap="xs" className={classes.footer}>
         <Text c="dimmed" mr="auto">
@@ -228,7 +262,7 @@ function Choices({ file, collection: open, offered, onClose, onImport }: OfferPr
   );
 }
 
-function FlagFields({ typed, onChange }: { readonly typed: Typed; readonly onChange: (typed: Typed) => void }) {
+function FlagFields({ typed, onChange }: { readonly typed: Typed; onChange(name: string, value: string): void }) {
   return (
     <SimpleGrid cols={{ base: 2, sm: 4 }} spacing="xs" mt="xs">
       {flags.map(({ name, label, choices, example }) => {
@@ -236,7 +270,7 @@ function FlagFields({ typed, onChange }: { readonly typed: Typed; readonly onCha
           size: 'xs',
           label,
           value: typed[name] ?? '',
-          onChange: ({ target }: { target: { value: string } }) => onChange({ ...typed, [name]: target.value }),
+          onChange: ({ target }: { target: { value: string } }) => onChange(name, target.value),
         };
         return choices ? (
           <NativeSelect key={name} {...field} data={[{ value: '', label: 'automatic' }, ...choices]} />

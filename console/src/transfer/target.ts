@@ -1,5 +1,6 @@
 /** Chooses the collection that an import offers for a file. */
 import { readKeys } from '../../../cli/import/read-documents.ts';
+import { collectionFor } from '../../../cli/infer/names.ts';
 import type { Api } from '../api/client.ts';
 import { operation } from '../api/operation.ts';
 import { fieldsOf } from './fields.ts';
@@ -37,7 +38,8 @@ export async function targetOf(api: Api, file: File, open: string | undefined, s
     readKeys(content, signal).catch(() => new Set<string>()),
   ]);
   const existing = new Set(collections.map(({ name }) => name));
-  const own = collectionNameOf(file.name);
+  // A new collection gets a name that a definition can have.
+  const own = existing.has(collectionNameOf(file.name)) ? collectionNameOf(file.name) : collectionFor(file.name);
   const takesFile = async (collection: string) => {
     if (!existing.has(collection)) return true;
     const [definition, { documents }] = await Promise.all([

@@ -250,6 +250,13 @@ describe('import and export', () => {
     await page.getByRole('grid', { name: 'harvests' }).getByText('Barley').waitFor();
     await server.ask('mutation { upsert(collection: "harvests", document: { crop: "Rye" }) { __typename } }');
     await page.getByRole('grid').getByText('Rye').waitFor();
+    await button(page, 'Define').click();
+    await page.getByText('crop: string({ required: true }),').waitFor();
+    expect(await page.getByRole('dialog').textContent()).toMatch(/copy it into collections.ts.*tons: float\(\),/s);
+    expect(await button(page, 'Save definition').count()).toBe(0);
+    expect(await faultsOf(page, 'stored-definition')).toEqual([]);
+    await page.keyboard.press('Escape');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
     for (const [name, content, offered] of [
       ['more.csv', 'crop,tons\nOats,2', 'harvests'],
       ['countries.csv', 'name,region\nPeru,Americas', 'countries_2'],
