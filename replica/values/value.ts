@@ -27,11 +27,11 @@ Reflect.deleteProperty(Members.prototype, 'constructor');
 Object.setPrototypeOf(Members.prototype, null);
 
 /** Q91. The key of a text that a language orders. No document holds such a value: orders, filters and indexes do. */
-export class CollatedText extends Members {
+export class CollatedText implements ValueObject {
+  readonly [key: string]: Value;
   readonly collation: string;
   readonly text: string;
   constructor(collation: string, text: string) {
-    super();
     this.collation = collation;
     this.text = text;
   }

@@ -38,6 +38,7 @@ it.each<readonly [string, Field, Field]>([
   ['a.*.b was of the kind int, and is of the kind date', t.mapOf(one), t.mapOf(t.map({ b: t.date() }))],
   ['a.* loses Y', t.mapOf(t.enumeration('A', ['X', 'Y'])), t.mapOf(t.enumeration('A', ['X']))],
   ['a becomes unique', t.int(), t.int({ unique: true })],
+  ['a becomes unique, whatever its case', t.email({ unique: true }), t.email({ unique: { ignoreCase: true } })],
 ])('reports that %s', (said, before, after) => {
   expect(tightenings(before, after)).toEqual([said]);
 });
@@ -49,6 +50,7 @@ it.each<readonly [string, Field, Field]>([
   ['a required field in a new map', undefined, more],
   ['the options of a new field', undefined, t.int({ unique: true, min: 1 })],
   ['wider limits', t.string({ ...required, maxLength: 5 }), t.string({ minLength: 0, maxLength: 6 })],
+  ['a key that heeds case again', t.email({ unique: { ignoreCase: true } }), t.email({ unique: true })],
   ['the same options', t.email({ ...required, unique: true }), t.email({ ...required, unique: true })],
 ])('passes %s', (_, before, after) => {
   expect(tightenings(before, after)).toEqual([]);

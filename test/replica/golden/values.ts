@@ -11,7 +11,7 @@ import type { Generation, Manifest } from '../../../replica/log/snapshots.ts';
 import { tupleOf } from '../../../replica/query/indexes/index-shape.ts';
 import { IdempotencyKeys } from '../../../replica/state/prefix/idempotency-keys.ts';
 import type { Token } from '../../../replica/token.ts';
-import { AttachmentToken } from '../../../replica/values/value.ts';
+import { AttachmentToken, CollatedText } from '../../../replica/values/value.ts';
 import { batchOf } from '../encoders.ts';
 
 export const log = '0123456789abcdef0123456789abcdef';
@@ -129,6 +129,11 @@ export const newestIndexRecords: Readonly<Record<string, IndexRecord>> = {
   'a leaf with tuples': {
     ids: ['0123456789abcdef', 'vw', 'vw golf'],
     keys: [tupleOf([undefined, 7]), tupleOf(['Bern', 7]), tupleOf(['Berne', null])],
+    below: undefined,
+  },
+  'a leaf with collated texts': {
+    ids: ['a', 'b', 'c'],
+    keys: [null, new CollatedText('sv', 'Bern'), new CollatedText('sv', 'Berne')],
     below: undefined,
   },
 };

@@ -20,7 +20,11 @@ export default defineCollections(
   {
     stores: collection('Store', { sold: counter() }, { access: all(signedIn) }),
     staff: collection('Employee', { store: reference('stores', { reverse: 'staff' }), user: string() }),
-    guests: collection('Guest', { email: email({ unique: true }), card: sequence() }, { access: all(signedIn) }),
+    guests: collection(
+      'Guest',
+      { email: email({ unique: { ignoreCase: true } }), card: sequence() },
+      { access: all(signedIn) },
+    ),
     orders: collection(
       'Order',
       {

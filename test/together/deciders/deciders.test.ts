@@ -150,6 +150,7 @@ it('S42, S43: of tills that register the same guest at once, one wins, and a til
 
   const outcomes = await Promise.all([one.ann, one.bob, two.ann].map((person) => register(person, 'eva')));
   expect(outcomes.sort()).toEqual([1, 'NOT_UNIQUE', 'NOT_UNIQUE']);
+  expect(await register(two.bob, 'EVA')).toBe('NOT_UNIQUE');
   await cut(one);
 
   expect(await register(one.ann, 'max')).toBe('STORE_UNAVAILABLE');
