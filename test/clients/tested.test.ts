@@ -38,6 +38,7 @@ const tools = new Set([
   '@envelop/core',
   '@pothos/core',
   'graphql-yoga',
+  '@graphql-mesh/transport-http',
 ]);
 
 const installed = { ...clientsPackage.dependencies, 'graphql-ws': rootPackage.dependencies['graphql-ws'] };
