@@ -23,7 +23,7 @@ export const filterDescriptions = {
 } as const;
 
 export const modeDescription =
-  'With INSENSITIVE, the comparisons beside it ignore the case of texts. They then use no index.';
+  'With INSENSITIVE, the comparisons beside it ignore the case of texts. An index serves only a field that is unique without case.';
 
 export const collectionArgument = (arg: Arguments) =>
   arg.string({ required: true, description: argumentDescriptions.collection });

@@ -34,7 +34,7 @@ interface Filters {
 
 /** What each filter compares, for its description. */
 const subjects: Readonly<Record<ComparedType, string>> = {
-  String: 'a text, by code point; upper and lower case differ unless `mode` is INSENSITIVE',
+  String: 'a text, by code point or by its collation; upper and lower case differ unless `mode` is INSENSITIVE',
   Int: 'a whole number',
   Int64: 'an integer of 64 bits',
   UInt64: 'an integer of 64 bits that is not negative',

@@ -105,7 +105,7 @@ describe('a written value', () => {
 
 describe('an option of a field', () => {
   it.each([
-    [{ kind: 'string', unique: 'yes' }, 'its unique must be true or false'],
+    [{ kind: 'string', unique: 'yes' }, 'its unique must be true, false or'],
     [{ kind: 'id', onCreate: 'me' }, "its onCreate must be now, or a claim such as claim('sub')"],
     [{ kind: 'id', onWrite: { $now: true } }, 'its onWrite is now, which only a dateTime or a date can hold'],
     [{ kind: 'date', onCreate: { $now: true }, onWrite: { $now: true } }, 'so it cannot have onWrite'],
