@@ -1,5 +1,13 @@
 /** Prints the schema that users see with the directives of Apollo Federation 2. */
-import { type GraphQLSchema, type ObjectTypeDefinitionNode, parse, print, printSchema, visit } from 'graphql';
+import {
+  type GraphQLSchema,
+  type NamedTypeNode,
+  type ObjectTypeDefinitionNode,
+  parse,
+  print,
+  printSchema,
+  visit,
+} from 'graphql';
 import type { CollectionDefinition, Definitions } from '../definitions/definitions.ts';
 import { genericRootFields } from '../definitions/generic-names.ts';
 import { appSchema, namesOf, rootsOf } from './app-schema.ts';
@@ -32,13 +40,16 @@ export const entityCollections = ({ collections }: Definitions): readonly Collec
  */
 export function subgraphSdl(schema: GraphQLSchema, definitions: Definitions): string {
   const shown = withoutOwnFields(appSchema(schema), definitions);
-  const roots = new Set(Array.from(rootsOf(shown).keys(), ({ name }) => name));
+  const roots = new Map(Array.from(rootsOf(shown).keys(), (root) => [root.name, Object.keys(root.getFields()).length]));
   const entities = new Set(entityCollections(definitions).map(({ type }) => type));
   const [keys, shareable] = [directivesIn('@key(fields: "id") @key(fields: "_id")'), directivesIn('@shareable')];
+  // A root type may have had only built-in fields.
+  const unlessEmpty = ({ name }: Pick<NamedTypeNode, 'name'>) => (roots.get(name.value) === 0 ? null : undefined);
   const marked = visit(parse(printSchema(shown), { noLocation: true }), {
+    OperationTypeDefinition: ({ type }) => unlessEmpty(type),
     ObjectTypeDefinition: (type) =>
       roots.has(type.name.value)
-        ? undefined
+        ? unlessEmpty(type)
         : { ...type, directives: entities.has(type.name.value) ? keys : shareable },
   });
   return `${preamble}\n\n${print(marked)}`;
