@@ -4,7 +4,7 @@ import type { Definitions } from '../../definitions/definitions.ts';
 import { shownDefinition } from '../../definitions/shown.ts';
 import type { ShownDefinition, ShownFields } from '../../definitions/shown-types.ts';
 import { isRecord, RefusedError, type Server } from '../client/server.ts';
-import type { Change } from './definition-changes.ts';
+import { becomesDemanded, type Change } from './definition-changes.ts';
 import { isMigrated } from './migrated-changes.ts';
 import { movedKeys } from './stored-keys.ts';
 import { tighteningsOf } from './tightenings.ts';
@@ -51,7 +51,9 @@ export function withOptionChanges(
     movedKeys(plural, deployed?.get(name)?.fields ?? {}, fields),
   );
   const told = new Set(tightenings.map(placeOf));
-  const kept = changes.filter((change) => !(isAddition(change) && told.has(placeOf(change))));
+  const kept = changes.filter(
+    (change) => !((isAddition(change) || change.what === becomesDemanded.what) && told.has(placeOf(change))),
+  );
   return [...kept, ...moved, ...tightenings];
 }
 
