@@ -5,6 +5,7 @@ import { limits } from '../common/limits.ts';
 import { isRecord, type Scope, suggestion } from './check-conditions.ts';
 import { checkFieldsOf, isGraphqlName, isTypeName } from './check-fields.ts';
 import { checkNames } from './check-names.ts';
+import { checkPlugins, checkPothos } from './check-plugins.ts';
 import { checkAccess, checkFieldRules } from './check-rules.ts';
 import { checkSchedules } from './check-schedules.ts';
 import { checkSinks } from './check-sinks.ts';
@@ -63,10 +64,20 @@ export function checkDefinitions(source: unknown): Definitions {
 
 type CheckedOptions = Pick<
   Definitions,
-  'otherRules' | 'api' | 'federation' | 'extend' | 'sinks' | 'schedules' | 'spokes'
+  'otherRules' | 'api' | 'federation' | 'extend' | 'pothos' | 'plugins' | 'sinks' | 'schedules' | 'spokes'
 >;
 
-const siteOptionNames = ['api', 'federation', 'otherCollections', 'extend', 'sinks', 'schedules', 'spokes'];
+const siteOptionNames = [
+  'api',
+  'federation',
+  'otherCollections',
+  'extend',
+  'pothos',
+  'plugins',
+  'sinks',
+  'schedules',
+  'spokes',
+];
 const collectionOptionNames = [
   'description',
   'plural',
@@ -114,6 +125,8 @@ function checkOptions(
     api: checkApi(faults, options.api),
     federation: checkFederation(faults, options.federation),
     extend: isExtension(extend) ? extend : undefined,
+    pothos: checkPothos(options.pothos, faults),
+    plugins: checkPlugins(options.plugins, faults),
     sinks,
     schedules,
     spokes,

@@ -221,6 +221,11 @@ export interface ApiOptions {
   readonly nonNull: boolean;
 }
 
+/** The options of the builder that custom resolvers get. */
+export interface PothosOptions {
+  readonly plugins: readonly string[];
+}
+
 export interface Definitions {
   readonly collections: readonly CollectionDefinition[];
   readonly indexes: readonly IndexDefinition[];
@@ -231,6 +236,9 @@ export interface Definitions {
   /** Undefined unless the schema is a subgraph. `builtIn`: whether its SDL has the built-in root fields. */
   readonly federation?: { readonly builtIn: boolean } | undefined;
   readonly extend?: Extension | undefined;
+  readonly pothos?: PothosOptions | undefined;
+  /** Yoga and Envelop plugins, each at its position or left out there. Undefined if there are none. */
+  readonly plugins?: readonly unknown[] | undefined;
   readonly sinks?: readonly SinkDefinition[] | undefined;
   readonly schedules?: readonly ScheduleDefinition[] | undefined;
   /** Undefined unless the site can be a hub. */

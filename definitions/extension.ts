@@ -290,10 +290,14 @@ export interface ExtensionTools<Collections extends Sources> {
   readonly issueToken: IssueToken;
 }
 
-/** What the builder knows by name: the types of the definitions, their inputs and filters, and the scalars. */
-interface SchemaTypes<Collections extends Sources> {
+/** The types of the builder that a definitions file may add to, such as `AuthScopes` for a Pothos plugin. */
+export interface ResolverTypes {
   Context: OperationContext;
   DefaultFieldNullability: false;
+}
+
+/** What the builder knows by name: the types of the definitions, their inputs and filters, and the scalars. */
+interface SchemaTypes<Collections extends Sources> extends ResolverTypes {
   Scalars: {
     ID: { Input: string; Output: string };
     JSON: { Input: NonNullable<unknown>; Output: Json };
@@ -311,6 +315,14 @@ interface SchemaTypes<Collections extends Sources> {
     [Name in keyof Collections as `${Collections[Name]['type']}Filter`]: SentFilter<Collections[Name]['type']>;
   };
 }
+
+/** Pothos plugins for custom resolvers, and their options. */
+export type BuilderOptions<Collections extends Sources> = Partial<
+  Omit<
+    PothosSchemaTypes.SchemaBuilderOptions<PothosSchemaTypes.ExtendDefaultTypes<SchemaTypes<Collections>>>,
+    'defaults' | 'defaultFieldNullability' | 'defaultInputFieldRequiredness'
+  >
+>;
 
 /** Adds custom fields, queries, mutations and subscriptions to the schema. */
 export type Extend<Collections extends Sources> = (

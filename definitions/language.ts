@@ -4,7 +4,7 @@
  */
 
 import type { FieldDefinitions } from './definitions.ts';
-import type { BeforeCommit, Extend, Migrate } from './extension.ts';
+import type { BeforeCommit, BuilderOptions, Extend, Migrate } from './extension.ts';
 import type { Access, Condition } from './rule-language.ts';
 import type { ScheduleSource } from './schedule-language.ts';
 import type { SinkSource } from './sink-language.ts';
@@ -12,6 +12,8 @@ import { siteOptions } from './site-options.ts';
 
 // Compilers name these types where a project that exports its definitions writes declaration files.
 export type { FieldDefinition, SingleValue } from './definitions.ts';
+// A definitions file adds to these what its plugins add.
+export type { OperationContext, ResolverTypes } from './extension.ts';
 export {
   attachment,
   boolean,
@@ -126,10 +128,16 @@ export interface SiteOptions<Sources extends CollectionSources = CollectionSourc
     /** True: required fields are non-null in outputs, and a document that lacks one is left out of typed reads. */
     readonly nonNull?: boolean | undefined;
   };
+  /** Makes the schema a subgraph of Apollo Federation. With `builtIn: false`, its SDL has only your root fields. */
+  readonly federation?: boolean | { readonly builtIn?: boolean | undefined } | undefined;
   /** The rules of all collections without a definition. */
   readonly otherCollections?: { readonly access: Access<FieldDefinitions> };
   /** Called at the start with the builder of the schema, which is that of Pothos: https://pothos-graphql.dev */
   readonly extend?: Extend<Sources>;
+  /** Pothos plugins for the fields of `extend`, and their options: `{ plugins: [ScopeAuthPlugin], scopeAuth: … }`. */
+  readonly pothos?: BuilderOptions<Sources>;
+  /** Yoga and Envelop plugins. They see every operation, over every transport. */
+  readonly plugins?: readonly (object | false | null | undefined)[];
   /** What gets the changes of documents after the commit, by name: `sink`, `webhook` or `feed`. */
   readonly sinks?: Readonly<Record<string, SinkSource<Sources>>>;
   /** Functions of yours that run at fixed times, by name. */

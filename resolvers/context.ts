@@ -47,6 +47,8 @@ export interface Context {
   /** W27. Says which collections the scopes of a device may read. */
   readonly documents?: { checkScope(principal: Principal, collection: string, key: string): void } | undefined;
   readonly heap?: SubscriptionRoom | undefined;
+  /** The context of Yoga and Envelop plugins, for custom resolvers. Undefined on a server without plugins. */
+  readonly ofPlugins?: object | undefined;
   /** Undefined if warnings are off. */
   readonly warnings: Warnings | undefined;
   /** Set in events that record their reads (L64): the context for the field at a place of the response. */

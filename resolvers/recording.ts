@@ -94,6 +94,7 @@ export class Recording<Owner, Result extends Outcome> {
       isDryRun: context.isDryRun,
       inspection: context.inspection,
       warnings: context.warnings,
+      ofPlugins: context.ofPlugins,
       at,
       reader: use?.ofRecording(recording) ?? recording,
       asAdmin: () => this.#recorded(asAdmin(), asAdmin, recorder),

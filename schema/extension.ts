@@ -24,6 +24,7 @@ import { isComplete } from '../resolvers/typed/complete.ts';
 import { resolverEvent } from '../resolvers/typed/extension-tools.ts';
 import { splitLongArguments } from '../resolvers/typed/long-arguments.ts';
 import { ResolverDocument, resolverDocument } from '../resolvers/typed/resolver-documents.ts';
+import { customContext } from './plugin-context.ts';
 
 const customMark = 'isCustom';
 
@@ -35,8 +36,17 @@ export function prepareCustomFields(schema: GraphQLSchema, generated: GraphQLSch
     const former = generated.getType(type.name);
     const known = isObjectType(former) ? former.getFields() : {};
     for (const field of Object.values(type.getFields()))
-      if (!Object.hasOwn(known, field.name)) prepare(field, `${type.name}.${field.name}`);
+      if (Object.hasOwn(known, field.name)) unwrap(field);
+      else prepare(field, `${type.name}.${field.name}`);
   }
+}
+
+/** Pothos plugins are for custom fields: the rules guard generated ones, which devices run without Pothos. */
+function unwrap(field: GraphQLField<unknown, Context>): void {
+  const { pothosResolveWrapped, pothosSubscribeWrapped, pothosOriginalResolve, pothosOriginalSubscribe } =
+    field.extensions;
+  if (pothosResolveWrapped) Object.assign(field, { resolve: pothosOriginalResolve });
+  if (pothosSubscribeWrapped) Object.assign(field, { subscribe: pothosOriginalSubscribe });
 }
 
 function prepare(field: GraphQLField<unknown, Context>, name: string): void {
@@ -44,7 +54,12 @@ function prepare(field: GraphQLField<unknown, Context>, name: string): void {
   const resolve: GraphQLFieldResolver<unknown, Context> = field.resolve ?? defaultFieldResolver;
   field.resolve = (source, args, context, info) => {
     const run = () => {
-      const value = resolve(own(source, context, info), withDoubles(args), contextAt(context, info), info);
+      const value = resolve(
+        own(source, context, info),
+        withDoubles(args),
+        customContext(contextAt(context, info)),
+        info,
+      );
       return typed(value, field.type, name, (items) => context.memory.retainList(items, info));
     };
     const splitting = info.path.prev === undefined && splitLongArguments(args, context);
@@ -52,7 +67,10 @@ function prepare(field: GraphQLField<unknown, Context>, name: string): void {
   };
   if (subscribe)
     field.subscribe = async (source, args, context, info) => {
-      const events = await inTime(Promise.resolve(subscribe(source, withDoubles(args), context, info)), name);
+      const events = await inTime(
+        Promise.resolve(subscribe(source, withDoubles(args), customContext(context), info)),
+        name,
+      );
       if (!(events instanceof Source)) throw new Error(`${name} must subscribe with live(context, …)`);
       return events;
     };
@@ -63,7 +81,9 @@ function prepare(field: GraphQLField<unknown, Context>, name: string): void {
 function prepareUnion(type: GraphQLUnionType): void {
   const { resolveType } = type;
   type.resolveType = (value, context, info, union) =>
-    isTypedDocument(value, context) ? value.definition.type : resolveType?.(value, context, info, union);
+    isTypedDocument(value, context) && type.getTypes().some(({ name }) => name === value.definition.type)
+      ? value.definition.type
+      : resolveType?.(value, context, info, union);
 }
 
 export const isCustomField = ({
@@ -113,7 +133,7 @@ const isIncomplete = (value: unknown): boolean =>
  * An endless operation would keep its version of all documents in memory, and block others with its idempotency key.
  * @param name of the field
  */
-function inTime(work: Promise<unknown>, name: string): Promise<unknown> {
+export function inTime(work: Promise<unknown>, name: string): Promise<unknown> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
     const fail = () => reject(new Error(`${name} has no result after ${limits.customResolverMilliseconds} ms`));

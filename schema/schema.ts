@@ -7,13 +7,14 @@ import type { Definitions, Extension } from '../definitions/definitions.ts';
 import type { IssueToken } from '../definitions/extension.ts';
 import { extensionTools } from '../resolvers/typed/extension-tools.ts';
 import { prepareForApps } from './app-schema.ts';
-import { type Builder, createBuilder } from './builder/builder.ts';
+import { type Builder, checkRegistered, createBuilder } from './builder/builder.ts';
 import { builtInView, collectionsView, runExtension } from './builder/views.ts';
 import { addClientMutationIds } from './client-mutation-ids.ts';
 import { addCollection } from './collections/collection.ts';
 import { SharedTypes } from './collections/shared-types.ts';
 import { addDeviceOperations } from './device-operations.ts';
 import { prepareCustomFields } from './extension.ts';
+import { addFederation } from './federation.ts';
 import { paceLists } from './paced-lists.ts';
 import { withoutPrivateCollections } from './private-collections.ts';
 import { profileFields } from './profiled-fields.ts';
@@ -67,8 +68,9 @@ function withoutExtension(definitions: Definitions): GraphQLSchema {
 }
 
 function extendedBy(extend: Extension, definitions: Definitions, issueToken: IssueToken): GraphQLSchema {
+  if (definitions.pothos) checkRegistered(definitions.pothos);
   try {
-    const builder = createBuilder();
+    const builder = createBuilder(definitions.pothos);
     const tools = {
       ...extensionTools,
       issueToken: (...asked: Parameters<IssueToken>) => handled(issueToken(...asked)),
@@ -98,6 +100,7 @@ function addGenerated(builder: Builder, definitions: Definitions, names: ApiName
   addGeneric(builtIn, names);
   const types = new SharedTypes(typed, builtIn, definitions.collections, names);
   for (const definition of definitions.collections) addCollection(typed, definition, definitions, types);
+  if (definitions.federation) addFederation(typed, definitions, types);
 }
 
 function addGeneric(builder: Builder, names: ApiNames): void {

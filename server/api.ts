@@ -27,6 +27,7 @@ import { schedulesHandler } from './jobs/schedule-commands.ts';
 import type { AuditLog } from './operation/audit-log.ts';
 import { FailedRequests } from './operation/failed-requests.ts';
 import type { PersistedDocuments } from './operation/persisted-documents.ts';
+import type { Plug } from './plugins/transports.ts';
 import { restHandler } from './rest/rest.ts';
 import { commandsHandler } from './sinks/commands.ts';
 import { Feed } from './sinks/feed.ts';
@@ -54,6 +55,8 @@ export interface ApiParts extends AttachmentParts {
   readonly sinks: Sinks;
   readonly schedules: readonly Schedule[];
   readonly presence: Presence;
+  /** Undefined without plugins. */
+  readonly plug?: Plug | undefined;
   readonly dismissals: Dismissals;
   readonly sites: Sites;
   /** Undefined without HUB_URL. */
@@ -99,6 +102,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
   const deprecations = new Deprecations({ definitions, schema, replica, timers, logger });
   closers.push(() => deprecations.close());
   const failures = new FailedRequests(definitions, timers.now);
+  const spending = new Spending({ budget: costs, time, elapsed, processorTime });
   const execution: Execution = new Execution({
     schema,
     documents,
@@ -128,7 +132,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     failures,
     logsRefusals: ['debug', 'trace'].includes(configuration.logLevel),
     viewedAs: (described) => identity.viewedAs(described),
-    spending: new Spending({ budget: costs, time, elapsed, processorTime }),
+    spending,
     isSchemaPublic,
     rightsOf,
     elapsed,
@@ -162,6 +166,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     budget,
     costs,
     pace: system.pace,
+    plugged: parts.plug?.({ execution, documents, spending, rightsOf }),
     attachmentsHandler: attachmentsHandler({
       replica,
       attachments,

@@ -66,6 +66,10 @@ async function open(configuration: Configuration, given: Definitions, system: Sy
   const definitions = withOwnJobs(given, configuration.hub !== undefined, logger);
   const endpoints = readEndpoints(definitions, system.environment ?? {});
   const schema = buildSchema(definitions, tokenIssuer(configuration.identity, timers.now));
+  // Before anything copies the schema, as plugins may wrap its resolvers.
+  const plug =
+    definitions.plugins &&
+    (await import('./plugins/transports.ts')).openPlugins(definitions.plugins, schema, logger, closers);
   for (const warning of ruleWarnings(definitions)) logger.warn({}, warning);
   const trusted = await readTrustedDocuments(configuration.trustedDocumentFiles, schema);
   const documents = new PersistedDocuments({
@@ -93,7 +97,7 @@ async function open(configuration: Configuration, given: Definitions, system: Sy
   const ready = startOnceReady(parts, sites, jobs.start, closers);
   const presence = openPresence(store, system, closers);
   const { sinks, schedules } = jobs;
-  const http = createApi({ ...parts, sinks, schedules, presence, dismissals, sites }, jobs.figures, closers);
+  const http = createApi({ ...parts, sinks, schedules, presence, dismissals, sites, plug }, jobs.figures, closers);
   closers.push(() => http.close());
   const { replica } = store;
   const handOver = () => Promise.all([jobs.close(), replica.handOver()]);

@@ -2,6 +2,8 @@
 import SchemaBuilder from '@pothos/core';
 import type { ListedCollection, ListedRule } from '../../access/listed-rules.ts';
 import type { Principal } from '../../access/principal.ts';
+import { DefinitionError } from '../../common/errors.ts';
+import type { PothosOptions } from '../../definitions/definitions.ts';
 import type { FieldVariant } from '../../replica/crdt/document.ts';
 import type { WriteStrategy } from '../../replica/crdt/writes.ts';
 import type { Member, RoomEvent } from '../../replica/presence/room.ts';
@@ -39,6 +41,7 @@ export interface ApiTypes {
   Scalars: {
     ID: Same<string>;
     JSON: { Input: NonNullable<unknown>; Output: Json };
+    _Any: { Input: NonNullable<unknown>; Output: never };
     Date: Same<string>;
     Decimal: Same<string>;
     /** Milliseconds since 1970, or the text that a document stores. */
@@ -100,7 +103,19 @@ export interface ApiTypes {
   };
 }
 
-export const createBuilder = () => new SchemaBuilder<ApiTypes>({ defaultFieldNullability: false });
+export const createBuilder = (pothos?: PothosOptions) =>
+  // The types of Pothos plugins add their options to those of every builder, and only the definitions file has them.
+  new SchemaBuilder<ApiTypes>({ ...pothos, defaultFieldNullability: false } as BuilderOptions);
+
+type BuilderOptions = ConstructorParameters<typeof SchemaBuilder<ApiTypes>>[0];
+
+/** A plugin adds itself to the copy of Pothos that it imports. */
+export function checkRegistered({ plugins }: PothosOptions): void {
+  const missing = plugins.find((name) => !Object.hasOwn(Reflect.get(SchemaBuilder, 'plugins'), name));
+  if (missing === undefined) return;
+  const remedy = 'import its package, and keep to the version of @pothos/core that tideline has (npm ls @pothos/core)';
+  throw new DefinitionError(`pothos.plugins: the server's Pothos has no plugin ${missing}: ${remedy}`);
+}
 
 export type Builder = ReturnType<typeof createBuilder>;
 

@@ -7,28 +7,24 @@ import type { GraphQLError } from 'graphql';
 import type { Principal } from '../../access/principal.ts';
 import type { Refusal } from '../../access/refusals.ts';
 import { shortHash } from '../../access/text.ts';
-import { ForbiddenError, StoreUnavailableError } from '../../common/errors.ts';
+import { StoreUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
 import type { Presence } from '../../replica/presence/presence.ts';
 import type { SlowOperation } from '../../resolvers/inspection.ts';
 import { PrivateSource, Source } from '../../resolvers/streams.ts';
-import { appSchema } from '../../schema/app-schema.ts';
 import type { Secrets } from '../compression/secrets.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
 import { tokensOf } from '../operation/causality.ts';
 import { earlierIn, earlierWriteOf } from '../operation/earlier.ts';
-import { withExactVariables } from '../operation/exact-variables.ts';
 import type { FailedRequests } from '../operation/failed-requests.ts';
 import { publicError, requestError } from '../operation/graphql-errors.ts';
-import { checkLargeVariables } from '../operation/large-variables.ts';
-import { type Operation, Operations } from '../operation/operation-cache.ts';
+import type { Operation } from '../operation/operation-cache.ts';
 import type { PersistedDocuments } from '../operation/persisted-documents.ts';
 import { type OperationKind, type OperationRequest, Prepared } from '../operation/request.ts';
 import { type Answer, answerTo, codeOf, type Result, shows } from '../operation/result.ts';
 import { TouchedDocuments } from '../operation/touched-documents.ts';
 import type { OperationTrace } from '../operation/trace.ts';
-import { needsWholeSchema } from '../operation/whole-schema.ts';
 import { type Admissions, waitingBytesOf } from '../subscriptions/admissions.ts';
 import { executionKey, sharingKey } from '../subscriptions/sharing-key.ts';
 import { Subscription } from '../subscriptions/subscription.ts';
@@ -37,9 +33,10 @@ import { runAfterBase } from './base-token.ts';
 import { asksForExplain, Explainer, type ExplainerOptions } from './explainer.ts';
 import { EventExecutor } from './live-events.ts';
 import { Mutations } from './mutations.ts';
+import { Preparer } from './preparer.ts';
 import { PresenceOperations } from './presence-operations.ts';
 import { Runner, type RunnerOptions } from './runner.ts';
-import { asTried, shownAsTried, type TrialOptions } from './trials.ts';
+import { shownAsTried, type TrialOptions } from './trials.ts';
 import { type Events, WatchedQueries } from './watched-queries.ts';
 
 /** Observes executions, for metrics. */
@@ -80,9 +77,7 @@ export interface ExecutionOptions extends RunnerOptions, ExplainerOptions, Trial
 
 export class Execution {
   readonly #options: ExecutionOptions;
-  readonly #operations: Operations;
-  /** The same, unless users see a smaller schema. */
-  readonly #operationsOfUsers: Operations;
+  readonly #preparer: Preparer;
   readonly #runner: Runner;
   readonly #mutations: Mutations;
   readonly #presence: PresenceOperations;
@@ -96,9 +91,7 @@ export class Execution {
 
   constructor(options: ExecutionOptions) {
     this.#options = options;
-    const [ofUsers, validation] = [appSchema(options.schema), { hideSuggestions: !options.isSchemaPublic }];
-    this.#operations = new Operations(options.schema, validation);
-    this.#operationsOfUsers = ofUsers === options.schema ? this.#operations : new Operations(ofUsers, validation);
+    this.#preparer = new Preparer(options);
     this.#runner = new Runner(options);
     this.#mutations = new Mutations(options, this.#runner);
     this.#presence = new PresenceOperations(options, this.#runner);
@@ -147,14 +140,19 @@ export class Execution {
   prepare(asked: OperationRequest): Prepared | readonly GraphQLError[] {
     // Some clients send an empty name for no name.
     const request = asked.operationName === '' ? { ...asked, operationName: undefined } : asked;
-    const found = this.#runner.metered(request, () => this.#find(request));
+    const found = this.#runner.metered(request, () => this.#preparer.prepare(request));
     if (found instanceof Prepared) return found;
     const result = this.#runner.failed(found);
-    this.#options.observer.finished('invalid', codeOf(result), 0);
+    this.unexecuted(request, result);
+    return result.errors;
+  }
+
+  /** Reports a request that is invalid, or that a plugin has answered in the place of an execution. */
+  unexecuted(request: OperationRequest, result: Result): void {
+    this.#options.observer.finished(result.errors ? 'invalid' : 'query', codeOf(result), 0);
     this.#options.tracer?.begin(undefined, request)?.end(codeOf(result));
     this.#options.audit?.operation(undefined, request, result);
     this.#options.failures?.operation(undefined, request, result);
-    return result.errors;
   }
 
   /** Runs a query or a mutation. Never rejects: errors are part of the answer. */
@@ -191,29 +189,6 @@ export class Execution {
       () => this.#subscribe(new Prepared(operation, request), reader),
       (opened) => opened,
     );
-  }
-
-  #find(request: OperationRequest): Prepared | readonly unknown[] {
-    try {
-      this.#options.spending?.checkTime(request);
-      const query = this.#options.documents.textOf(request);
-      const isOne = this.#operations === this.#operationsOfUsers;
-      const isWhole = isOne || needsWholeSchema(request, query, this.#options.rightsOf(request.principal));
-      const operation = (isWhole ? this.#operations : this.#operationsOfUsers).find(
-        query,
-        request.operationName ?? undefined,
-      );
-      if (!('definition' in operation)) return operation;
-      if (operation.readsSchema && !this.#options.isSchemaPublic && !request.principal.isAdmin) {
-        throw new ForbiddenError('the schema is for the admin only: send ADMIN_SECRET, or set INTROSPECTION=everyone');
-      }
-      const tried = asTried(request, operation, this.#options);
-      checkLargeVariables(tried, operation.definition, this.#options.schema);
-      const exact = withExactVariables(tried, operation.definition, this.#options.schema);
-      return new Prepared(operation, query === request.query ? exact : { ...exact, query });
-    } catch (error) {
-      return [error];
-    }
   }
 
   /**

@@ -33,7 +33,7 @@ const mostAwaited = 3;
 export class EventExecutor {
   readonly #services: EventServices;
   readonly #operation: Operation;
-  readonly #request: Pick<OperationRequest, 'operationName' | 'principal' | 'variables' | 'client'>;
+  readonly #request: Pick<OperationRequest, 'operationName' | 'principal' | 'variables' | 'client' | 'ofPlugins'>;
   readonly #warnings: Pick<Warnings, 'messages'> | undefined;
   readonly #hasToken: boolean;
   readonly #asked: string | undefined;
@@ -47,11 +47,11 @@ export class EventExecutor {
    * @param asked see `executionKey`
    */
   constructor(services: EventServices, { operation, request }: Prepared, warnings: readonly string[], asked?: string) {
-    const { operationName, principal, variables } = request;
+    const { operationName, principal, variables, ofPlugins } = request;
     this.#services = services;
     this.#operation = operation;
     // No client pays for events, as several may share them.
-    this.#request = { operationName, principal, variables, client: undefined };
+    this.#request = { operationName, principal, variables, client: undefined, ofPlugins };
     this.#warnings = warnings.length === 0 ? undefined : { messages: warnings };
     this.#hasToken = isTokenAsked(request);
     this.#asked = asksForExplain(request) ? undefined : asked && asked + warnings.join();

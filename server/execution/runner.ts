@@ -50,7 +50,16 @@ export interface RunnerOptions {
 /** The parts of a request that an execution needs: an open subscription keeps only these. */
 type RunRequest = Pick<
   OperationRequest,
-  'operationName' | 'principal' | 'extensions' | 'variables' | 'client' | 'touched' | 'profile' | 'trace' | 'mustRemove'
+  | 'operationName'
+  | 'principal'
+  | 'extensions'
+  | 'variables'
+  | 'client'
+  | 'touched'
+  | 'profile'
+  | 'trace'
+  | 'mustRemove'
+  | 'ofPlugins'
 >;
 
 /** An operation that selects only the schema needs no more of a context. */
@@ -105,6 +114,7 @@ export class Runner {
       inspection: this.#options.inspection,
       documents: this.#options.documents,
       heap: this.#options.heap,
+      ofPlugins: request.ofPlugins,
       warnings: warns ? new Warnings(shown, definitions) : undefined,
       asAdmin: () =>
         this.contextOf({ ...request, principal: { ...principal, isAdmin: true } }, reader, transaction, device),

@@ -95,7 +95,11 @@ const merging: Merging<WatchEvent> = {
 };
 
 /** L81. A patch is never compressed, as it may lack the names by which a secret is found. */
-function patchMessage(steps: Patch, { result, characters }: Shown, token: string | undefined): Payload {
+export function patchMessage(
+  steps: Patch,
+  { result, characters }: Pick<Shown, 'result' | 'characters'>,
+  token: string | undefined,
+): Payload {
   const textOf = (patch: Patch) => JSON.stringify({ extensions: { patch, causality: token && { token } } });
   const most = characters + spareCharacters;
   // Each path repeats the aliases above it, so the text of all steps may be far too long to write.

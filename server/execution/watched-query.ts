@@ -43,7 +43,7 @@ export interface WatchEvent {
   readonly after: Shown;
 }
 
-type Request = Pick<OperationRequest, 'operationName' | 'principal' | 'variables' | 'client' | 'profile'>;
+type Request = Pick<OperationRequest, 'operationName' | 'principal' | 'variables' | 'client' | 'profile' | 'ofPlugins'>;
 
 /** No write need follow when the cause of such an error goes away. */
 const passingCodes: ReadonlySet<unknown> = new Set([
@@ -76,11 +76,11 @@ export class WatchedQuery {
   #isClosed = false;
 
   constructor(services: WatchServices, { operation, request }: Prepared, closed: () => void) {
-    const { operationName, principal, variables, client } = request;
+    const { operationName, principal, variables, client, ofPlugins } = request;
     this.#services = services;
     this.#operation = operation;
     this.#closed = closed;
-    this.#request = { operationName, principal, variables, client: accountOf(client) };
+    this.#request = { operationName, principal, variables, client: accountOf(client), ofPlugins };
     this.#reads = new QueryReads(new GuardedReplica(services.replica, services.rightsOf(principal)), {
       outdated: () => this.#outdate(),
       ended: (error) => this.#close(error),

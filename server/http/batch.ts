@@ -22,6 +22,7 @@ export async function runBatch(
   execution: Execution,
   batch: readonly GraphQLParams[],
   requestOf: (parameters: GraphQLParams, place: number) => OperationRequest,
+  run = (request: OperationRequest, parameters: GraphQLParams) => runJsonPost(execution, request, parameters),
 ): Promise<readonly Answer[]> {
   const chain: MutationChain | undefined = batch.every(isFromDevice)
     ? { withdrawn: undefined, staged() {} }
@@ -30,7 +31,7 @@ export async function runBatch(
   for (const [place, parameters] of batch.entries()) {
     if (chain) await execution.pause();
     const staged = new Promise<void>((resolve) => chain && Object.assign(chain, { staged: resolve }));
-    const running = runJsonPost(execution, { chain, ...requestOf(parameters, place) }, parameters);
+    const running = run({ chain, ...requestOf(parameters, place) }, parameters);
     const answered = Promise.resolve(running ?? { result: { errors: [notBatched] }, token: undefined });
     answers.push(answered);
     const answer = await Promise.race([answered, staged]);
@@ -40,7 +41,7 @@ export async function runBatch(
   return await Promise.all(answers);
 }
 
-const notBatched = requestError(
+export const notBatched = requestError(
   'an operation of a batch must be a query or a mutation: a string `query`, and objects for variables and extensions; send a subscription by itself',
   'BAD_REQUEST',
 );

@@ -13,6 +13,7 @@ import type { Result } from '../operation/result.ts';
 import { Connection, type Outlet } from '../subscriptions/connection.ts';
 import { Payload } from '../subscriptions/payload.ts';
 import { Subscription } from '../subscriptions/subscription.ts';
+import type { Reader } from '../subscriptions/subscriptions.ts';
 import { type Dismissals, untilIdle } from '../traffic/dismissals.ts';
 import type { SocketBuffer, SocketBuffers } from '../traffic/socket-buffers.ts';
 import { takenBytes } from '../traffic/taken-bytes.ts';
@@ -86,12 +87,13 @@ export async function streamEvents(
   prepared: Prepared,
   response: ServerResponse,
   { execution, identity, socketBuffers, dismissals, elapsed }: EventStreamOptions,
+  subscribe = (reader: Reader) => execution.subscribe(prepared, reader),
 ): Promise<Result | undefined> {
   const outlet = new EventStreamOutlet(response, socketBuffers);
   const { principal, client } = prepared.request;
   const connection = new Connection({ outlet, client, elapsed });
   const closed = new Promise<void>((resolve) => response.once('close', resolve));
-  const subscription = await execution.subscribe(prepared, { connection, id: '', isWaiting: () => !response.closed });
+  const subscription = await subscribe({ connection, id: '', isWaiting: () => !response.closed });
   if (!(subscription instanceof Subscription)) return subscription;
   response.once('close', () => subscription.leave());
   response.on('drain', () => connection.drained());

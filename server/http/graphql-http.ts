@@ -57,7 +57,7 @@ interface Parameters extends GraphQLParams {
 }
 
 /** The context that yoga passes along with a request. */
-interface ServerContext {
+export interface ServerContext {
   readonly req: IncomingMessage;
   readonly res: ServerResponse;
   readonly sender: Sender;
@@ -74,9 +74,17 @@ type Body =
   | { readonly batch: readonly Parameters[] }
   | { readonly problem: unknown };
 
+/** The operation of a REST route. */
+export interface RestOperation {
+  readonly request: OperationRequest;
+  present(result: Result): { readonly status: number; readonly json: object; readonly errors: Result['errors'] };
+}
+
 export interface GraphQLHandler {
   /** Resolves once the request is answered. @param headers of the response; they are not set yet */
   answer(request: IncomingMessage, response: ServerResponse, sender: Sender, headers: HeaderList): Promise<void>;
+  /** Only with plugins, which see the requests of REST routes, too. */
+  answerRest?(request: IncomingMessage, response: ServerResponse, sender: Sender, rest: RestOperation): Promise<void>;
   /** Destroys all subscriptions without an end, so that their clients reconnect. */
   cutStreams(): void;
 }
@@ -84,21 +92,7 @@ export interface GraphQLHandler {
 export function graphqlHandler(options: GraphQLHandlerOptions): GraphQLHandler {
   const { execution, budget } = options;
   const streams = new Set<ServerResponse>();
-  const maskError = (error: unknown) => withStatus(publicError(error, options.logger));
-  const yoga = createYoga<ServerContext>({
-    plugins: [bodies(options), operations(options, streams)],
-    maskedErrors: { maskError },
-    extraParamNames: ['documentId'],
-    logging: false,
-    graphiql: false,
-    landingPage: false,
-    cors: false,
-    multipart: false,
-    // Our own parsers enforce the limits.
-    maxRequestBodySize: false,
-    // Yoga answers every URL with this ending; no URL has it.
-    healthCheckEndpoint: ' ',
-  });
+  const yoga = yogaFor(options, [operations(options, streams)]);
   const answerByYoga = async (
     req: IncomingMessage,
     res: ServerResponse,
@@ -144,6 +138,30 @@ export function graphqlHandler(options: GraphQLHandlerOptions): GraphQLHandler {
   };
 }
 
+/** @param graphqlEndpoint a pattern of the paths that it answers */
+export function yogaFor<Context extends ServerContext>(
+  options: GraphQLHandlerOptions,
+  plugins: readonly Plugin<object, Context>[],
+  graphqlEndpoint = '/graphql',
+) {
+  const maskError = (error: unknown) => withStatus(publicError(error, options.logger));
+  return createYoga<Context>({
+    plugins: [bodies(options), ...plugins],
+    graphqlEndpoint,
+    maskedErrors: { maskError },
+    extraParamNames: ['documentId'],
+    logging: false,
+    graphiql: false,
+    landingPage: false,
+    cors: false,
+    multipart: false,
+    // Our own parsers enforce the limits.
+    maxRequestBodySize: false,
+    // Yoga answers every URL with this ending; no URL has it.
+    healthCheckEndpoint: ' ',
+  });
+}
+
 /** Reserves memory for the body of a request, and charges its client for what there is to parse. */
 export function roomFor(
   { budget, costs }: Pick<GraphQLHandlerOptions, 'budget' | 'costs'>,
@@ -160,7 +178,7 @@ export function roomFor(
   };
 }
 
-function bodyOf(json: unknown): Body {
+export function bodyOf(json: unknown): Body {
   try {
     if (!Array.isArray(json)) return { parameters: parametersOf(json) };
     checkBatch(json);
@@ -170,7 +188,7 @@ function bodyOf(json: unknown): Body {
   }
 }
 
-const problemOf = (problem: unknown): Body => ({ problem });
+export const problemOf = (problem: unknown): Body => ({ problem });
 
 /** Replaces yoga's parsers, which read bodies of any kind and size. */
 function bodies(options: GraphQLHandlerOptions): Plugin<object, ServerContext> {
@@ -290,19 +308,19 @@ function operations(options: GraphQLHandlerOptions, streams: Set<ServerResponse>
   };
 }
 
-const notAcceptable = (problem: string) => ({ errors: [withStatus(requestError(problem, 'NOT_ACCEPTABLE'))] });
-const notSubscribed = 'a subscription needs text/event-stream in the Accept header, or a WebSocket';
+export const notAcceptable = (problem: string) => ({ errors: [withStatus(requestError(problem, 'NOT_ACCEPTABLE'))] });
+export const notSubscribed = 'a subscription needs text/event-stream in the Accept header, or a WebSocket';
 const notStreamed = 'a response this large can only be sent as application/json: accept that';
 
 /** Whether a mutation certainly wrote nothing. */
-const isUndone = ({ errors = [], data, extensions }: Result): boolean =>
+export const isUndone = ({ errors = [], data, extensions }: Result): boolean =>
   extensions?.dryRun === true ||
   (errors.length > 0 &&
     (data ?? undefined) === undefined &&
     !errors.some(({ extensions }) => extensions.code === 'OUTCOME_UNKNOWN'));
 
 /** The status of a response without data depends on its errors. */
-const yogaResult = (result: Result): Result =>
+export const yogaResult = (result: Result): Result =>
   'data' in result ? result : { ...result, errors: result.errors?.map(withStatus) };
 
 export function requestOf(

@@ -30,7 +30,7 @@ const isAbsentOrObject = (value: unknown): boolean =>
   value === undefined || value === null || (typeof value === 'object' && !Array.isArray(value));
 
 /** Whether yoga would find nothing to refuse in the parameters. */
-function areOrdinary(parameters: GraphQLParams): boolean {
+export function areOrdinary(parameters: GraphQLParams): boolean {
   if (typeof parameters.query !== 'string') return false;
   if (!isAbsentOrObject(parameters.variables) || !isAbsentOrObject(parameters.extensions)) return false;
   return Object.keys(parameters).every((name) => parameterNames.has(name));

@@ -18,7 +18,7 @@ const contentTypes: Readonly<Record<JsonType, string>> = {
   [graphqlResponse]: `${graphqlResponse}; charset=utf-8`,
 };
 
-const gzipOptions = { level: constants.Z_BEST_SPEED };
+export const gzipOptions = { level: constants.Z_BEST_SPEED };
 const withGzip = (headers: HeaderList): HeaderList => [
   ...headers,
   'Content-Encoding',

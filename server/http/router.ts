@@ -41,6 +41,11 @@ import { closeWithConnection } from './pipelining.ts';
 import { pathOf, resolveTarget } from './request-target.ts';
 import { type Handlers, hasPath, type IdentifiedRoute, matches, notFound, type Route, routesOf } from './routes.ts';
 
+/** Takes the operations of all transports through the plugins. */
+export interface PluggedTransports extends Required<Pick<WebSocketsOptions, 'interceptorOf'>> {
+  graphqlHandler: typeof graphqlHandler;
+}
+
 export interface RouterOptions
   extends Omit<GraphQLHandlerOptions, 'socketBuffers'>,
     Pick<WebSocketsOptions, 'admissions' | 'compressesSockets' | 'turns'>,
@@ -69,6 +74,7 @@ export interface RouterOptions
   readonly failures: FailedRequests;
   readonly maximumSockets: number;
   readonly pace: Pace | undefined;
+  readonly plugged: PluggedTransports | undefined;
   /** Whether the replica serves requests. */
   isReady(): boolean;
   /** What a new spoke waits for, or why the settings do not fit its site. */
@@ -101,10 +107,16 @@ export class Router {
     this.#slowdown = new Slowdown(options.costs);
     this.#leastRate = new LeastRate(options.elapsed, tooSlow, options.pace);
     const socketBuffers = new SocketBuffers({ maximumBytes: bufferedBytesAllowed(), logger });
-    this.#graphql = graphqlHandler({ ...options, socketBuffers });
+    this.#graphql = (options.plugged?.graphqlHandler ?? graphqlHandler)({ ...options, socketBuffers });
     this.#graphiql = graphiqlHandler(schema, options.definitions);
     const { sockets, limited } = metrics;
-    this.#webSockets = new WebSockets({ ...options, socketBuffers, sockets, limited: () => limited('sockets') });
+    this.#webSockets = new WebSockets({
+      ...options,
+      ...options.plugged,
+      socketBuffers,
+      sockets,
+      limited: () => limited('sockets'),
+    });
     const { isOpen, hasAdmin } = options.identity;
     const showConsole = consoleHandler(
       isOpen ? 'open' : hasAdmin ? 'secret' : 'closed',

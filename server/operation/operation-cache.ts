@@ -25,6 +25,7 @@ import { withoutStack } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import { withBuiltInNames } from '../../schema/built-in-names.ts';
 import { isCustomField } from '../../schema/extension.ts';
+import { isWrappedField } from '../../schema/plugin-context.ts';
 import { fragmentsOf } from './fragments.ts';
 import { clientError, requestError } from './graphql-errors.ts';
 import { OperationCost } from './operation-cost.ts';
@@ -43,7 +44,7 @@ export interface Operation {
   readonly isIntrospection: boolean;
   /** True if its document selects `__schema` or `__type`. */
   readonly readsSchema: boolean;
-  /** True if its document selects fields of custom resolvers: these may answer each principal differently. */
+  /** True if its document selects fields of custom resolvers or plugins: these may answer each caller differently. */
   readonly runsCustomResolvers: boolean;
   readonly cost: OperationCost;
   /** Executes the operation by a plan once it is repeated. */
@@ -128,7 +129,7 @@ export class Operations {
     const known = {
       document,
       readsSchema,
-      runsCustomResolvers: selects(this.#schema, document, isCustomField),
+      runsCustomResolvers: selects(this.#schema, document, (field) => isCustomField(field) || isWrappedField(field)),
       operations: new Map(),
     };
     this.#documentsByQuery.set(query, known);
@@ -152,14 +153,10 @@ function selects(
   return isFound;
 }
 
-/** Parses and validates a document, within the limits. @returns the errors in it, if there are any */
-export function checkedDocument(
-  schema: GraphQLSchema,
-  query: string,
-  options?: ValidationOptions,
-): DocumentNode | readonly GraphQLError[] {
+/** Parses a document, within the limits. */
+export function parsedDocument(query: string): DocumentNode | GraphQLError {
   const { queryCharacters, queryNesting, queryTokens, queryDepth } = limits;
-  const refuse = (problem: string) => [requestError(problem, 'GRAPHQL_VALIDATION_FAILED')];
+  const refuse = (problem: string) => requestError(problem, 'GRAPHQL_VALIDATION_FAILED');
   if (query.length > queryCharacters) {
     return refuse(
       `a query may have at most ${queryCharacters} characters, not ${query.length}: pass data as variables`,
@@ -170,7 +167,22 @@ export function checkedDocument(
     if (nesting > queryNesting) return refuse(`a query may nest at most ${queryNesting} brackets, not ${nesting}`);
     const document = withoutStack(() => parse(query, { maxTokens: queryTokens }));
     const depth = depthOf(document);
-    if (depth > queryDepth) return refuse(`a query may be at most ${queryDepth} fields deep, not ${depth}`);
+    return depth > queryDepth ? refuse(`a query may be at most ${queryDepth} fields deep, not ${depth}`) : document;
+  } catch (error) {
+    if (!(error instanceof GraphQLError)) throw error;
+    return withCode(error, 'GRAPHQL_PARSE_FAILED');
+  }
+}
+
+/** Parses and validates a document, within the limits. @returns the errors in it, if there are any */
+export function checkedDocument(
+  schema: GraphQLSchema,
+  query: string,
+  options?: ValidationOptions,
+): DocumentNode | readonly GraphQLError[] {
+  const document = parsedDocument(query);
+  if (document instanceof GraphQLError) return [document];
+  try {
     const conditions = conditionsAtRoot(document);
     const errors = conditions.length > 0 ? conditions : validate(schema, document, specifiedRules, options);
     if (errors.length === 0) return document;

@@ -40,6 +40,10 @@ export interface OperationRequest {
   readonly visitor?: (() => Visitor) | undefined;
   /** @see Context.mustRemove */
   readonly mustRemove?: boolean | undefined;
+  /** The text to run in the place of `query`, if a plugin has changed the document. */
+  readonly rewritten?: string | undefined;
+  /** @see Context.ofPlugins */
+  readonly ofPlugins?: object | undefined;
   /** Set in the batch of a device. */
   readonly chain?: MutationChain | undefined;
   /** Set while a mutation runs. */

@@ -7,7 +7,13 @@ import type { GraphQLError } from 'graphql';
 import { BadUserInputError, statusByCode } from '../../common/errors.ts';
 import { answerError, answerJson, answerThrown, errorCodes } from '../../common/http/answers.ts';
 import { canonicalJson } from '../../replica/values/canonical-json.ts';
-import { type GraphQLHandler, type GraphQLHandlerOptions, requestOf, roomFor } from '../http/graphql-http.ts';
+import {
+  type GraphQLHandler,
+  type GraphQLHandlerOptions,
+  type RestOperation,
+  requestOf,
+  roomFor,
+} from '../http/graphql-http.ts';
 import { isJsonPost } from '../http/json-post.ts';
 import { send } from '../http/json-response.ts';
 import { readJson } from '../http/request-body.ts';
@@ -43,7 +49,7 @@ export function restHandler(options: RestOptions): RestHandler {
     const endpoint = endpoints.get(name === '' ? path : `${before}{collection}${after}`);
     const exchange = { request, response, sender };
     if (endpoint !== undefined && 'operationFor' in endpoint) {
-      if (request.method === 'POST') return answerPost(endpoint, collection, exchange, options);
+      if (request.method === 'POST') return answerPost(endpoint, collection, exchange, graphql, options);
       response.setHeader('Allow', 'POST');
       return answerError(response, 'METHOD_NOT_ALLOWED', 'only POST is allowed here');
     }
@@ -63,41 +69,49 @@ async function answerPost(
   endpoint: PostEndpoint,
   collection: string,
   { request, response, sender }: Exchange,
+  graphql: GraphQLHandler,
   options: RestOptions,
 ): Promise<void> {
   const { execution, logger, budget } = options;
   let operation: GraphQLOperation | undefined;
-  const run = async (): Promise<Answer> => {
+  const present: RestOperation['present'] = (result) => {
+    const { idempotency } = result.extensions ?? {};
+    const isDone = endpoint.isDoneOnceReplayed === true && idempotency !== undefined;
+    const errors = isDone ? undefined : result.errors?.map((error) => operation?.errorFor?.(error) ?? error);
+    const json = {
+      ...(errors === undefined && operation !== undefined ? endpoint.answerFor(result.data, operation) : { errors }),
+      ...(idempotency && { extensions: { idempotency } }),
+    };
+    if (errors !== undefined) errorCodes.set(response, errors[0]?.extensions.code);
+    return { status: errors === undefined ? 200 : Math.max(...errors.map(statusOf)), json, errors };
+  };
+  /** @returns undefined if the request is answered already */
+  const run = async (): Promise<Answer | undefined> => {
     if (!isJsonPost(request)) {
       throw requestError('the request must be sent as application/json, uncompressed', 'UNSUPPORTED_MEDIA_TYPE');
     }
     const body = await readJson(request, response, roomFor(options, response, sender));
     operation = endpoint.operationFor(body, collection);
-    const prepared = execution.prepare({
+    const asked = {
       replicated: collection || undefined,
       isTranslated: true,
       mustRemove: endpoint.mustRemove,
       ...requestOf(operation, request, sender),
-    });
+    };
+    if (graphql.answerRest)
+      return void (await graphql.answerRest(request, response, sender, { request: asked, present }));
+    const prepared = execution.prepare(asked);
     return prepared instanceof Prepared ? execution.run(prepared) : { result: { errors: prepared }, token: undefined };
   };
-  const { result, token, hasWritten, compressUnless } = await run().catch(
+  const answer = await run().catch(
     (error: unknown): Answer => ({ result: { errors: [publicError(error, logger)] }, token: undefined }),
   );
-  if (response.headersSent || response.destroyed) return;
-  const { idempotency } = result.extensions ?? {};
-  const isDone = endpoint.isDoneOnceReplayed === true && idempotency !== undefined;
-  const errors = isDone ? undefined : result.errors?.map((error) => operation?.errorFor?.(error) ?? error);
-  const json = {
-    ...(errors === undefined && operation !== undefined ? endpoint.answerFor(result.data, operation) : { errors }),
-    ...(idempotency && { extensions: { idempotency } }),
-  };
-  if (errors !== undefined) errorCodes.set(response, errors[0]?.extensions.code);
-  const status = errors === undefined ? 200 : Math.max(...errors.map(statusOf));
+  if (answer === undefined || response.headersSent || response.destroyed) return;
+  const { result, token, hasWritten, compressUnless } = answer;
   await send(
     response,
     [],
-    { mediaType: 'application/json', status, json, errors, token, hasWritten, compressUnless },
+    { mediaType: 'application/json', ...present(result), token, hasWritten, compressUnless },
     budget,
   );
 }

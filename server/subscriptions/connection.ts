@@ -42,7 +42,7 @@ export interface ConnectionOptions {
 }
 
 type Waiting =
-  | { readonly subscription: Subscription; readonly event: SharedEvent }
+  | { readonly subscription: Subscription; readonly event: SharedEvent; isRelayed?: true }
   | { readonly subscription: Subscription; readonly ending: Subscription['ending'] };
 
 export class Connection implements SubscriberConnection {
@@ -105,7 +105,7 @@ export class Connection implements SubscriberConnection {
       this.#checkUnread();
       return;
     }
-    if (this.#isClear) {
+    if (this.#isClear && subscription.relay === undefined) {
       const { payload } = event;
       if (!(payload instanceof Promise)) {
         this.#outlet.write(subscription.id, payload, subscription.topic.compressUnless);
@@ -144,6 +144,16 @@ export class Connection implements SubscriberConnection {
     if (subscription.missed !== undefined) subscription.ending = ending;
     else if (this.#queue !== undefined) this.#queue.push({ subscription, ending });
     else this.#tellEnd(subscription, ending.error);
+  }
+
+  write({ id, topic }: Subscription, payload: Payload): void {
+    this.#outlet.write(id, payload, topic.compressUnless);
+  }
+
+  finish(subscription: Subscription, error: GraphQLError | undefined): void {
+    if (subscription.isOver) return;
+    subscription.leave();
+    this.#outlet.end(subscription.id, error);
   }
 
   /** Called when there is room to write again. */
@@ -236,10 +246,15 @@ export class Connection implements SubscriberConnection {
           this.#await(payload);
           return false;
         }
+        if (subscription.relay && !waiting.isRelayed) {
+          waiting.isRelayed = true;
+          this.#await(subscription.relay.offer(payload));
+          return false;
+        }
         this.#next += 1;
         subscription.queued -= 1;
         if (subscription.queued === 0) subscription.lastQueued = undefined;
-        this.#outlet.write(subscription.id, payload, subscription.topic.compressUnless);
+        if (!waiting.isRelayed) this.write(subscription, payload);
       }
     }
     this.#clearQueue();
@@ -247,11 +262,11 @@ export class Connection implements SubscriberConnection {
   }
 
   #tellEnd(subscription: Subscription, error: GraphQLError | undefined): void {
-    subscription.leave();
-    this.#outlet.end(subscription.id, error);
+    if (subscription.relay) subscription.relay.end(error);
+    else this.finish(subscription, error);
   }
 
-  #await(payload: Promise<Payload>): void {
+  #await(payload: Promise<unknown>): void {
     this.#awaitsExecution = true;
     payload.then(() => {
       this.#awaitsExecution = false;

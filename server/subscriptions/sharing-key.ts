@@ -5,6 +5,7 @@
  * A8. Readers with other rights never share a topic, nor does a user with the admin who acts as one (A25).
  */
 
+import { randomUUID } from 'node:crypto';
 import { type FieldNode, type FragmentDefinitionNode, Kind, type OperationDefinitionNode, visit } from 'graphql';
 import type { Rights } from '../../access/rights.ts';
 import { shortHash } from '../../access/text.ts';
@@ -25,9 +26,14 @@ const ownWrites = /\bwrites\b/;
 /** Matches watched queries that may ask who their reader is. */
 const viewer = /\bviewer\b/;
 
+/** A resolver that reads the context of plugins may depend on anything in its request. */
+const readsPlugins = (operation: Operation, request: OperationRequest): boolean =>
+  operation.runsCustomResolvers && request.ofPlugins !== undefined;
+
 /** @param rights the rights of the subscriber */
 export function sharingKey(operation: Operation, request: OperationRequest, rights: Rights): string {
   const { query, principal } = request;
+  if (readsPlugins(operation, request)) return keyOf(randomUUID(), operation, request, rights);
   const readsPrincipal =
     operation.runsCustomResolvers || (operation.definition.operation === 'query' && viewer.test(query));
   const isPersonal = readsPrincipal || (!rights.isUnlimited && signedUrl.test(query)) || ownWrites.test(query);
@@ -43,7 +49,7 @@ const hiddenBy = memoized((rights: Rights) =>
 
 /** A36. Equal for subscriptions that may share the execution of an event; undefined if a topic suffices. */
 export const executionKey = (operation: Operation, request: OperationRequest, rights: Rights): string | undefined =>
-  rights.isUnlimited || request.principal.viewed
+  rights.isUnlimited || request.principal.viewed || readsPlugins(operation, request)
     ? undefined
     : shortHash(keyOf(hiddenBy(rights), operation, request, rights));
 

@@ -6,7 +6,7 @@
 import type { GraphQLError } from 'graphql';
 import { limits } from '../../common/limits.ts';
 import type { SecretFinder } from '../operation/result.ts';
-import type { SharedEvent } from './payload.ts';
+import type { Payload, SharedEvent } from './payload.ts';
 
 /** Writes the events of all subscriptions of one client. */
 export interface SubscriberConnection {
@@ -21,6 +21,18 @@ export interface SubscriberConnection {
   hold(subscription: Subscription, event: SharedEvent, until: Promise<void>): void;
   /** Sends the end of a subscription after all its events. */
   end(subscription: Subscription, ending: NonNullable<Subscription['ending']>): void;
+  /** For a relay: writes an event at once. */
+  write(subscription: Subscription, payload: Payload): void;
+  /** For a relay: ends a subscription at once, unless it is over. */
+  finish(subscription: Subscription, error: GraphQLError | undefined): void;
+}
+
+/** Takes the events of a subscription in the place of its client, and has the connection write what it makes of them. */
+export interface Relay {
+  /** Resolves once it can take the next event. Never rejects. */
+  offer(payload: Payload): Promise<void>;
+  end(error: GraphQLError | undefined): void;
+  left(): void;
 }
 
 /** Executes the events of all equal subscriptions. */
@@ -69,6 +81,8 @@ export class Subscription implements AsyncIterable<never> {
   queued = 0;
   lastQueued: unknown;
   isOver = false;
+  /** Set on a server with plugins. */
+  relay: Relay | undefined;
 
   constructor(id: string, connection: SubscriberConnection, topic: SubscribedTopic, after: string | undefined) {
     this.id = id;
@@ -92,6 +106,7 @@ export class Subscription implements AsyncIterable<never> {
     this.isOver = true;
     this.connection.left(this);
     this.topic.leave(this);
+    this.relay?.left();
   }
 
   return(): Promise<void> {

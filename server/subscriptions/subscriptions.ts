@@ -12,7 +12,7 @@ import type { SubscriptionRoom } from '../../resolvers/context.ts';
 import { ClientShares } from '../traffic/client-shares.ts';
 import type { Connection } from './connection.ts';
 import type { Payload, SharedEvent } from './payload.ts';
-import { Subscription } from './subscription.ts';
+import { type Relay, Subscription } from './subscription.ts';
 import { type Asked, Topic, type TopicHost } from './topic.ts';
 
 export interface DeliveryObserver {
@@ -44,6 +44,7 @@ export interface Reader {
   queued?(admitted: Promise<void>): void;
   /** The open subscriptions of its connection. */
   others?(): readonly Subscription[];
+  readonly relay?: Relay | undefined;
 }
 
 interface FirstEvent {
@@ -99,9 +100,10 @@ export class Subscriptions implements TopicHost {
   }
 
   /** In one turn, sends the first event and starts to send all later ones, so that none is missed. */
-  open(asked: Asked, { connection, id }: Reader): Subscription {
+  open(asked: Asked, { connection, id, relay }: Reader): Subscription {
     const topic = this.#topics.get(asked.key) ?? this.#openTopic(asked);
     const subscription = new Subscription(id, connection, topic, asked.source.after);
+    subscription.relay = relay;
     this.#changed(1, connection.client);
     connection.joined();
     topic.join(subscription);

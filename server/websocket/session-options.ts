@@ -1,6 +1,7 @@
 import type { Logger } from '../../common/logger.ts';
 import type { Presence } from '../../replica/presence/presence.ts';
 import type { Execution } from '../execution/execution.ts';
+import type { Intercept } from '../execution/interceptor.ts';
 import type { Identity } from '../identity/identity.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
 import type { FailedRequests } from '../operation/failed-requests.ts';
@@ -37,5 +38,7 @@ export interface SessionOptions extends SessionServices, Upgraded {
   /** The clients' shares of all sockets. */
   readonly shares: ClientShares;
   readonly deflates: boolean;
+  /** Undefined without plugins. */
+  readonly intercept?: Intercept | undefined;
   readonly isClosing: () => boolean;
 }

@@ -11,29 +11,30 @@ import { anonymous, type Principal } from '../../access/principal.ts';
 import { StoreUnavailableError, UnauthenticatedError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Visitor } from '../../replica/presence/visitor.ts';
-import { checkIntegers, hasManyDigits, keepDigits } from '../../replica/values/json-text.ts';
+import { hasManyDigits } from '../../replica/values/json-text.ts';
+import type { Intercept, Transport } from '../execution/interceptor.ts';
 import { hasEvents } from '../execution/watched-queries.ts';
 import type { Holder } from '../identity/identity.ts';
-import { isStackOverflow, publicError, requestError } from '../operation/graphql-errors.ts';
-import { Prepared } from '../operation/request.ts';
-import { codeOf, type Result, type SecretFinder } from '../operation/result.ts';
+import { requestError } from '../operation/graphql-errors.ts';
+import { type OperationRequest, Prepared } from '../operation/request.ts';
+import { type Answer, codeOf, type Result, type SecretFinder } from '../operation/result.ts';
 import { Connection } from '../subscriptions/connection.ts';
-import { Subscription } from '../subscriptions/subscription.ts';
+import { type Relay, Subscription } from '../subscriptions/subscription.ts';
 import { messageHead } from '../subscriptions/web-socket-frames.ts';
 import { clientOf } from '../traffic/clients.ts';
 import { type Dismissible, untilIdle } from '../traffic/dismissals.ts';
 import {
   answeredId,
   authorizationIn,
-  isOfServers,
   mayHaveEvents,
   messageIn,
   namesDocument,
   subscribedId,
   withQuery,
 } from './messages.ts';
+import { requestIn, sendAnswer } from './operations.ts';
 import { serviceRestart, tryAgainLater, WebSocketOutlet } from './outlet.ts';
-import { noteFailure, refusalOf } from './refusals.ts';
+import { closeAfter, noteFailure, refusalOf } from './refusals.ts';
 import type { SessionOptions } from './session-options.ts';
 import { SignsOfLife } from './signs-of-life.ts';
 
@@ -43,6 +44,7 @@ export type SessionContext = Context<Record<string, unknown> | undefined, WebSoc
 type Asked = Prepared | readonly GraphQLError[];
 
 const crowded = 'many clients are connecting: try again in a few seconds';
+const idInUse = 'the operation that was completed under this id has not ended';
 
 export class WebSocketSession implements Holder, Dismissible {
   /** Everything is sent through it. */
@@ -53,6 +55,8 @@ export class WebSocketSession implements Holder, Dismissible {
   readonly #connection: Connection;
   /** Of the token in connection_init, and later of the one in the last ping. */
   principal: Principal = anonymous;
+  /** The newest token that was sent. */
+  #authorization: string | undefined;
   /** The number of tokens that came in pings. */
   #renewals = 0;
   /** Set by connection_init. */
@@ -153,18 +157,9 @@ export class WebSocketSession implements Holder, Dismissible {
     this.#asked = undefined;
     const isPersisted = namesDocument(message);
     const text = isPersisted ? withQuery(message) : message;
-    if ((isPersisted || mayHaveEvents(message)) && this.#hasBegun(text)) return Promise.resolve();
+    if ((isPersisted || this.#options.intercept || mayHaveEvents(message)) && this.#hasBegun(text))
+      return Promise.resolve();
     return this.handle?.(text) ?? Promise.resolve();
-  }
-
-  /** Handles a rejection of `received`. */
-  failed(message: string, err: unknown): void {
-    if (isStackOverflow(err)) this.outlet.close(CloseCode.BadRequest, 'the message is nested too deeply');
-    else if (isOfServers(message)) this.outlet.close(CloseCode.BadRequest, 'only a server may send this message');
-    else {
-      this.#options.logger.error({ err }, 'a message over a WebSocket failed unexpectedly');
-      this.outlet.close(CloseCode.InternalServerError, 'Internal server error');
-    }
   }
 
   /**
@@ -246,7 +241,9 @@ export class WebSocketSession implements Holder, Dismissible {
   /** Closes the connection if the token is refused. */
   async #identify(authorization: string | undefined): Promise<Principal | undefined> {
     try {
-      return await this.#options.identity.identify(authorization);
+      const principal = await this.#options.identity.identify(authorization);
+      this.#authorization = authorization;
+      return principal;
     } catch (error) {
       if (error instanceof UnauthenticatedError) {
         this.#options.audit?.refused({ principal: anonymous, address: this.#options.address }, error.code);
@@ -270,23 +267,29 @@ export class WebSocketSession implements Holder, Dismissible {
 
   /** Called by graphql-ws to start an operation: returns it prepared, and marks its id as running. */
   begin(id: string, payload: SubscribePayload): Asked {
-    const asked = this.#asked ?? this.#prepare(id, payload);
-    if (!(asked instanceof Prepared)) return asked;
-    if (this.#executed.has(id)) {
-      const problem = 'the operation that was completed under this id has not ended';
-      this.outlet.close(CloseCode.SubscriberAlreadyExists, problem);
-      return [requestError(problem, 'BAD_REQUEST')];
-    }
-    this.#executed.set(id, undefined);
-    return asked;
+    const asked = this.#asked ?? this.#prepare(this.#requestOf(id, payload));
+    return !(asked instanceof Prepared) || this.#takes(id) ? asked : [requestError(idInUse, 'BAD_REQUEST')];
   }
 
-  /** Runs a query or mutation. It overtakes no subscription of its socket, which would miss the write. */
+  /** Closes the connection if the id is still in use. */
+  #takes(id: string): boolean {
+    const isFree = !this.#executed.has(id);
+    if (isFree) this.#executed.set(id, undefined);
+    else this.outlet.close(CloseCode.SubscriberAlreadyExists, idInUse);
+    return isFree;
+  }
+
+  /** Runs a query or mutation for graphql-ws. */
   async run(id: string, prepared: Prepared): Promise<Result> {
-    if (this.#admitted) await this.#admitted;
-    const { result, compressUnless } = await this.#options.execution.run(prepared);
+    const { result, compressUnless } = await this.#run(prepared);
     if (this.#executed.has(id)) this.#executed.set(id, compressUnless);
     return result;
+  }
+
+  /** It overtakes no subscription of its socket, which would miss the write. */
+  #run(prepared: Prepared): Promise<Answer> {
+    const { execution } = this.#options;
+    return this.#admitted ? this.#admitted.then(() => execution.run(prepared)) : execution.run(prepared);
   }
 
   /** Sends a message of graphql-ws. */
@@ -299,91 +302,86 @@ export class WebSocketSession implements Holder, Dismissible {
     this.#executed.delete(id);
   }
 
-  /** @returns whether the message started a subscription; invalid messages are left to graphql-ws */
+  /** @returns whether the message started a subscription, or went to the plugins; others are left to graphql-ws */
   #hasBegun(text: string): boolean {
     const { context } = this;
     const message = messageIn(text);
     if (message?.type !== MessageType.Subscribe || !context?.acknowledged || message.id in context.subscriptions)
       return false;
     const { id, payload } = message;
-    this.#asked = this.#prepare(id, payload);
-    if (!(this.#asked instanceof Prepared) || !hasEvents(this.#asked)) return false;
-    if (this.#options.admissions.isFull && this.#hasNothingToLose) {
-      this.outlet.close(tryAgainLater, crowded);
-      return true;
+    const { intercept } = this.#options;
+    const request = this.#requestOf(id, payload);
+    if (intercept && 'principal' in request) {
+      const transport: Transport = {
+        watches: true,
+        run: (prepared) => this.#run(prepared),
+        subscribe: (prepared, relay) => this.#subscribe(id, prepared, context, relay),
+      };
+      const client = { authorization: this.#authorization, connectionParams: context.connectionParams };
+      return this.#open(id, context, () => intercept(request, transport, client));
     }
-    const prepared = this.begin(id, payload);
-    // The id is still in use, and the connection closed by now.
-    if (!(prepared instanceof Prepared)) return true;
-    context.subscriptions[id] = null;
-    this.#open(id, prepared, context).catch((err: unknown) => {
-      this.#options.logger.error({ err }, 'a subscription failed unexpectedly');
-      this.outlet.close(CloseCode.InternalServerError, 'Internal server error');
+    const asked = this.#prepare(request);
+    this.#asked = asked;
+    if (!(asked instanceof Prepared) || !hasEvents(asked)) return false;
+    return this.#open(id, context, async () => {
+      const result = await this.#subscribe(id, asked, context);
+      return result instanceof Subscription ? result : { result, token: undefined };
     });
+  }
+
+  #open(id: string, context: SessionContext, open: () => ReturnType<Intercept>): true {
+    if (!this.#takes(id)) return true;
+    context.subscriptions[id] = null;
+    const opened = (answer: Awaited<ReturnType<Intercept>>) => {
+      this.executed(id);
+      if (!(answer instanceof Subscription)) {
+        if (id in context.subscriptions) sendAnswer(this.outlet, id, answer);
+        delete context.subscriptions[id];
+      } else if (!(id in context.subscriptions)) answer.leave();
+      else if (!answer.isOver) context.subscriptions[id] = answer;
+    };
+    open()
+      .then(opened)
+      .catch((err: unknown) => closeAfter(err, '', this.outlet, this.#options.logger));
     return true;
   }
 
-  /** L79. Such a socket is closed in the place of a refusal, as stock clients retry only a closed socket. */
-  get #hasNothingToLose(): boolean {
-    return this.#connection.size === 0 && this.#executed.size === this.#opening;
-  }
-
-  async #open(id: string, prepared: Prepared, context: SessionContext): Promise<void> {
+  async #subscribe(id: string, prepared: Prepared, context: SessionContext, relay?: Relay) {
+    const { execution, admissions } = this.#options;
     const isWaiting = () => id in context.subscriptions;
     const queued = (admitted: Promise<void>) => {
       this.#admitted = admitted;
     };
     const others = () => this.#subscriptions();
-    const reader = { connection: this.#connection, id: messageHead(id), isWaiting, queued, others };
+    const reader = { connection: this.#connection, id: messageHead(id), isWaiting, queued, others, relay };
     this.#opening += 1;
-    const { execution } = this.#options;
-    const answer = await execution.subscribe(prepared, reader);
+    const isTurnedAway = admissions.isFull && this.#closesInstead(crowded);
+    const answer: Result | Subscription = isTurnedAway ? {} : await execution.subscribe(prepared, reader);
+    if (!(answer instanceof Subscription) && codeOf(answer) === 'STORE_UNAVAILABLE' && !execution.isServing)
+      this.#closesInstead(answer.errors?.[0]?.message ?? '');
     this.#opening -= 1;
-    this.executed(id);
-    if (answer instanceof Subscription) {
-      if (!answer.isOver) context.subscriptions[id] = answer;
-    } else if (codeOf(answer) === 'STORE_UNAVAILABLE' && !execution.isServing && this.#hasNothingToLose) {
-      this.outlet.close(tryAgainLater, answer.errors?.[0]?.message ?? '');
-    } else if (isWaiting()) {
-      delete context.subscriptions[id];
-      this.outlet.send(JSON.stringify({ id, type: MessageType.Next, payload: answer }));
-      this.outlet.send(JSON.stringify({ id, type: MessageType.Complete }));
-    }
+    return answer;
   }
 
-  #failed(error: GraphQLError): Asked {
-    noteFailure(this.#options, this.principal, error.extensions.code);
-    return [error];
+  /** L79. A socket with nothing to lose is closed in the place of a refusal, as stock clients retry only that. */
+  #closesInstead(problem: string): boolean {
+    const hasNothingToLose = this.#connection.size === 0 && this.#executed.size === this.#opening;
+    if (hasNothingToLose) this.outlet.close(tryAgainLater, problem);
+    return hasNothingToLose;
   }
 
-  #prepare(id: string, payload: SubscribePayload): Asked {
-    const { execution, logger, address, isClosing } = this.#options;
-    if (isClosing()) return [requestError('this server is shutting down', 'STORE_UNAVAILABLE')];
-    if (this.#executed.size + this.#connection.size >= limits.subscriptionsPerSocket) {
-      const problem = `a connection may run ${limits.subscriptionsPerSocket} operations at once: open another, or complete some`;
-      return this.#failed(requestError(problem, 'BAD_REQUEST'));
-    }
-    const text = this.#withManyDigits ?? '';
+  #prepare(request: OperationRequest | readonly GraphQLError[]): Asked {
+    return 'principal' in request ? this.#options.execution.prepare(request) : request;
+  }
+
+  #requestOf(id: string, payload: SubscribePayload): OperationRequest | readonly GraphQLError[] {
+    const { principal, client } = this;
+    const received = {
+      payload,
+      withManyDigits: this.#withManyDigits,
+      running: this.#executed.size + this.#connection.size,
+    };
     this.#withManyDigits = undefined;
-    try {
-      checkIntegers(text, '', ['payload', 'variables']);
-    } catch (error) {
-      return this.#failed(publicError(error, logger));
-    }
-    keepDigits({ payload }, text);
-    const { query, operationName, variables, extensions } = payload;
-    const documentId = 'documentId' in payload ? payload.documentId : undefined;
-    return execution.prepare({
-      principal: this.principal,
-      query,
-      documentId,
-      operationName,
-      variables,
-      extensions,
-      address,
-      client: this.client,
-      mayWrite: true,
-      visitor: () => this.#visit(id),
-    });
+    return requestIn(received, { principal, client, visitor: () => this.#visit(id) }, this.#options);
   }
 }

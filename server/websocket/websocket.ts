@@ -7,6 +7,7 @@ import { type WebSocket, WebSocketServer } from 'ws';
 import { anonymous } from '../../access/principal.ts';
 import { limits } from '../../common/limits.ts';
 import type { Turns } from '../../replica/environment/turns.ts';
+import type { Intercept } from '../execution/interceptor.ts';
 import { Prepared } from '../operation/request.ts';
 import type { Result } from '../operation/result.ts';
 import { ClientShares } from '../traffic/client-shares.ts';
@@ -16,6 +17,7 @@ import { Rounds } from '../traffic/rounds.ts';
 import { withinTime } from '../traffic/within-time.ts';
 import { Handshakes } from './handshakes.ts';
 import { serviceRestart } from './outlet.ts';
+import { closeAfter } from './refusals.ts';
 import { WebSocketSession } from './session.ts';
 import type { SessionServices, Upgraded } from './session-options.ts';
 
@@ -26,6 +28,8 @@ export interface WebSocketsOptions extends SessionServices {
   /** The maximum for all clients together. */
   readonly maximumSockets: number;
   readonly compressesSockets: boolean;
+  /** Undefined without plugins. */
+  interceptorOf?(upgrade: IncomingMessage): Intercept;
   /** Called with 1 when a WebSocket opens, and with -1 when it closes. */
   sockets(change: 1 | -1): void;
 }
@@ -141,6 +145,7 @@ export class WebSockets {
       ...this.#options,
       ...client,
       shares: this.#shares,
+      intercept: this.#options.interceptorOf?.(request),
       deflates: socket.extensions !== '' && takesWholeWindow(request),
       isClosing: () => this.#isClosing,
     });
@@ -173,7 +178,7 @@ export class WebSockets {
     socket.on('message', (data) => {
       outlet.received();
       const message = String(data);
-      session.received(message).catch((err: unknown) => session.failed(message, err));
+      session.received(message).catch((err: unknown) => closeAfter(err, message, outlet, logger));
     });
     socket.once('close', (code, reason) => {
       this.#sessions.delete(session);

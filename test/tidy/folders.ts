@@ -126,6 +126,7 @@ export const folders: readonly Folder[] = [
   { path: 'server/telemetry/' },
   { path: 'server/http/' },
   { path: 'server/rest/' },
+  { path: 'server/plugins/' },
   { path: 'server/config/' },
   { path: 'server/sinks/' },
   { path: 'server/inspection/' },

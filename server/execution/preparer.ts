@@ -1,0 +1,55 @@
+/** Finds the operation of a request, and checks what can be checked before it runs. */
+import { ForbiddenError } from '../../common/errors.ts';
+import { appSchema } from '../../schema/app-schema.ts';
+import { withExactVariables } from '../operation/exact-variables.ts';
+import { checkLargeVariables } from '../operation/large-variables.ts';
+import { Operations } from '../operation/operation-cache.ts';
+import type { PersistedDocuments } from '../operation/persisted-documents.ts';
+import { type OperationRequest, Prepared } from '../operation/request.ts';
+import { needsWholeSchema } from '../operation/whole-schema.ts';
+import type { RunnerOptions } from './runner.ts';
+import { asTried, type TrialOptions } from './trials.ts';
+
+interface PreparerOptions extends Pick<RunnerOptions, 'schema' | 'isSchemaPublic' | 'spending'>, TrialOptions {
+  readonly documents: PersistedDocuments;
+}
+
+export class Preparer {
+  readonly #options: PreparerOptions;
+  readonly #operations: Operations;
+  /** The same, unless users see a smaller schema. */
+  readonly #operationsOfUsers: Operations;
+
+  constructor(options: PreparerOptions) {
+    const [ofUsers, validation] = [appSchema(options.schema), { hideSuggestions: !options.isSchemaPublic }];
+    this.#options = options;
+    this.#operations = new Operations(options.schema, validation);
+    this.#operationsOfUsers = ofUsers === options.schema ? this.#operations : new Operations(ofUsers, validation);
+  }
+
+  /** @returns the errors in the request, if there are any */
+  prepare(request: OperationRequest): Prepared | readonly unknown[] {
+    const { schema, documents, spending, rightsOf, isSchemaPublic } = this.#options;
+    try {
+      spending?.checkTime(request);
+      const sent = documents.textOf(request);
+      const isOne = this.#operations === this.#operationsOfUsers;
+      const isWhole = isOne || needsWholeSchema(request, sent, rightsOf(request.principal));
+      const operations = isWhole ? this.#operations : this.#operationsOfUsers;
+      const run = request.rewritten ?? sent;
+      const operation = operations.find(run, request.operationName ?? undefined);
+      if (!('definition' in operation)) return operation;
+      if (operation.readsSchema && !isSchemaPublic && !request.principal.isAdmin) {
+        throw new ForbiddenError('the schema is for the admin only: send ADMIN_SECRET, or set INTROSPECTION=everyone');
+      }
+      const tried = asTried(request, operation, this.#options);
+      checkLargeVariables(tried, operation.definition, schema);
+      const exact = withExactVariables(tried, operation.definition, schema);
+      // A retry is known by the text that its client sends, and equal subscriptions by the text that runs.
+      const query = operation.definition.operation === 'mutation' ? sent : run;
+      return new Prepared(operation, query === request.query ? exact : { ...exact, query });
+    } catch (error) {
+      return [error];
+    }
+  }
+}

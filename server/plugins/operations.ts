@@ -1,0 +1,198 @@
+/** Takes queries, mutations, subscriptions and watched queries through the plugins, whatever their transport. */
+import type { ExecutionResult } from 'graphql';
+import { isAsyncIterable, mapAsyncIterator } from 'graphql-yoga';
+import type { Principal } from '../../access/principal.ts';
+import type { Rights } from '../../access/rights.ts';
+import { shortHash } from '../../access/text.ts';
+import { patchBetween, patched } from '../../common/json-patch.ts';
+import type { Logger } from '../../common/logger.ts';
+import type { InterceptedAnswer, Transport } from '../execution/interceptor.ts';
+import { hasEvents, patchMessage } from '../execution/watched-queries.ts';
+import { publicError } from '../operation/graphql-errors.ts';
+import type { OperationRequest, Prepared } from '../operation/request.ts';
+import type { Answer, Result } from '../operation/result.ts';
+import { Payload } from '../subscriptions/payload.ts';
+import { Subscription } from '../subscriptions/subscription.ts';
+import { Inbox } from './inbox.ts';
+import { type Outcome, Passage, type PassageServices, type PluginContext } from './passage.ts';
+import type { Plugins } from './plugins.ts';
+import { copyOf, parsedResult, publicResult, withoutHttp } from './results.ts';
+
+export interface PluginServices extends PassageServices {
+  readonly plugins: Plugins;
+  readonly logger: Logger;
+  readonly rightsOf: (principal: Principal) => Rights;
+}
+
+type Events = AsyncIterable<ExecutionResult>;
+
+/** An open subscription. Its events wait until it is started. */
+export interface Stream {
+  readonly subscription: Subscription;
+  readonly events: Events;
+  /** @param events the stream's own, or what a plugin has made of them */
+  start(events: Events): void;
+}
+
+/** The member of `extensions` that says for whom a result was made. No client gets it. */
+const madeFor = 'madeFor';
+
+const ofAnother = 'a plugin answers with a result that was made for another caller: key its cache by context.principal';
+const ofCache = 'a plugin answers a watched query from a cache: turn that off if context.params.extensions.live is set';
+
+export class PluggedOperation {
+  readonly #services: PluginServices;
+  readonly #request: OperationRequest;
+  readonly #context: PluginContext;
+  readonly #transport: Transport;
+  readonly #caller: string;
+  readonly #inbox = new Inbox();
+  /** The answer of the execution itself. */
+  #own: Answer | undefined;
+  #subscription: Subscription | undefined;
+  #events: Events | undefined;
+  /** The newest result of a watched query, before the plugins. */
+  #watched: Result | undefined;
+  /** Whether the present passage has got its result from the execution. */
+  #isFresh = false;
+
+  constructor(services: PluginServices, request: OperationRequest, context: PluginContext, transport: Transport) {
+    const { principal, extensions } = request;
+    const { key } = services.rightsOf(principal);
+    this.#services = services;
+    this.#request = request;
+    this.#context = context;
+    this.#transport = transport;
+    this.#caller = shortHash(JSON.stringify([principal.subject, key, extensions?.viewAs, extensions?.asAdmin]));
+  }
+
+  /** Never rejects. */
+  async answer(): Promise<InterceptedAnswer | Stream> {
+    const { outcome, passage } = await this.#pass((prepared) => this.#execute(prepared));
+    const subscription = this.#subscription;
+    if (subscription && isAsyncIterable<ExecutionResult>(outcome))
+      return { subscription, events: outcome, start: (events) => this.#send(subscription, this.#payloadsOf(events)) };
+    const result = this.#resultOf(outcome);
+    if (subscription && this.#watched && 'data' in result) {
+      const start = () => this.#send(subscription, this.#patches(withoutHttp(result)));
+      return { subscription, events: this.#resultsIn(this.#inbox), start };
+    }
+    subscription?.leave();
+    if (!passage.isReported) this.#services.execution.unexecuted(this.#request, result);
+    const own = this.#own;
+    if (own === undefined) return { result, token: undefined, isInvalid: !passage.isValid && !('data' in result) };
+    // A client must learn that its mutation is committed, whatever a plugin makes of the result.
+    const kept = { ...(own.hasWritten && { data: null }), ...result };
+    const extensions = { ...own.result.extensions, ...result.extensions };
+    return { ...own, result: Object.keys(extensions).length > 0 ? { ...kept, extensions } : kept };
+  }
+
+  async #pass(execute: (prepared: Prepared) => Promise<Outcome>) {
+    const { plugins, logger } = this.#services;
+    const passage = new Passage(this.#services, this.#request, execute);
+    const context = Object.defineProperties(
+      { ...this.#context },
+      // Plugins cannot change who the caller is. Every root resolver reads `turns`.
+      { principal: { value: this.#request.principal, enumerable: true }, turns: { get: refuseExecutor } },
+    );
+    this.#isFresh = false;
+    try {
+      return { passage, outcome: await Promise.race([plugins.pass(passage, passage.params(), context), passage.late]) };
+    } catch (error) {
+      return { passage, outcome: { errors: [publicError(error, logger)] } };
+    } finally {
+      passage.end();
+    }
+  }
+
+  async #execute(prepared: Prepared): Promise<Outcome> {
+    const kind = prepared.operation.definition.operation;
+    if (kind !== 'subscription' && !(this.#transport.watches && hasEvents(prepared))) {
+      this.#own = await this.#transport.run(prepared);
+      return this.#marked(this.#own.result);
+    }
+    if (this.#subscription) throw new Error('a plugin subscribes twice for one operation');
+    const opened = await this.#transport.subscribe(prepared, this.#inbox);
+    // The result is empty if the client has left.
+    if (!(opened instanceof Subscription)) return { data: opened.errors ? undefined : null, ...copyOf(opened) };
+    this.#subscription = opened;
+    if (kind === 'subscription') {
+      this.#events = this.#resultsIn(this.#inbox);
+      return this.#events;
+    }
+    const { value: first } = await this.#inbox.next();
+    if (first === undefined) return { data: null };
+    this.#watched = parsedResult(first.json);
+    return this.#marked(this.#watched);
+  }
+
+  #resultsIn(payloads: AsyncIterable<Payload>): Events {
+    return mapAsyncIterator(payloads, ({ json }) => parsedResult(json));
+  }
+
+  /** A cache keeps the mark with the result. */
+  #marked(result: Result): ExecutionResult {
+    const copy = copyOf(result);
+    this.#isFresh = true;
+    return { ...copy, extensions: { ...copy.extensions, [madeFor]: this.#caller } };
+  }
+
+  #resultOf(outcome: Outcome): Result {
+    const { logger } = this.#services;
+    const failed = (problem: string) => ({ errors: [publicError(new Error(problem), logger)] });
+    if (isAsyncIterable(outcome)) return failed('a plugin answers with a stream of its own: change that of the server');
+    const { [madeFor]: caller, ...extensions } = outcome?.extensions ?? {};
+    if (caller !== undefined && caller !== this.#caller) return failed(ofAnother);
+    const isWatched = this.#transport.watches && this.#request.extensions?.live === true;
+    if (caller !== undefined && isWatched && !this.#isFresh) return failed(ofCache);
+    return publicResult({ ...outcome, extensions }, logger);
+  }
+
+  /** If no plugin looks at the events, the subscriber gets the bytes that all share. */
+  #payloadsOf(events: Events): AsyncIterable<Payload> {
+    if (events === this.#events) return this.#inbox;
+    return mapAsyncIterator(events, (event) => new Payload(withoutHttp(publicResult(event, this.#services.logger))));
+  }
+
+  /**
+   * Each result of a watched query passes the plugins as that of a query would, since a plugin that hides a field knows
+   * nothing of patches.
+   */
+  async *#patches(first: Result): AsyncIterable<Payload> {
+    const plain = ({ data, errors }: Result) => JSON.stringify({ errors, data });
+    let [own, shown] = [JSON.parse(plain(this.#watched ?? {})), JSON.parse(plain(first))];
+    yield new Payload({ ...first, extensions: { ...this.#watched?.extensions, ...first.extensions } });
+    this.#watched = undefined;
+    for await (const { json } of this.#inbox) {
+      const { patch, causality } = JSON.parse(json).extensions;
+      own = patched(own, patch);
+      const { outcome } = await this.#pass(async () => this.#marked(parsedResult(plain(own))));
+      const result = withoutHttp(this.#resultOf(outcome));
+      if (!('data' in result)) throw result.errors?.[0];
+      const [before, text] = [shown, plain(result)];
+      shown = JSON.parse(text);
+      const steps = patchBetween(before, shown);
+      if (steps.length > 0) yield patchMessage(steps, { result: shown, characters: text.length }, causality?.token);
+    }
+  }
+
+  #send(subscription: Subscription, payloads: AsyncIterable<Payload>): void {
+    const { logger } = this.#services;
+    const iterator = payloads[Symbol.asyncIterator]();
+    const send = async () => {
+      for (let step = await iterator.next(); !step.done && !subscription.isOver; step = await iterator.next())
+        subscription.connection.write(subscription, step.value);
+    };
+    Promise.race([send(), this.#inbox.closed])
+      .then(
+        () => subscription.connection.finish(subscription, undefined),
+        (error: unknown) => subscription.connection.finish(subscription, publicError(error, logger)),
+      )
+      .then(() => iterator.return?.())
+      .catch((err: unknown) => logger.error({ err }, 'a plugin has failed at the end of a subscription'));
+  }
+}
+
+function refuseExecutor(): never {
+  throw new Error('a plugin has replaced the executor, which alone can open a transaction: let it call executeFn');
+}

@@ -1,0 +1,36 @@
+/** Sends the responses of the Fetch API that plugins have seen. */
+import type { ServerResponse } from 'node:http';
+import { pipeline } from 'node:stream/promises';
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
+import { limits } from '../../common/limits.ts';
+import { acceptsGzip } from '../http/accept.ts';
+import { gzipOptions } from '../http/json-response.ts';
+import type { SecretFinder } from '../operation/result.ts';
+
+export function setHead(res: ServerResponse, { status, headers }: Response): void {
+  res.statusCode = status;
+  for (const [name, value] of headers) {
+    if (name.toLowerCase() === 'vary') res.appendHeader(name, value);
+    // A plugin may have replaced the body, and kept the headers.
+    else if (!/^(content-length|set-cookie)$/i.test(name)) res.setHeader(name, value);
+  }
+  for (const cookie of headers.getSetCookie()) res.appendHeader('Set-Cookie', cookie);
+}
+
+/** @param secrets undefined if the body must not be compressed */
+export async function sendResponse(res: ServerResponse, response: Response, secrets?: SecretFinder): Promise<void> {
+  if (res.headersSent || res.destroyed) return;
+  setHead(res, response);
+  if (!response.headers.get('content-type')?.includes('json') || response.headers.has('content-encoding')) {
+    // It fails if the client leaves.
+    await pipeline(response.body ?? [], res).catch(() => res.destroy());
+    return;
+  }
+  const text = await response.text();
+  const mayCompress =
+    text.length >= limits.leastCompressedAnswerBytes && acceptsGzip(res.req.headers['accept-encoding']);
+  const isCompressed = mayCompress && secrets?.areIn(text) === false;
+  if (isCompressed) res.setHeader('Content-Encoding', 'gzip').appendHeader('Vary', 'Accept-Encoding');
+  res.end(isCompressed ? await promisify(gzip)(text, gzipOptions) : text);
+}
