@@ -4,10 +4,10 @@ import type { ApiNames } from '../definitions/api-names.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { type Attachment, findAttachment, isAttachmentId } from '../uploads/records/attachments.ts';
+import { typedDocument } from './complete.ts';
 import { decodeGlobalId } from './global-ids.ts';
 import { isOpenTo } from './open-collections.ts';
 import type { SharedContext } from './shared-context.ts';
-import { typedDocument } from './typed/complete.ts';
 
 export type Node = StoredDocument | TypedDocument | Attachment;
 

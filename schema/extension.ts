@@ -15,12 +15,12 @@ import {
 } from 'graphql';
 import { limits } from '../common/limits.ts';
 import { withDoubles } from '../replica/values/long-number.ts';
+import { isComplete } from '../resolvers/complete.ts';
 import type { Context } from '../resolvers/context.ts';
 import type { TypedDocument } from '../resolvers/nodes.ts';
 import { contextAt, readsOthers } from '../resolvers/recording.ts';
 import type { LiveResult } from '../resolvers/streams.ts';
 import { Source } from '../resolvers/streams.ts';
-import { isComplete } from '../resolvers/typed/complete.ts';
 import { resolverEvent } from '../resolvers/typed/extension-tools.ts';
 import { splitLongArguments } from '../resolvers/typed/long-arguments.ts';
 import { ResolverDocument, resolverDocument } from '../resolvers/typed/resolver-documents.ts';

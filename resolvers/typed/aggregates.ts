@@ -11,6 +11,7 @@ import { membersPath } from '../../replica/query/members.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import type { Value } from '../../replica/values/value.ts';
 import { checkPageSize } from '../arguments.ts';
+import { onlyComplete } from '../complete.ts';
 import {
   type AggregateQuery,
   type AggregateShape,
@@ -23,7 +24,6 @@ import { checkSearch, type SearchArgument } from '../search.ts';
 import type { Info } from '../selection.ts';
 import { isSelected, selectedFields } from '../selection.ts';
 import type { SharedContext } from '../shared-context.ts';
-import { onlyComplete } from './complete.ts';
 import { type TypedInput, typedFilter } from './filters.ts';
 
 const exactKinds: readonly string[] = ['int64', 'uint64', 'decimal'];

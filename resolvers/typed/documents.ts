@@ -6,6 +6,7 @@ import type { MaybePromise, Steps } from '../../replica/environment/turns.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import { checkPage, type PageArguments } from '../arguments.ts';
+import { onlyComplete, typedDocument } from '../complete.ts';
 import { checkName, namedId } from '../document-names.ts';
 import { type Connection, countedPage } from '../documents.ts';
 import { allOf } from '../filters.ts';
@@ -14,7 +15,6 @@ import type { TypedDocument } from '../nodes.ts';
 import { checkSearch, type SearchArgument } from '../search.ts';
 import type { Info } from '../selection.ts';
 import type { SharedContext } from '../shared-context.ts';
-import { onlyComplete, typedDocument } from './complete.ts';
 import { type TypedInput, typedFilter, typedOrder } from './filters.ts';
 
 export const globalId = ({ document: { collection, id } }: TypedDocument): string =>

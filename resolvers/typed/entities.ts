@@ -4,10 +4,10 @@ import { limits } from '../../common/limits.ts';
 import { utf8Length } from '../../common/utf8.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { mapped } from '../../replica/environment/turns.ts';
+import { typedDocument } from '../complete.ts';
 import { decodeGlobalId } from '../global-ids.ts';
 import type { Info } from '../selection.ts';
 import type { SharedContext } from '../shared-context.ts';
-import { typedDocument } from './complete.ts';
 import { isTypedInput } from './filters.ts';
 
 /** Each is a read, and perhaps several more for a rule. */

@@ -21,11 +21,11 @@ import type { OrderField } from '../../replica/query/filters/order.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { valueFromJson } from '../../replica/values/json.ts';
 import { formatKeypath, type Path, parseKeypath } from '../../replica/values/keypath.ts';
+import { onlyComplete } from '../complete.ts';
 import { inAnySpelling } from '../defined-comparisons.ts';
 import type { HasDocument } from '../document-names.ts';
 import { allOf, checkOrderLength, FilterBudget, filled, present } from '../filters.ts';
 import type { SharedDefinitions } from '../shared-context.ts';
-import { onlyComplete } from './complete.ts';
 
 /** An input object that GraphQL has validated against its type. */
 export type TypedInput = Readonly<Record<string, unknown>>;

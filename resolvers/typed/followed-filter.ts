@@ -8,8 +8,8 @@ import type { ReadFrom } from '../../access/rule-filter.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { atOnce, type Steps } from '../../replica/environment/turns.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
+import { onlyComplete } from '../complete.ts';
 import type { Context } from '../context.ts';
-import { onlyComplete } from './complete.ts';
 import { type TypedInput, typedFilter } from './filters.ts';
 
 export interface FollowedFilter extends JoinedFilter {

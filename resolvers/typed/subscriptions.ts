@@ -9,6 +9,7 @@ import type { LiveQueryDefinition } from '../../replica/query/live/result-change
 import type { LiveEvent } from '../../replica/replica.ts';
 import { type LiveAggregateShape, openLiveAggregate } from '../aggregates.ts';
 import { checkPageSize, type Resuming } from '../arguments.ts';
+import { onlyComplete } from '../complete.ts';
 import type { Context } from '../context.ts';
 import { checkName, liveQueryOf } from '../document-names.ts';
 import { asksForTotal, openLiveDocument, openLiveList } from '../live.ts';
@@ -16,7 +17,6 @@ import type { OpenLive } from '../live-selection.ts';
 import { checkSearch } from '../search.ts';
 import type { LiveResult, Source } from '../streams.ts';
 import { type TypedAggregateArguments, typedAggregates } from './aggregates.ts';
-import { onlyComplete } from './complete.ts';
 import type { TypedLiveArguments } from './documents.ts';
 import { typedOrder } from './filters.ts';
 import { followedFilter } from './followed-filter.ts';

@@ -9,10 +9,10 @@ import { jsonFromValue } from '../../replica/values/json.ts';
 import { memoryOf } from '../../replica/values/memory-costs.ts';
 import { AttachmentToken, isValueObject, type Value, type ValueObject } from '../../replica/values/value.ts';
 import { attachmentIn } from '../../uploads/records/attachments.ts';
+import { typedDocument } from '../complete.ts';
 import { type ConflictShape, conflictsIn } from '../document.ts';
 import type { TypedDocument } from '../nodes.ts';
 import type { SharedContext } from '../shared-context.ts';
-import { typedDocument } from './complete.ts';
 
 export const documentField = ({ definition, document }: TypedDocument, name: string): Value | undefined =>
   definedValueAt(definition, document, [name]);

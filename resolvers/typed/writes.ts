@@ -10,6 +10,7 @@ import type { MaybePromise } from '../../replica/environment/turns.ts';
 import { converted } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
+import { isComplete } from '../complete.ts';
 import type { Upserting } from '../defined-writer.ts';
 import { checkName, hasIn } from '../document-names.ts';
 import type { TypedDocument } from '../nodes.ts';
@@ -31,7 +32,6 @@ import {
   writeOne,
 } from '../write-requests.ts';
 import { WriteSize } from '../write-size.ts';
-import { isComplete } from './complete.ts';
 import { isTypedInput, type TypedInput } from './filters.ts';
 import { incrementOperations, typedJson, typedMemberOperations } from './inputs.ts';
 import { selectingFilter, type TypedSelection } from './selecting-filter.ts';

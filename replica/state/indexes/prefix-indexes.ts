@@ -336,7 +336,7 @@ export class PrefixIndexes {
   }
 }
 
-/** Imports add to the index on `_id` in its order, and few documents have attachments or conflicts, or are incomplete. */
+/** Imports add to the index on `_id` in its order, and few documents have attachments, conflicts or gaps. */
 const isDeferrable = ({ collection, shape }: StoredIndex): boolean =>
   shape !== idShape && collection !== everything && !['conflicts', 'incomplete'].includes(shape.fields[0]?.kind ?? '');
 

@@ -1,21 +1,25 @@
 /** D12. Keeps incomplete documents out of typed reads: they have no value for a non-null field. */
-import { memoized } from '../../common/memoized.ts';
-import type { CollectionDefinition } from '../../definitions/definitions.ts';
-import { completeFilter } from '../../definitions/non-null.ts';
-import { compileFilter, type Filter } from '../../replica/query/filters/filter.ts';
-import type { StoredDocument } from '../../replica/query/stored-document.ts';
-import type { TypedDocument } from '../nodes.ts';
+import { memoized } from '../common/memoized.ts';
+import type { CollectionDefinition } from '../definitions/definitions.ts';
+import { completeFilter } from '../definitions/non-null.ts';
+import { compileFilter, type Filter } from '../replica/query/filters/filter.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
+
+interface Typed {
+  readonly definition: CollectionDefinition;
+  readonly document: StoredDocument;
+}
 
 const testOf = memoized((definition: CollectionDefinition) => compileFilter(completeFilter(definition)));
 
-export const isComplete = ({ definition, document }: TypedDocument): boolean =>
+export const isComplete = ({ definition, document }: Typed): boolean =>
   !definition.nonNull || testOf(definition)(document);
 
 /** Undefined if there is no document, or if it is incomplete. */
 export function typedDocument(
   definition: CollectionDefinition,
   document: StoredDocument | undefined,
-): TypedDocument | undefined {
+): Typed | undefined {
   const typed = document && { definition, document };
   return typed && isComplete(typed) ? typed : undefined;
 }
