@@ -5,21 +5,22 @@ import { completeFilter } from '../definitions/non-null.ts';
 import { compileFilter, type Filter } from '../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 
-interface Typed {
+/** A document with the definition of its collection, through which it is read. */
+export interface TypedDocument {
   readonly definition: CollectionDefinition;
   readonly document: StoredDocument;
 }
 
 const testOf = memoized((definition: CollectionDefinition) => compileFilter(completeFilter(definition)));
 
-export const isComplete = ({ definition, document }: Typed): boolean =>
+export const isComplete = ({ definition, document }: TypedDocument): boolean =>
   !definition.nonNull || testOf(definition)(document);
 
 /** Undefined if there is no document, or if it is incomplete. */
 export function typedDocument(
   definition: CollectionDefinition,
   document: StoredDocument | undefined,
-): Typed | undefined {
+): TypedDocument | undefined {
   const typed = document && { definition, document };
   return typed && isComplete(typed) ? typed : undefined;
 }

@@ -1,13 +1,14 @@
 /** Resolvers of `node` and `nodes`: objects by global id. */
 
 import type { ApiNames } from '../definitions/api-names.ts';
-import type { CollectionDefinition } from '../definitions/definitions.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { type Attachment, findAttachment, isAttachmentId } from '../uploads/records/attachments.ts';
-import { typedDocument } from './complete.ts';
+import { type TypedDocument, typedDocument } from './complete.ts';
 import { decodeGlobalId } from './global-ids.ts';
 import { isOpenTo } from './open-collections.ts';
 import type { SharedContext } from './shared-context.ts';
+
+export type { TypedDocument };
 
 export type Node = StoredDocument | TypedDocument | Attachment;
 
@@ -30,10 +31,4 @@ export const many = (_: unknown, { ids }: { readonly ids: readonly string[] }, c
 export function typeOf(node: Node, names: ApiNames): string {
   if ('definition' in node) return node.definition.type;
   return names.builtIn('state' in node ? 'Document' : 'Attachment');
-}
-
-/** A document with the definition of its collection, through which it is read. */
-export interface TypedDocument {
-  readonly definition: CollectionDefinition;
-  readonly document: StoredDocument;
 }
