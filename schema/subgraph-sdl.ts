@@ -1,13 +1,5 @@
 /** Prints the schema that users see with the directives of Apollo Federation 2. */
-import {
-  type GraphQLSchema,
-  type NamedTypeNode,
-  type ObjectTypeDefinitionNode,
-  parse,
-  print,
-  printSchema,
-  visit,
-} from 'graphql';
+import { type GraphQLSchema, Kind, type NamedTypeNode, parse, print, printSchema, visit } from 'graphql';
 import type { CollectionDefinition, Definitions } from '../definitions/definitions.ts';
 import { genericRootFields } from '../definitions/generic-names.ts';
 import { appSchema, namesOf, rootsOf } from './app-schema.ts';
@@ -55,8 +47,10 @@ export function subgraphSdl(schema: GraphQLSchema, definitions: Definitions): st
   return `${preamble}\n\n${print(marked)}`;
 }
 
-const directivesIn = (text: string): ObjectTypeDefinitionNode['directives'] =>
-  parse(`type Marked ${text}`).definitions.flatMap((type) => ('directives' in type && type.directives) || []);
+const directivesIn = (text: string) =>
+  parse(`type Marked ${text}`).definitions.flatMap(
+    (type) => (type.kind === Kind.OBJECT_TYPE_DEFINITION && type.directives) || [],
+  );
 
 /** Leaves out the root fields that are not for the supergraph, and the types to which only they lead. */
 function withoutOwnFields(schema: GraphQLSchema, { federation }: Definitions): GraphQLSchema {

@@ -6,6 +6,7 @@ import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { mapped } from '../../replica/environment/turns.ts';
 import { typedDocument } from '../complete.ts';
 import { decodeGlobalId } from '../global-ids.ts';
+import type { TypedDocument } from '../nodes.ts';
 import type { Info } from '../selection.ts';
 import type { SharedContext } from '../shared-context.ts';
 import { isTypedInput } from './filters.ts';
@@ -39,7 +40,7 @@ export function entitiesOf(collections: readonly CollectionDefinition[]) {
     if (length > limits.pageSize)
       throw new BadUserInputError('representations', `may have at most ${limits.pageSize} members: ask in batches`);
     context.memory.retainList(length, info);
-    const find = (given: unknown, place: number) => {
+    const find = (given: unknown, place: number): TypedDocument | undefined => {
       const { definition, id } = check(given, place);
       return isId(id) ? typedDocument(definition, context.reader.get(definition.name, id)) : undefined;
     };

@@ -36,6 +36,7 @@ export const elsewhere: readonly (readonly [part: string, reason: string])[] = [
   ['user tideline on', 'test/replica/redis/rights.test.ts gives Redis this user'],
   ['npx vite notes', 'test/guide/first-app.test.ts serves the page and opens it in a browser'],
   ['npx vite build notes', 'test/guide/first-app.test.ts runs both commands'],
+  ['createGatewayRuntime(', 'test/clients/federation/federation.test.ts gives a gateway the same options'],
   ['preset: client', 'test/clients/typed.test.ts generates with the same preset and scalars'],
   ['"documentId": "sha256:', 'test/server/operation/persisted-documents.test.ts sends such requests'],
   ['TRUSTED_DOCUMENTS=', 'test/clients/persisted.test.ts serves the manifests of both compilers'],

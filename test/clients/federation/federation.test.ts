@@ -3,7 +3,6 @@ import { once } from 'node:events';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import { join } from 'node:path';
 import { composeServices } from '@apollo/composition';
-import { createGatewayRuntime } from '@graphql-hive/gateway-runtime';
 import { buildSchema as buildFromText, parse } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { checkDefinitions } from '../../../definitions/check.ts';
@@ -18,6 +17,12 @@ import { asAdmin, closedSite, type Member, upsert } from '../adapters/members.ts
 import { Device, newMember, openSite, replicated, type Site } from '../device/site.ts';
 import { blog } from './collections.ts';
 import { reviews, reviewsSdl } from './reviews.ts';
+
+type Gateway = RequestListener & { dispose(): Promise<void> };
+
+// Its types add members to those of graphql, for all files that the compiler reads. It does not follow a variable.
+const runtime = '@graphql-hive/gateway-runtime';
+const createGatewayRuntime: (options: object) => Gateway = (await import(runtime)).createGatewayRuntime;
 
 function sdlOf(source: object): string {
   const definitions = checkDefinitions(source);
@@ -62,7 +67,7 @@ it('a subgraph with nothing but a custom query composes', () => {
 
 describe('a gateway', () => {
   let site: Site;
-  let gateway: ReturnType<typeof createGatewayRuntime>;
+  let gateway: Gateway;
   let url: string;
   let ann: Member;
   let bob: Member;
@@ -100,7 +105,9 @@ describe('a gateway', () => {
       supergraph: compose({ site: sdl, reviews: reviewsSdl }, urls).supergraphSdl ?? '',
       logging: false,
       propagateHeaders: {
-        fromClientToSubgraphs: ({ request }) => ({ authorization: request.headers.get('authorization') }),
+        fromClientToSubgraphs: ({ request }: { request: Request }) => ({
+          authorization: request.headers.get('authorization'),
+        }),
       },
     });
     url = await listen(gateway);

@@ -40,6 +40,9 @@ async function groupsOf(name: string, by: string, period: string, timeZone = 'UT
   return Object(answer).aggregate.groups.map(({ key, count }: Fields) => [Object(key)[0], count]);
 }
 
+/** The types of Intl take `format` for a method, but it is a getter. */
+const spyOnFormat = () => vi.spyOn<{ format: unknown }, 'format'>(Intl.DateTimeFormat.prototype, 'format', 'get');
+
 describe('the period of an instant', () => {
   it.each([
     ['a day of 23 hours', 'DAY', 'Europe/Berlin', '2026-03-29T21:59:59.999Z', '2026-03-28T23:00:00'],
@@ -80,8 +83,9 @@ describe('the period of an instant', () => {
       'sales',
       Array.from({ length: 1_000 }, (_, place) => ({ at: new Date(start + place * 600_000).toISOString() })),
     );
-    using format = vi.spyOn(Intl.DateTimeFormat.prototype, 'format', 'get');
+    using format = spyOnFormat();
     expect(await groupsOf('sales', 'at', 'DAY', 'Europe/Lisbon')).toHaveLength(7);
+    expect(format).toHaveBeenCalled();
     expect(format.mock.calls.length).toBeLessThan(40);
   });
 
@@ -89,7 +93,7 @@ describe('the period of an instant', () => {
     const zone = timeZoneNamed('Asia/Tokyo');
     zone?.offsetAt(0);
     for (let day = 1; day <= limits.timeZoneDays; day++) zone?.offsetAt(day * 86_400_000);
-    using format = vi.spyOn(Intl.DateTimeFormat.prototype, 'format', 'get');
+    using format = spyOnFormat();
     expect(zone?.offsetAt(0)).toBe(9 * 3_600_000);
     expect(format).toHaveBeenCalled();
   });

@@ -2,6 +2,7 @@
 import { GraphQLError } from 'graphql';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { rightsByRules } from '../../../access/rules.ts';
+import { ForbiddenError } from '../../../common/errors.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import type { Writer } from '../../../definitions/extension.ts';
 import * as t from '../../../definitions/language.ts';
@@ -136,7 +137,7 @@ describe('find and count in a transaction', () => {
       update('seats', 's0', { set: { row: 20 } });
       remove('seats', 's8');
       look();
-      expect(() => update('seats', 's9', { set: { room: 'blue', row: 1 } })).toThrow();
+      expect(() => update('seats', 's9', { set: { room: 'blue', row: 1 } })).toThrow(ForbiddenError);
       look();
     };
     expect(await lastSeat()).toEqual([{ row: 50 }]);
