@@ -38,6 +38,8 @@ export interface Context {
    * removal back: the answer to a push has no ids that would tell.
    */
   readonly mustRemove?: boolean | undefined;
+  /** Q92. Set for an adapter, whose library compares the texts that it gets by code point again. */
+  readonly ignoresCollations?: boolean | undefined;
   /** Set in a mutation that a device has queued. */
   readonly device?: DeviceOperation | undefined;
   /** A27. Whether the mutation is only tried, and will not be committed. */

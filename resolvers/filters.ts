@@ -4,7 +4,13 @@ import { BadUserInputError } from '../common/errors.ts';
 import { limits } from '../common/shared-limits.ts';
 import { conflictsPathOf } from '../definitions/conflicts.ts';
 import type { FieldDefinition } from '../definitions/definitions.ts';
-import { comparedPath, ignoringCase, innermostKind, queriedPath } from '../definitions/field-comparison.ts';
+import {
+  collationOf,
+  comparedPath,
+  ignoringCase,
+  innermostKind,
+  queriedPath,
+} from '../definitions/field-comparison.ts';
 import { formOf, takesDigitsIn } from '../definitions/kinds.ts';
 import { storedKeypath, withStoredKeys } from '../definitions/renames.ts';
 import { fieldBelow, rootOf } from '../definitions/values.ts';
@@ -98,26 +104,35 @@ export interface Scope {
   readonly pathOf: (text: string, argument: string) => Path;
   /** Undefined where nothing is defined. */
   readonly fieldAt: (path: Path) => FieldDefinition | undefined;
+  /** Like `fieldAt`, for orders and ranges. */
+  readonly orderedAt: (path: Path) => FieldDefinition | undefined;
   readonly has: HasDocument;
   /** Where `hasConflicts` reads. */
   readonly conflictsPath: Path;
 }
 
-export function scopeOf(collection: string, { definitions, reader }: Pick<Context, 'definitions' | 'reader'>): Scope {
+export function scopeOf(
+  collection: string,
+  { definitions, reader, ignoresCollations }: Pick<Context, 'definitions' | 'reader' | 'ignoresCollations'>,
+): Scope {
   const definition = definitions.get(collection);
   const root = rootOf(definition);
+  const fieldAt: Scope['fieldAt'] = (path) => (root && isIdPath(path) ? { kind: 'id' } : fieldBelow(root, path));
   return {
     pathOf: (text, argument) => storedKeypath(root, parseKeypath(text, argument)),
-    fieldAt: (path) => (root && isIdPath(path) ? { kind: 'id' } : fieldBelow(root, path)),
+    fieldAt,
+    orderedAt: ignoresCollations
+      ? (path) => (collationOf(fieldAt(path)) ? { kind: 'string' } : fieldAt(path))
+      : fieldAt,
     has: hasIn(reader),
     conflictsPath: conflictsPathOf(definition),
   };
 }
 
 /** The keypath by which an order or a group reads a field. @throws {BadUserInputError} */
-export function checkComparedPath(text: string, argument: string, { pathOf, fieldAt }: Scope): Path {
+export function checkComparedPath(text: string, argument: string, { pathOf, orderedAt }: Scope): Path {
   const path = pathOf(text, argument);
-  return comparedPath(path, fieldAt(path));
+  return comparedPath(path, orderedAt(path));
 }
 
 interface Place {
@@ -187,8 +202,8 @@ function conditionsOf(input: FilterInput, { argument, isNegated, budget, scope }
   if (given.length === 0) {
     throw new BadUserInputError(`${argument}.path`, 'a path needs a comparison beside it, such as eq or exists');
   }
-  const field = scope.fieldAt(path);
   return given.map((kind) => {
+    const field = ['gt', 'gte', 'lt', 'lte'].includes(kind) ? scope.orderedAt(path) : scope.fieldAt(path);
     const place = `${argument}.${kind}`;
     budget.spend(1, place);
     if (kind === 'exists') return { kind, path: comparedPath(path, field), value: present(input.exists, place) };

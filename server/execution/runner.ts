@@ -20,6 +20,7 @@ import { Warnings } from '../../resolvers/warnings.ts';
 import { openSourceStream } from '../../schema/graphql-versions.ts';
 import type { Attachments } from '../../uploads/records/attachments.ts';
 import { Asker } from '../deciders/asker.ts';
+import { isOfAdapter } from '../operation/adapter-documents.ts';
 import { deviceOperationOf } from '../operation/device.ts';
 import { publicError } from '../operation/graphql-errors.ts';
 import type { Operation } from '../operation/operation-cache.ts';
@@ -60,7 +61,7 @@ type RunRequest = Pick<
   | 'trace'
   | 'mustRemove'
   | 'ofPlugins'
->;
+> & { readonly query?: string };
 
 /** An operation that selects only the schema needs no more of a context. */
 type SchemaContext = Pick<Context, 'turns'>;
@@ -110,6 +111,7 @@ export class Runner {
         new GuardedTransaction(this.#constrained(transaction), rights, principal.subject, touched, trace),
       device,
       mustRemove: request.mustRemove || device !== undefined,
+      ignoresCollations: request.query !== undefined && isOfAdapter(request.query),
       isDryRun: isDryRun(request),
       inspection: this.#options.inspection,
       documents: this.#options.documents,

@@ -1,6 +1,8 @@
 /**
  * Collections that load what queries ask for: each query shows the rows that it would have over the whole collection.
  */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import {
   BasicIndex,
   type Collection,
@@ -17,9 +19,10 @@ import {
   or,
 } from '@tanstack/db';
 import fc from 'fast-check';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import { Connection, tidelineCollectionOptions } from '../../../clients/tanstack-db/tanstack-db.ts';
+import { temporaryFolder } from '../../replica/replicas.ts';
 import { scaled } from '../../seed.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 import { eventually } from '../../servers/wait.ts';
@@ -129,6 +132,29 @@ it('shows the rows of each query, also after writes of others', async () => {
   );
   await fc.assert(property, { numRuns: scaled(30), examples: [emptyLast], endOnFailure: true });
 }, 1_200_000);
+
+it('Q92: compares texts as TanStack DB does, also if they have a collation', async () => {
+  await using folder = await temporaryFolder();
+  const COLLECTIONS = join(folder.path, 'collections.ts');
+  const rows = "t.collection('Row', { text: t.string({ collation: 'sv', index: true }) })";
+  await writeFile(COLLECTIONS, `import * as t from 'tideline'; export default { rows: ${rows} };`);
+  await using collating = await openServer({ COLLECTIONS });
+  const own = new Connection({ url: `${collating.url}/graphql`, webSocketImpl: WebSocket });
+  onTestFinished(() => own.dispose());
+  await collating.run('mutation ($d: [JSON!]!) { upsertMany(collection: "rows", documents: $d) { __typename } }', {
+    d: ['adam', 'Bob', 'Zoe', 'Émile'].map((text) => ({ _id: text, text })),
+  });
+  const rising = { orderBy: 'text', direction: 'asc', nulls: 'first', offset: 0, n: 0, text: 'M' } as const;
+  const open = () =>
+    createCollection(tidelineCollectionOptions<Row>({ connection: own, collection: 'rows', syncMode: 'on-demand' }));
+
+  const first = queryOf(open(), { ...rising, filter: 'none', limit: 2 });
+  const later = createLiveQueryCollection((q) => q.from({ row: open() }).where(({ row }) => gt(row.text, 'M')));
+  await Promise.all([first.preload(), later.preload()]);
+
+  await expect.poll(() => idsOf(first)).toBe('Bob,Zoe');
+  await expect.poll(() => [...later.keys()].sort()).toEqual(['Zoe', 'adam', 'Émile']);
+});
 
 it('loads no more than a query asks for', async () => {
   const documents = Array.from({ length: 300 }, (_, index) => ({ _id: `${index}`, n: index }));
