@@ -254,6 +254,7 @@ describe('packages', () => {
       .filter(({ path }) => buildFile.include.some((pattern) => path.startsWith(pattern.replace('**/*.ts', ''))))
       .filter((file) => importsOf(file).packages.some((name) => name in packageFile.devDependencies));
     expect(importers.map(({ path }) => path).sort(), 'import the package through one of these').toEqual([
+      'cli/formats/workbook/xlsx-libraries.ts',
       'server/graphiql/assets.ts',
       'server/telemetry/tracing/sdk.ts',
       'uploads/blobs/s3.ts',

@@ -1,5 +1,5 @@
 /** A sheet as plain data, which a worker can hand to a page. */
-import type { CellValue } from 'read-excel-file/universal';
+import type { CellValue } from './xlsx-libraries.ts';
 
 /** A number keeps its digits, as it may be a 64-bit integer. */
 export type Cell = CellValue<{ readonly digits: string }> | null;
