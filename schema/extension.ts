@@ -45,7 +45,8 @@ export function prepareCustomFields(schema: GraphQLSchema, generated: GraphQLSch
 function unwrap(field: GraphQLField<unknown, Context>): void {
   const { pothosResolveWrapped, pothosSubscribeWrapped, pothosOriginalResolve, pothosOriginalSubscribe } =
     field.extensions;
-  if (pothosResolveWrapped) Object.assign(field, { resolve: pothosOriginalResolve });
+  const resolve = pothosOriginalResolve === defaultFieldResolver ? undefined : pothosOriginalResolve;
+  if (pothosResolveWrapped) Object.assign(field, { resolve });
   if (pothosSubscribeWrapped) Object.assign(field, { subscribe: pothosOriginalSubscribe });
 }
 

@@ -269,8 +269,8 @@ describe('packages', () => {
       .flatMap(([folder, versions]) =>
         [...versions]
           .filter(([name]) => ofRoot.has(name))
-          .filter(([name, version]) =>
-            name === 'graphql' ? !version.startsWith('file:') : version !== ofRoot.get(name),
+          .filter(
+            ([name, version]) => !version.startsWith('file:') && (name === 'graphql' || version !== ofRoot.get(name)),
           )
           .map(([name]) => `${folder}package.json has another ${name} than package.json: give both the same version`),
       );

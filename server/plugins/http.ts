@@ -6,7 +6,6 @@ import type { ServerResponse } from 'node:http';
 import type { ExecutionResult } from 'graphql';
 import { type GraphQLParams, isAsyncIterable, type Plugin, processRegularResult } from 'graphql-yoga';
 import { ServerBusyError } from '../../common/errors.ts';
-import { pluginHooks } from '../../definitions/check-plugins.ts';
 import { turns } from '../../replica/store/machine.ts';
 import type { Transport } from '../execution/interceptor.ts';
 import { acceptedTypes, eventStream, json, mediaTypeOf } from '../http/accept.ts';
@@ -37,8 +36,8 @@ import type { OperationRequest } from '../operation/request.ts';
 import type { Answer } from '../operation/result.ts';
 import { Subscription } from '../subscriptions/subscription.ts';
 import { allRoughBytes } from '../traffic/json-pieces.ts';
+import { httpHooksOf, type Processor, parametersOf, sendResponse, setHead, streamHead } from './fetch-api.ts';
 import { PluggedOperation, type PluginServices, type Stream } from './operations.ts';
-import { sendResponse, setHead } from './responses.ts';
 import { withoutHttp } from './results.ts';
 
 /** What becomes of one request. */
@@ -66,7 +65,11 @@ export class PluggedHttp implements GraphQLHandler {
   constructor(services: PluginServices, options: GraphQLHandlerOptions) {
     this.#services = services;
     this.#options = options;
-    this.#yoga = yogaFor<Context>(options, [this.#first(), ...services.plugins.list.map(httpHooksOf), last], '/*');
+    this.#yoga = yogaFor<Context>(
+      options,
+      [this.#first(), ...services.plugins.list.map(httpHooksOf<Context>), last],
+      '/*',
+    );
   }
 
   readonly answer: GraphQLHandler['answer'] = async (req, res, sender, headers) => {
@@ -77,13 +80,7 @@ export class PluggedHttp implements GraphQLHandler {
   };
 
   readonly answerRest: GraphQLHandler['answerRest'] = (req, res, sender, rest) => {
-    const { query, operationName, variables, extensions } = rest.request;
-    const parameters = {
-      query,
-      operationName: operationName ?? undefined,
-      variables: variables ?? undefined,
-      extensions: extensions ?? undefined,
-    };
+    const parameters = parametersOf(rest.request);
     return this.#respond({ req, res, sender, held: { body: { parameters } }, progress: { rest } }, []);
   };
 
@@ -101,9 +98,9 @@ export class PluggedHttp implements GraphQLHandler {
     if (held.body && !('problem' in held.body))
       Object.assign(req, { body: 'batch' in held.body ? held.body.batch : held.body.parameters });
     setHeaders(res, [...headers, 'Cache-Control', 'no-store']);
+    const forPlugins = { principal: context.sender.principal, waitUntil: plugins.waitUntil };
     try {
-      const asked = async () =>
-        this.#yoga.handleNodeRequestAndResponse(req, res, { ...context, waitUntil: plugins.waitUntil });
+      const asked = async () => this.#yoga.handleNodeRequestAndResponse(req, res, { ...context, ...forPlugins });
       const response = await asked().catch((error: unknown) => {
         const result = { errors: [withStatus(publicError(error, logger))] };
         return processRegularResult(result, plugins.fetchAPI, mediaTypeOf(req.headers.accept) ?? json);
@@ -201,18 +198,6 @@ export class PluggedHttp implements GraphQLHandler {
     };
   }
 }
-
-/** The hooks of operations run in the plugins' own Yoga, as for every other transport. */
-function httpHooksOf(plugin: Plugin): Plugin<object, Context> {
-  const only = (members: object, names: readonly string[]) =>
-    Object.fromEntries(names.filter((name) => name in members).map((name) => [name, Reflect.get(members, name)]));
-  const instrumentation = only(plugin.instrumentation ?? {}, ['request', 'requestParse', 'resultProcess']);
-  return { ...only(plugin, pluginHooks.http), instrumentation };
-}
-
-type Processor = typeof processRegularResult;
-
-const streamHead: Processor = (_, { Response }) => new Response(null, { headers: { 'Content-Type': eventStream } });
 
 const restProcessor =
   ({ present }: RestOperation): Processor =>

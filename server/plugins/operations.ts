@@ -8,6 +8,7 @@ import { patchBetween, patched } from '../../common/json-patch.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { InterceptedAnswer, Transport } from '../execution/interceptor.ts';
 import { hasEvents, patchMessage } from '../execution/watched-queries.ts';
+import { isFromDevice } from '../operation/device.ts';
 import { publicError } from '../operation/graphql-errors.ts';
 import type { OperationRequest, Prepared } from '../operation/request.ts';
 import type { Answer, Result } from '../operation/result.ts';
@@ -16,7 +17,7 @@ import { Subscription } from '../subscriptions/subscription.ts';
 import { Inbox } from './inbox.ts';
 import { type Outcome, Passage, type PassageServices, type PluginContext } from './passage.ts';
 import type { Plugins } from './plugins.ts';
-import { copyOf, parsedResult, publicResult, withoutHttp } from './results.ts';
+import { asRefusal, copyOf, parsedResult, publicResult, withoutHttp } from './results.ts';
 
 export interface PluginServices extends PassageServices {
   readonly plugins: Plugins;
@@ -55,6 +56,7 @@ export class PluggedOperation {
   #watched: Result | undefined;
   /** Whether the present passage has got its result from the execution. */
   #isFresh = false;
+  #isAnswered = false;
 
   constructor(services: PluginServices, request: OperationRequest, context: PluginContext, transport: Transport) {
     const { principal, extensions } = request;
@@ -70,16 +72,20 @@ export class PluggedOperation {
   async answer(): Promise<InterceptedAnswer | Stream> {
     const { outcome, passage } = await this.#pass((prepared) => this.#execute(prepared));
     const subscription = this.#subscription;
+    this.#isAnswered = true;
     if (subscription && isAsyncIterable<ExecutionResult>(outcome))
       return { subscription, events: outcome, start: (events) => this.#send(subscription, this.#payloadsOf(events)) };
     const result = this.#resultOf(outcome);
     if (subscription && this.#watched && 'data' in result) {
-      const start = () => this.#send(subscription, this.#patches(withoutHttp(result)));
-      return { subscription, events: this.#resultsIn(this.#inbox), start };
+      const events = this.#resultsIn(this.#inbox);
+      const start = (left: Events) => this.#send(subscription, this.#patches(withoutHttp(result), left === events));
+      return { subscription, events, start };
     }
     subscription?.leave();
     if (!passage.isReported) this.#services.execution.unexecuted(this.#request, result);
     const own = this.#own;
+    const isQueued = isFromDevice(this.#request) || this.#request.mustRemove;
+    if (isQueued && !passage.isReported) return { result: asRefusal(result), token: undefined };
     if (own === undefined) return { result, token: undefined, isInvalid: !passage.isValid && !('data' in result) };
     // A client must learn that its mutation is committed, whatever a plugin makes of the result.
     const kept = { ...(own.hasWritten && { data: null }), ...result };
@@ -93,7 +99,10 @@ export class PluggedOperation {
     const context = Object.defineProperties(
       { ...this.#context },
       // Plugins cannot change who the caller is. Every root resolver reads `turns`.
-      { principal: { value: this.#request.principal, enumerable: true }, turns: { get: refuseExecutor } },
+      {
+        principal: { value: this.#request.principal, enumerable: true, writable: false },
+        turns: { get: refuseExecutor },
+      },
     );
     this.#isFresh = false;
     try {
@@ -115,6 +124,8 @@ export class PluggedOperation {
     const opened = await this.#transport.subscribe(prepared, this.#inbox);
     // The result is empty if the client has left.
     if (!(opened instanceof Subscription)) return { data: opened.errors ? undefined : null, ...copyOf(opened) };
+    // A plugin may have given up waiting.
+    if (this.#isAnswered) opened.leave();
     this.#subscription = opened;
     if (kind === 'subscription') {
       this.#events = this.#resultsIn(this.#inbox);
@@ -158,7 +169,8 @@ export class PluggedOperation {
    * Each result of a watched query passes the plugins as that of a query would, since a plugin that hides a field knows
    * nothing of patches.
    */
-  async *#patches(first: Result): AsyncIterable<Payload> {
+  async *#patches(first: Result, isUntouched: boolean): AsyncIterable<Payload> {
+    if (!isUntouched) throw new Error('a plugin changes a watched query in onResultProcess: use onExecuteDone');
     const plain = ({ data, errors }: Result) => JSON.stringify({ errors, data });
     let [own, shown] = [JSON.parse(plain(this.#watched ?? {})), JSON.parse(plain(first))];
     yield new Payload({ ...first, extensions: { ...this.#watched?.extensions, ...first.extensions } });

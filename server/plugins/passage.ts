@@ -22,6 +22,7 @@ import type { Spending } from '../execution/spending.ts';
 import { parsedDocument } from '../operation/operation-cache.ts';
 import type { PersistedDocuments } from '../operation/persisted-documents.ts';
 import { type OperationRequest, Prepared } from '../operation/request.ts';
+import { parametersOf } from './fetch-api.ts';
 
 export interface PassageServices {
   readonly schema: GraphQLSchema;
@@ -56,6 +57,7 @@ export class Passage {
   readonly late: Promise<never>;
   readonly #services: PassageServices;
   readonly #execute: (prepared: Prepared) => Promise<Outcome>;
+  readonly #sent: GraphQLParams['variables'];
   #request: OperationRequest;
   /** The document of the request's text. */
   #document: DocumentNode | undefined;
@@ -66,6 +68,7 @@ export class Passage {
   constructor(services: PassageServices, request: OperationRequest, execute: (prepared: Prepared) => Promise<Outcome>) {
     this.#services = services;
     this.#request = request;
+    this.#sent = request.variables ?? undefined;
     this.#execute = execute;
     this.late = new Promise((_, reject) => {
       this.#expire = reject;
@@ -82,14 +85,7 @@ export class Passage {
     } catch {
       // A plugin may know the document. Otherwise `withText` throws.
     }
-    const { query, documentId, operationName, variables, extensions } = this.#request;
-    return {
-      query: query || undefined,
-      operationName: operationName || undefined,
-      variables: variables ?? undefined,
-      extensions: extensions ?? undefined,
-      ...(documentId != null && { documentId }),
-    };
+    return { ...parametersOf(this.#request), query: this.#request.query || undefined };
   }
 
   /** The parameters that the plugins have left, with the text that will run. @throws {GraphQLError} */
@@ -126,7 +122,9 @@ export class Passage {
     return async ({ schema, document, operationName, variableValues: variables, contextValue }) => {
       if (this.#isOver) throw new Error('a plugin executes an operation that has been answered');
       if (schema !== this.#services.schema) throw new Error('a plugin executes an operation with another schema');
-      const request = { ...this.#request, operationName, variables, ofPlugins: Object(contextValue) };
+      // A retry is known by the variables that its client sends.
+      const sentVariables = variables === this.#sent ? undefined : (this.#sent ?? {});
+      const request = { ...this.#request, operationName, variables, sentVariables, ofPlugins: Object(contextValue) };
       const prepared = this.#prepare(document, request);
       if (!(prepared instanceof Prepared)) return { errors: prepared };
       this.isReported = true;

@@ -1,5 +1,5 @@
 /** Results on their way to plugins, and back. */
-import { type ExecutionResult, GraphQLError } from 'graphql';
+import { type ExecutionResult, GraphQLError, type GraphQLFormattedError } from 'graphql';
 import type { Logger } from '../../common/logger.ts';
 import { clientError, publicError } from '../operation/graphql-errors.ts';
 import type { Result } from '../operation/result.ts';
@@ -8,7 +8,7 @@ import type { Result } from '../operation/result.ts';
 const shown = new WeakSet<object>();
 
 /** An error from its JSON, or from what a plugin has made of one. */
-function revived({ message, locations, path, extensions }: GraphQLError): GraphQLError {
+function revived({ message, locations, path, extensions }: GraphQLFormattedError): GraphQLError {
   const error = clientError(String(message), { path, extensions: { code: 'BAD_USER_INPUT', ...extensions } });
   shown.add(Object.assign(error, { locations }));
   return error;
@@ -41,6 +41,12 @@ export function publicResult(result: ExecutionResult | undefined, logger: Logger
     ...(extensions && Object.keys(extensions).length > 0 && { extensions }),
   };
 }
+
+/** Without a path, an outbox takes FORBIDDEN for a refusal of its origin, and holds all its writes back for ever. */
+export const asRefusal = (result: Result): Result =>
+  result.errors
+    ? { ...result, errors: result.errors.map((error) => revived({ path: [], ...error.toJSON() })) }
+    : result;
 
 /** Plugins ask for a status and headers in `extensions.http`, which is never sent. */
 export function withoutHttp({ extensions: all, errors, ...others }: ExecutionResult): Result {

@@ -1,5 +1,5 @@
 /**
- * Plugins such as useOnResolve wrap the resolvers of the schema in place. Their wrappers get the context of the plugins,
+ * Plugins such as useOnResolve wrap the resolvers of the schema in place. Their wrappers get the plugins' context,
  * and the resolvers within them that of the server.
  */
 import {

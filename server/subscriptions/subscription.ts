@@ -27,7 +27,7 @@ export interface SubscriberConnection {
   finish(subscription: Subscription, error: GraphQLError | undefined): void;
 }
 
-/** Takes the events of a subscription in the place of its client, and has the connection write what it makes of them. */
+/** Takes the events of a subscription before its client, and has the connection write what it makes of them. */
 export interface Relay {
   /** Resolves once it can take the next event. Never rejects. */
   offer(payload: Payload): Promise<void>;

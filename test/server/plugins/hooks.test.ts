@@ -1,5 +1,5 @@
 /** What hooks may do, and that nothing of it reaches another caller. */
-import { execute, GraphQLError, GraphQLSchema, isObjectType, parse } from 'graphql';
+import { execute, GraphQLError, GraphQLSchema, isObjectType, parse, type ValidationContext } from 'graphql';
 import { isAsyncIterable } from 'graphql-yoga';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { limits } from '../../../common/limits.ts';
@@ -54,7 +54,7 @@ describe('One caller', () => {
   it('is refused by a rule that another has passed with the same text', async () => {
     hooks.onValidate = ({ context, addValidationRule }) => {
       if (context.principal.subject === 'bob')
-        addValidationRule((rule) => rule.reportError(new GraphQLError('no')) ?? {});
+        addValidationRule((rule: ValidationContext) => rule.reportError(new GraphQLError('no')) ?? {});
     };
     for (let time = 0; time < 2; time += 1) {
       expect((await ann.ask({ query })).errors).toBeUndefined();
@@ -160,6 +160,15 @@ describe('A plugin', () => {
     ]);
   });
 
+  it('changes the variables of each attempt, and the retry still counts once', async () => {
+    let by = 0;
+    hooks.onExecute = ({ args }) => void Object.assign(args, { variableValues: { by: ++by } });
+    const query = 'mutation ($by: Float) { updateTask(id: "dig", increment: { likes: $by }) { task { likes } } }';
+    const send = () => ann.ask({ query, variables: { by: 0 }, extensions: { idempotencyKey: 'once' } });
+    const { data } = await send();
+    expect(await send()).toMatchObject({ data, extensions: { idempotency: { replayed: true } } });
+  });
+
   it('hides a field in each result of a watched query, whose patches do not show it', async () => {
     hooks.onExecute = () => ({
       onExecuteDone({ result }) {
@@ -191,7 +200,9 @@ describe('A plugin', () => {
             yield titled('Welcome');
             let count = 0;
             for await (const event of result) {
-              if (++count === 2) return yield event;
+              if (++count < 2) continue;
+              yield event;
+              return;
             }
           })(),
         );
@@ -233,6 +244,19 @@ describe('A plugin', () => {
     hooks = { onResponse: ({ setResponse }) => setResponse(Response.json({ no: true }, { status: 402 })) };
     const replaced = await ann.post({ query: subscription }, '/graphql', { accept: 'text/event-stream' });
     expect([replaced.status, await replaced.json()]).toEqual([402, { no: true }]);
+  });
+
+  it.each(['onRequest', 'onResponse'])('refuses the operations of a WebSocket in %s', async (name) => {
+    hooks = {
+      [name]: (payload: object) =>
+        (Reflect.get(payload, 'endResponse') ?? Reflect.get(payload, 'setResponse'))(
+          new Response(null, { status: 401 }),
+        ),
+    };
+    for (const { messages } of [ann.overSocket({ query }), ann.overSocket({ query: subscription })]) {
+      await soon(() => JSON.stringify(messages)).toContain('UNAUTHENTICATED');
+      expect(JSON.stringify(messages)).not.toContain('Dig');
+    }
   });
 
   it.each([true, false])('wraps resolvers, and gets its own context there (generic: %s)', async (generic) => {

@@ -224,21 +224,21 @@ describe('A WebSocket', () => {
   it.each(operations)('takes a %s through the hooks', async (kind, payload) => {
     const { messages } = ann.overSocket(payload);
     await soon(() => messages).toEqual([expect.objectContaining({ data: expect.anything() }), 'complete']);
-    expect(seen).toEqual(executed(kind));
+    expect(seen).toEqual(overHttp(...executed(kind)));
   });
 
   it.each(subscriptions)('takes %s through the hooks, until its end', async (query) => {
     const { messages, stop } = ann.overSocket({ query });
     await soon(() => messages).toMatchObject([{ data: {} }]);
     stop();
-    await soon(() => seen).toEqual([...before, 'subscription of ann', 'result', 'next', 'end']);
+    await soon(() => seen).toEqual([...overHttp(...before, 'subscription of ann', 'result'), 'next', 'end']);
   });
 
   it('takes a watched query through the hooks', async () => {
     const { messages, stop } = ann.overSocket(watched);
     await soon(() => messages).toEqual([{ ...dig, extensions: { causality: { token: expect.any(String) } } }]);
     stop();
-    expect(seen).toEqual(executed('query'));
+    expect(seen).toEqual(overHttp(...executed('query')));
   });
 
   it.each([...operations.map(([, payload]) => payload), ...subscriptions.map((query) => ({ query })), watched])(

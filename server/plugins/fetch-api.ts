@@ -1,12 +1,43 @@
-/** Sends the responses of the Fetch API that plugins have seen. */
+/** The requests and responses of the Fetch API that the hooks of HTTP see. */
 import type { ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
+import type { GraphQLParams, Plugin, processRegularResult } from 'graphql-yoga';
 import { limits } from '../../common/limits.ts';
-import { acceptsGzip } from '../http/accept.ts';
+import { pluginHooks } from '../../definitions/check-plugins.ts';
+import { acceptsGzip, eventStream } from '../http/accept.ts';
 import { gzipOptions } from '../http/json-response.ts';
+import type { OperationRequest } from '../operation/request.ts';
 import type { SecretFinder } from '../operation/result.ts';
+
+/** The hooks of operations run in the plugins' own Yoga, whatever the transport. */
+export function httpHooksOf<Context extends object>(plugin: Plugin): Plugin<object, Context> {
+  const only = (members: object, names: readonly string[]) =>
+    Object.fromEntries(names.filter((name) => name in members).map((name) => [name, Reflect.get(members, name)]));
+  const instrumentation = only(plugin.instrumentation ?? {}, ['request', 'requestParse', 'resultProcess']);
+  return { ...only(plugin, pluginHooks.http), instrumentation };
+}
+
+export const parametersOf = ({
+  query,
+  documentId,
+  operationName,
+  variables,
+  extensions,
+}: OperationRequest): GraphQLParams => ({
+  query,
+  operationName: operationName || undefined,
+  variables: variables ?? undefined,
+  extensions: extensions ?? undefined,
+  ...(documentId != null && { documentId }),
+});
+
+export type Processor = typeof processRegularResult;
+
+/** The events themselves are written by their connection. */
+export const streamHead: Processor = (_, { Response }) =>
+  new Response(null, { headers: { 'Content-Type': eventStream } });
 
 export function setHead(res: ServerResponse, { status, headers }: Response): void {
   res.statusCode = status;
