@@ -55,7 +55,7 @@ export const shownNames = (
 
 type Named = Pick<FieldDefinition, 'renamed' | 'interimNames' | 'hidesKey'>;
 
-/** The first name that a field had in the API. The types of a map are called after it, so that no rename changes them. */
+/** The first name that a field had in the API. The types of a map are called after it, so no rename changes them. */
 export const firstName = (key: string, { renamed = key, interimNames = [], hidesKey }: Named): string =>
   hidesKey ? (interimNames[0] ?? renamed) : key;
 

@@ -7,7 +7,7 @@ import { LongNumber } from '../replica/values/long-number.ts';
 import { isRecord, type Members } from './check-conditions.ts';
 import type { FieldDefinition, FieldDefinitions } from './definitions.ts';
 import { laterNames, storedKey } from './names.ts';
-import { definedFields, fieldAt } from './values.ts';
+import { definedFields, fieldAt, fieldBelow } from './values.ts';
 
 /** The fields that are renamed, or have a renamed field within them, by their keys. */
 export const withRenames = memoized(
@@ -27,6 +27,13 @@ export function storedKeypath(top: FieldDefinition | undefined, path: Path): Pat
   const key = storedKey(top.fields, name);
   return [key, ...storedKeypath(fieldAt(top.fields, key), below)];
 }
+
+/** A stored keypath for errors: the typed API knows a key such as `Flight Date` only by its field's name. */
+export const namedPath = <Key extends string | number>(top: FieldDefinition | undefined, path: readonly Key[]) =>
+  path.map((key, depth) => {
+    const field = fieldBelow(top, path.slice(0, depth + 1));
+    return (field?.hidesKey && field.renamed) || key;
+  });
 
 /** All keypaths that name a field, its stored keypath first. */
 export function keypathsOf(top: FieldDefinition | undefined, path: Path): readonly Path[] {

@@ -4,6 +4,7 @@ import { invariant } from '../common/invariant.ts';
 import { emptyObject, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import type { FieldDefinition, FieldDefinitions } from './definitions.ts';
 import { type Problem, readAs } from './kinds.ts';
+import { namedPath } from './renames.ts';
 import { failureOf } from './value-checks.ts';
 import { fieldAt } from './values.ts';
 
@@ -13,7 +14,7 @@ import { fieldAt } from './values.ts';
  */
 export function checkValue(field: FieldDefinition, value: Value, argument: string): Value {
   const read = readAs(field, value, failureOf);
-  if ('problem' in read) throw refusalOf(read, argument);
+  if ('problem' in read) throw refusalOf({ ...read, at: namedPath(field, read.at) }, argument);
   return read.value;
 }
 

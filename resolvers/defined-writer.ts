@@ -13,12 +13,13 @@ import type { CollectionDefinition } from '../definitions/definitions.ts';
 import { hasExpired } from '../definitions/expiry.ts';
 import { countersBeforeUpsert } from '../definitions/former-counters.ts';
 import { type LimitedField, limitedFields, overfullField, valueGivenBy } from '../definitions/index-entries.ts';
+import { namedPath } from '../definitions/renames.ts';
 import { defaultsFor, fieldLost, memberAt } from '../definitions/required.ts';
 import { serverFieldAt } from '../definitions/server-fields.ts';
 import { membersLeftOut, withListsAsSets } from '../definitions/sets.ts';
 import { straysBeforeUpdate, straysBeforeUpsert, withStoredRemovals } from '../definitions/stray-values.ts';
 import { checkDefinedOperations, checkDefinedValue } from '../definitions/strict.ts';
-import { setPaths } from '../definitions/values.ts';
+import { rootOf, setPaths } from '../definitions/values.ts';
 import { millisecondsOf } from '../replica/crdt/clock.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
@@ -169,7 +170,8 @@ export class DefinedWriter {
     if (required === undefined) return;
     const lost = fieldLost(required, before, after);
     if (lost === undefined) return;
-    throw new BadUserInputError(argumentOf(lost), `${formatKeypath(lost)} is required: ${remedyFor(definition, lost)}`);
+    const name = formatKeypath(namedPath(rootOf(definition), lost));
+    throw new BadUserInputError(argumentOf(lost), `${name} is required: ${remedyFor(definition, lost)}`);
   }
 }
 

@@ -4,7 +4,7 @@ import { givenFields } from '../access/server-values.ts';
 import { ForbiddenError, PreconditionFailedError, TypeMismatchError } from '../common/errors.ts';
 import { isRecord } from '../definitions/check-conditions.ts';
 import { takesDigitsIn } from '../definitions/kinds.ts';
-import { hasTwoNames, withStoredKeys } from '../definitions/renames.ts';
+import { hasTwoNames, namedPath, withStoredKeys } from '../definitions/renames.ts';
 import { fieldBelow, rootOf } from '../definitions/values.ts';
 import { withFittingAsStored } from '../definitions/written-values.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
@@ -101,7 +101,8 @@ export function upsertOf(
   strategy: Upserting,
   attachments: readonly string[] = [],
 ): Write {
-  const argumentOf: ArgumentOf = (path) => `${argument}.${formatKeypath(path)}`;
+  const argumentOf: ArgumentOf = (path) =>
+    `${argument}.${formatKeypath(namedPath(rootOf(context.definitions.get(collection)), path))}`;
   new WriteSize(context, collection, isRecord(json) && json._id).add([], json, argumentOf);
   const { id, fields } = checkDefined(context, collection, json, argument);
   return (writer, newId) => {

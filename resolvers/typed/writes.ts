@@ -3,8 +3,9 @@
 import { BadUserInputError } from '../../common/errors.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { singularField, storedKey } from '../../definitions/names.ts';
+import { namedPath } from '../../definitions/renames.ts';
 import { isServerSet } from '../../definitions/server-fields.ts';
-import { fieldAt } from '../../definitions/values.ts';
+import { fieldAt, rootOf } from '../../definitions/values.ts';
 import type { UpdateOperation, WriteStrategy } from '../../replica/crdt/writes.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
 import { converted } from '../../replica/environment/turns.ts';
@@ -147,8 +148,9 @@ export function checkChanges(
   const added = Object.keys(args.add ?? {}).map((name) => storedKey(definition.fields, name));
   const argumentOf = (path: Path) => {
     const [key = ''] = path;
-    if (added.includes(key)) return `add.${formatKeypath(path)}`;
-    return Object.hasOwn(json, key) ? `set.${formatKeypath(path)}` : 'remove';
+    const named = formatKeypath(namedPath(rootOf(definition), path));
+    if (added.includes(key)) return `add.${named}`;
+    return Object.hasOwn(json, key) ? `set.${named}` : 'remove';
   };
   return updaterOf(context, definition.name, operations, attachments, argumentOf, size);
 }

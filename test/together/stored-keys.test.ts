@@ -34,7 +34,7 @@ export default t.defineCollections({
   ${was
     .map(
       (key, at) => `rows${at}: t.collection('Row${at}', {
-    text: t.string({ was: ${JSON.stringify(key)}, unique: true }),
+    text: t.string({ was: ${JSON.stringify(key)}, unique: true, required: true, maxLength: 30 }),
     team: t.reference('teams', { was: 'Team no.' }),
     size: t.map({ width: t.counter({ was: 'W (cm)' }) }, { was: 'Size.in' }),
     secret: t.string({ was: 'Top secret!', read: t.role('boss') }),
@@ -106,6 +106,31 @@ describe.each(keys.map((key, at) => [key, at] as const))('a field that is stored
   });
 });
 
+it.each([
+  ['upsertRow1(row1: { team: "ours" })', 'row1.text: text is required'],
+  ['updateRow1(id: "a", set: { text: null })', 'set.text: text is required'],
+  [`updateRow1(id: "a", set: { text: "${'x'.repeat(31)}" })`, 'set.text: '],
+])('names the field, and not its key, when it refuses %s', async (mutation, start) => {
+  const { errors } = await asAnn(`mutation { ${mutation} { __typename } }`);
+  expect(errors[0]?.message.slice(0, start.length)).toBe(start);
+});
+
+it('writes and finds by names and by keypaths without GraphQL', async () => {
+  const post = async (path: string, body: object) => {
+    const init = { method: 'POST', headers: { 'content-type': 'application/json', ...bearer(ann.token) } };
+    return (
+      await fetch(`${site.replicas[0].url}/api/v1/store/${path}`, { ...init, body: JSON.stringify(body) })
+    ).json();
+  };
+  await post('write', {
+    commands: [{ method: 'upsert', collection: 'rows1', id: 'r', value: { text: 'lime', team: 'ours' } }],
+  });
+  for (const path of ['text', '["a.b"]'])
+    expect(await post('find', { collection: 'rows1', where: { path, eq: 'lime' } })).toMatchObject({
+      documents: [{ _id: 'r', 'a.b': 'lime' }],
+    });
+});
+
 it('reads and writes such fields on a device that is offline', async () => {
   await using device = await Device.open(ann, site.replicas[1]);
   const client = await device.syncedTab({ optimistic: {}, sync: keys.map((_, at) => ({ collection: `rows${at}` })) });
@@ -151,9 +176,9 @@ it('lets `tideline check` tell a field that would be read from another key', asy
 
   const { code, stdout } = await runCommand(check, '--url', site.replicas[0].url);
 
-  expect(stdout.split('\n').filter((line) => line.includes(' is '))).toEqual([
-    '  rows0.text is stored as "Flight Date", and would be read from "text": put "Flight Date" first in its option was.',
-    '  rows1.text is stored as "a.b", and would be read from "a,b": put "a.b" first in its option was.',
+  expect(stdout.match(/\S+ is stored as .* option was/g)).toEqual([
+    'rows0.text is stored as "Flight Date", and would be read from "text": put "Flight Date" first in its option was',
+    'rows1.text is stored as "a.b", and would be read from "a,b": put "a.b" first in its option was',
   ]);
   expect(code).toBe(1);
 });
