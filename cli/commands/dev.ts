@@ -71,7 +71,7 @@ function startServer(): void {
   });
 }
 
-/** The change of the file restarts the server, as any other does. */
+/** The change of the file restarts the server, like every other change. */
 async function saved(proposal: unknown): Promise<Saved> {
   try {
     await saveProposal(proposal, definitionsFile, schema, readSchema);

@@ -29,19 +29,21 @@ const longestName = limits.collectionCharacters - 10;
 const camelCase = ([first = '', ...others]: readonly string[]): string =>
   `${first}${others.map(capitalised).join('')}`.slice(0, longestName);
 
-/** `Sales 2024.csv.gz` has the stem `Sales 2024`. */
-export const stemOf = (fileName: string): string =>
-  fileName
+/** `Sales 2024.csv.gz` becomes `Sales_2024`. A definition may need another name. */
+export function collectionNameOf(fileName: string): string {
+  const stem = fileName
     .normalize()
     .replace(/(\.\w{1,6})?(\.gz)?$/i, '')
     .slice(0, longestName);
+  return stem.replace(/[^\p{L}\p{M}\p{N}_-]+/gu, '_').replace(/^_+|_+$/g, '') || 'imported';
+}
 
 export const isDefinable = (collection: string): boolean =>
   /^(?!__)[A-Za-z_]\w*$/.test(collection) && collection.length <= limits.collectionCharacters;
 
 /** A name that a definition can have: `seattle-weather.csv` becomes `seattleWeather`, `2024 data.csv` `data2024`. */
 export function collectionFor(fileName: string): string {
-  const stem = stemOf(fileName);
+  const stem = collectionNameOf(fileName);
   if (isDefinable(stem) && !(stem in Object.prototype)) return stem;
   const words = wordsOf(stem);
   const first = words.findIndex((word) => /^[a-z]/.test(word));

@@ -154,11 +154,11 @@ it('keeps headers as text in the source', async () => {
 
 it('prints the file that the guide shows, and proposes for stored documents too', async () => {
   const page = 'docs/guide/from-a-file.md';
-  const file = await saved('Price list.csv', blockOf(page, 'csv').text);
+  const file = await saved('products.csv', blockOf(page, 'csv').text);
   await using server = await openServer();
   await runCommand(
     importCommand,
-    'priceList',
+    'products',
     await saved('more.csv', 'Net price,__proto__\n1.50,x\n2.05,\n'),
     '--url',
     server.url,
@@ -166,7 +166,7 @@ it('prints the file that the guide shows, and proposes for stored documents too'
 
   const [ofFile, ofStored] = await Promise.all([
     startCommand('infer', file).ended,
-    startCommand('infer', '--collection', 'priceList', '--url', server.url).ended,
+    startCommand('infer', '--collection', 'products', '--url', server.url).ended,
   ]);
 
   expect(ofFile.stdout.replace(`${folder.path}/`, '')).toBe(blockOf(page, 'ts', 'collections').text);

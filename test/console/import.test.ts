@@ -1,7 +1,8 @@
 /** Where the console imports a file, and how it words the readers' messages. */
 import { expect, it } from 'vitest';
 import { remedyIfAway } from '../../cli/client/server.ts';
-import { collectionNameOf, fits } from '../../console/src/transfer/fit.ts';
+import { collectionNameOf } from '../../cli/infer/names.ts';
+import { fits } from '../../console/src/transfer/fit.ts';
 import { withControls } from '../../console/src/transfer/flags.ts';
 import { mapOf } from '../cli/read-content.ts';
 

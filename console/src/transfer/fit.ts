@@ -1,13 +1,6 @@
-/** Whether a file belongs in a collection, and what a collection of its own is called. */
+/** Whether a file belongs in a collection. */
 import type { Field } from '../../../cli/client/fields.ts';
 import { definedKey } from '../../../cli/formats/csv/csv-header.ts';
-import { stemOf } from '../../../cli/infer/names.ts';
-
-/** `Sales 2024.csv.gz` becomes `Sales_2024`. A definition may need another name. */
-export const collectionNameOf = (fileName: string): string =>
-  stemOf(fileName)
-    .replace(/[^\p{L}\p{M}\p{N}_-]+/gu, '_')
-    .replace(/^_+|_+$/g, '') || 'imported';
 
 /** Unrelated tables often share so many names, such as `name` and `year`. */
 const sharedByChance = 2;

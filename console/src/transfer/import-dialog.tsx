@@ -182,6 +182,9 @@ function useProposalOf(file: File, typing: Typed, isWanted: boolean) {
   return { proposal: found instanceof Error ? undefined : found, isRead: typed === typing && found !== undefined };
 }
 
+const makesNew = 'The import makes this new collection.';
+const merges = 'A document whose _id exists already is merged into the stored one.';
+
 function Choices(props: OfferProps & { readonly offered: Target }) {
   const { file, collection: open, offered, saving, onClose, onImport } = props;
   const api = useApi({ asAdmin: true });
@@ -189,7 +192,7 @@ function Choices(props: OfferProps & { readonly offered: Target }) {
   const [chosen, setChosen] = useState<Typed>({});
   const isNew = !offered.existing.has(collection);
   const { proposal, isRead } = useProposalOf(file, chosen, isNew);
-  const idField = proposal?.idField;
+  const idField = proposal?.idField ?? (collection === offered.collection ? offered.idField : undefined);
   const typed = useMemo(() => (idField === undefined ? chosen : { '--id': idField, ...chosen }), [idField, chosen]);
   const work = useMemo(() => ({ api, file, collection, typed }), [api, file, collection, typed]);
   const preview = usePreview(work);
@@ -212,11 +215,7 @@ function Choices(props: OfferProps & { readonly offered: Target }) {
     >
       <TextInput
         label="Collection"
-        description={
-          isNew
-            ? `The import makes this new collection.${typed['--id'] ? ` The _id is taken from ${typed['--id']}.` : ''}`
-            : 'A document whose _id exists already is merged into the stored one.'
-        }
+        description={`${isNew ? makesNew : merges}${typed['--id'] ? ` The _id is taken from ${typed['--id']}.` : ''}`}
         autoFocus
         data-autofocus
         value={collection}
@@ -236,9 +235,6 @@ function Choices(props: OfferProps & { readonly offered: Target }) {
       {isEmpty && <Alert color="orange">The file has no documents.</Alert>}
       {documents && documents.length > 0 && <PreviewTable documents={documents} />}
       {report && <Findings report={report} />}
-      {proposal && collection !== '' && (
-        <ProposedDefinition collection={collection} proposal={proposal} saving={saving} />
-      )}
       <details
         className={classes.options}
         open={isOpen}
@@ -247,6 +243,9 @@ function Choices(props: OfferProps & { readonly offered: Target }) {
         <summary>How to read the file</summary>
         <FlagFields typed={typed} onChange={(name, value) => setChosen({ ...chosen, [name]: value })} />
       </details>
+      {proposal && collection !== '' && (
+        <ProposedDefinition collection={collection} proposal={proposal} saving={saving} />
+      )}
       <Group justify="flex-end" gap="xs" className={classes.footer}>
         <Text c="dimmed" mr="auto">
           {formatBytes(file.size)}

@@ -1,10 +1,11 @@
 /** Chooses the collection that an import offers for a file. */
+import type { Document } from '../../../cli/client/reading.ts';
 import { readKeys } from '../../../cli/import/read-documents.ts';
-import { collectionFor } from '../../../cli/infer/names.ts';
+import { collectionFor, collectionNameOf } from '../../../cli/infer/names.ts';
 import type { Api } from '../api/client.ts';
 import { operation } from '../api/operation.ts';
 import { fieldsOf } from './fields.ts';
-import { collectionNameOf, fits } from './fit.ts';
+import { fits } from './fit.ts';
 import { type FileImport, newReport, previewOf } from './import-file.ts';
 import { sourceOf } from './source.ts';
 
@@ -12,7 +13,7 @@ const namesQuery = operation<{ collections: readonly { name: string }[] }>(
   'query ConsoleImportNames { collections(includeEmpty: true) { name } }',
 );
 
-const sampleQuery = operation<{ documents: { nodes: readonly { value: object }[] } }, { collection: string }>(
+const sampleQuery = operation<{ documents: { nodes: readonly { value: Document }[] } }, { collection: string }>(
   'query ConsoleImportSample($collection: String!) { documents(collection: $collection, first: 20) { nodes { value } } }',
 );
 
@@ -20,6 +21,8 @@ export interface Target {
   readonly collection: string;
   /** The collections that have documents or a definition. */
   readonly existing: ReadonlySet<string>;
+  /** The key of the file from which the stored documents have their `_id`, so that a second import adds none twice. */
+  readonly idField: string | undefined;
 }
 
 /** The names may agree while the kinds do not. A question about the file is no rejection: the user can answer it. */
@@ -40,18 +43,26 @@ export async function targetOf(api: Api, file: File, open: string | undefined, s
   const existing = new Set(collections.map(({ name }) => name));
   // A new collection gets a name that a definition can have.
   const own = existing.has(collectionNameOf(file.name)) ? collectionNameOf(file.name) : collectionFor(file.name);
+  let stored: readonly Document[] = [];
+  const targetAt = (collection: string): Target => {
+    const isId = (key: string) => stored.every((one) => key in one && String(one[key]) === one._id);
+    const idField = stored.length === 0 || keys.has('_id') ? undefined : [...keys].find(isId);
+    return { collection, existing, idField };
+  };
   const takesFile = async (collection: string) => {
+    stored = [];
     if (!existing.has(collection)) return true;
     const [definition, { documents }] = await Promise.all([
       fieldsOf(api, collection, signal),
       api.request(sampleQuery, { collection }, { signal }),
     ]);
-    const storedKeys = documents.nodes.flatMap(({ value }) => Object.keys(value));
+    stored = documents.nodes.map(({ value }) => value);
+    const storedKeys = stored.flatMap((one) => Object.keys(one));
     if (!fits(keys, { definition, storedKeys }, collection.toLowerCase() === own.toLowerCase())) return false;
     return definition === undefined || !(await rejectsAll({ api, file, collection, typed: { '--to': '50' } }, signal));
   };
-  if (open !== undefined && (await takesFile(open))) return { collection: open, existing };
+  if (open !== undefined && (await takesFile(open))) return targetAt(open);
   let collection = own;
   for (let number = 2; !(await takesFile(collection)); number += 1) collection = `${own}_${number}`;
-  return { collection, existing };
+  return targetAt(collection);
 }
