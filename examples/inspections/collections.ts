@@ -136,4 +136,4 @@ export const extend: SiteOptions<Collections>['extend'] = (builder, { asAdmin, i
   }));
 };
 
-export default defineCollections(collections, { extend });
+export default defineCollections(collections, { api: { generic: false, nonNull: true }, extend });

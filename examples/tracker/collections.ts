@@ -4,4 +4,8 @@ import { accounts } from './server/accounts.ts';
 import { collections } from './server/data.ts';
 import { descriptions, mail } from './server/sinks.ts';
 
-export default defineCollections(collections, { extend: accounts, sinks: { mail, descriptions } });
+export default defineCollections(collections, {
+  api: { generic: false, nonNull: true },
+  extend: accounts,
+  sinks: { mail, descriptions },
+});

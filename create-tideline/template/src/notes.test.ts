@@ -3,7 +3,7 @@ import { createTestSite } from 'tideline/testing';
 import { expect, it } from 'vitest';
 import collections from '../collections.ts';
 
-const add = 'mutation { upsertNote(note: { _id: "milk", text: "Buy milk" }) { note { author createdAt } } }';
+const add = 'mutation { createNote(note: { _id: "milk", text: "Buy milk" }) { note { author createdAt } } }';
 const like = 'mutation { updateNote(id: "milk", increment: { likes: 1 }) { __typename } }';
 const finish = 'mutation { updateNote(id: "milk", set: { isDone: true }) { __typename } }';
 const read = '{ note(id: "milk") { likes isDone } }';
@@ -14,7 +14,7 @@ it('gives a note its author and its time', async () => {
 
   const { data } = await site.user('ann').execute(add);
 
-  expect(data).toEqual({ upsertNote: { note: { author: 'ann', createdAt: '2030-01-01T09:00:00.000Z' } } });
+  expect(data).toEqual({ createNote: { note: { author: 'ann', createdAt: '2030-01-01T09:00:00.000Z' } } });
 });
 
 it('lets only the author finish a note', async () => {

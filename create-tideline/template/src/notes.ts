@@ -25,7 +25,7 @@ export const allNotes: TypedDocumentNode<Notes, Record<string, never>> = gql`
 
 export const addNote: TypedDocumentNode<unknown, Pick<Note, 'text'>> = gql`
   mutation Add($text: String!) {
-    upsertNote(note: { text: $text }) { note { _id } }
+    createNote(note: { text: $text }) { note { _id } }
   }
 `;
 

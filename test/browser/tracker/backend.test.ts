@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { initialUpdate, toBase64 } from '../../../clients/yjs/updates.ts';
-import type { Answer, TestServer } from '../../servers/tideline.ts';
+import { type Answer, answerOf, type TestServer } from '../../servers/tideline.ts';
 import { root } from '../../tidy/source-files.ts';
 import { type Site, startSite, tracker } from './site.ts';
 
@@ -33,7 +33,11 @@ describe("The tracker's backend", () => {
 });
 
 describe("The tracker's backend on two replicas", () => {
-  type User = (query: string, variables?: object) => Promise<Answer>;
+  /** Sends an operation, or a body to the generic API without GraphQL. */
+  type User = (
+    request: string | { readonly path: string; readonly body: object },
+    variables?: object,
+  ) => Promise<Answer>;
   let site: Site;
   let ann: User;
   let bob: User;
@@ -43,9 +47,17 @@ describe("The tracker's backend on two replicas", () => {
 
   const client =
     (replica: TestServer, token?: string): User =>
-    async (query, variables) => {
+    async (request, variables) => {
       const headers = { ...(token && { authorization: `Bearer ${token}` }), ...(seen && { 'causality-token': seen }) };
-      const answer = await replica.ask(query, variables, headers);
+      const post = (path: string, body: object) =>
+        fetch(`${replica.url}/api/v1/store/${path}`, {
+          method: 'POST',
+          headers: { ...headers, 'content-type': 'application/json' },
+          body: JSON.stringify(body),
+        }).then(answerOf);
+      const answer = await (typeof request === 'string'
+        ? replica.ask(request, variables, headers)
+        : post(request.path, request.body));
       seen = answer.token ?? seen;
       return answer;
     };
@@ -160,13 +172,13 @@ describe("The tracker's backend on two replicas", () => {
   it('takes no forged author and no unknown field through the generic API', async () => {
     const issue = await found(ann);
     await addIssue(ann, issue);
-    const comment = (more: string) =>
-      ann(
-        `mutation { upsert(collection: "comments", document: { issue: "${issue}", text: "T", ${more} }) { __typename } }`,
-      );
+    const comment = (more: object) => {
+      const command = { method: 'upsert', collection: 'comments', value: { issue, text: 'T', ...more } };
+      return ann({ path: 'write', body: { commands: [command] } });
+    };
 
-    expect(await outcome(comment('junk: 1'))).toBe('BAD_USER_INPUT');
-    expect(await outcome(comment('author: "somebody"'))).toBe('done');
+    expect(await outcome(comment({ junk: 1 }))).toBe('BAD_USER_INPUT');
+    expect(await outcome(comment({ author: 'somebody' }))).toBe('done');
     const { data } = await ann(`{ issue(id: "${issue}") { comments { nodes { author { name } } } } }`);
     expect(data).toEqual({ issue: { comments: { nodes: [{ author: { name: 'ann' } }] } } });
   });
@@ -189,6 +201,6 @@ describe("The tracker's backend on two replicas", () => {
 
     const { data } = await ann('{ users(where: { email: { contains: "@" } }) { nodes { name } } }');
     expect(data).toEqual({ users: { nodes: [{ name: 'ann' }] } });
-    expect(await outcome(ann('{ documents(collection: "accounts") { nodes { value } } }'))).toBe('FORBIDDEN');
+    expect(await outcome(ann({ path: 'find', body: { collection: 'accounts' } }))).toBe('FORBIDDEN');
   });
 });

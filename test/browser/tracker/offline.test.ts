@@ -347,8 +347,7 @@ describe('A user of the tracker without a network', { timeout: 120_000 }, () => 
     await button(ann, 'Delete').click();
     await inIssue(bob, 'Rake all leaves', () => comment(bob, 'I will do it.'));
     const asBob = { authorization: `Bearer ${await bob.evaluate(`localStorage.getItem('tracker.token')`)}` };
-    const comments = () =>
-      stage.site.replicas[0].ask('{ documents(collection: "comments") { nodes { value } } }', {}, asBob);
+    const comments = () => stage.site.replicas[0].ask('{ comments { nodes { text } } }', {}, asBob);
     await expect.poll(async () => JSON.stringify((await comments()).data)).toContain('I will do it.');
 
     await bringAnnBack();
