@@ -236,6 +236,21 @@ describe('A plugin', () => {
     for (const { stop } of readers) stop();
   });
 
+  it('that falls behind gets merged events, as a slow client does', async () => {
+    const waiting: (() => void)[] = [];
+    const onNext = () => (waiting.length === 0 ? new Promise<void>((resolve) => waiting.push(resolve)) : undefined);
+    hooks.onSubscribe = () => ({ onSubscribeResult: () => ({ onNext }) });
+    const { messages, stop } = ann.overSocket({ query: subscription });
+    await soon(() => waiting).toHaveLength(1);
+    let likes = 0;
+    for (let write = 0; write < limits.queuedEvents + 5; write += 1)
+      ({ likes } = (await bob.ask(like)).data.updateTask.task);
+    waiting[0]?.();
+    await soon(() => messages.at(-1)).toMatchObject({ data: { task: { task: { likes } } } });
+    expect(messages).toHaveLength(limits.queuedEvents + 1);
+    stop();
+  });
+
   it('answers a request by itself, reads its body, or replaces the response of a subscription', async () => {
     hooks.onRequest = async ({ request, endResponse }) =>
       endResponse(new Response(Object(await request.json()).query, { status: 418 }));
