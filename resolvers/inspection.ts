@@ -162,6 +162,7 @@ export interface Inspection {
   failures(): Promise<readonly ReplicaFailures[]>;
   examples(collection: string): readonly OperationExample[];
   findings(): Promise<readonly Finding[]>;
+  documentFindings(): readonly Finding[];
   linkFindings(): Promise<readonly Finding[]>;
 }
 

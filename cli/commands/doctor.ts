@@ -32,7 +32,9 @@ export const command = new Command('doctor')
     for (const finding of await diagnose(configuration, definitions, process.env)) show(finding);
     const server = new Server({ url, bearer: adminSecretIn(process.env), patienceMilliseconds: 0 });
     for (const finding of await diagnoseServer(server)) show(finding);
-    if (configuration.hub || definitions.spokes) for (const finding of await diagnoseLinks(server)) show(finding);
+    if (definitions.api.nonNull) for (const finding of await findingsAbout('document', server)) show(finding);
+    if (configuration.hub || definitions.spokes)
+      for (const finding of await findingsAbout('link', server)) show(finding);
     console.log(faults === 0 ? 'No faults' : counted(faults, 'fault'));
     process.exitCode = faults === 0 ? 0 : 1;
   });
@@ -66,18 +68,16 @@ async function problemAt(server: Server): Promise<string | undefined> {
   return typeof problem === 'string' ? problem : undefined;
 }
 
-const linksQuery = '{ replica { inspection { linkFindings { kind text } } } }';
-
 const isFinding = (one: unknown): one is Finding =>
   isRecord(one) && Object.hasOwn(signs, String(one.kind)) && typeof one.text === 'string';
 
-/** Only the server knows how its links are. */
-async function diagnoseLinks(server: Server): Promise<readonly Finding[]> {
+/** Only the server knows how its documents and its links are. */
+async function findingsAbout(subject: 'document' | 'link', server: Server): Promise<readonly Finding[]> {
   try {
-    const { replica } = await server.ask(linksQuery, {});
-    const found = isRecord(replica) && isRecord(replica.inspection) ? replica.inspection.linkFindings : undefined;
+    const { replica } = await server.ask(`{ replica { inspection { found: ${subject}Findings { kind text } } } }`, {});
+    const found = isRecord(replica) && isRecord(replica.inspection) ? replica.inspection.found : undefined;
     return Array.isArray(found) ? found.filter(isFinding) : [];
   } catch (error) {
-    return [advice(`The links of the site were not examined: ${messageOf(error)}`)];
+    return [advice(`The ${subject}s of the site were not examined: ${messageOf(error)}`)];
   }
 }

@@ -87,6 +87,11 @@ export function addInspection(builder: Builder): void {
         description: 'What `tideline doctor` finds at this replica. Each request connects to Redis anew.',
         resolve: (inspection) => inspection.findings(),
       }),
+      documentFindings: t.field({
+        type: [finding],
+        description: 'Those of the findings that are about stored documents.',
+        resolve: (inspection) => inspection.documentFindings(),
+      }),
       linkFindings: t.field({
         type: [finding],
         description: 'Those of the findings that are about the hub or the spokes of this site.',

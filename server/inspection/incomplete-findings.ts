@@ -1,24 +1,48 @@
 /** D12. Tells the operator of the documents that typed reads leave out. */
 import { limits } from '../../common/limits.ts';
-import type { Definitions } from '../../definitions/definitions.ts';
+import type { Logger } from '../../common/logger.ts';
+import type { CollectionDefinition, Definitions } from '../../definitions/definitions.ts';
 import { completeFilter } from '../../definitions/non-null.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Finding } from '../../resolvers/inspection.ts';
 import { counted, fault } from './findings.ts';
 
-export function incompleteFindings(replica: Replica, { collections, api }: Definitions): readonly Finding[] {
-  if (!api.nonNull || !replica.status.ready) return [];
-  using view = replica.read();
-  return collections.flatMap((definition) => {
+export class IncompleteDocuments {
+  readonly #replica: Replica;
+  readonly #logger: Logger;
+  readonly #collections: readonly CollectionDefinition[];
+  readonly #unlogged: Set<CollectionDefinition>;
+
+  constructor(replica: Replica, { collections }: Definitions, logger: Logger) {
+    this.#replica = replica;
+    this.#logger = logger;
+    this.#collections = collections.filter(completeFilter);
+    this.#unlogged = new Set(this.#collections);
+  }
+
+  findings(): readonly Finding[] {
+    return this.#collections.flatMap((definition) => this.#problemOf(definition) ?? []).map(fault);
+  }
+
+  /** Call it each second. A developer who has just made a field required learns here where the documents went. */
+  warnOnce(): void {
+    for (const definition of this.#unlogged) {
+      const problem = this.#problemOf(definition);
+      if (problem === undefined) continue;
+      this.#unlogged.delete(definition);
+      this.#logger.warn({ collection: definition.name }, problem);
+    }
+  }
+
+  #problemOf(definition: CollectionDefinition): string | undefined {
     const complete = completeFilter(definition);
-    const index = complete && view.index(definition.name, complete.index);
-    if (index === undefined || index.length === 0) return [];
-    const ids = Array.from(index.ids(0, Math.min(index.length, limits.inspection.incompleteIds)), (id) =>
-      JSON.stringify(id),
-    );
+    if (complete === undefined || !this.#replica.status.ready) return undefined;
+    using view = this.#replica.read();
+    const index = view.index(definition.name, complete.index);
+    if (index === undefined || index.length === 0) return undefined;
+    const named = Math.min(index.length, limits.inspection.incompleteIds);
+    const ids = Array.from(index.ids(0, named), (id) => JSON.stringify(id)).join(', ');
     const problem = `Typed reads leave out ${counted(index.length, 'document')} of ${definition.name} without a required value`;
-    return [
-      fault(`${problem}: complete or remove ${ids.join(', ')}${index.length > ids.length ? ' and the others' : ''}`),
-    ];
-  });
+    return `${problem}: complete or remove ${ids}${index.length > named ? ' and the others' : ''}`;
+  }
 }

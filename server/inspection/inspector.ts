@@ -21,7 +21,7 @@ import type { Sinks } from '../sinks/sinks.ts';
 import { Activity } from './activity.ts';
 import type { Deprecations } from './deprecations.ts';
 import { diagnose, type Examined, judgeReplica } from './diagnosis.ts';
-import { incompleteFindings } from './incomplete-findings.ts';
+import { IncompleteDocuments } from './incomplete-findings.ts';
 import { judgeDuplicates, judgeLinks } from './link-findings.ts';
 import { openSubscriptions } from './open-subscriptions.ts';
 import { release } from './release.ts';
@@ -47,6 +47,7 @@ export class Inspector implements Inspection, Disposable {
   readonly #options: InspectorOptions;
   readonly #activity: Activity;
   readonly #failures: SiteFailures;
+  readonly #incomplete: IncompleteDocuments;
   /** Those who ask meanwhile share it, and its connection to Redis. */
   #diagnosis: Promise<readonly Finding[]> | undefined;
 
@@ -59,7 +60,11 @@ export class Inspector implements Inspection, Disposable {
     this.#options = options;
     this.#activity = new Activity({ timers, elapsed, totals });
     this.#failures = new SiteFailures(options);
-    this.#activity.watch(() => this.#failures.answer());
+    this.#incomplete = new IncompleteDocuments(replica, options.definitions, options.logger);
+    this.#activity.watch(() => {
+      this.#failures.answer();
+      this.#incomplete.warnOnce();
+    });
   }
 
   /** Call it for each query and mutation. */
@@ -178,9 +183,13 @@ export class Inspector implements Inspection, Disposable {
     return [
       ...found,
       ...judgeReplica({ ...status, peers, problem: this.problem }, timers.now()),
-      ...incompleteFindings(replica, definitions),
+      ...this.documentFindings(),
       ...(await this.linkFindings()),
     ];
+  }
+
+  documentFindings(): readonly Finding[] {
+    return this.#incomplete.findings();
   }
 
   async linkFindings(): Promise<readonly Finding[]> {

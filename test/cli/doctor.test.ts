@@ -12,6 +12,7 @@ import { readConfiguration } from '../../server/config/configuration.ts';
 import { signSpokeToken } from '../../server/identity/spoke-tokens.ts';
 import { diagnose, judgeInfo, judgeSettings } from '../../server/inspection/diagnosis.ts';
 import { judgeRoom } from '../../server/inspection/snapshot-findings.ts';
+import { quiet, temporaryFolder } from '../replica/replicas.ts';
 import { adminSecret } from '../server/identity/tokens.ts';
 import { closed, replicaAt, soon } from '../server/sites/watched.ts';
 import { startChild } from '../servers/child.ts';
@@ -28,6 +29,26 @@ async function runDoctor(settings: Environment, url: string) {
   await new Promise((ended) => child.process.once('close', ended));
   return { code: child.process.exitCode, output: child.lastWords };
 }
+
+it('D12: the log and doctor name the documents that a new required field hides', async () => {
+  await using folder = await temporaryFolder();
+  const settings = { COLLECTIONS: join(folder.path, 'collections.ts'), DATA_DIR: join(folder.path, 'data') };
+  {
+    await using before = await openServer({ DATA_DIR: settings.DATA_DIR });
+    await before.run('mutation { upsert(collection: "jobs", document: { _id: "old" }) { __typename } }');
+  }
+  const jobs = "t.collection('Job', { title: t.string({ required: true }) })";
+  const source = `import * as t from 'tideline'; export default t.defineCollections({ jobs: ${jobs} }, { api: { nonNull: true } });`;
+  await writeFile(settings.COLLECTIONS, source);
+  const warnings: unknown[] = [];
+  await using server = await openServer(settings, {
+    logger: { ...quiet, warn: (_, text) => void warnings.push(text) },
+  });
+  const problem = 'Typed reads leave out 1 document of jobs without a required value: complete or remove "old"';
+
+  await expect.poll(() => warnings).toContain(problem);
+  expect(await runDoctor(settings, server.url)).toEqual({ code: 1, output: expect.stringContaining(`✗ ${problem}`) });
+});
 
 it('Doctor finds nothing wrong with a healthy site', async () => {
   await using redis = await startRedis();
