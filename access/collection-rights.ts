@@ -166,8 +166,7 @@ export class CollectionRights {
     const paths = fields.length === 0 ? [] : written();
     return fields.flatMap((field) => {
       const path = paths.find((one) => overlaps(one, field.path));
-      // `checkOperations` and `checkFields` answer for a field that is hidden everywhere.
-      return path === undefined || (field.right === 'read' && this.hidden.includes(field.path)) ? [] : { field, path };
+      return path === undefined ? [] : { field, path };
     });
   }
 
