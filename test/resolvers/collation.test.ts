@@ -18,10 +18,10 @@ const access = { read: ofMyClub, create: ofMyClub, update: ofMyClub, remove: ofM
 const people = (type: string, indexed: boolean) =>
   t.collection(
     type,
-    {
-      club: t.reference('clubs'),
-      ...Object.fromEntries(names.map((name) => [name, t.string({ collation: collations[name], index: indexed })])),
-    },
+    Object.fromEntries<t.FieldDefinition>([
+      ['club', t.reference('clubs')],
+      ...names.map((name) => [name, t.string({ collation: collations[name], index: indexed })] as const),
+    ]),
     { access, indexes: indexed ? names.map((name) => ['club', name]) : [] },
   );
 const collections = t.defineCollections({

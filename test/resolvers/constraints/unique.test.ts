@@ -111,7 +111,9 @@ it('C20: counts a value that has lost against a concurrent null', () => {
   };
   const document = storedDocument('users', 'a', assign(assign(undefined, 'a@x.io', 1), null, 2));
   expect(document && documentValue(document.state)).toEqual({ email: null });
-  expect(heldValues([{ path: ['email'], kind: 'string', name: 'email' }], document)).toEqual(['a@x.io']);
+  expect(
+    heldValues([{ path: ['email'], field: { kind: 'string' } as const, form: undefined, name: 'email' }], document),
+  ).toEqual(['a@x.io']);
 });
 
 it('finds a document by a unique field in an index', async () => {
