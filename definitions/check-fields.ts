@@ -132,8 +132,7 @@ export function checkFieldsOf(source: unknown, place: Place): FieldDefinitions |
     else if (taken !== undefined)
       place.fault(path, `its former name, ${taken}, is that of another field: rename one of them`);
     else {
-      // graphql-js would find an inherited `constructor` in each variable of an input type that has such a field.
-      const hidesKey = problemOfName(key, place) !== undefined || key in Object.prototype;
+      const hidesKey = problemOfName(key, place) !== undefined;
       const more = { ...(interimNames.length > 0 && { interimNames }), ...(hidesKey && { hidesKey }) };
       fields[key] = { ...field, renamed: name, ...more };
     }

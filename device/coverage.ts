@@ -14,6 +14,7 @@ import type { PageRequest } from '../replica/query/pages/page-request.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { Value } from '../replica/values/value.ts';
 import { decodeGlobalId } from '../resolvers/global-ids.ts';
+import { withOwnMembers } from '../resolvers/inherited-names.ts';
 import { isTypedInput, typedFilter, typedOrder } from '../resolvers/typed/filters.ts';
 import type { Api } from './api.ts';
 import type { LoadedScope } from './engine-types.ts';
@@ -120,7 +121,7 @@ export class Coverage {
     const filters = entryOf(this.#filters, collection, () => []);
     const definition = definitions.get(collection);
     const type = schema.getType(`${definition?.type}Filter`);
-    const input = isInputType(type) && coerceInputValue(where ?? {}, type);
+    const input = isInputType(type) && coerceInputValue(withOwnMembers(where ?? {}, schema), type);
     if (definition === undefined || !isTypedInput(input)) return;
     const join = (path: Path, target?: ReadFrom): Filter => {
       const test: Filter = { kind: 'passes', path, test: () => false };

@@ -20,6 +20,7 @@ import {
   typeFromAST,
 } from 'graphql';
 import { canDivide } from '../replica/query/text/words.ts';
+import { withOwnMembers } from '../resolvers/inherited-names.ts';
 import { type Info, isSkipped } from '../resolvers/selection.ts';
 import { type Resolver, resolvers } from './bindings.ts';
 import type { LocalRequest, Variables } from './engine-types.ts';
@@ -68,7 +69,7 @@ export function planOf(
   const { variableDefinitions = [] } = operation;
   for (const { type, variable } of variableDefinitions)
     if (!typeFromAST(schema, type)) throw needsServer(`the type of $${variable.name.value}`);
-  const values = getVariableValues(schema, variableDefinitions, variables);
+  const values = getVariableValues(schema, variableDefinitions, withOwnMembers(variables, schema));
   if (values.errors) return { errors: values.errors.map((error) => plainError(error)) };
   const fragments = document.definitions.flatMap((one) =>
     one.kind === Kind.FRAGMENT_DEFINITION ? [[one.name.value, one] as const] : [],

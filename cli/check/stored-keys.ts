@@ -8,8 +8,7 @@ import { shown } from '../client/notation.ts';
 import type { Change } from './definition-changes.ts';
 
 export function movedKeys(plural: string, before: ShownFields, after: FieldDefinitions, above = ''): readonly Change[] {
-  const isInSchema = (key: string) =>
-    isGraphqlName(key) && !(key in Object.prototype) && !(above === '' && reservedFields.has(key));
+  const isInSchema = (key: string) => isGraphqlName(key) && !(above === '' && reservedFields.has(key));
   return Object.entries(before).flatMap(([was, { renamed: name = was, fields }]): readonly Change[] => {
     const key = storedKey(after, name);
     const [field, is] = [`${above}${name}`, fieldAt(after, key)];

@@ -10,14 +10,22 @@ import {
   typeFromAST,
 } from 'graphql';
 import { hasLongNumber, LongNumber, withDoubles } from '../../replica/values/long-number.ts';
+import { withOwnMembers } from '../../resolvers/inherited-names.ts';
 import type { OperationRequest } from './request.ts';
 import { withUnconvertedVariables } from './unconverted.ts';
 
-export const withExactVariables = (
+export function withExactVariables(
   request: OperationRequest,
   operation: OperationDefinitionNode,
   schema: GraphQLSchema,
-): OperationRequest => withUnconvertedVariables(withLongNumbers(request, operation, schema), operation, schema);
+): OperationRequest {
+  const own = (given: OperationRequest): OperationRequest => {
+    const variables = withOwnMembers(given.variables, schema);
+    return variables === given.variables ? given : { ...given, variables };
+  };
+  // The conversion tries the variables on their types, and makes new objects.
+  return own(withUnconvertedVariables(own(withLongNumbers(request, operation, schema)), operation, schema));
+}
 
 function withLongNumbers(
   request: OperationRequest,
