@@ -11,13 +11,12 @@ import { withCollection } from './insertion.ts';
 import { definitionsSource } from './source.ts';
 import { enumerationValue, type ProposedField, plainKinds } from './survey.ts';
 
-const required = z.boolean();
 const fields = z.array(z.tuple([z.string(), z.lazy(() => field)])).max(limits.infer.fields);
 const field: z.ZodType<ProposedField> = z.discriminatedUnion('kind', [
-  z.object({ kind: z.enum(plainKinds), required }),
-  z.object({ kind: z.literal('enumeration'), required, values: z.array(z.string().regex(enumerationValue)) }),
-  z.object({ kind: z.literal('list'), required, of: z.lazy(() => field) }),
-  z.object({ kind: z.literal('map'), required, fields }),
+  z.object({ kind: z.enum(plainKinds) }),
+  z.object({ kind: z.literal('enumeration'), values: z.array(z.string().regex(enumerationValue)) }),
+  z.object({ kind: z.literal('list'), of: z.lazy(() => field) }),
+  z.object({ kind: z.literal('map'), fields }),
 ]);
 const proposal = z.object({ collection: z.string(), fields });
 

@@ -104,7 +104,6 @@ class Writer {
         ...(name === key ? [] : [`was: ${literal(key)}`]),
         // The schema shows no such key, and the name does not tell it.
         ...(/^field\d+$/.test(name) && name !== key ? [`description: ${literal(key)}`] : []),
-        ...(field.required ? ['required: true'] : []),
       ];
       // The types of a map are called after its key if that can be a name.
       const stems = [name, key].map((each) => nestedType(type, each));
@@ -156,14 +155,11 @@ export const importSource = (helpers: readonly string[]): string =>
 export function definitionsSource(collection: string, fields: ProposedFields, comment: readonly string[] = []): string {
   const helpers = new Set(['defineCollections']);
   const helper = (name: string) => helpers.add(name) && name;
-  const member = collectionSource(collection, fields, { taken: [], helper }, '    ');
+  const member = collectionSource(collection, fields, { taken: [], helper }, '  ');
   return `${comment.map((line) => `// ${printable(line)}\n`).join('')}${importSource([...helpers].sort())}
 
-export default defineCollections(
-  {
-    ${member},
-  },
-  { api: { generic: false, nonNull: true } },
-);
+export default defineCollections({
+  ${member},
+});
 `;
 }

@@ -21,12 +21,12 @@ export const plainKinds = [
 /** By the keys under which documents store them. A list keeps their order, and takes any key. */
 export type ProposedFields = readonly (readonly [key: string, field: ProposedField])[];
 
-export type ProposedField = { readonly required: boolean } & (
+/** None is required: that no row of one file lacks a value says little about later writes. */
+export type ProposedField =
   | { readonly kind: (typeof plainKinds)[number] }
   | { readonly kind: 'enumeration'; readonly values: readonly string[] }
   | { readonly kind: 'list'; readonly of: ProposedField }
-  | { readonly kind: 'map'; readonly fields: ProposedFields }
-);
+  | { readonly kind: 'map'; readonly fields: ProposedFields };
 
 export interface Proposal {
   readonly fields: ProposedFields;
@@ -144,30 +144,26 @@ class Shape {
     }
   }
 
-  /** @param isInList a field there cannot be required */
-  fields(isInList: boolean): ProposedFields {
-    return [...this.members].map(([key, member]) => [
-      key,
-      member.#field(!isInList && this.count > 0 && member.count === this.count, isInList),
-    ]);
+  fields(): ProposedFields {
+    return [...this.members].map(([key, member]) => [key, member.#field()]);
   }
 
-  #field(required: boolean, isInList: boolean): ProposedField {
+  #field(): ProposedField {
     const [kind = 'json'] = this.#kinds ?? [this.members.size > 0 ? 'map' : this.isCell ? 'string' : 'json'];
     switch (kind) {
       case 'enumeration': {
         const { size } = this.#texts;
         const isChoice = size > 1 && this.count >= size * limits.infer.enumerationRepeats;
-        return isChoice ? { kind, values: [...this.#texts].sort(), required } : { kind: 'string', required };
+        return isChoice ? { kind, values: [...this.#texts].sort() } : { kind: 'string' };
       }
       case 'digits':
-        return { kind: this.#hasLongFraction ? 'decimal' : 'string', required };
+        return { kind: this.#hasLongFraction ? 'decimal' : 'string' };
       case 'list':
-        return { kind, of: (this.#items ?? new Shape(this.#room)).#field(false, true), required };
+        return { kind, of: (this.#items ?? new Shape(this.#room)).#field() };
       case 'map':
-        return this.members.size > 0 ? { kind, fields: this.fields(isInList), required } : { kind: 'json', required };
+        return this.members.size > 0 ? { kind, fields: this.fields() } : { kind: 'json' };
       default:
-        return { kind, required };
+        return { kind };
     }
   }
 }
@@ -235,7 +231,7 @@ export class Survey {
 
   /** @throws {Error} there is no field */
   proposal(): Proposal {
-    const fields = this.#root.fields(false);
+    const fields = this.#root.fields();
     if (fields.length === 0) throw new Error('there is no document with a field, so there is nothing to define');
     return { fields, idField: this.#ids?.find(({ isLikely }) => isLikely)?.key };
   }

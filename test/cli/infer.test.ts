@@ -38,7 +38,7 @@ async function proposed(content: string, text?: readonly string[]) {
 const columnOf = (name: string, cells: readonly string[]) =>
   `${name},n\n${cells.map((cell) => `${cell},1\n`).join('')}`;
 const times = (count: number, make: (at: number) => string) => Array.from({ length: count }, (_, at) => make(at));
-const text = { kind: 'string', required: false } as const;
+const text = { kind: 'string' } as const;
 
 describe('the kind of a column', () => {
   it.each([
@@ -60,15 +60,15 @@ describe('the kind of a column', () => {
     ['string', times(8, (at) => (at % 2 ? 'in review' : 'DONE'))],
     ['string', [...times(3_000, String), 'x']],
   ])('is %s (%#)', async (kind, cells) => {
-    expect((await proposed(columnOf('a', cells))).fields[0]).toMatchObject(['a', { kind, required: true }]);
+    expect((await proposed(columnOf('a', cells))).fields[0]).toMatchObject(['a', { kind }]);
   });
 
-  it('is not required if a cell is empty or says so, and --text keeps what it says', async () => {
+  it('keeps its kind if a cell is empty or says so, and --text keeps what it says', async () => {
     const { fields, warnings } = await proposed('a,b,c\n1,n/a,\n,2,\n');
-    const int = { kind: 'int', required: false };
+    const int = { kind: 'int' };
     expect(Object.fromEntries(fields)).toEqual({ a: int, b: int, c: text });
     expect(warnings).toEqual([expect.stringContaining('"n/a" among numbers is read as null')]);
-    expect((await proposed('a,b\n1,n/a\n2,2\n', ['b'])).fields[1]).toEqual(['b', { kind: 'string', required: true }]);
+    expect((await proposed('a,b\n1,n/a\n2,2\n', ['b'])).fields[1]).toEqual(['b', { kind: 'string' }]);
   });
 
   it('is json for mixed values, and for an object whose keys are data', async () => {
@@ -170,6 +170,6 @@ it('prints the file that the guide shows, and proposes for stored documents too'
   ]);
 
   expect(ofFile.stdout.replace(`${folder.path}/`, '')).toBe(blockOf(page, 'ts', 'collections').text);
-  expect(ofStored.stdout).toContain("netPrice: float({ was: 'Net price', required: true }),");
+  expect(ofStored.stdout).toContain("netPrice: float({ was: 'Net price' }),");
   expect(ofStored.stdout).toContain("proto: string({ was: '_proto_' }),");
 });

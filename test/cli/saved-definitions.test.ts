@@ -19,8 +19,8 @@ beforeAll(async () => {
 afterAll(() => folder[Symbol.asyncDispose]());
 
 const fields: ProposedFields = [
-  ['Flight Date', { kind: 'date', required: true }],
-  ['to', { kind: 'string', required: false }],
+  ['Flight Date', { kind: 'date' }],
+  ['to', { kind: 'string' }],
 ];
 const flights = { collection: 'flights', fields, taken: [] };
 
@@ -72,7 +72,7 @@ describe('a collection is added to a file', () => {
     ).toBe(
       file(
         '  date,\n  defineCollections,\n  int,\n  string,\n',
-        "\n  flights: collection('FlightRow', {\n    flightDate: date({ was: 'Flight Date', required: true }),\n    to: string(),\n  }),\n",
+        "\n  flights: collection('FlightRow', {\n    flightDate: date({ was: 'Flight Date' }),\n    to: string(),\n  }),\n",
       ),
     );
   });
@@ -119,7 +119,7 @@ export default t.defineCollections({ ...more, notes: t.collection('Note', { n: t
     [flights, { ...admin, origin: 'https://app.example' }, /^403 /],
     [flights, { ...admin, origin: 'http://127.0.0.1:1', 'sec-fetch-site': 'same-site' }, /^403 /],
     [flights, { ...admin, 'content-type': 'text/plain' }, /^403 /],
-    [{ collection: 'a', fields: [['x', { kind: 'process.exit', required: true }]] }, admin, /^400 .*no proposal/],
+    [{ collection: 'a', fields: [['x', { kind: 'process.exit' }]] }, admin, /^400 .*no proposal/],
     [{ fields, collection: 'a: process.exit(), b' }, admin, /^400 .*cannot be defined/],
     [{ fields, collection: 'spread' }, admin, /^400 .*has a definition already/],
     [{ fields, collection: 'note' }, admin, /^400 .*would not load, so it stays as it is/],

@@ -145,7 +145,10 @@ it('The code for tideline/client runs, for a user', async () => {
     createClient({ ...options, webSocketImpl: WebSocket });
 
   for (const collection of ['teams', 'strikes', 'hits', undefinedName]) {
-    const setup = clientSetup({ url, needsToken: true }, collection in collections ? collection : undefined).replace(/^import.*/, '');
+    const setup = clientSetup({ url, needsToken: true }, collection in collections ? collection : undefined).replace(
+      /^import.*/,
+      '',
+    );
     const client = new Function('createClient', 'memoryStorage', 'token', `${setup} return client;`)(
       inNode,
       memoryStorage,

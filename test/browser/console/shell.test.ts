@@ -251,7 +251,7 @@ describe('import and export', () => {
     await server.ask('mutation { upsert(collection: "harvests", document: { crop: "Rye" }) { __typename } }');
     await page.getByRole('grid').getByText('Rye').waitFor();
     await button(page, 'Define').click();
-    await page.getByText('crop: string({ required: true }),').waitFor();
+    await page.getByText('crop: string(),').waitFor();
     expect(await page.getByRole('dialog').textContent()).toMatch(/copy it into collections.ts.*tons: float\(\),/s);
     expect(await button(page, 'Save definition').count()).toBe(0);
     expect(await faultsOf(page, 'stored-definition')).toEqual([]);
