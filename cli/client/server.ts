@@ -125,7 +125,7 @@ export class Server {
   }
 
   async #askOnce(query: string, variables: string, given: object): Promise<Record<string, unknown>> {
-    const extensions = JSON.stringify({ causality: { token: this.#token }, asAdmin: true, ...given });
+    const extensions = JSON.stringify({ causality: { token: this.#token }, asAdmin: true, generic: true, ...given });
     const json = `{"query":${JSON.stringify(query)},"variables":${variables},"extensions":${extensions}}`;
     const { status, body } = await this.#post(json);
     if (!isRecord(body) || !('data' in body || 'errors' in body)) {

@@ -1,5 +1,6 @@
 /** `tideline watch`: shows a live query as a table. docs/guide/command-line.md, section "Watch". */
 import { Command } from 'commander';
+import type { FormattedExecutionResult } from 'graphql';
 import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
 import { limits } from '../../common/limits.ts';
@@ -84,12 +85,10 @@ async function watch(collection: string, { where, order = '_id', descending, fir
   const events = client.iterate<LiveEvent>({
     query: liveQuery,
     variables: { collection, where, orderBy, first },
-    extensions: { asAdmin: true },
+    extensions: { asAdmin: true, generic: true },
   });
   stopped.addEventListener('abort', () => void events.return?.());
-  for await (const { data, errors } of events) {
-    if (errors !== undefined) throw new Error(errors.map(({ message }) => message).join('\n'));
-    if (data == null) continue;
+  for await (const data of dataOf(events)) {
     const lines = [...linesOf(data), `${count(data.documents.nodes.length)} documents of ${collection}; Ctrl-C ends`];
     // On a terminal, the table replaces the former one.
     if (process.stdout.isTTY && drawnLines > 0) process.stdout.write(`\u001b[${drawnLines}A\u001b[0J`);
@@ -97,6 +96,18 @@ async function watch(collection: string, { where, order = '_id', descending, fir
     drawnLines = lines.length;
   }
   await client.dispose();
+}
+
+/** graphql-ws throws the errors of a refused subscription as a list. */
+async function* dataOf(events: AsyncIterable<FormattedExecutionResult<LiveEvent, unknown>>): AsyncIterable<LiveEvent> {
+  try {
+    for await (const { data, errors } of events) {
+      if (errors !== undefined) throw errors;
+      if (data != null) yield data;
+    }
+  } catch (thrown) {
+    throw Array.isArray(thrown) ? new Error(thrown.map(({ message }) => message).join('\n')) : thrown;
+  }
 }
 
 function linesOf({ documents: { initial, nodes, inserted, updated, moved } }: LiveEvent): readonly string[] {

@@ -24,6 +24,15 @@ describe('tideline watch', () => {
     terminal.press('Ctrl-C');
     expect(await terminal.ended).toBe(0);
   });
+
+  it('says why the server refuses its filter', async () => {
+    await using server = await openServer();
+    const command = `node scripts/cli.js watch notes --where '{"nothing":1}' --url ${server.url}`;
+    await using terminal = openTerminal(command, { cwd: root, env: { NO_COLOR: '1' } });
+
+    await terminal.said(/"nothing" is not defined/);
+    expect(await terminal.ended).toBe(1);
+  });
 });
 
 describe('the table', () => {

@@ -4,6 +4,7 @@ import { buildClientSchema, type GraphQLSchema, getIntrospectionQuery, printSche
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
+import { Server } from '../../../cli/client/server.ts';
 import { collectionDocuments } from '../../../clients/connection/documents.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import * as t from '../../../definitions/language.ts';
@@ -152,6 +153,12 @@ describe('a server with tokens', () => {
     expect((await server.ask(mixed, {}, ann)).data).toEqual({ __type: null, node: null, job: { title: 'A' } });
     expect(await post(server, { query: '{ replicas { id } }' }, ann)).not.toContain('Did you mean');
     expect(await post(server, { query: '{ replicas { id } }' }, admin)).toContain('Did you mean');
+  });
+
+  it("D11: serves the commands with a user's token", async () => {
+    const asAnn = new Server({ url: `${server.url}/graphql`, bearer: await tokenOf({ sub: 'ann' }) });
+
+    expect(await asAnn.ask(generic, {})).toEqual({ documents: { totalCount: 1 } });
   });
 
   it('D11: serves the adapters, also those of the second release, and the API without GraphQL', async () => {
