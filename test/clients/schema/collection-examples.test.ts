@@ -3,11 +3,11 @@ import { exec } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
-import { createClient, memoryStorage } from '../../clients/client/client.ts';
-import { clientCall, clientSetup, curlCall, type Endpoint, type Example } from '../../console/src/examples/calls.ts';
-import * as t from '../../definitions/language.ts';
-import { adminSecret, tokenOf } from './identity/tokens.ts';
-import { admin, openSite } from './sinks/site.ts';
+import { createClient, memoryStorage } from '../../../clients/client/client.ts';
+import { clientCall, clientSetup, curlCall, type Endpoint, type Example } from '../../../console/src/examples/calls.ts';
+import * as t from '../../../definitions/language.ts';
+import { adminSecret, tokenOf } from '../../server/identity/tokens.ts';
+import { admin, openSite } from '../../server/sinks/site.ts';
 
 const required = true;
 const access = { read: t.signedIn, create: t.signedIn, update: t.signedIn, remove: t.signedIn };

@@ -1,12 +1,12 @@
 /** Texts in the order of a language: in pages, filters, groups, indexes and live queries, and on a device. */
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { createTestSite, type TestSite, type TestUser } from '../../clients/testing/testing.ts';
-import { checkDefinitions } from '../../definitions/check.ts';
-import * as t from '../../definitions/language.ts';
-import { IndexShape } from '../../replica/query/indexes/index-shape.ts';
-import { openApi } from '../schema/api.ts';
-import { scaled, seed } from '../seed.ts';
+import { createTestSite, type TestSite, type TestUser } from '../../../clients/testing/testing.ts';
+import { checkDefinitions } from '../../../definitions/check.ts';
+import * as t from '../../../definitions/language.ts';
+import { IndexShape } from '../../../replica/query/indexes/index-shape.ts';
+import { openApi } from '../../schema/api.ts';
+import { scaled, seed } from '../../seed.ts';
 
 const collations = { root: 'und', sv: 'sv', cs: 'cs', phonebook: 'de-u-co-phonebk', numeric: 'und-u-kn', zh: 'zh' };
 type Name = keyof typeof collations;

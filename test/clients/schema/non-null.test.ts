@@ -8,9 +8,9 @@ import * as t from '../../../definitions/language.ts';
 import { buildSchema } from '../../../schema/schema.ts';
 import { operator } from '../../access/rights.ts';
 import { ann, openSite } from '../../device/device.ts';
+import { idsAt } from '../../schema/api.ts';
+import collections, { api, collectionsWith, extend } from '../../schema/app/crew.ts';
 import { TestReader } from '../../server/subscriptions/test-reader.ts';
-import { idsAt } from '../api.ts';
-import collections, { api, collectionsWith, extend } from './crew.ts';
 
 it('D12: required fields are non-null, unless a rule, a missing target or a device can leave them empty', () => {
   const schema = buildSchema(checkDefinitions(collections));
