@@ -89,6 +89,8 @@ export interface Trial {
   /** W9. That of a queued operation whose value it replaces: what has arrived beneath that value was never shown. */
   readonly basedOn?: string;
   readonly matched?: Matched | undefined;
+  /** V24. The documents that it creates under a chosen id, each as its collection and id. */
+  readonly creates?: readonly string[] | undefined;
 }
 
 /** Implemented by `new Engine(manifest, optimistic)` in engine.ts. No method throws. */
@@ -100,6 +102,8 @@ export interface LocalEngine {
   attempt(operation: QueuedOperation): Trial;
   /** Of an operation on top of what is shown. @returns undefined if the device cannot tell */
   footprintOf(operation: QueuedOperation): Footprint | undefined;
+  /** V24. The documents that an operation writes, and those that they then refer to, as far as the device can tell. */
+  namedBy(operation: QueuedOperation): readonly string[];
   /** For a query or subscription. Calls the listener at once, and then with each other answer. @returns its end */
   watch(request: LocalRequest, listener: (answer: LocalAnswer) => void): () => void;
 }

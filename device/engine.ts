@@ -15,7 +15,7 @@ import type {
   QueuedOperation,
   Trial,
 } from './engine-types.ts';
-import { footprintOf } from './footprint.ts';
+import { footprintOf, namedIn } from './footprint.ts';
 import { ByDocument } from './keyed.ts';
 import type { Version } from './layer.ts';
 import { type OptimisticFunctions as Functions, MutationRun } from './mutation.ts';
@@ -86,8 +86,13 @@ export class Engine implements LocalEngine {
   footprintOf(operation: QueuedOperation): Footprint | undefined {
     const run = this.#runOf(operation, this.#store);
     if (!(run instanceof MutationRun)) return undefined;
-    const writes = run.touched();
-    return writes && footprintOf(this.#ground, writes, run.isCustom);
+    const { writes, isWhole } = run.touched();
+    return isWhole ? footprintOf(this.#ground, writes, run.isCustom) : undefined;
+  }
+
+  namedBy(operation: QueuedOperation): readonly string[] {
+    const run = this.#runOf(operation, this.#store);
+    return run instanceof MutationRun ? namedIn(this.#ground, run.touched().writes) : [];
   }
 
   watch(request: LocalRequest, listener: Listener): () => void {

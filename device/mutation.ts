@@ -13,6 +13,7 @@ import { writerIn } from '../resolvers/typed/resolver-writer.ts';
 import type { Payload } from './bindings.ts';
 import type { QueuedOperation, Trial, Variables } from './engine-types.ts';
 import { Execution, errorAt, isRefusal } from './execution.ts';
+import { keyOf } from './footprint.ts';
 import { ByDocument } from './keyed.ts';
 import type { Plan, SelectedField } from './plan.ts';
 import type { Ground } from './reader.ts';
@@ -65,7 +66,12 @@ export class MutationRun implements SharedTransaction {
     const direct = this.#plan.fields.find(({ name, resolve }) => !resolve && !Object.hasOwn(this.#optimistic, name));
     if (direct) return { kind: 'direct', result: notSynced(needsServer(`the field ${direct.name}`)) };
     const outcome = this.#outcome();
-    return this.#matched.size === 0 ? outcome : { ...outcome, matched: Object.fromEntries(this.#matched) };
+    const creates = this.#writer.created.map(keyOf);
+    return {
+      ...outcome,
+      ...(this.#matched.size > 0 && { matched: Object.fromEntries(this.#matched) }),
+      ...(creates.length > 0 && { creates }),
+    };
   }
 
   replay(): Effect {
@@ -82,14 +88,15 @@ export class MutationRun implements SharedTransaction {
     return { reads: this.#writer.reads, writes, replaced: this.replaced };
   }
 
-  /** V23. All that it would write, also outside the scopes. @returns undefined if the device cannot tell */
-  touched(): ByDocument<Slot> | undefined {
+  /** V23. What it would write, also outside the scopes, and whether the device can tell that this is all. */
+  touched(): { readonly writes: ByDocument<Slot>; readonly isWhole: boolean } {
+    const { writes } = this.#writer;
     try {
       for (const field of this.#plan.fields) this.#write(field);
     } catch {
-      return undefined;
+      return { writes, isWhole: false };
     }
-    return this.#writer.misses === 0 ? this.#writer.writes : undefined;
+    return { writes, isWhole: this.#writer.misses === 0 };
   }
 
   requestInSteps<Result>(run: (writer: SharedWriter, newId: NewId) => Steps<Result>): Steps<Result> {

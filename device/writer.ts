@@ -21,6 +21,7 @@ import type { SharedWriter } from '../resolvers/shared-context.ts';
 import { ByDocument } from './keyed.ts';
 import { Layer } from './layer.ts';
 import { type Ground, hasId, LocalReader } from './reader.ts';
+import type { IdRead } from './reads.ts';
 import { NotSyncedError, needsServer } from './results.ts';
 import { isGenerated, localWriter, type Row, type Slot, WrittenRow } from './row.ts';
 import type { Replaced } from './store.ts';
@@ -30,6 +31,8 @@ export class LocalWriter extends LocalReader implements SharedWriter {
   readonly writes: ByDocument<Slot>;
   /** The keypaths whose values it replaces or removes, without those that the server sets. */
   readonly replaced: Replaced[] = [];
+  /** V24. The documents that it creates under a chosen id. */
+  readonly created: IdRead[] = [];
   /** The ids that count as free although no scope says so. */
   readonly #free = new ByDocument<'generated' | 'guessed'>();
   readonly #upserted = new ByDocument<true>();
@@ -77,6 +80,8 @@ export class LocalWriter extends LocalReader implements SharedWriter {
     checkFields(this, collection, fields);
     if (this.writes.in(collection).get(id) === null) throw removedAndUpserted(collection, id);
     if (completion?.isCreation && this.has(collection, id)) throw new NotUniqueError(collection, id, ['_id']);
+    if (completion?.isCreation && this.#free.in(collection).get(id) !== 'generated')
+      this.created.push({ collection, id });
     this.#set(this.#upserted.in(collection), id, true);
     try {
       return this.#write({ collection, id }, completion, (draft, before) => {

@@ -92,11 +92,13 @@ export class Mutations {
     if (shown.operationCount >= limits.sync.operations)
       throw new RequestError(finalErrors('PAYLOAD_TOO_LARGE', outboxFull));
     const { body } = request;
-    const write = queue.writeOf(
+    const made = queue.writeOf(
       { ...body, extensions: { ...body.extensions, device: { seed, matched: trial.matched } } },
       seen,
       files || operations.hasAny ? { files, footprint: shown.engine?.footprintOf(operation) } : {},
     );
+    const named = () => shown.engine?.namedBy(operation) ?? [];
+    const write = { ...made, ...queue.creations.useOf(made.key, trial.creates, named) };
     const stored = store.add(write, replaced?.key);
     if (replaced) await stored;
     return [stored.then(() => (isCovered ? local : this.#answerTo(write, local, replaced !== undefined)))];

@@ -14,6 +14,7 @@ import { type Causality, idempotencyKeyOf, type OutboxWrite, operationRequest } 
 import { claimed, judged, type Verdict } from '../outbox/transitions.ts';
 import type { Turn, WriteSource } from '../outbox/write-source.ts';
 import type { LastAnswer, WriteStore } from '../outbox/write-store.ts';
+import { Creations } from './creations.ts';
 import type { RequestBody } from './requests.ts';
 
 export interface OperationBody extends RequestBody {
@@ -73,6 +74,7 @@ export class OperationQueue implements WriteSource {
   /** To be stored when an operation leaves the outbox. */
   lastAnswer: LastAnswer | undefined;
   uploads: Uploads | undefined;
+  readonly creations: Creations;
   readonly #answered: () => void;
   readonly #status: Status;
   /** The keys of the stored operations that are known to have arrived. */
@@ -90,9 +92,19 @@ export class OperationQueue implements WriteSource {
     this.#answered = answered;
     this.user = user;
     this.#status = status.part();
+    this.creations = new Creations(store);
     store.subscribe((changes) => {
       for (const [key, write] of changes) if (write === undefined) this.#arrived.delete(key);
+      // At once, as the app may dismiss the creation and end.
+      if (this.creations.notice(changes) && isLeader()) this.#refuseBaseless();
     });
+  }
+
+  /** V24. @returns whether there were any */
+  #refuseBaseless(): boolean {
+    const baseless = this.creations.takeBaseless();
+    this.store.put(baseless.flatMap(([write, error]) => judged(write, { kind: 'refused', error }) ?? []));
+    return baseless.length > 0;
   }
 
   writeOf(body: OperationBody, causality: Causality, use: FileUse): OperationWrite {
@@ -131,6 +143,8 @@ export class OperationQueue implements WriteSource {
 
   async send(turn: Turn): Promise<Verdict | undefined> {
     const { write, signal } = turn;
+    // The tab that has seen the refusal may have ended.
+    if (this.#refuseBaseless()) return undefined;
     if (write.key !== this.#failedKey) {
       // More operations gather while the server is away.
       const waiting = (error: RequestError) => this.waiting(this.user, error);

@@ -34,7 +34,7 @@ describe('the input', () => {
 
   it("yields to an app's own mutation and type", () => {
     const jobs = t.collection('Job', { title: t.string({ required: true, was: 'name' }) });
-    const extend: t.SiteOptions['extend'] = (builder) => {
+    const extend: t.SiteOptions<{ jobs: typeof jobs }>['extend'] = (builder) => {
       const input = builder.inputType('JobCreateInput', { fields: (t) => ({ own: t.string() }) });
       builder.mutationField('createJob', (t) =>
         t.string({ args: { input: t.arg({ type: input }) }, resolve: () => '' }),
@@ -141,6 +141,45 @@ describe('a device', () => {
     const all = '{ jobs(orderBy: [{ title: ASC }]) { nodes { _id title state author } } }';
     const nodes = [{ _id: 'both', title: "Bob's", state: 'OPEN', author: 'bob' }, Object(data).createJob.job];
     for (const asked of [phone, site.admin]) expect((await asked.execute(all)).data).toEqual({ jobs: { nodes } });
+  });
+
+  it("V24: hands back what builds on a refused creation, and leaves the other member's document alone", async () => {
+    await using site = await createTestSite({ collections });
+    await site.admin.execute(crews);
+    const phone = await site.user('ann').device({ sync });
+    const job = (_id: string, more = {}) => ({ job: { _id, crew: 'red', title: 'Pump', ...more } });
+    const edit =
+      'mutation ($id: ID!) { updateJob(id: $id, set: { title: "Edited" }, increment: { hours: 1 }) { __typename } }';
+    await phone.goOffline();
+    await site.user('bob').execute(create, job('both', { title: "Bob's" }));
+
+    for (const id of ['both', 'own']) await phone.execute(create, job(id));
+    await phone.execute(edit, { id: 'both' });
+    await phone.restart();
+    await phone.execute(create, job('next', { after: 'both' }));
+    await phone.execute(create, job('last', { after: 'next' }));
+    await phone.execute(edit, { id: 'own' });
+    await phone.goOnline();
+
+    const refused = () => phone.client.status.get().refused;
+    const stored = async () => (await site.admin.execute('{ jobs { nodes { _id title hours } } }')).data;
+    expect(refused().map(({ error, variables }) => [error.code, variables])).toEqual([
+      ['NOT_UNIQUE', job('both')],
+      ['PRECONDITION_FAILED', { id: 'both' }],
+      ['PRECONDITION_FAILED', job('next', { after: 'both' })],
+      ['PRECONDITION_FAILED', job('last', { after: 'next' })],
+    ]);
+    const nodes = [
+      { _id: 'both', title: "Bob's", hours: 0 },
+      { _id: 'own', title: 'Edited', hours: 1 },
+    ];
+    expect(await stored()).toEqual({ jobs: { nodes } });
+
+    await refused()[0]?.retry(job('second'));
+    await refused()[0]?.retry({ id: 'second' });
+    await phone.synced();
+
+    expect(await stored()).toEqual({ jobs: { nodes: [...nodes, { _id: 'second', title: 'Edited', hours: 1 }] } });
   });
 
   it('D13: gets a creation of the former release through to migrate', async () => {
