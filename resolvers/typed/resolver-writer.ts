@@ -5,6 +5,7 @@ import { atOnce, type Steps } from '../../replica/environment/turns.ts';
 import type { Page } from '../../replica/query/pages/page-request.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { checkPage } from '../arguments.ts';
+import { onlyComplete } from '../complete.ts';
 import type { NewId } from '../device-operation.ts';
 import { checkName, namedId, writableId } from '../document-names.ts';
 import { checkPrecondition, type PreconditionArguments } from '../preconditions.ts';
@@ -36,8 +37,10 @@ export interface ResolverQuery extends TypedQueryArguments {
 }
 
 function* pageOf(context: SharedContext, collection: string, query: ResolverQuery): Steps<Page> {
-  const request = yield* typedReads(definitionOf(context, collection)).query(query, context);
-  return yield* context.reader.page({ ...request, ...checkPage({ first: query.first, offset: query.offset }) });
+  const definition = definitionOf(context, collection);
+  const request = yield* typedReads(definition).query(query, context);
+  const filter = onlyComplete(definition, request.filter);
+  return yield* context.reader.page({ ...request, filter, ...checkPage({ first: query.first, offset: query.offset }) });
 }
 
 export function* findDocuments(

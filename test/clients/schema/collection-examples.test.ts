@@ -141,8 +141,7 @@ it.for([
 it('The code for tideline/client runs, for a user', async () => {
   const { url, examplesOf } = await openFilled({ otherCollections: { access } });
   const token = await tokenOf({ sub: 'ann' });
-  const inNode = (options: Parameters<typeof createClient>[0]) =>
-    createClient({ ...options, webSocketImpl: WebSocket });
+  const inNode = (options: { url: string }) => createClient({ ...options, webSocketImpl: WebSocket });
 
   for (const collection of ['teams', 'strikes', 'hits', undefinedName]) {
     const setup = clientSetup({ url, needsToken: true }, collection in collections ? collection : undefined).replace(

@@ -101,7 +101,10 @@ describe('a site with old documents', () => {
     await phone.goOffline();
 
     for (const asked of [ann, site.admin, phone]) expect(await asked.execute(query)).toMatchObject({ data });
-    expect((await ann.execute('{ allJobs { title } }')).data).toEqual({ allJobs: [{ title: 'A' }, { title: 'C' }] });
+    expect((await ann.execute('{ jobCount allJobs { title } }')).data).toEqual({
+      jobCount: 2,
+      allJobs: [{ title: 'A' }, { title: 'C' }],
+    });
   });
 
   it('D12: names them to the admin, and shows them once a write has completed them', async () => {

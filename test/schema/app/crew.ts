@@ -41,9 +41,10 @@ export const collectionsWith = (title: t.FieldDefinition = t.string(required)) =
 });
 
 export const extend: SiteOptions<ReturnType<typeof collectionsWith>>['extend'] = (builder, { reader }) => {
-  builder.queryField('allJobs', (t) =>
-    t.field({ type: ['Job'], resolve: (_, _args, context) => reader(context).find('jobs') }),
-  );
+  builder.queryFields((t) => ({
+    allJobs: t.field({ type: ['Job'], resolve: (_, _args, context) => reader(context).find('jobs', { first: 2 }) }),
+    jobCount: t.int({ resolve: (_, _args, context) => reader(context).count('jobs') }),
+  }));
 };
 
 export const api = { generic: false, nonNull: true };
