@@ -18,7 +18,7 @@ const wordsOf = (text: string): readonly string[] =>
   text
     .normalize('NFKD')
     .replace(/[\p{M}'’]/gu, '')
-    .replace(/(\p{Ll})(\p{Lu})|(\p{Lu})(\p{Lu}\p{Ll}{2})/gu, '$1$3 $2$4')
+    .replace(/(\p{Ll})(\p{Lu})|([\p{Lu}\d])(\p{Lu}\p{Ll}{2})/gu, '$1$3 $2$4')
     .toLowerCase()
     .replace(/\P{ASCII}/gu, (letter) => latin.get(letter) ?? ' ')
     .match(/[a-z0-9]+/g) ?? [];

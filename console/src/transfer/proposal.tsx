@@ -107,6 +107,9 @@ export function ProposedDefinition({ collection, proposal, saving }: ProposedDef
           </Button>
         )}
       </Group>
+      {!isSaved && proposal.fields.some(([, { kind }]) => kind === 'decimal') && (
+        <Text c="dimmed">Without it, an import stores decimals as plain numbers: 12.50 reads back as 12.5.</Text>
+      )}
       {outcome instanceof Error && <Failure title="The definition is not in use" error={outcome} />}
       <Code block tabIndex={0} className={classes.source}>
         {source}
