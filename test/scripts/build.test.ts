@@ -28,6 +28,7 @@ beforeEach(async () => {
     'server/graphiql/assets.ts',
     'uploads/http/tus.ts',
     'uploads/blobs/s3.ts',
+    'cli/formats/workbook/xlsx-libraries.ts',
   ]) {
     await write(file, 'export {};\n');
   }
