@@ -74,7 +74,9 @@ async function watch(collection: string, { where, order = '_id', descending, fir
       connected: () => {
         isAway = false;
       },
-      closed: () => {
+      closed: (event) => {
+        // The client itself closes with 1000, once its subscription has ended.
+        if (Object(event).code === 1000) return;
         if (!isAway && !stopped.aborted) console.error(`${url} is away: trying again. ${remedyIfAway}`);
         isAway = true;
         drawnLines = 0;

@@ -32,6 +32,7 @@ describe('tideline watch', () => {
 
     await terminal.said(/"nothing" is not defined/);
     expect(await terminal.ended).toBe(1);
+    expect(terminal.output).not.toContain('is away');
   });
 });
 
