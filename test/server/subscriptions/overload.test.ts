@@ -6,6 +6,7 @@ import { waitingBytesOf } from '../../../server/subscriptions/admissions.ts';
 import { asAdmin, upsert } from '../../clients/adapters/members.ts';
 import { openServer, startServer } from '../../servers/tideline.ts';
 import { as, clubSite, connect, foundClub } from '../compression/club.ts';
+import { adminSecret, bearer } from '../identity/tokens.ts';
 
 const board = 'subscription { posts { nodes { _id } } }';
 const write = (id: string) =>
@@ -76,7 +77,9 @@ it('L80: refuses subscriptions before its heap is full, keeps taking writes, and
   expect((await ann.next('board')).data.posts.nodes).toEqual([{ _id: 'still' }]);
 
   for (const member of crowd) member.socket.close();
-  await Promise.all(crowd.map(({ closed }) => closed));
+  // A client sees its socket close before the server does.
+  const metrics = async () => await (await fetch(`${server.url}/metrics`, { headers: bearer(adminSecret) })).text();
+  await expect.poll(metrics).toMatch(/^tideline_subscriptions 1$/m);
   ann.send('again', board);
   expect((await ann.next('again')).errors).toBeUndefined();
 });
