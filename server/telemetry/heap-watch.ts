@@ -16,41 +16,67 @@ const youngBytes = 48 * mebibyte;
 /** Keeps the first few subscriptions from being blamed for all that the heap holds. */
 const baseSubscriptions = 100;
 
+export interface Heap {
+  /** Of the old generation. */
+  readonly limitBytes: number;
+  /** Includes garbage. */
+  usedBytes(): number;
+  /** @returns a function that ends the calls */
+  onFullCollection(listener: () => void): () => void;
+}
+
+const heapOfProcess: Heap = {
+  limitBytes: heapBytes - youngBytes,
+  usedBytes: () => getHeapStatistics().used_heap_size,
+  onFullCollection(listener) {
+    const observer = new PerformanceObserver((list) => {
+      if (list.getEntries().some(isFullCollection)) listener();
+    });
+    observer.observe({ entryTypes: ['gc'] });
+    return () => observer.disconnect();
+  },
+};
+
 export class HeapWatch implements SubscriptionRoom, Disposable {
-  readonly #observer: PerformanceObserver;
-  readonly #limitBytes = heapBytes - youngBytes;
-  readonly #fullBytes = Math.min(limits.fullHeapShare * this.#limitBytes, this.#limitBytes - limits.freeHeapBytes);
+  readonly #heap: Heap;
+  readonly #stop: () => void;
+  readonly #fullBytes: number;
   #usedBytes = 0;
   #subscriptions = baseSubscriptions;
-  /** At the time of `#usedBytes`. */
+  /** The most since the last full collection. */
+  #peakSubscriptions = baseSubscriptions;
+  /** The subscriptions whose memory `#usedBytes` may include. */
   #measuredSubscriptions = baseSubscriptions;
 
-  constructor() {
-    this.#observer = new PerformanceObserver((list) => {
-      if (!list.getEntries().some(isFullCollection)) return;
-      this.#usedBytes = getHeapStatistics().used_heap_size;
-      this.#measuredSubscriptions = this.#subscriptions;
+  constructor(heap: Heap = heapOfProcess) {
+    this.#heap = heap;
+    this.#fullBytes = Math.min(limits.fullHeapShare * heap.limitBytes, heap.limitBytes - limits.freeHeapBytes);
+    this.#stop = heap.onFullCollection(() => {
+      this.#usedBytes = heap.usedBytes();
+      // L80. A collection keeps what was in use when it began, and Node reports it some turns after its end.
+      this.#measuredSubscriptions = this.#peakSubscriptions;
+      this.#peakSubscriptions = this.#subscriptions;
     });
-    this.#observer.observe({ entryTypes: ['gc'] });
   }
 
   /** A line for people; undefined while there is room. */
   get problem(): string | undefined {
     // Much may have been released since the last full collection.
-    if (this.#usedBytes < this.#fullBytes || getHeapStatistics().used_heap_size < this.#fullBytes) return undefined;
-    const limit = Math.round(this.#limitBytes / mebibyte);
+    if (this.#usedBytes < this.#fullBytes || this.#heap.usedBytes() < this.#fullBytes) return undefined;
+    const limit = Math.round(this.#heap.limitBytes / mebibyte);
     return `the memory of this server is nearly full: start it with NODE_OPTIONS=--max-old-space-size above ${limit}`;
   }
 
   subscribed(change: 1 | -1): void {
     this.#subscriptions += change;
+    this.#peakSubscriptions = Math.max(this.#peakSubscriptions, this.#subscriptions);
   }
 
   /** L80. Between two full collections, the heap is taken to grow and shrink with the number of subscriptions. */
   get refusal(): TooManySubscriptionsError | undefined {
     const mostBytes = limits.subscribedHeapShare * this.#fullBytes;
     const estimate = (this.#usedBytes * this.#subscriptions) / this.#measuredSubscriptions;
-    if (estimate < mostBytes || getHeapStatistics().used_heap_size < mostBytes) return undefined;
+    if (estimate < mostBytes || this.#heap.usedBytes() < mostBytes) return undefined;
     const open = this.#subscriptions - baseSubscriptions;
     return new TooManySubscriptionsError(
       `this server has ${open} subscriptions open, and no memory for more (--max-old-space-size)`,
@@ -58,7 +84,7 @@ export class HeapWatch implements SubscriptionRoom, Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#observer.disconnect();
+    this.#stop();
   }
 }
 
