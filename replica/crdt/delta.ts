@@ -143,4 +143,6 @@ export interface Delta {
   /** S3. By origin, the greatest number among the dots that it dropped. Undefined unless a spoke made it. */
   readonly observed?: Numbers | undefined;
   readonly refresh?: Refresh | undefined;
+  /** 32 hex digits: the transaction that this one takes back. */
+  readonly undoes?: string | undefined;
 }

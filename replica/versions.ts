@@ -1,0 +1,63 @@
+/** The history of documents, as a site with the option `history` keeps it. docs/internals/history.md. */
+import type { DocumentName } from './crdt/delta.ts';
+import type { Write } from './crdt/written-paths.ts';
+import type { EventChange } from './events.ts';
+import type { StoredDocument } from './query/stored-document.ts';
+
+/** What one transaction did to one document. */
+export interface DocumentVersion extends DocumentName {
+  /** Rises in the order of the log, and is the same at every replica of the site. */
+  readonly number: number;
+  /** The id of the transaction's events. A spoke's write has the same id at the hub. */
+  readonly transaction: string;
+  /** When a server took the write, in milliseconds since 1970. */
+  readonly time: number;
+  /** When the client made the write: before `time` for an offline edit. */
+  readonly writtenAt: number;
+  /** A hash of the principal, as `Replica.commit` got it. */
+  readonly author: string | undefined;
+  readonly subject: string | undefined;
+  /** The transaction that this version takes back. */
+  readonly undoes: string | undefined;
+  /** A refresh brought the change to this spoke, so only the hub knows its transactions and authors. */
+  readonly isFromHub: boolean;
+  readonly kind: EventChange['kind'];
+  /** The operations in their order, also those that lost. A creation has none: it wrote all of `after`. */
+  readonly writes: readonly Write[];
+  /** The document as the log had it just before the transaction, and just after. Each call decodes it. */
+  before(): StoredDocument | undefined;
+  after(): StoredDocument | undefined;
+}
+
+export interface HistoryStatus {
+  readonly versions: number;
+  readonly bytes: number;
+  readonly keptMilliseconds: number;
+  readonly keptBytes: number;
+  /** The history lacks no write from this time on. */
+  readonly completeSince: number;
+}
+
+/**
+ * Has what the log has: neither staged nor journaled transactions, and no version of a document from before its erasure.
+ * Lists are lazy, cost what is taken from them, and may be read over several turns.
+ * Each read may throw a StoreUnavailableError: the index is being built, or the replica has loaded another state.
+ */
+export interface Versions {
+  /** Undefined if the site keeps no history. All lists are empty then. */
+  status(): HistoryStatus | undefined;
+  /** Newest first. @param below only versions with a lower number */
+  ofDocument(document: DocumentName, below?: number): Iterable<DocumentVersion>;
+  /** Newest first. */
+  ofCollection(collection: string, kind?: DocumentVersion['kind'], below?: number): Iterable<DocumentVersion>;
+  /** Oldest first: the later versions of the same document. */
+  laterThan(version: DocumentVersion): Iterable<DocumentVersion>;
+  /** In the order of the transaction's documents. Undefined if the transaction is unknown, or partly dropped. */
+  ofTransaction(transaction: string): Iterable<DocumentVersion> | undefined;
+  /** Newest first: the ids of the transactions that took a transaction back. */
+  undosOf(transaction: string): Iterable<string>;
+  /** Newest first: all versions whose `time` is at least this. */
+  since(milliseconds: number, below?: number): Iterable<DocumentVersion>;
+  /** Whether a version took the attachment out of a document, so that an undo would need it. */
+  hasAttachment(id: string): boolean;
+}
