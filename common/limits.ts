@@ -55,6 +55,16 @@ const serverLimits = /* @__PURE__ */ computed(() => ({
     tidyMilliseconds: 60_000,
     droppedAtOnce: 256,
   },
+  history: {
+    /** The default bound: about half a million versions of small documents, in each data folder and each snapshot. */
+    keptBytes: 256 * mebibyte,
+    /** Less is surely meant in another unit. */
+    leastBytes: mebibyte,
+    /** Ten years. */
+    mostDays: 3_660,
+    /** A page without `first`: each version has two whole documents. */
+    pageSize: 100,
+  },
   /** Writes that live events can name to their authors: those that a client may have missed while it reconnected. */
   recentWrites: 1_000,
   /** Compiled rights in the cache: enough for all principals that are active at once, at some kibibytes each. */

@@ -64,12 +64,13 @@ export function checkDefinitions(source: unknown): Definitions {
 
 type CheckedOptions = Pick<
   Definitions,
-  'otherRules' | 'api' | 'federation' | 'extend' | 'pothos' | 'plugins' | 'sinks' | 'schedules' | 'spokes'
+  'otherRules' | 'api' | 'federation' | 'history' | 'extend' | 'pothos' | 'plugins' | 'sinks' | 'schedules' | 'spokes'
 >;
 
 const siteOptionNames = [
   'api',
   'federation',
+  'history',
   'otherCollections',
   'extend',
   'pothos',
@@ -124,6 +125,7 @@ function checkOptions(
     otherRules: otherRules ?? noRules,
     api: checkApi(faults, options.api),
     federation: checkFederation(faults, options.federation),
+    history: checkHistory(faults, options.history),
     extend: isExtension(extend) ? extend : undefined,
     pothos: checkPothos(options.pothos, faults),
     plugins: checkPlugins(options.plugins, faults),
@@ -147,6 +149,22 @@ function checkFederation(faults: string[], given: unknown): Definitions['federat
   if (isRecord(given) && isFlag(given.builtIn)) faults.push(...unknownOptions(given, ['builtIn'], 'federation'));
   else faults.push('federation must be true, false or { builtIn: false }');
   return { builtIn: !isRecord(given) || given.builtIn !== false };
+}
+
+function checkHistory(faults: string[], given: unknown): Definitions['history'] {
+  if (given === undefined) return undefined;
+  if (!isRecord(given)) {
+    faults.push('history must be an object, such as { days: 30 }; leave it out to keep no versions');
+    return undefined;
+  }
+  const { keptBytes, leastBytes, mostDays } = limits.history;
+  const { days, bytes = keptBytes } = given;
+  faults.push(...unknownOptions(given, ['days', 'bytes'], 'history'));
+  if (typeof days !== 'number' || !(days > 0 && days <= mostDays))
+    faults.push(`history.days must be a number above 0 and at most ${mostDays}, such as 30`);
+  if (!Number.isSafeInteger(bytes) || Number(bytes) < leastBytes)
+    faults.push(`history.bytes must be a whole number of at least ${leastBytes}, such as 2 ** 30 for a gibibyte`);
+  return { days: Number(days), bytes: Number(bytes) };
 }
 
 const isExtension = (value: unknown): value is Extension => typeof value === 'function';

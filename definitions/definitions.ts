@@ -235,6 +235,8 @@ export interface Definitions {
   readonly api: ApiOptions;
   /** Undefined unless the schema is a subgraph. `builtIn`: whether its SDL has the built-in root fields. */
   readonly federation?: { readonly builtIn: boolean } | undefined;
+  /** Undefined if the site keeps no versions. */
+  readonly history?: { readonly days: number; readonly bytes: number } | undefined;
   readonly extend?: Extension | undefined;
   readonly pothos?: PothosOptions | undefined;
   /** Yoga and Envelop plugins, each at its position or left out there. Undefined if there are none. */

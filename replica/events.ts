@@ -31,6 +31,8 @@ export interface EventChange {
   readonly after: StoredDocument | undefined;
   /** The event is too large, so this change lacks `before` and `after`, and may lack its paths. */
   readonly valuesLeftOut: boolean;
+  /** The values are left out because the document was erased, by this change or since. */
+  readonly isErased?: true;
 }
 
 /** What one transaction did to the collections of a sink. */
@@ -43,6 +45,8 @@ export interface ChangeEvent {
   /** A hash of the principal, as `Replica.commit` got it. */
   readonly author: string | undefined;
   readonly subject: string | undefined;
+  /** The id of the event whose transaction this one takes back. */
+  readonly undoes?: string | undefined;
   readonly changes: readonly EventChange[];
   /** The place after it. */
   readonly cursor: EventCursor;

@@ -15,6 +15,7 @@ import type { StoredDocument } from './query/stored-document.ts';
 import type { Hub, Spokes } from './sites.ts';
 import type { IndexStatus, ReplicaCounters, ReplicaStatus } from './status.ts';
 import type { CommitCheck, EarlierWrite, Transaction } from './transaction.ts';
+import type { Versions } from './versions.ts';
 import type { View } from './view.ts';
 
 /** Consecutive writes, by their number since this replica started. */
@@ -256,6 +257,8 @@ export interface Replica {
 
   /** The events that the site stores for its sinks. @throws {StoreUnavailableError} before it is ready */
   readonly events: Events;
+  /** The history of documents. Get it anew for each request. @throws {StoreUnavailableError} before it is ready */
+  readonly versions: Versions;
 
   /** The replica as a part of a hub, and as one of a spoke. @throws {StoreUnavailableError} before it is ready */
   readonly spokes: Spokes;

@@ -1,8 +1,24 @@
 /** The history of documents, as a site with the option `history` keeps it. docs/internals/history.md. */
 import type { DocumentName } from './crdt/delta.ts';
 import type { Write } from './crdt/written-paths.ts';
-import type { EventChange } from './events.ts';
+import type { EventChange, SinkSelection } from './events.ts';
 import type { StoredDocument } from './query/stored-document.ts';
+
+/** H1. The history is a sink of this name, which definitions cannot give. */
+export const historySink = '__history';
+
+export const dayMilliseconds = 24 * 60 * 60 * 1_000;
+
+export const historySelection = ({
+  days,
+  bytes,
+}: {
+  readonly days: number;
+  readonly bytes: number;
+}): SinkSelection => ({
+  ...{ name: historySink, collections: undefined, before: true, isPulled: true },
+  ...{ keptMilliseconds: Math.ceil(days * dayMilliseconds), keptBytes: bytes },
+});
 
 /** What one transaction did to one document. */
 export interface DocumentVersion extends DocumentName {

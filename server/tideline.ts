@@ -7,7 +7,7 @@ import type { Definitions } from '../definitions/definitions.ts';
 import { ruleWarnings } from '../definitions/rule-warnings.ts';
 import { haveUniqueKeys } from '../definitions/unique-keys.ts';
 import type { WriteObserver } from '../replica/environment/write-observer.ts';
-import { orderedFormat } from '../replica/log/formats.ts';
+import { historyFormat, orderedFormat } from '../replica/log/formats.ts';
 import type { Replica } from '../replica/replica.ts';
 import { replicaNameAt, replicaNameAtHub } from '../replica/sites/names.ts';
 import { type Closers, openParts } from '../replica/store/closers.ts';
@@ -129,7 +129,7 @@ function openAuditLog(path: string | undefined, { logger, timers }: System, clos
 /** Opens a store that refuses writes while the heap is nearly full. */
 async function openWatchedStore(
   configuration: Configuration,
-  { collections, indexes, sinks = [], spokes }: Definitions,
+  { collections, indexes, sinks = [], spokes, history }: Definitions,
   { timers, random, heapBytes, logger, turns, timing, reads, environment }: System,
   writeObserver: WriteObserver,
   heap: HeapWatch,
@@ -160,6 +160,7 @@ async function openWatchedStore(
     writeObserver,
     release,
     ...((sinks.length > 0 || haveUniqueKeys(collections) || isLinked) && { wantedFormat: orderedFormat }),
+    ...(history && { wantedFormat: historyFormat }),
   };
   return await openStoreWithBuckets(configuration, options, closers);
 }

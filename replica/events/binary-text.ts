@@ -29,3 +29,17 @@ export function fromText<Result>(text: string, what: string, read: (reader: Byte
 }
 
 export const readFlag = (reader: ByteReader): boolean => reader.byte() === 1;
+
+export function writeOptional(writer: ByteWriter, text: string | undefined): void {
+  writer.byte(Number(text !== undefined));
+  if (text !== undefined) writer.text(text);
+}
+
+export const readOptional = (reader: ByteReader): string | undefined => (readFlag(reader) ? reader.text() : undefined);
+
+/** Reads the place of an item in a list. @throws {MalformedBytesError} */
+export function readOneOf<Item>(reader: ByteReader, items: readonly Item[]): Item {
+  const item = items[reader.byte()];
+  if (item === undefined) throw reader.malformed('a kind is unknown');
+  return item;
+}

@@ -1,84 +1,107 @@
 /** The event of a transaction, as text. docs/internals/events.md, section "Records". */
 import { limits } from '../../common/limits.ts';
 import type { ByteReader } from '../codec/byte-reader.ts';
-import type { ByteWriter } from '../codec/byte-writer.ts';
 import { decodeDocument, encodeDocument } from '../codec/document-codec.ts';
+import { readField, writeField } from '../codec/optional-fields.ts';
 import { millisecondsOf } from '../crdt/clock.ts';
 import type { Delta, DocumentName } from '../crdt/delta.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { type Write, writtenPaths } from '../crdt/written-paths.ts';
 import { eventIdOf, idDigits } from '../event-id.ts';
 import type { ChangeEvent, EventChange } from '../events.ts';
-import { fromText, readFlag, toText } from './binary-text.ts';
+import { fromText, readOneOf, readOptional, toText, writeOptional } from './binary-text.ts';
 
-/** A document that exists before a transaction that writes to it, or after it. */
+/** A document that exists before a transaction that writes to it, or after it; or an erased one, without any of that. */
 export interface AppliedChange extends DocumentName {
   readonly operations: readonly Write[];
   readonly before: DocumentState | undefined;
   readonly after: DocumentState | undefined;
+  readonly isErased: boolean;
 }
 
-const kinds = ['created', 'updated', 'removed'] as const;
-
-export const encodeEvent = (delta: Delta, changes: readonly AppliedChange[], withBefore: boolean): string =>
-  toText((writer) => {
-    writer.hex(eventIdOf(delta));
-    writer.varint(millisecondsOf(delta.time));
-    for (const text of [delta.author, delta.subject]) {
-      writer.byte(Number(text !== undefined));
-      if (text !== undefined) writer.text(text);
-    }
-    writer.varint(changes.length);
-    const room = { paths: limits.events.valueBytes, values: limits.events.valueBytes };
-    for (const change of changes) writeChange(writer, change, withBefore, room);
-  });
-
-/** O12. Once something does not fit, nothing more of its kind is made. @param room the bytes that are left */
-function writeChange(
-  writer: ByteWriter,
-  { collection, id, operations, before, after }: AppliedChange,
-  withBefore: boolean,
-  room: { paths: number; values: number },
-): void {
-  writer.string(collection);
-  writer.text(id);
-  writer.byte(kinds.indexOf(before === undefined ? 'created' : after === undefined ? 'removed' : 'updated'));
-  const paths = room.paths < 0 ? [] : writtenPaths(operations);
-  for (const path of paths) room.paths -= path.length;
-  const fitting = room.paths < 0 ? [] : paths;
-  writer.varint(fitting.length);
-  for (const path of fitting) writer.string(path);
-  const isFull = () => room.paths < 0 || room.values < 0;
-  const values = isFull() ? [] : [withBefore ? before : undefined, after].map((one) => one && encodeDocument(one));
-  for (const bytes of values) room.values -= bytes?.length ?? 0;
-  writer.byte(Number(isFull()));
-  if (!isFull()) for (const bytes of values) writer.sized(bytes ?? noDocument);
+export interface StoredChange extends Pick<EventChange, 'collection' | 'id' | 'kind' | 'paths'> {
+  readonly content: (typeof contents)[number];
+  /** With `values`: the encoded documents before and after, each empty if there is none. */
+  readonly values: readonly Uint8Array[];
 }
 
+export interface StoredEvent extends Omit<ChangeEvent, 'kind' | 'changes' | 'cursor'> {
+  readonly changes: readonly StoredChange[];
+}
+
+export const kinds = ['created', 'updated', 'removed'] as const;
+const contents = ['values', 'tooLarge', 'erased'] as const;
+const undoesTag = 1;
 const noDocument = new Uint8Array();
 
+export const kindOf = ({ before, after }: AppliedChange): EventChange['kind'] =>
+  after === undefined ? 'removed' : before === undefined ? 'created' : 'updated';
+
+export function eventOf(delta: Delta, applied: readonly AppliedChange[], withBefore: boolean): StoredEvent {
+  const { author, subject, undoes } = delta;
+  const room = { paths: limits.events.valueBytes, values: limits.events.valueBytes };
+  const changes = applied.map((change) => storedChange(change, withBefore, room));
+  return { id: eventIdOf(delta), time: millisecondsOf(delta.time), author, subject, undoes, changes };
+}
+
+/** O12. Once something does not fit, nothing more of its kind is made. @param room the bytes that are left */
+function storedChange(
+  change: AppliedChange,
+  withBefore: boolean,
+  room: { paths: number; values: number },
+): StoredChange {
+  const { collection, id, operations, before, after, isErased } = change;
+  const written = room.paths < 0 ? [] : writtenPaths(operations);
+  for (const path of written) room.paths -= path.length;
+  const isFull = () => room.paths < 0 || room.values < 0;
+  const states = isFull() ? [] : [withBefore ? before : undefined, after];
+  const values = states.map((state) => (state ? encodeDocument(state) : noDocument));
+  for (const bytes of values) room.values -= bytes.length;
+  const content = isErased ? 'erased' : isFull() ? 'tooLarge' : 'values';
+  return { collection, id, kind: kindOf(change), paths: room.paths < 0 ? [] : written, content, values };
+}
+
+export const encodeEvent = ({ id, time, author, subject, undoes, changes }: StoredEvent): string =>
+  toText((writer) => {
+    writer.hex(id);
+    writer.varint(time);
+    for (const text of [author, subject]) writeOptional(writer, text);
+    writer.varint(changes.length);
+    for (const change of changes) {
+      writer.string(change.collection);
+      writer.text(change.id);
+      writer.byte(kinds.indexOf(change.kind));
+      writer.varint(change.paths.length);
+      for (const path of change.paths) writer.string(path);
+      writer.byte(contents.indexOf(change.content));
+      if (change.content === 'values') for (const bytes of change.values) writer.sized(bytes);
+    }
+    if (undoes !== undefined) writeField(writer, undoesTag, () => writer.hex(undoes));
+  });
+
 /** @throws {MalformedBytesError} @throws {UnknownFormatError} */
-export const decodeEvent = (text: string, cursor: string): ChangeEvent =>
+export const decodeEvent = (text: string): StoredEvent =>
   fromText(text, 'an event', (reader) => ({
-    kind: 'changes',
     id: reader.hex(idDigits / 2),
     time: reader.varint(),
-    author: readFlag(reader) ? reader.text() : undefined,
-    subject: readFlag(reader) ? reader.text() : undefined,
+    author: readOptional(reader),
+    subject: readOptional(reader),
     changes: reader.list(5, () => readChange(reader)),
-    cursor,
+    undoes: readField(reader, undoesTag, () => reader.hex(idDigits / 2)),
   }));
 
-function readChange(reader: ByteReader): EventChange {
-  const collection = reader.string();
-  const id = reader.text();
-  const kind = kinds[reader.byte()];
-  if (kind === undefined) throw reader.malformed('the kind of a change is unknown');
+function readChange(reader: ByteReader): StoredChange {
+  const [collection, id, kind] = [reader.string(), reader.text(), readOneOf(reader, kinds)];
   const paths = reader.list(1, () => reader.string());
-  const valuesLeftOut = readFlag(reader);
-  const readDocument = () => {
-    const bytes = valuesLeftOut ? noDocument : reader.sized();
-    return bytes.length === 0 ? undefined : { collection, id, state: decodeDocument(bytes) };
-  };
-  return { collection, id, kind, paths, before: readDocument(), after: readDocument(), valuesLeftOut };
+  const content = readOneOf(reader, contents);
+  return { collection, id, kind, paths, content, values: content === 'values' ? [reader.sized(), reader.sized()] : [] };
+}
+
+/** @throws {MalformedBytesError} @throws {UnknownFormatError} */
+export function withDocuments({ collection, id, kind, paths, content, values }: StoredChange): EventChange {
+  const [before, after] = values.map((bytes) =>
+    bytes.length === 0 ? undefined : { collection, id, state: decodeDocument(bytes) },
+  );
+  const change = { collection, id, kind, paths, before, after, valuesLeftOut: content !== 'values' };
+  return content === 'erased' ? { ...change, isErased: true } : change;
 }

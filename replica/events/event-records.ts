@@ -11,16 +11,19 @@ import { applyOperations, valueAt } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { DraftWriter } from '../crdt/writers.ts';
 import type { DocumentRecord } from '../log/log.ts';
-import { eventsCollection, sinksCollection } from '../values/collections.ts';
+import { eventsCollection, sinksCollection, versionsCollection } from '../values/collections.ts';
 import type { Value } from '../values/value.ts';
 import { decodeSinkState, encodeSinkState } from './sink-codec.ts';
-import type { SinkState } from './sink-state.ts';
+import { isHistory, type SinkState } from './sink-state.ts';
+import { recordPath as path } from './version-index.ts';
 
-/** The documents of a prefix, without their indexes. */
+/** The documents of a prefix. */
 export interface RecordDocuments {
   peek(collection: string, id: string): DocumentState | undefined;
   ids(collection: string): Iterable<string>;
   set(collection: string, id: string, state: DocumentState | undefined): void;
+  /** Like `set`, and changes the indexes. */
+  put(collection: string, id: string, state: DocumentState | undefined): void;
 }
 
 export interface EventRecord {
@@ -30,16 +33,24 @@ export interface EventRecord {
   readonly storedAt: number;
   /** The encoded event. */
   readonly text: string;
+  /** H3. Those of a version in the index. */
+  readonly keys?: readonly string[] | undefined;
+  /** H6. What the record took before it was scrubbed, so that all replicas keep dropping the same events. */
+  readonly bytes?: number | undefined;
 }
 
-const path = ['record'];
 /** The records never merge, so one writer serves for all. */
 const writer = new DraftWriter('events', 1, 1);
 /** What a record takes beside its text. */
 const recordBytes = 100;
 const countDigits = 12;
 
-export const bytesOf = ({ text }: EventRecord): number => text.length + recordBytes;
+export const bytesOf = ({ text, keys = [], bytes }: EventRecord): number =>
+  bytes ?? keys.reduce((sum, key) => sum + key.length, text.length + recordBytes);
+
+const collectionOf = (sink: SinkState): string => (isHistory(sink) ? versionsCollection : eventsCollection);
+
+export const countOf = (id: string): number => Number.parseInt(id.slice(-countDigits), 16);
 
 /** The ids of a sink's events sort as the events do. */
 const idOf = ({ birth }: SinkState, count: number): string =>
@@ -47,8 +58,8 @@ const idOf = ({ birth }: SinkState, count: number): string =>
 
 /** The count of the last event by the birth of its sink; undefined for the last list of `chunks`. */
 export function lastCountsIn(records: readonly ChunkRecord[]): ReadonlyMap<string, number> | undefined {
-  if (records.at(-1)?.collection !== eventsCollection) return undefined;
-  return new Map(records.map(({ id }) => [id.slice(0, -countDigits), Number.parseInt(id.slice(-countDigits), 16)]));
+  if ((records.at(-1)?.collection ?? sinksCollection) === sinksCollection) return undefined;
+  return new Map(records.map(({ id }) => [id.slice(0, -countDigits), countOf(id)]));
 }
 
 export class EventRecords {
@@ -76,16 +87,22 @@ export class EventRecords {
 
   /** @param count that of the place after it @throws {MalformedBytesError} it is damaged or missing */
   event(sink: SinkState, count: number): EventRecord {
-    const state = this.#documents.peek(eventsCollection, idOf(sink, count));
+    const state = this.#documents.peek(collectionOf(sink), idOf(sink, count));
     const value = state && valueAt(state, path);
-    const [chain, storedAt, text]: readonly Value[] = Array.isArray(value) ? value : [];
+    const [chain, storedAt, text, keys, bytes]: readonly Value[] = Array.isArray(value) ? value : [];
     if (typeof chain === 'string' && typeof storedAt === 'number' && typeof text === 'string')
-      return { chain, storedAt, text };
+      return {
+        chain,
+        storedAt,
+        text,
+        keys: Array.isArray(keys) ? keys.map(String) : undefined,
+        bytes: typeof bytes === 'number' ? bytes : undefined,
+      };
     throw new MalformedBytesError(`the event ${idOf(sink, count)} is damaged`);
   }
 
   setEvent(sink: SinkState, count: number, event: EventRecord | undefined): void {
-    this.#set(eventsCollection, idOf(sink, count), event && eventDocument(event));
+    this.#set(collectionOf(sink), idOf(sink, count), event && eventDocument(event));
   }
 
   /**
@@ -109,7 +126,7 @@ export class EventRecords {
         while (count < sink.newest.count && !isFull) {
           count += 1;
           const event = this.event(sink, count);
-          records.push({ collection: eventsCollection, id: idOf(sink, count), state: eventDocument(event) });
+          records.push({ collection: collectionOf(sink), id: idOf(sink, count), state: eventDocument(event) });
           bytes += bytesOf(event);
           isFull = records.length >= chunkDocuments || bytes >= limits.chunkBytes;
         }
@@ -124,21 +141,26 @@ export class EventRecords {
   /** Deletes the events that none of these sinks has. Yields after each one that it looks at. */
   *keepOnly(sinks: readonly SinkState[]): Generator<undefined> {
     const ranges = sinks.map((sink) => [idOf(sink, sink.oldest.count), idOf(sink, sink.newest.count)] as const);
-    for (const id of this.#documents.ids(eventsCollection)) {
-      if (!ranges.some(([after, upTo]) => id > after && id <= upTo)) this.#set(eventsCollection, id, undefined);
-      yield;
-    }
+    for (const collection of [eventsCollection, versionsCollection])
+      for (const id of this.#documents.ids(collection)) {
+        if (!ranges.some(([after, upTo]) => id > after && id <= upTo)) this.#set(collection, id, undefined);
+        yield;
+      }
   }
 
   #set(collection: string, id: string, state: DocumentState | undefined): void {
-    this.#documents.set(collection, id, state);
+    if (collection === versionsCollection) this.#documents.put(collection, id, state);
+    else this.#documents.set(collection, id, state);
     this.#changed({ collection, id, state });
   }
 }
 
 const sinkDocument = (sink: SinkState): DocumentState => documentOf(encodeSinkState(sink));
 
-const eventDocument = ({ chain, storedAt, text }: EventRecord): DocumentState => documentOf([chain, storedAt, text]);
+function eventDocument({ chain, storedAt, text, keys, bytes }: EventRecord): DocumentState {
+  if (bytes !== undefined) return documentOf([chain, storedAt, text, keys ?? [], bytes]);
+  return documentOf(keys ? [chain, storedAt, text, keys] : [chain, storedAt, text]);
+}
 
 function documentOf(value: Value): DocumentState {
   const operations: readonly WireOperation[] = [{ kind: 'assign', path, value, floors: [], isDefault: false }];

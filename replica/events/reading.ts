@@ -3,7 +3,7 @@
 import { hashedId } from '../event-id.ts';
 import type { EventLimit, SinkEvent, SinkStatus } from '../events.ts';
 import { partitionPoint } from '../values/binary-search.ts';
-import { decodeEvent } from './event-codec.ts';
+import { decodeEvent, withDocuments } from './event-codec.ts';
 import { bytesOf } from './event-records.ts';
 import { cursorOf, type Place } from './place.ts';
 import { type SinkState, storedCount } from './sink-state.ts';
@@ -17,7 +17,8 @@ export function eventsAfter(stored: StoredEvents, sink: SinkState, after: Place,
   const isEnough = () => events.length > 0 && (events.length >= limit.events || bytes >= limit.bytes);
   for (let count = Math.max(after.count, oldest.count) + 1; count <= newest.count && !isEnough(); count += 1) {
     const record = stored.event(sink, count);
-    events.push(decodeEvent(record.text, cursorOf({ count, chain: record.chain })));
+    const [event, cursor] = [decodeEvent(record.text), cursorOf({ count, chain: record.chain })];
+    events.push({ kind: 'changes', ...event, changes: event.changes.map(withDocuments), cursor });
     bytes += bytesOf(record);
   }
   return events;

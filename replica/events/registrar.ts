@@ -8,7 +8,9 @@ import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
 import { Backoff, pause, type Timers } from '../environment/timers.ts';
 import type { SinkSelection } from '../events.ts';
+import { historyFormat, orderedFormat } from '../log/formats.ts';
 import type { Replica } from '../replica.ts';
+import { historySink } from '../versions.ts';
 import { sendCommands } from './commands.ts';
 import { declarationOf, type SinkCommand, selectionOf } from './sink-state.ts';
 import type { StoredEvents } from './stored-events.ts';
@@ -16,7 +18,7 @@ import type { StoredEvents } from './stored-events.ts';
 export interface RegistrarOptions {
   readonly replica: Pick<Replica, 'begin' | 'commit' | 'status'>;
   /** As `SiteFormat` has it. */
-  readonly format: { askForOrder(): Promise<void> | undefined };
+  readonly format: { askFor(format: number): Promise<void> | undefined };
   readonly state: { readonly prefix: { readonly events: StoredEvents } };
   readonly timers: Timers;
   readonly logger: Logger;
@@ -98,7 +100,8 @@ export class Registrar {
     const { replica, format, signal } = this.#options;
     try {
       // O1. A replica that derives no events would write snapshots without them.
-      for (let asked = format.askForOrder(); asked && !signal.aborted; asked = format.askForOrder()) await asked;
+      const needed = commands.some(({ sink }) => sink === historySink) ? historyFormat : orderedFormat;
+      for (let asked = format.askFor(needed); asked && !signal.aborted; asked = format.askFor(needed)) await asked;
       await sendCommands(replica, commands);
       return undefined;
     } catch (error) {

@@ -1,6 +1,7 @@
 /** The `Events` of a running replica: reads them from its prefix, and changes sinks by transactions. */
 import { HistoryUnavailableError } from '../../common/errors.ts';
 import type { EventConsumer, EventCursor, EventLimit, Events, SinkSelection } from '../events.ts';
+import { historySink } from '../versions.ts';
 import { sendCommands } from './commands.ts';
 import { Consumer } from './consumer.ts';
 import { cursorOf, type Place, placeOf } from './place.ts';
@@ -41,7 +42,7 @@ export class ReplicaEvents implements Events {
   }
 
   sinks(): readonly string[] {
-    return [...this.#stored.sinks.keys()];
+    return [...this.#stored.sinks.keys()].filter((name) => name !== historySink);
   }
 
   status(name: string) {

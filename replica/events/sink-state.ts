@@ -5,6 +5,7 @@
 import { limits } from '../../common/limits.ts';
 import type { SinkSelection } from '../events.ts';
 import { sortStrings } from '../values/value.ts';
+import { historySink } from '../versions.ts';
 import { type Place, placeAtStart } from './place.ts';
 
 /** A sink's selection with its defaults, and with its collections in order. */
@@ -32,7 +33,7 @@ export interface SinkState {
   readonly bytes: number;
   /** The latest time of a transaction that changed this state, in milliseconds since 1970. */
   readonly clock: number;
-  /** The `storedAt` of the last event that was dropped. */
+  /** The `storedAt` of the last event that was dropped. The history begins with the time of its declaration. */
   readonly droppedUpTo: number;
 }
 
@@ -57,11 +58,17 @@ const textOf = ({ collections, before, isPulled, keptMilliseconds, keptBytes }: 
 export const declarationOf = (state: SinkState | undefined, selection: Selection): Declaration | undefined =>
   state?.declarations.find((one) => textOf(one.selection) === textOf(selection));
 
-/** @param transaction the name of the transaction that declares it */
-export function newSink(sink: string, transaction: string): SinkState {
+/** Begins the birth of the history. Those of other sinks are hex digits. */
+const historyMark = 'v';
+
+export const isHistory = ({ birth }: SinkState): boolean => birth.startsWith(historyMark);
+
+/** @param transaction the name of the transaction that declares it, at the time `now` */
+export function newSink(sink: string, transaction: string, now: number): SinkState {
   const start = placeAtStart(sink, transaction);
   const places = { oldest: start, newest: start, cursor: start };
-  return { birth: start.chain, declarations: [], ...places, epoch: transaction, bytes: 0, clock: 0, droppedUpTo: 0 };
+  const [birth, droppedUpTo] = sink === historySink ? [historyMark + start.chain.slice(0, 7), now] : [start.chain, 0];
+  return { birth, declarations: [], ...places, epoch: transaction, bytes: 0, clock: 0, droppedUpTo };
 }
 
 export function declared(state: SinkState, selection: Selection, now: number): SinkState {

@@ -17,13 +17,15 @@ import { nameOf } from '../event-id.ts';
 import type { DocumentRecord } from '../log/log.ts';
 import { isSystemCollection } from '../values/collections.ts';
 import { commandsIn } from './commands.ts';
-import { type AppliedChange, encodeEvent } from './event-codec.ts';
+import { type AppliedChange, encodeEvent, eventOf } from './event-codec.ts';
 import { bytesOf, type EventRecord, EventRecords, type RecordDocuments } from './event-records.ts';
 import { type Place, placeAfter } from './place.ts';
+import { Scrubber } from './scrubber.ts';
 import {
   declared,
   greatest,
   hasLapsed,
+  isHistory,
   isPulled,
   newSink,
   type SinkCommand,
@@ -32,13 +34,18 @@ import {
   storedCount,
   wantsBefore,
 } from './sink-state.ts';
+import { encodeVersions } from './version-codec.ts';
 
 /** A transaction of the log that counts. */
 interface Applied {
   readonly delta: Delta;
   readonly position: Position;
   /** One for each document of the delta, in its order. */
-  readonly after: readonly { readonly before: DocumentState | undefined; readonly state: DocumentState | undefined }[];
+  readonly after: readonly {
+    readonly before: DocumentState | undefined;
+    readonly state: DocumentState | undefined;
+    readonly isErased?: boolean;
+  }[];
 }
 
 export class StoredEvents {
@@ -92,8 +99,24 @@ export class StoredEvents {
     if (this.#sinks.size === 0) return;
     const all = changesOf(transaction);
     for (const [name, sink] of this.#sinks) {
-      const changes = all.filter(({ collection }) => selects(sink, collection));
-      if (changes.length > 0) this.#set(name, this.#appended(sink, delta, changes), delta);
+      // H2 needs every change. H6 needs every erasure: the sink may have selected the collection earlier.
+      const changes = isHistory(sink) ? all : all.filter((one) => one.isErased || selects(sink, one.collection));
+      if (changes.length === 0) continue;
+      const grown = isHistory(sink) ? this.#withVersions(sink, delta, changes) : this.#appended(sink, delta, changes);
+      this.#set(name, grown, delta);
+    }
+  }
+
+  /** H6. Rewrites the records that have values of erased documents. Changes no sink, and may be done again. */
+  *scrub(): Steps<void> {
+    for (const [name, sink] of [...this.#sinks]) {
+      const scrubber = new Scrubber();
+      for (let count = sink.newest.count; count > (this.#sinks.get(name)?.oldest.count ?? count); count -= 1) {
+        const record = this.#undamaged(sink, count);
+        const scrubbed = record && scrubber.scrubbed(record);
+        if (scrubbed) this.#records.setEvent(sink, count, scrubbed);
+        yield;
+      }
     }
   }
 
@@ -111,7 +134,7 @@ export class StoredEvents {
     const now = millisecondsOf(delta.time);
     const sink = this.#sinks.get(command.sink);
     if (command.kind === 'declare')
-      return declared(sink ?? newSink(command.sink, nameOf(delta)), command.selection, now);
+      return declared(sink ?? newSink(command.sink, nameOf(delta), now), command.selection, now);
     if (sink === undefined) return undefined;
     if (command.kind === 'tidy') return this.#tidied(sink, now);
     // O4. Who names a place of another history has not seen the events that come before it here.
@@ -124,12 +147,30 @@ export class StoredEvents {
   #appended(former: SinkState, delta: Delta, changes: readonly AppliedChange[]): SinkState {
     const newest = placeAfter(former.newest, nameOf(delta));
     const storedAt = Math.max(former.clock, millisecondsOf(delta.time));
-    const event = { chain: newest.chain, storedAt, text: encodeEvent(delta, changes, wantsBefore(former)) };
+    const event = { chain: newest.chain, storedAt, text: encodeEvent(eventOf(delta, changes, wantsBefore(former))) };
     this.#records.setEvent(former, newest.count, event);
     const cursor = isPulled(former) ? newest : former.cursor;
     let sink = { ...former, newest, cursor, bytes: former.bytes + bytesOf(event) };
     // O9. A sink never stops writes.
     while (sink.bytes > greatest(sink, 'keptBytes') && storedCount(sink) > 1) sink = this.#withoutOldest(sink);
+    return sink;
+  }
+
+  /** H1. Nobody acknowledges versions, so they need no chain. */
+  #withVersions(former: SinkState, delta: Delta, changes: readonly AppliedChange[]): SinkState {
+    const storedAt = Math.max(former.clock, millisecondsOf(delta.time));
+    let [count, bytes] = [former.newest.count, former.bytes];
+    for (const { text, keys } of encodeVersions(delta, changes)) {
+      const record = { chain: '', storedAt, text, keys };
+      count += 1;
+      bytes += bytesOf(record);
+      this.#records.setEvent(former, count, record);
+    }
+    const newest = { count, chain: '' };
+    let sink = { ...former, newest, cursor: newest, bytes };
+    // H4. `tidy` brings the history down to a lowered bound, which would take too long in one turn.
+    const most = Math.max(greatest(sink, 'keptBytes'), former.bytes);
+    while (sink.bytes > most && storedCount(sink) > 0) sink = this.#withoutOldest(sink);
     return sink;
   }
 
@@ -146,6 +187,7 @@ export class StoredEvents {
   #isOldestOver(sink: SinkState, now: number): boolean {
     if (storedCount(sink) === 0) return false;
     if (sink.declarations.length === 0) return true;
+    if (isHistory(sink) && sink.bytes > greatest(sink, 'keptBytes')) return true;
     if (sink.cursor.count <= sink.oldest.count) return false;
     return now - (this.#undamaged(sink, sink.oldest.count + 1)?.storedAt ?? 0) > greatest(sink, 'keptMilliseconds');
   }
@@ -173,10 +215,14 @@ export class StoredEvents {
 function changesOf({ delta, after: records }: Applied): readonly AppliedChange[] {
   const changes: AppliedChange[] = [];
   delta.operations.forEach(({ collection, id, operations }, index) => {
-    const [before, after] = [existing(records[index]?.before), existing(records[index]?.state)];
-    if (before === after || isSystemCollection(collection)) return;
+    if (isSystemCollection(collection)) return;
+    const record = records[index];
+    const [before, after, isErased] = [existing(record?.before), existing(record?.state), record?.isErased ?? false];
+    if (isErased) changes.push({ collection, id, operations: [], before: undefined, after: undefined, isErased });
+    if (isErased || before === after) return;
     const writes = delta.refresh ? writesBetween(before, after) : operations;
-    if (writes.length > 0 || !delta.refresh) changes.push({ collection, id, operations: writes, before, after });
+    if (writes.length > 0 || !delta.refresh)
+      changes.push({ collection, id, operations: writes, before, after, isErased });
   });
   return changes;
 }

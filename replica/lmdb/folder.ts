@@ -9,7 +9,7 @@ import { ConfigurationError, UnknownFormatError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Head } from '../crdt/version.ts';
 import type { Turns } from '../environment/turns.ts';
-import { keyedFormat, orderedFormat } from '../log/formats.ts';
+import { keyedFormat, readableFormats } from '../log/formats.ts';
 import type { Journal, KeptFormat } from '../log/journal.ts';
 import type { EmbeddedSite, Log } from '../log/log.ts';
 import type { CopiedFolder } from './copied-folder.ts';
@@ -22,11 +22,13 @@ import { Store, storeFile, type Table } from './store.ts';
 import { checkpointHeadIn, LmdbTables } from './tables.ts';
 import { TooLateFile } from './too-late.ts';
 
-/** The first one that this version reads, that of a new folder, and that for a site of format 3 (C7). */
+/** The first one that this version reads, and that of a new folder. Each site format above 2 adds one to that (C7). */
 const formats = {
-  EMBEDDED: { first: 1, usual: 2, ordered: 3 },
-  REPLICA: { first: 1, usual: 1, ordered: 2 },
+  EMBEDDED: { first: 1, usual: 2 },
+  REPLICA: { first: 1, usual: 1 },
 } as const;
+const folderFormat = (kind: FolderKind, siteFormat: number): number =>
+  formats[kind].usual + Math.max(0, siteFormat - keyedFormat);
 const identityKey = Buffer.from('folder');
 const detachedKey = Buffer.from('detached');
 
@@ -213,9 +215,7 @@ function openStore(path: string): Store {
 }
 
 const identityOf = (kind: FolderKind, namespace: string, siteFormat = keyedFormat): Buffer =>
-  Buffer.from(
-    JSON.stringify({ format: formats[kind][siteFormat < orderedFormat ? 'usual' : 'ordered'], kind, namespace }),
-  );
+  Buffer.from(JSON.stringify({ format: folderFormat(kind, siteFormat), kind, namespace }));
 
 /** The folder's record of itself. Its format says that of the site, so an earlier version refuses the whole folder. */
 export class FolderRecord implements KeptFormat {
@@ -230,7 +230,7 @@ export class FolderRecord implements KeptFormat {
     this.#meta = meta;
     this.#namespace = namespace;
     this.#kind = kind;
-    this.siteFormat = format === formats[kind].ordered ? orderedFormat : keyedFormat;
+    this.siteFormat = keyedFormat + Math.max(0, format - formats[kind].usual);
   }
 
   async keepSiteFormat(format: number): Promise<void> {
@@ -315,7 +315,7 @@ function parseIdentity(path: string, bytes: Buffer): Identity {
   if (typeof value === 'object' && value !== null && 'format' in value && typeof value.format === 'number') {
     const kind = 'kind' in value && (value.kind === 'EMBEDDED' || value.kind === 'REPLICA') ? value.kind : undefined;
     const namespace = 'namespace' in value && typeof value.namespace === 'string' ? value.namespace : undefined;
-    const { first: from, ordered: to } = formats[kind ?? 'REPLICA'];
+    const [from, to] = [formats[kind ?? 'REPLICA'].first, folderFormat(kind ?? 'REPLICA', readableFormats[1])];
     // Another format may have other fields; only the format number is fixed.
     if (value.format < from || value.format > to) throw new UnknownFormatError(`the data folder ${path}`, value.format);
     if (kind !== undefined && namespace !== undefined) return { format: value.format, kind, namespace };

@@ -8,6 +8,7 @@
  *                                   checksums in the chunks of attachments
  * 3             4                   the same, with conditions, subjects and earlier writes in deltas, and with their
  *                                   traces in snapshots. A site gets it only if something needs it (C6)
+ * 4             4                   the same, with versions, undos and erasures. A site gets it only if it uses them
  */
 import { UnknownFormatError } from '../../common/errors.ts';
 import { type BatchFormat, formatFor } from '../codec/delta-codec.ts';
@@ -25,8 +26,11 @@ export const keyedFormat = 2;
 /** The first format with conditions and events. */
 export const orderedFormat = 3;
 
+/** The first format with history, undo and erasure. */
+export const historyFormat = 4;
+
 /** The formats that this version reads. */
-export const readableFormats: FormatRange = [firstFormat, orderedFormat];
+export const readableFormats: FormatRange = [firstFormat, historyFormat];
 
 /** @throws {UnknownFormatError} this version does not read the site's format */
 export function checkFormat(format: number, [from, to]: FormatRange): void {

@@ -9,7 +9,7 @@ import type { Random } from '../environment/random.ts';
 import type { Timers } from '../environment/timers.ts';
 import type { Turns } from '../environment/turns.ts';
 import type { Bucket } from '../log/bucket.ts';
-import { orderedFormat } from '../log/formats.ts';
+import { historyFormat, orderedFormat } from '../log/formats.ts';
 import type { Log } from '../log/log.ts';
 import type { Snapshots } from '../log/snapshots.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
@@ -20,6 +20,7 @@ import { loadCopy } from '../sync/snapshots/load-copy.ts';
 import { LoadProgress } from '../sync/snapshots/load-progress.ts';
 import type { Tables } from '../table/table.ts';
 import { isSystemCollection } from '../values/collections.ts';
+import { historySink } from '../versions.ts';
 
 export interface RecoverParts {
   /** The namespace's part of the bucket. */
@@ -60,7 +61,7 @@ export async function recover(parts: RecoverParts): Promise<Recovered> {
     ]);
   }
   // C6. A new head has the first format, and no empty replica remembers that the documents need a later one.
-  await parts.log.raiseFormat(head.log, orderedFormat);
+  await parts.log.raiseFormat(head.log, prefix.events.sinks.has(historySink) ? historyFormat : orderedFormat);
   return recovered;
 }
 

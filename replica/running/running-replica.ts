@@ -5,6 +5,7 @@ import type { ChangesPage, ChangesRequest } from '../changes-page.ts';
 import { HybridClock, millisecondsOf } from '../crdt/clock.ts';
 import { type Steps, type Turns, turnsBy } from '../environment/turns.ts';
 import type { StagingObserver } from '../environment/write-observer.ts';
+import { StoredVersions } from '../events/stored-versions.ts';
 import type { Events } from '../events.ts';
 import { SeenHistories } from '../history/contexts.ts';
 import { orderedFormat, readableFormats } from '../log/formats.ts';
@@ -246,6 +247,10 @@ class RunningReplica implements Replica {
 
   get events(): Events {
     return this.#check().events;
+  }
+
+  get versions(): Replica['versions'] {
+    return new StoredVersions(this.#check().state);
   }
 
   get spokes(): Replica['spokes'] {

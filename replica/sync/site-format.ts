@@ -40,23 +40,30 @@ export class SiteFormat implements LinkWatcher {
 
   /** Whether this replica has ever seen its site in the format of conditions and subjects. */
   get isOrdered(): boolean {
+    return this.has(orderedFormat);
+  }
+
+  /** Whether this replica has ever seen its site in this format, or a later one. */
+  has(format: number): boolean {
     this.#highest = Math.max(this.#highest, this.#options.log.format);
-    return this.#highest >= orderedFormat;
+    return this.#highest >= format;
+  }
+
+  askForOrder(): Promise<void> | undefined {
+    return this.askFor(orderedFormat);
   }
 
   /**
-   * Asks for the format of conditions.
+   * Asks for a format that a site gets only if something needs it.
    * @returns undefined if the site has it; otherwise settles when it is worth asking again
    * @throws {StoreUnavailableError} a running replica does not read it
    */
-  askForOrder(): Promise<void> | undefined {
-    if (this.isOrdered) return undefined;
-    this.#wanted = orderedFormat;
-    this.#checkReaders();
+  askFor(format: number): Promise<void> | undefined {
+    if (this.has(format)) return undefined;
+    this.#wanted = Math.max(this.#wanted, format);
+    this.#checkReaders(format);
     if (this.#refusals > limits.wantedFormatHeartbeats)
-      throw new StoreUnavailableError(
-        `this write needs site format ${orderedFormat}, and the log does not take that format`,
-      );
+      throw new StoreUnavailableError(`this write needs site format ${format}, and the log does not take that format`);
     const looked = new Promise<void>((resolve) => this.#waiting.push(resolve));
     this.#raise();
     return looked;
@@ -68,16 +75,20 @@ export class SiteFormat implements LinkWatcher {
    */
   askForEarlier(): Promise<void> | undefined {
     if (this.isOrdered || this.#options.link.kind === 'attached') return this.askForOrder();
-    this.#checkReaders();
+    this.#checkReaders(orderedFormat);
     this.#highest = orderedFormat;
     this.#keep();
     return undefined;
   }
 
-  #checkReaders(): void {
-    if (this.#options.reads[1] >= orderedFormat && this.#options.peers.allRead(orderedFormat)) return;
+  #checkReaders(format: number): void {
+    if (this.#options.reads[1] >= format && this.#options.peers.allRead(format)) return;
+    const features =
+      format > orderedFormat
+        ? 'history, undo, erase'
+        : 'basedOn, writtenAt, unique, sequence, ifUnchangedSince, expires, sinks';
     throw new StoreUnavailableError(
-      `this write needs site format ${orderedFormat} (basedOn, writtenAt, unique, sequence, ifUnchangedSince, expires, sinks), and a replica of the site does not read it: upgrade all replicas`,
+      `this write needs site format ${format} (${features}), and a replica of the site does not read it: upgrade all replicas`,
     );
   }
 
@@ -101,10 +112,10 @@ export class SiteFormat implements LinkWatcher {
   #next(): number {
     const { log, peers, reads } = this.#options;
     // The site lost its format together with its head, but its documents and snapshots still need it.
-    if (this.isOrdered && reads[1] >= orderedFormat) return orderedFormat;
+    if (this.isOrdered && log.format < this.#highest && reads[1] >= this.#highest) return this.#highest;
     const hasListened = log.storage === 'EMBEDDED' || peers.hasListened(limits.wantedFormatHeartbeats);
-    const wanted = Math.min(this.#wanted, reads[1]);
-    if (wanted > keyedFormat && hasListened && peers.allRead(wanted)) return wanted;
+    for (let wanted = Math.min(this.#wanted, reads[1]); hasListened && wanted > keyedFormat; wanted -= 1)
+      if (peers.allRead(wanted)) return wanted;
     const isUsual = reads[1] >= keyedFormat && peers.hasListened(limits.formatHeartbeats);
     return isUsual && peers.allRead(keyedFormat) ? keyedFormat : log.format;
   }
@@ -133,10 +144,10 @@ export class SiteFormat implements LinkWatcher {
 
   /** C7. The data folder notes the format, so that a version that does not read it refuses the folder. */
   #keep(): void {
-    const { journal, logger } = this.#options;
-    if (!this.isOrdered || this.#kept >= orderedFormat) return;
-    this.#kept = orderedFormat;
-    journal?.keepSiteFormat?.(orderedFormat).catch((error: unknown) => {
+    const { journal, logger, reads } = this.#options;
+    if (!this.isOrdered || this.#kept >= this.#highest || this.#highest > reads[1]) return;
+    this.#kept = this.#highest;
+    journal?.keepSiteFormat?.(this.#highest).catch((error: unknown) => {
       this.#kept = keyedFormat;
       logger.warn({ err: error }, 'the format of the site could not be noted in the data folder');
     });

@@ -8,6 +8,7 @@ export const isSystemCollection = (name: string): boolean => name.startsWith(sys
 export const attachmentsCollection = '__attachments';
 export const sinksCollection = '__sinks';
 export const eventsCollection = '__events';
+export const versionsCollection = '__versions';
 export const hubCollection = '__hub';
 export const marksCollection = '__marks';
 export const logAheadCollection = '__logAhead';
@@ -23,7 +24,16 @@ export const shadowsOf = (collection: string): string => `__shadows_${collection
 /** S15. Whether a spoke pauses if its hub loses writes to a collection. The link repairs its own records. */
 export const isMissedIfLost = (name: string): boolean => !isSystemCollection(name) || name === endedSessionsCollection;
 
-const derived = new Set([eventsCollection, sinksCollection, hubCollection, marksCollection, logAheadCollection]);
+const derived = new Set([
+  eventsCollection,
+  versionsCollection,
+  sinksCollection,
+  hubCollection,
+  marksCollection,
+  logAheadCollection,
+]);
 
-/** No transaction writes these: each replica derives them from the log. They have no indexes, and no list has them. */
+/** No transaction writes these: each replica derives them from the log. No list has them. */
 export const isDerivedCollection = (name: string): boolean => derived.has(name);
+
+export const hasIndexes = (name: string): boolean => name === versionsCollection || !derived.has(name);

@@ -2,6 +2,8 @@
 import { ConfigurationError, StoreUnavailableError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
+import type { SinkSelection } from '../../replica/events.ts';
+import { historySelection } from '../../replica/versions.ts';
 import type { Environment } from '../config/kinds.ts';
 import type { Jobs } from '../jobs/jobs.ts';
 import type { JobAccess } from '../jobs/tools.ts';
@@ -38,13 +40,18 @@ export interface SinksOptions extends Omit<SinkOptions, 'causes'> {
 export class Sinks {
   readonly #options: SinksOptions;
   readonly #all: readonly Sink[];
+  readonly #selections: readonly SinkSelection[];
   #isRegistered = false;
 
   constructor(options: SinksOptions) {
-    const { sinks = [] } = options.definitions;
+    const { sinks = [], history } = options.definitions;
     const causes = causesByAuthor(sinks);
     this.#options = options;
     this.#all = sinks.map((definition) => new Sink(definition, { ...options, causes }));
+    this.#selections = [
+      ...this.#all.map(({ selection }) => selection),
+      ...(history ? [historySelection(history)] : []),
+    ];
   }
 
   get(name: string): Sink | undefined {
@@ -68,7 +75,7 @@ export class Sinks {
 
   /** Call it once the replica is ready. Resolves once its writes make events. */
   async start(): Promise<void> {
-    await this.#options.replica.events.declare(this.#all.map(({ selection }) => selection));
+    await this.#options.replica.events.declare(this.#selections);
     this.#isRegistered = true;
     for (const sink of this.#all) this.#run(sink);
     this.#options.jobs.runHere((signal) => removeLeftovers(this.#options, signal));
@@ -76,8 +83,10 @@ export class Sinks {
 
   /** @throws {StoreUnavailableError} a write would be missed by a sink */
   checkRegistered(): void {
-    if (this.#isRegistered || this.#all.length === 0 || !this.#options.replica.status.ready) return;
-    throw new StoreUnavailableError('new sinks are being registered, for which all replicas must run this version');
+    if (this.#isRegistered || this.#selections.length === 0 || !this.#options.replica.status.ready) return;
+    throw new StoreUnavailableError(
+      'the history or new sinks are being registered, for which all replicas must run this version',
+    );
   }
 
   #run(sink: Sink): void {

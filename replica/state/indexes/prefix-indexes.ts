@@ -9,6 +9,7 @@ import { limits } from '../../../common/limits.ts';
 import type { IndexProgress } from '../../codec/index-codec.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Steps } from '../../environment/turns.ts';
+import { versionsShape } from '../../events/version-index.ts';
 import type { DocumentKey, DocumentRecord } from '../../log/log.ts';
 import { attachmentsShape, documentsIn, keyOfText } from '../../query/indexes/attachment-index.ts';
 import type { QueryNote } from '../../query/indexes/document-reader.ts';
@@ -24,7 +25,7 @@ import { type IndexedPath, KeptIndex, type SortedIndex } from '../../query/index
 import { type StoredDocument, storedDocument } from '../../query/stored-document.ts';
 import type { IndexStatus } from '../../status.ts';
 import type { DocumentTable } from '../../table/table.ts';
-import { isDerivedCollection, isSystemCollection } from '../../values/collections.ts';
+import { hasIndexes, isSystemCollection, versionsCollection } from '../../values/collections.ts';
 import type { Path } from '../../values/keypath.ts';
 import { FieldHistories, historyShape } from './field-histories.ts';
 import type { IndexDraft } from './index-draft.ts';
@@ -58,7 +59,10 @@ export class PrefixIndexes {
   readonly store: IndexStore;
   readonly touches: TouchIndexes;
   readonly histories: FieldHistories;
-  readonly #shapes = new Map<string, readonly IndexShape[]>([[everything, [attachmentsShape]]]);
+  readonly #shapes = new Map<string, readonly IndexShape[]>([
+    [everything, [attachmentsShape]],
+    [versionsCollection, [versionsShape]],
+  ]);
   readonly #byCollection = new Map<string, OfCollection>();
   /** Collections with an index that is not whole. */
   readonly #unfinished = new Set<string>();
@@ -90,7 +94,7 @@ export class PrefixIndexes {
       else if (historyShape(index.shape.path)) this.histories.load(index);
       else this.#load(index);
     }
-    const collections = new Set(table.collections().filter((name) => !isDerivedCollection(name)));
+    const collections = new Set(table.collections().filter(hasIndexes));
     for (const collection of this.#byCollection.keys()) {
       // They may lack an index that definitions ask for.
       if (collection !== everything && !collections.has(collection)) this.#end(collection);
@@ -160,7 +164,7 @@ export class PrefixIndexes {
     // Even a draft may begin them: readers see no difference between an empty index and none.
     const indexes = this.#byCollection.get(collection) ?? this.#begin(collection, undefined);
     // The index on `_id` has only the documents that exist.
-    if (indexes.size === 1 && before !== undefined && after !== undefined) return;
+    if (indexes.size === 1 && before && after && collection !== versionsCollection) return;
     for (const index of indexes.values())
       if (draft && index.isDeferred) change(index);
       else this.#change(index, change, draft);

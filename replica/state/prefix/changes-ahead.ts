@@ -16,6 +16,8 @@ export interface ChangedRecord extends DocumentRecord {
   readonly bytes: number;
   /** S17. Whether the document left the scope of this spoke. */
   readonly hasLeft?: boolean;
+  /** H6. Whether the transaction erases the document, which may have been removed before. */
+  readonly isErased?: boolean;
 }
 
 /** The effects of a transaction besides its documents. */

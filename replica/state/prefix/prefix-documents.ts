@@ -14,7 +14,7 @@ import type { IndexOption } from '../../query/indexes/index-shape.ts';
 import { ifMatch } from '../../query/indexes/scan.ts';
 import { type StoredDocument, storedDocument } from '../../query/stored-document.ts';
 import type { DocumentTable, RecordsByDocument } from '../../table/table.ts';
-import { isDerivedCollection } from '../../values/collections.ts';
+import { hasIndexes, isDerivedCollection, versionsCollection } from '../../values/collections.ts';
 import { compareStrings, sortStrings } from '../../values/value.ts';
 import { PrefixIndexes } from '../indexes/prefix-indexes.ts';
 import { DocumentMap } from './document-map.ts';
@@ -163,7 +163,7 @@ export class PrefixDocuments implements States {
   /** The documents of all collections that come after a key, in the order of collections, then of ids. */
   *statesAfter(key: DocumentKey | undefined): Generator<DocumentKey & { readonly state: DocumentState }> {
     const { collection: first = '', id: after = '' } = key ?? {};
-    for (const collection of this.collections()) {
+    for (const collection of isDerivedCollection(first) ? [first] : this.collections()) {
       if (compareStrings(collection, first) < 0) continue;
       for (const id of this.ids(collection, collection === first ? after : '')) {
         const state = this.peek(collection, id);
@@ -198,7 +198,7 @@ export class PrefixDocuments implements States {
    */
   put(collection: string, id: string, state: DocumentState | undefined): DocumentState | undefined {
     const before = this.peek(collection, id);
-    if (!isDerivedCollection(collection)) this.indexes.change({ collection, id, state }, before);
+    if (hasIndexes(collection)) this.indexes.change({ collection, id, state }, before);
     this.set(collection, id, state);
     return before;
   }
@@ -232,7 +232,9 @@ export class PrefixDocuments implements States {
   *written(): Steps<void> {
     const isBulk = this.#given.size >= limits.checkpointDocuments;
     const keep = ({ collection, id, state }: KeptRecord) =>
-      isBulk ? this.#recent.update(collection, id, state) : this.#recent.set(collection, id, state);
+      isBulk || collection === versionsCollection
+        ? this.#recent.update(collection, id, state)
+        : this.#recent.set(collection, id, state);
     yield* each(this.#given.values(), keep, limits.keysPerTurn);
     this.#given = new DocumentMap();
   }

@@ -1,0 +1,161 @@
+/** Reads the history of a prefix by its index. The cost depends on what is returned, not on what is stored (H3). */
+import { StoreUnavailableError } from '../../common/errors.ts';
+import { decodeDocument } from '../codec/document-codec.ts';
+import type { DocumentName } from '../crdt/delta.ts';
+import type { DocumentState } from '../crdt/document-node.ts';
+import type { SortedIndex } from '../query/indexes/sorted-index.ts';
+import { storedDocument } from '../query/stored-document.ts';
+import { versionsCollection } from '../values/collections.ts';
+import type { Path } from '../values/keypath.ts';
+import { compareValues } from '../values/value.ts';
+import { type DocumentVersion, type HistoryStatus, historySink, type Versions } from '../versions.ts';
+import { kinds } from './event-codec.ts';
+import { countOf, type RecordDocuments } from './event-records.ts';
+import { greatest, type SinkState, storedCount } from './sink-state.ts';
+import type { StoredEvents } from './stored-events.ts';
+import { decodeVersion, type StoredVersion } from './version-codec.ts';
+import { versionKeys, versionsShape } from './version-index.ts';
+
+export interface VersionedPrefix {
+  readonly events: StoredEvents;
+  readonly documents: Pick<RecordDocuments, 'peek'> & {
+    readonly indexes: { get(collection: string, path: Path): SortedIndex | undefined };
+  };
+}
+
+const beyondAll = Number.POSITIVE_INFINITY;
+
+/** Serves only while the replica has the prefix that it had at first: another history has other numbers. */
+export class StoredVersions implements Versions {
+  readonly #state: { readonly prefix: VersionedPrefix };
+  readonly #first: VersionedPrefix;
+
+  constructor(state: { readonly prefix: VersionedPrefix }) {
+    this.#state = state;
+    this.#first = state.prefix;
+  }
+
+  status(): HistoryStatus | undefined {
+    const sink = this.#sink;
+    if (sink === undefined) return undefined;
+    const [keptMilliseconds, keptBytes] = [greatest(sink, 'keptMilliseconds'), greatest(sink, 'keptBytes')];
+    const { bytes, droppedUpTo } = sink;
+    return { versions: storedCount(sink), bytes, keptMilliseconds, keptBytes, completeSince: droppedUpTo };
+  }
+
+  *ofDocument(document: DocumentName, below?: number): Iterable<DocumentVersion> {
+    for (const number of this.#numbers([versionKeys.document(document)], below)) {
+      const version = this.#version(number);
+      if (version === undefined) return;
+      yield version;
+    }
+  }
+
+  ofCollection(collection: string, kind?: DocumentVersion['kind'], below?: number): Iterable<DocumentVersion> {
+    const keys = (kind ? [kind] : kinds).map((one) => versionKeys.collection(collection, one));
+    return this.#versions(this.#numbers(keys, below));
+  }
+
+  *laterThan(version: DocumentVersion): Iterable<DocumentVersion> {
+    const key = versionKeys.document(version);
+    for (let at = this.#next(key, version.number); at !== undefined; at = this.#next(key, at))
+      yield* this.#versions([at]);
+  }
+
+  ofTransaction(transaction: string): Iterable<DocumentVersion> | undefined {
+    const [first] = this.#numbers([versionKeys.transaction(transaction)]);
+    if (first === undefined) return undefined;
+    const numbers = Array.from({ length: this.#stored(first).documents }, (_, index) => first + index);
+    return { [Symbol.iterator]: () => this.#versions(numbers) };
+  }
+
+  *undosOf(transaction: string): Iterable<string> {
+    for (const number of this.#numbers([versionKeys.undo(transaction)])) yield this.#stored(number).transaction;
+  }
+
+  *since(milliseconds: number, below = beyondAll): Iterable<DocumentVersion> {
+    const newest = Math.min(below - 1, this.#sink?.newest.count ?? 0);
+    for (let at = newest; at > (this.#sink?.oldest.count ?? beyondAll); at -= 1) {
+      // Unlike the times of transactions, `storedAt` never falls.
+      if (this.#record(at).storedAt < milliseconds) return;
+      const version = this.#version(at);
+      if (version && version.time >= milliseconds) yield version;
+    }
+  }
+
+  hasAttachment(id: string): boolean {
+    return !this.#versions(this.#numbers([versionKeys.attachment(id)])).next().done;
+  }
+
+  get #prefix(): VersionedPrefix {
+    if (this.#state.prefix === this.#first) return this.#first;
+    throw new StoreUnavailableError('this replica has loaded another state while its history was read');
+  }
+
+  get #sink(): SinkState | undefined {
+    return this.#prefix.events.sinks.get(historySink);
+  }
+
+  /** Newest first. Each step looks its place up anew, as the index may change between two steps. */
+  *#numbers(keys: readonly string[], below = beyondAll): Generator<number> {
+    const before = (number: number) => Math.max(...keys.map((key) => this.#beside(key, number, -1) ?? 0));
+    for (let at = before(below); at > 0; at = before(at)) yield at;
+  }
+
+  #next(key: string, number: number): number | undefined {
+    // The versions in between would be missing unnoticed.
+    this.#holding(number);
+    return this.#beside(key, number + 1, 0);
+  }
+
+  /** The number of a version with a key. @param step 0 for the first from a number on, -1 for the last before it */
+  #beside(key: string, number: number, step: 0 | -1): number | undefined {
+    const index = this.#prefix.documents.indexes.get(versionsCollection, versionsShape.path);
+    if (index === undefined) throw new StoreUnavailableError('this replica is building the index of its history');
+    const place = step + index.countWhile((other, id) => (compareValues(other, key) || countOf(id) - number) < 0);
+    const id = place < 0 ? undefined : index.idAt(place);
+    return id !== undefined && index.keyAt(place) === key ? countOf(id) : undefined;
+  }
+
+  #holding(number: number): SinkState {
+    const sink = this.#sink;
+    if (sink !== undefined && number > sink.oldest.count) return sink;
+    throw new StoreUnavailableError('the history has dropped its oldest versions while they were read');
+  }
+
+  #record(number: number) {
+    return this.#prefix.events.event(this.#holding(number), number);
+  }
+
+  #stored(number: number): StoredVersion {
+    return decodeVersion(this.#record(number).text);
+  }
+
+  *#versions(numbers: Iterable<number>): Generator<DocumentVersion> {
+    for (const number of numbers) {
+      const version = this.#version(number);
+      if (version) yield version;
+    }
+  }
+
+  /** H6. Undefined if the document was erased since, whether or not this replica has scrubbed the record yet. */
+  #version(number: number): DocumentVersion | undefined {
+    const stored = this.#stored(number);
+    if (stored.isErased || this.#next(versionKeys.erasure(stored), number) !== undefined) return undefined;
+    const { collection, id } = stored;
+    return Object.assign(stored, {
+      number,
+      before: () => storedDocument(collection, id, formerOf(stored)),
+      after: () => storedDocument(collection, id, this.#after(stored, number)),
+    });
+  }
+
+  /** H2 */
+  #after(version: StoredVersion, number: number): DocumentState | undefined {
+    if (version.kind === 'removed') return undefined;
+    const next = this.#next(versionKeys.document(version), number);
+    return next ? formerOf(this.#stored(next)) : this.#prefix.documents.peek(version.collection, version.id);
+  }
+}
+
+const formerOf = ({ former }: StoredVersion) => (former.length === 0 ? undefined : decodeDocument(former));
