@@ -1,0 +1,30 @@
+/** Makes a site forget the bytes of what has left its state. docs/internals/forgetting.md. */
+
+export interface Forgetting {
+  /**
+   * Asks each replica, the log and the snapshots to forget what is no longer in the state. Resolves once the request is
+   * in the log; the work then finishes by itself. Requests that come close together share one round of work.
+   * @returns the number of the request, for `status` at any replica of this site
+   * @throws {StoreUnavailableError} the replica is cut off, or a replica does not read the format: ask again
+   */
+  request(): Promise<number>;
+  /** @param request by default, the newest that this replica has applied */
+  status(request?: number): ForgettingStatus;
+}
+
+export interface ForgettingStatus {
+  /** Whether the log, the snapshots and all running replicas are done. Replicas that are away do not count. */
+  readonly isDone: boolean;
+  /** Whether the log and the snapshots are done. */
+  readonly isSiteDone: boolean;
+  /** This replica comes first. */
+  readonly replicas: readonly ForgettingReplica[];
+}
+
+export interface ForgettingReplica {
+  readonly name: string;
+  /** `AWAY`: it does not run, or is cut off, and finishes on its return. */
+  readonly state: 'DONE' | 'WORKING' | 'AWAY';
+  /** What holds up its work on its folder, or on the log and the snapshots. It keeps trying. */
+  readonly problem: string | undefined;
+}
