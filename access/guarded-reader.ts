@@ -15,6 +15,7 @@ import { asEmptyBatches, countMatches, matching } from '../replica/query/plans/m
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { isSystemCollection } from '../replica/values/collections.ts';
 import type { Path } from '../replica/values/keypath.ts';
+import type { Versions } from '../replica/versions.ts';
 import { type AttachmentAccess, uploadId, uploadsCollection } from './attachments.ts';
 import { type Masked, masked } from './masked-queries.ts';
 import { PastVerdicts } from './past-verdicts.ts';
@@ -23,6 +24,7 @@ import type { ReadFrom } from './rule-filter.ts';
 import { isPlain } from './rule-filter.ts';
 import { RulePlans } from './rule-plans.ts';
 import { type PastChange, seenPastChange } from './seen-change.ts';
+import { type VersionJudge, versionJudge, wholeVersion } from './seen-versions.ts';
 import { both, checkQuery, checkRead, seen, shownPart } from './sight.ts';
 import type { Referred, Verdicts } from './verdicts.ts';
 
@@ -168,6 +170,13 @@ export class GuardedReader {
     const stamp = (change.after ?? change.before)?.state.lastStamp;
     const referred = stamp ? new PastVerdicts(this.#reader, { time, stamp }) : this.#reader;
     return seenPastChange(this.rights, change, referred);
+  }
+
+  /** H7. Undefined if the principal may know nothing of this history. @param id undefined for all documents */
+  versionJudge(versions: Versions, collection: string, id: string | undefined): VersionJudge | undefined {
+    if (this.isUnlimited) return wholeVersion;
+    if (id === undefined) return undefined;
+    return versionJudge({ rights: this.rights, reader: this.#reader, versions }, { collection, id });
   }
 
   /** The names of all collections in which the principal sees a document, in arbitrary order. */

@@ -30,14 +30,23 @@ export class PastVerdicts extends Verdicts {
 
   /** The documents that refer to the id of a removed one may belong to its successor. */
   override allows(rule: RuleFilter, document: StoredDocument): boolean {
-    const isThere = this.target(document.collection, document.id) !== undefined;
+    const isThere = this.#survivor(document.collection, document.id) !== undefined;
     return super.allows(isThere ? rule : asForRemnant(rule), document);
   }
 
   override target(collection: string, id: string): StoredDocument | undefined {
+    return this.#survivor(collection, id);
+  }
+
+  /** Whether a document is the one that had its `_id` at the change. */
+  protected existed({ state }: StoredDocument): boolean {
+    const creations = state.root.map?.presence ?? [];
+    return creations.length === 0 || creations.some((stamp) => !isAfter(stamp, this.#moment));
+  }
+
+  #survivor(collection: string, id: string): StoredDocument | undefined {
     const document = super.target(collection, id);
-    const creations = document?.state.root.map?.presence ?? [];
-    return creations.length > 0 && creations.every((stamp) => isAfter(stamp, this.#moment)) ? undefined : document;
+    return document && this.existed(document) ? document : undefined;
   }
 }
 

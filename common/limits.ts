@@ -60,10 +60,16 @@ const serverLimits = /* @__PURE__ */ computed(() => ({
     keptBytes: 256 * mebibyte,
     /** Less is surely meant in another unit. */
     leastBytes: mebibyte,
+    /** The versions of a document with more text store only what a write replaces. */
+    wholeTextBytes: 1_024,
+    /** On average, one in so many of those versions is whole all the same: a reader goes through the others. */
+    wholeEvery: 64,
     /** Ten years. */
     mostDays: 3_660,
     /** A page without `first`: each version has two whole documents. */
     pageSize: 100,
+    /** Of the argument `paths`: each is compared with each written keypath. */
+    paths: 100,
   },
   /** Writes that live events can name to their authors: those that a client may have missed while it reconnected. */
   recentWrites: 1_000,

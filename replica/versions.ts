@@ -26,6 +26,9 @@ export interface DocumentVersion extends DocumentName {
   readonly number: number;
   /** The id of the transaction's events. A spoke's write has the same id at the hub. */
   readonly transaction: string;
+  /** The number of the transaction's first version, and how many versions it has. */
+  readonly firstNumber: number;
+  readonly documents: number;
   /** When a server took the write, in milliseconds since 1970. */
   readonly time: number;
   /** When the client made the write: before `time` for an offline edit. */
@@ -35,6 +38,8 @@ export interface DocumentVersion extends DocumentName {
   readonly subject: string | undefined;
   /** The transaction that this version takes back. */
   readonly undoes: string | undefined;
+  /** Own code wrote a part of the transaction without the rules of its author. */
+  readonly asAdmin: boolean;
   /** A refresh brought the change to this spoke, so only the hub knows its transactions and authors. */
   readonly isFromHub: boolean;
   readonly kind: EventChange['kind'];
@@ -64,12 +69,16 @@ export interface Versions {
   status(): HistoryStatus | undefined;
   /** Newest first. @param below only versions with a lower number */
   ofDocument(document: DocumentName, below?: number): Iterable<DocumentVersion>;
+  /** Like `ofDocument`, for the versions of the kind `removed`. */
+  removalsOf(document: DocumentName, below?: number): Iterable<DocumentVersion>;
   /** Newest first. */
   ofCollection(collection: string, kind?: DocumentVersion['kind'], below?: number): Iterable<DocumentVersion>;
   /** Oldest first: the later versions of the same document. */
   laterThan(version: DocumentVersion): Iterable<DocumentVersion>;
   /** In the order of the transaction's documents. Undefined if the transaction is unknown, or partly dropped. */
   ofTransaction(transaction: string): Iterable<DocumentVersion> | undefined;
+  /** The `firstNumber` of a transaction. Its time tells it from a request that has used its idempotency key again. */
+  firstNumberOf(transaction: string, time: number): number | undefined;
   /** Newest first: the ids of the transactions that took a transaction back. */
   undosOf(transaction: string): Iterable<string>;
   /** Newest first: all versions whose `time` is at least this. */

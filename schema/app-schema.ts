@@ -16,6 +16,8 @@ const forApps: ReadonlySet<string> = new Set([
   ...['attachment', 'uploadAttachment', 'fetchAttachment', 'attachmentFetch'],
 ]);
 
+const forAppsWithHistory: ReadonlySet<string> = new Set([...forApps, 'history', 'undo']);
+
 /** Says once what the members of all collections' types have in common. */
 const description = `Each collection has the same fields. A document has \`_id\`, its id in the collection, and \`id\`, a global one for caches and
 \`node\`; arguments take either. A reference is null if its document is missing or hidden; the field with \`Id\` after its name has the \`_id\`.
@@ -51,8 +53,9 @@ export const appSchema = memoized((schema: GraphQLSchema): GraphQLSchema => {
   const names = namesOf(schema);
   const roots = rootsOf(schema);
   const isDocument = ({ name }: GraphQLNamedType) => name === names.builtIn('Document');
+  const kept = definitions.history ? forAppsWithHistory : forApps;
   const hidden = (root: Root | undefined) =>
-    genericRootFields.flatMap((name) => (root === undefined || forApps.has(name) ? [] : names.builtIn(name, root)));
+    genericRootFields.flatMap((name) => (root === undefined || kept.has(name) ? [] : names.builtIn(name, root)));
   const [repeated, authored] = [repeatedTypes(definitions, names), authoredTexts(definitions)];
   const lookups = ['node', 'nodes'].map((name) => names.builtIn(name, 'query'));
   return narrowedSchema(schema, {

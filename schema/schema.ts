@@ -27,6 +27,7 @@ import { addConflicts } from './types/conflict.ts';
 import { addDeciders } from './types/deciders.ts';
 import { addDocument } from './types/document.ts';
 import { addFilter } from './types/filter.ts';
+import { addHistory } from './types/history.ts';
 import { addInspection } from './types/inspection.ts';
 import { addLinks } from './types/links.ts';
 import { addLive } from './types/live.ts';
@@ -129,6 +130,7 @@ function addGeneric(builder: Builder, names: ApiNames): void {
   addLive(builder);
   addTransaction(builder);
   addChanges(builder);
+  addHistory(builder);
   addSync(builder);
   addAggregates(builder);
   addPresence(builder);

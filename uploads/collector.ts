@@ -34,7 +34,7 @@ export interface CollectorCounters {
 }
 
 export interface CollectorOptions {
-  readonly replica: Pick<Replica, 'read' | 'begin' | 'commit' | 'status' | 'turns' | 'hub'>;
+  readonly replica: Pick<Replica, 'read' | 'begin' | 'commit' | 'status' | 'turns' | 'hub' | 'versions'>;
   readonly blobs: BlobStore;
   readonly attachments: Pick<AttachmentService, 'deleteBlob'>;
   readonly timers: Timers;
@@ -79,7 +79,11 @@ export class Collector implements AsyncDisposable {
     const refused = await this.#ofRefusedWrites();
     await this.#change(
       attachmentsCollection,
-      (reader, id, now) => !refused.has(id) && dueStep(reader, id, now, spoke),
+      (reader, id, now) => {
+        const step = !refused.has(id) && dueStep(reader, id, now, spoke);
+        // H5. An undo may bring the attachment back.
+        return step === 'UNMARK' || (step && !replica.versions.hasAttachment(id));
+      },
       (writer, ids, now) => ids.filter((id) => takeStep(writer, id, now, spoke) === 'REMOVE'),
     );
     await this.#removeNotes(uploadsCollection, isLeftOver);

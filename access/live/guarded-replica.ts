@@ -53,6 +53,11 @@ export class GuardedReplica {
     return this.#replica.keys;
   }
 
+  /** Not guarded: see `GuardedReader.versionJudge`. */
+  get versions(): Replica['versions'] {
+    return this.#replica.versions;
+  }
+
   get isWhole(): boolean {
     return this.#replica.isWhole;
   }

@@ -9,8 +9,10 @@ import { withoutHidden } from '../../replica/query/hidden-fields.ts';
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
 import type { Page, PageRequest } from '../../replica/query/pages/page-request.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import type { Versions } from '../../replica/versions.ts';
 import { GuardedReader } from '../guarded-reader.ts';
 import type { Rights } from '../rights.ts';
+import type { VersionJudge } from '../seen-versions.ts';
 import { checkQuery, checkRead } from '../sight.ts';
 
 /** What a read found at one version. */
@@ -167,6 +169,11 @@ export class RecordingReader extends GuardedReader {
   override count(collection: string): Steps<number> {
     this.#depend('number', collection, undefined);
     return super.count(collection);
+  }
+
+  override versionJudge(versions: Versions, collection: string, id: string | undefined): VersionJudge | undefined {
+    this.#depend('each', collection, id === undefined ? undefined : { kind: 'eq', path: idPath, value: id });
+    return super.versionJudge(versions, collection, id);
   }
 
   override collections(): Steps<readonly string[]> {

@@ -23,12 +23,15 @@ export class Scrubber {
 
   #event(text: string) {
     const event = decodeEvent(text);
-    const changes = event.changes.map(
-      (change): StoredChange =>
-        this.#isCovered(textOfKey(change), change.content === 'erased')
-          ? { ...change, paths: [], content: 'erased' }
-          : change,
-    );
+    const changes = event.changes
+      .toReversed()
+      .map(
+        (change): StoredChange =>
+          this.#isCovered(textOfKey(change), change.content === 'erased')
+            ? { ...change, paths: [], content: 'erased' }
+            : change,
+      )
+      .reverse();
     const isSame = changes.every((change, index) => change === event.changes[index]);
     return isSame ? undefined : { text: encodeEvent({ ...event, changes }) };
   }

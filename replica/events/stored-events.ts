@@ -217,12 +217,14 @@ function changesOf({ delta, after: records }: Applied): readonly AppliedChange[]
   delta.operations.forEach(({ collection, id, operations }, index) => {
     if (isSystemCollection(collection)) return;
     const record = records[index];
-    const [before, after, isErased] = [existing(record?.before), existing(record?.state), record?.isErased ?? false];
+    const isErased = record?.isErased ?? false;
+    // One refresh may bring both an erasure and a new document with the same id.
+    const [before, after] = [isErased ? undefined : existing(record?.before), existing(record?.state)];
     if (isErased) changes.push({ collection, id, operations: [], before: undefined, after: undefined, isErased });
-    if (isErased || before === after) return;
+    if (before === after) return;
     const writes = delta.refresh ? writesBetween(before, after) : operations;
     if (writes.length > 0 || !delta.refresh)
-      changes.push({ collection, id, operations: writes, before, after, isErased });
+      changes.push({ collection, id, operations: writes, before, after, isErased: false });
   });
   return changes;
 }

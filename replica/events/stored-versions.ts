@@ -3,6 +3,7 @@ import { StoreUnavailableError } from '../../common/errors.ts';
 import { decodeDocument } from '../codec/document-codec.ts';
 import type { DocumentName } from '../crdt/delta.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
+import { reverted } from '../crdt/reverse-delta.ts';
 import type { SortedIndex } from '../query/indexes/sorted-index.ts';
 import { storedDocument } from '../query/stored-document.ts';
 import { versionsCollection } from '../values/collections.ts';
@@ -29,6 +30,8 @@ const beyondAll = Number.POSITIVE_INFINITY;
 export class StoredVersions implements Versions {
   readonly #state: { readonly prefix: VersionedPrefix };
   readonly #first: VersionedPrefix;
+  /** A page needs each version of a document to work out the one before. */
+  #lastAfter: { readonly number: number; readonly state: DocumentState | undefined } | undefined;
 
   constructor(state: { readonly prefix: VersionedPrefix }) {
     this.#state = state;
@@ -51,6 +54,10 @@ export class StoredVersions implements Versions {
     }
   }
 
+  removalsOf(document: DocumentName, below?: number): Iterable<DocumentVersion> {
+    return this.#versions(this.#numbers([versionKeys.removal(document)], below));
+  }
+
   ofCollection(collection: string, kind?: DocumentVersion['kind'], below?: number): Iterable<DocumentVersion> {
     const keys = (kind ? [kind] : kinds).map((one) => versionKeys.collection(collection, one));
     return this.#versions(this.#numbers(keys, below));
@@ -67,6 +74,12 @@ export class StoredVersions implements Versions {
     if (first === undefined) return undefined;
     const numbers = Array.from({ length: this.#stored(first).documents }, (_, index) => first + index);
     return { [Symbol.iterator]: () => this.#versions(numbers) };
+  }
+
+  firstNumberOf(transaction: string, time: number): number | undefined {
+    for (const number of this.#numbers([versionKeys.transaction(transaction)]))
+      if (this.#stored(number).time === time) return number;
+    return undefined;
   }
 
   *undosOf(transaction: string): Iterable<string> {
@@ -145,17 +158,37 @@ export class StoredVersions implements Versions {
     const { collection, id } = stored;
     return Object.assign(stored, {
       number,
-      before: () => storedDocument(collection, id, formerOf(stored)),
+      firstNumber: number - stored.index,
+      before: () =>
+        storedDocument(
+          collection,
+          id,
+          this.#before(stored, () => this.#after(stored, number)),
+        ),
       after: () => storedDocument(collection, id, this.#after(stored, number)),
     });
   }
 
   /** H2 */
+  #before({ former, isPart, writes }: StoredVersion, after: () => DocumentState | undefined) {
+    if (former.length === 0) return undefined;
+    if (!isPart) return decodeDocument(former);
+    const later = after();
+    return later && reverted(later, decodeDocument(former), writes);
+  }
+
+  /** H2. Goes forward to a whole document, and back from there. */
   #after(version: StoredVersion, number: number): DocumentState | undefined {
     if (version.kind === 'removed') return undefined;
-    const next = this.#next(versionKeys.document(version), number);
-    return next ? formerOf(this.#stored(next)) : this.#prefix.documents.peek(version.collection, version.id);
+    if (this.#lastAfter?.number !== number) {
+      const next = this.#next(versionKeys.document(version), number);
+      const later = next === undefined ? undefined : this.#stored(next);
+      const state =
+        next && later
+          ? this.#before(later, () => this.#after(later, next))
+          : this.#prefix.documents.peek(version.collection, version.id);
+      this.#lastAfter = { number, state };
+    }
+    return this.#lastAfter.state;
   }
 }
-
-const formerOf = ({ former }: StoredVersion) => (former.length === 0 ? undefined : decodeDocument(former));

@@ -1,21 +1,28 @@
 /** The version of a document, as text and keys. docs/internals/history.md, section "Records". */
+
+import { limits } from '../../common/limits.ts';
 import { encodeDocument } from '../codec/document-codec.ts';
 import { namedAttachments } from '../crdt/attachments.ts';
 import { millisecondsOf } from '../crdt/clock.ts';
 import type { Delta } from '../crdt/delta.ts';
-import { eventIdOf, idDigits } from '../event-id.ts';
+import type { DocumentState } from '../crdt/document-node.ts';
+import { sizeOfDocument } from '../crdt/memory.ts';
+import { reverseDelta } from '../crdt/reverse-delta.ts';
+import { eventIdOf, hashedId, idDigits, nameOf } from '../event-id.ts';
 import { sortStrings } from '../values/value.ts';
 import type { DocumentVersion } from '../versions.ts';
 import { fromText, readFlag, readOneOf, readOptional, toText, writeOptional } from './binary-text.ts';
 import { type AppliedChange, kindOf, kinds } from './event-codec.ts';
 import { versionKeys } from './version-index.ts';
 
-export interface StoredVersion extends Omit<DocumentVersion, 'number' | 'before' | 'after'> {
-  /** How many versions its transaction has. */
-  readonly documents: number;
+export interface StoredVersion extends Omit<DocumentVersion, 'number' | 'firstNumber' | 'before' | 'after'> {
+  /** Among the versions of its transaction. */
+  readonly index: number;
   readonly isErased: boolean;
   /** H2. The encoded document before the change; empty if there was none. */
   readonly former: Uint8Array;
+  /** Whether `former` is only a reverse delta. */
+  readonly isPart: boolean;
 }
 
 export interface EncodedVersion {
@@ -36,26 +43,40 @@ export function encodeVersions(delta: Delta, changes: readonly AppliedChange[]):
     const keys = attachmentsTakenBy(change).map(versionKeys.attachment);
     keys.push(versionKeys.collection(collection, kind), versionKeys.document(change));
     if (isErased) keys.push(versionKeys.erasure(change));
+    if (kind === 'removed') keys.push(versionKeys.removal(change));
     if (index === 0) keys.push(versionKeys.transaction(transaction));
     if (index === 0 && undoes !== undefined) keys.push(versionKeys.undo(undoes));
+    const part = partToStore(delta, change);
     const text = encodeVersion({
       transaction,
+      index,
       documents: changes.length,
       time: millisecondsOf(delta.time),
-      writtenAt: millisecondsOf(delta.earlier?.time ?? delta.time),
+      // An undo is backdated only so that it loses conflicts.
+      writtenAt: millisecondsOf((undoes ? undefined : delta.earlier?.time) ?? delta.time),
       author,
       subject,
       undoes,
+      asAdmin: delta.asAdmin === true,
       isFromHub: delta.refresh !== undefined,
       isErased,
       collection,
       id,
       kind,
       writes: before ? change.operations : [],
-      former: before ? encodeDocument(before) : nothing,
+      isPart: part !== undefined,
+      former: before ? encodeDocument(part ?? before) : nothing,
     });
     return { text, keys };
   });
+}
+
+/** H2. Undefined if the version stores the whole document. All replicas draw the same lot, and no client can. */
+function partToStore(delta: Delta, { before, after, operations }: AppliedChange): DocumentState | undefined {
+  const { wholeTextBytes, wholeEvery } = limits.history;
+  if (!before || !after || delta.refresh || sizeOfDocument(before).textBytes <= wholeTextBytes) return undefined;
+  const lot = Number.parseInt(hashedId(`${nameOf(delta)} ${delta.time}`).slice(0, 6), 16);
+  return lot % wholeEvery === 0 ? undefined : reverseDelta(before, operations);
 }
 
 const attachmentsTakenBy = ({ before, after }: AppliedChange): readonly string[] => {
@@ -67,7 +88,7 @@ const attachmentsTakenBy = ({ before, after }: AppliedChange): readonly string[]
 export const erasedVersion = (version: StoredVersion, keys: readonly string[]): EncodedVersion => ({
   text: encodeVersion({
     ...version,
-    ...{ isErased: true, author: undefined, subject: undefined, writes: [], former: nothing },
+    ...{ isErased: true, author: undefined, subject: undefined, writes: [], isPart: false, former: nothing },
   }),
   keys: keys.filter((key) => !key.startsWith(versionKeys.attachment(''))),
 });
@@ -75,12 +96,14 @@ export const erasedVersion = (version: StoredVersion, keys: readonly string[]): 
 const encodeVersion = (version: StoredVersion): string =>
   toText((writer) => {
     writer.hex(version.transaction);
+    writer.varint(version.index);
     writer.varint(version.documents);
     writer.varint(version.time);
     writer.varint(version.writtenAt);
     writeOptional(writer, version.author);
     writeOptional(writer, version.subject);
     writeOptional(writer, version.undoes);
+    writer.byte(Number(version.asAdmin));
     writer.byte(Number(version.isFromHub));
     writer.byte(Number(version.isErased));
     writer.text(version.collection);
@@ -92,6 +115,7 @@ const encodeVersion = (version: StoredVersion): string =>
       writer.varint(path.length);
       for (const key of path) writer.string(key);
     }
+    writer.byte(Number(version.isPart));
     writer.sized(version.former);
   });
 
@@ -99,12 +123,14 @@ const encodeVersion = (version: StoredVersion): string =>
 export const decodeVersion = (text: string): StoredVersion =>
   fromText(text, 'a version', (reader) => ({
     transaction: reader.hex(idDigits / 2),
+    index: reader.varint(),
     documents: reader.varint(),
     time: reader.varint(),
     writtenAt: reader.varint(),
     author: readOptional(reader),
     subject: readOptional(reader),
     undoes: readOptional(reader),
+    asAdmin: readFlag(reader),
     isFromHub: readFlag(reader),
     isErased: readFlag(reader),
     collection: reader.text(),
@@ -114,5 +140,6 @@ export const decodeVersion = (text: string): StoredVersion =>
       kind: readOneOf(reader, writeKinds),
       path: reader.list(1, () => reader.string()),
     })),
+    isPart: readFlag(reader),
     former: reader.sized(),
   }));

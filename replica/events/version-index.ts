@@ -12,6 +12,7 @@ export const versionKeys = {
   collection: (name: string, kind: EventChange['kind']): string => `c${kind[0]}${name}`,
   document: ({ collection, id }: DocumentName): string => `d${collection}\n${id}`,
   erasure: ({ collection, id }: DocumentName): string => `e${collection}\n${id}`,
+  removal: ({ collection, id }: DocumentName): string => `r${collection}\n${id}`,
   transaction: (id: string): string => `t${id}`,
   undo: (undone: string): string => `u${undone}`,
 };

@@ -21,6 +21,7 @@ import type { Sinks } from '../sinks/sinks.ts';
 import { Activity } from './activity.ts';
 import type { Deprecations } from './deprecations.ts';
 import { diagnose, type Examined, judgeReplica } from './diagnosis.ts';
+import { judgeHistory } from './history-findings.ts';
 import { IncompleteDocuments } from './incomplete-findings.ts';
 import { judgeDuplicates, judgeLinks } from './link-findings.ts';
 import { openSubscriptions } from './open-subscriptions.ts';
@@ -189,7 +190,9 @@ export class Inspector implements Inspection, Disposable {
   }
 
   documentFindings(): readonly Finding[] {
-    return this.#incomplete.findings();
+    const { replica, definitions, timers } = this.#options;
+    const history = definitions.history && replica.status.ready ? replica.versions.status() : undefined;
+    return [...this.#incomplete.findings(), ...judgeHistory(history, timers.now())];
   }
 
   async linkFindings(): Promise<readonly Finding[]> {

@@ -1,0 +1,97 @@
+/**
+ * What a principal may know of the history of one document.
+ * H7. The principal must see the document now or, if it is removed, as it was at its removal. Then each version is judged
+ *     like the event of a sink: by its own fields, and by today's documents behind its references.
+ */
+import type { DocumentName } from '../replica/crdt/delta.ts';
+import { allPaths, writtenPaths } from '../replica/crdt/written-paths.ts';
+import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
+import type { Path } from '../replica/values/keypath.ts';
+import type { DocumentVersion, Versions } from '../replica/versions.ts';
+import { type Moment, PastVerdicts } from './past-verdicts.ts';
+import type { Rights } from './rights.ts';
+import { type PastChange, seenPastChange } from './seen-change.ts';
+import { isVisible, maskedIn } from './sight.ts';
+
+export interface SeenVersion extends PastChange {
+  /** The fields that the principal does not see before the change, or after it. */
+  readonly hidden: readonly Path[];
+}
+
+interface Sight {
+  readonly rights: Rights;
+  readonly reader: DocumentReader;
+  readonly versions: Versions;
+}
+
+/** Gives undefined for a version of which the principal may know nothing. */
+export type VersionJudge = (version: DocumentVersion) => SeenVersion | undefined;
+
+/** @returns undefined if the principal may know nothing of the document's history */
+export function versionJudge(sight: Sight, document: DocumentName): VersionJudge | undefined {
+  const { rights, reader, versions } = sight;
+  const present = reader.get(document.collection, document.id);
+  // The last version is no removal while this replica has the removal only in its journal, or has evicted the document.
+  const [last] = present ? [] : versions.ofDocument(document);
+  const verdictsAt = (version: DocumentVersion, { state }: StoredDocument) =>
+    new VersionVerdicts(sight, version, { time: version.time, stamp: state.lastStamp }, last?.transaction);
+  const judged = present ?? last?.after() ?? last?.before();
+  if (judged === undefined || !isVisible(rights, judged, last ? verdictsAt(last, judged) : reader)) return undefined;
+  return (version) => {
+    const change = wholeVersion(version);
+    const sides = [change.after, change.before].filter((side) => side !== undefined);
+    const referred = verdictsAt(version, sides[0] ?? judged);
+    const seen = seenPastChange(rights, change, referred);
+    const masked = sides.flatMap((side) =>
+      isVisible(rights, side, referred) ? maskedIn(rights.masks(side.collection), side, referred) : [],
+    );
+    return seen && { ...seen, hidden: [...rights.hidden(document.collection), ...masked] };
+  };
+}
+
+export function wholeVersion(version: DocumentVersion): SeenVersion {
+  const { collection, kind, writes } = version;
+  const [before, after] = [version.before(), version.after()];
+  const paths = after === undefined ? [] : before === undefined ? allPaths(after.state) : writtenPaths(writes);
+  return { collection, kind, paths, before, after, hidden: [] };
+}
+
+/** H8. Knows from the history which of today's documents are those that a version referred to. */
+class VersionVerdicts extends PastVerdicts {
+  readonly #versions: Versions;
+  readonly #version: DocumentVersion;
+  readonly #removedBy: string | undefined;
+
+  /** @param removedBy the transaction that removed the judged document */
+  constructor({ reader, versions }: Sight, version: DocumentVersion, moment: Moment, removedBy: string | undefined) {
+    super(reader, moment);
+    this.#versions = versions;
+    this.#version = version;
+    this.#removedBy = removedBy;
+  }
+
+  /** A comment that went with its issue is judged by the issue as it was then. */
+  override target(collection: string, id: string): StoredDocument | undefined {
+    const present = super.target(collection, id);
+    if (present !== undefined || this.#removedBy === undefined) return present;
+    for (const removal of this.#versions.removalsOf({ collection, id })) {
+      if (removal.number < this.#version.firstNumber) break;
+      const former = removal.transaction === this.#removedBy ? removal.before() : undefined;
+      if (former) return this.existed(former, removal.number) ? former : undefined;
+    }
+    return undefined;
+  }
+
+  /** A document that an undo brought back is the one that was removed. Any other creation begins another one. */
+  protected override existed(document: StoredDocument, below?: number): boolean {
+    let earliest: DocumentVersion | undefined;
+    for (const removal of this.#versions.removalsOf(document, below)) {
+      if (removal.number < this.#version.firstNumber) break;
+      const [next] = this.#versions.laterThan(removal);
+      if (next?.undoes === undefined) return false;
+      earliest = removal;
+    }
+    return super.existed(earliest?.before() ?? document);
+  }
+}
