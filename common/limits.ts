@@ -789,6 +789,18 @@ const serverLimits = /* @__PURE__ */ computed(() => ({
     /** Timers do not follow a wall clock that is set, or a machine that sleeps. */
     lookMilliseconds: 10_000,
   },
+  erasure: {
+    /** The documents of one transaction: other writes wait for a few milliseconds. */
+    batchDocuments: 200,
+    /** Between two looks at an erasure under way, which takes seconds. */
+    lookMilliseconds: 200,
+    /** Between two attempts after a refusal: each reads all history. */
+    retryMilliseconds: 60_000,
+    /** The most erasures in one answer. */
+    listed: 1_000,
+    /** The notes of an upload come from the headers of a request, so a larger partial is a file. */
+    uploadNoteBytes: 256 * 1024,
+  },
   expiry: {
     /** O53. A prolongation reaches the log in this time, also from a replica whose clock is somewhat behind. */
     graceMilliseconds: 10_000,

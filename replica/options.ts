@@ -13,6 +13,7 @@ import type { Snapshots } from './log/snapshots.ts';
 import type { IndexOption } from './query/indexes/index-shape.ts';
 import type { Seed } from './table/seed.ts';
 import type { Tables } from './table/table.ts';
+import type { OwnersOf } from './tombstones.ts';
 
 export interface ReplicaTiming {
   readonly heartbeatMilliseconds: number;
@@ -91,6 +92,8 @@ export interface ReplicaOptions {
   readonly logger: Logger;
   /** Follows writes, for traces and metrics. */
   readonly writeObserver?: WriteObserver | undefined;
+  /** X5. By default, no document depends on another. */
+  readonly ownersOf?: OwnersOf;
   /** The indexes besides those on `_id`; none by default. */
   readonly indexes?: readonly IndexOption[];
   /**

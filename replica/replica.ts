@@ -14,6 +14,7 @@ import type { Watches } from './query/live/watches.ts';
 import type { StoredDocument } from './query/stored-document.ts';
 import type { Hub, Spokes } from './sites.ts';
 import type { IndexStatus, ReplicaCounters, ReplicaStatus } from './status.ts';
+import type { ErasureSupport } from './tombstones.ts';
 import type { CommitCheck, EarlierWrite, Transaction } from './transaction.ts';
 import type { Versions } from './versions.ts';
 import type { View } from './view.ts';
@@ -263,6 +264,9 @@ export interface Replica {
   /** The replica as a part of a hub, and as one of a spoke. @throws {StoreUnavailableError} before it is ready */
   readonly spokes: Spokes;
   readonly hub: Hub;
+
+  /** @throws {StoreUnavailableError} before it is ready */
+  readonly erasures: ErasureSupport;
 
   /** Leaves snapshots to the other replicas from now on, and gives up the one under way. Never rejects. */
   handOver(): Promise<void>;

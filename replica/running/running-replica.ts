@@ -261,6 +261,10 @@ class RunningReplica implements Replica {
     return this.#check().hub;
   }
 
+  get erasures(): Replica['erasures'] {
+    return this.#check().erasures;
+  }
+
   async handOver(): Promise<void> {
     await this.#parts?.snapshotWriter?.stop();
   }

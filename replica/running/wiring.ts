@@ -24,6 +24,7 @@ import { ConnectedSpokes } from '../sites/hub/spokes.ts';
 import { Asking } from '../sites/spoke/asking.ts';
 import { ReplicaHub } from '../sites/spoke/hub.ts';
 import type { Numbering } from '../sites/spoke/refreshes.ts';
+import { LateWrites } from '../state/late-writes.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import { ReplicaState } from '../state/state.ts';
 import { Applier } from '../sync/applier.ts';
@@ -53,6 +54,7 @@ export interface Parts {
   readonly transactions: Transactions;
   readonly readers: Readers;
   readonly changes: Changes;
+  readonly erasures: LateWrites;
   readonly keys: KeyWatches;
   readonly events: ReplicaEvents;
   readonly spokes: ConnectedSpokes;
@@ -128,6 +130,7 @@ export function putTogether(given: WiringOptions): Parts {
       appliedDocuments,
     },
     queue: outbox,
+    ownersOf: options.ownersOf,
   });
 
   const changes = new Changes(state, standing, random, (steps) => {
@@ -165,6 +168,7 @@ export function putTogether(given: WiringOptions): Parts {
   });
   return {
     ...{ state, standing, waits, unsent, applier, follower, outbox, format, transactions },
+    erasures: new LateWrites(state, options.ownersOf),
     keys: new KeyWatches(state, idempotent),
     ...{ readers, changes, events, snapshotWriter, seen, spokes, hub },
   };

@@ -9,6 +9,7 @@ import { type Place, restamp, withoutPlaces } from '../crdt/restamp.ts';
 import type { Dot, Origin } from '../crdt/version.ts';
 import { DeltaWriter } from '../crdt/writers.ts';
 import type { Steps } from '../environment/turns.ts';
+import { withoutErased } from '../tombstones.ts';
 import { hubCollection } from '../values/collections.ts';
 import type { Value } from '../values/value.ts';
 import { contextAfter, spokeOf } from './names.ts';
@@ -49,7 +50,7 @@ export function effectOfWrite(records: HubRecords, delta: Delta, isVoid: boolean
   // S31. The spoke's log alone judges conditions.
   if (spokeOf(origin) !== name || (isVoid && delta.conditions)) return undefined;
   const has = (collection: string) => shared.includes(collection);
-  const operations = delta.operations.filter(({ collection }) => has(collection));
+  const operations = withoutErased(delta.operations).filter(({ collection }) => has(collection));
   if (operations.length === 0) return undefined;
   const context = contextAfter(records.number('previous', origin));
   const copy = { origin, number, context, time, operations, idempotency, author, subject, earlier, observed };

@@ -153,7 +153,7 @@ export class ReplicaState implements LogPlace, Shown {
     return storedDocument(collection, id, this.#journaled.stateUpTo(numbers, collection, id));
   }
 
-  get evictions(): Pick<Evictions, 'size' | 'version' | 'has' | 'addedSince' | 'hasEndedSince'> {
+  get evictions(): Pick<Evictions, 'size' | 'keys' | 'version' | 'has' | 'addedSince' | 'hasEndedSince'> {
     return this.#evictions;
   }
 

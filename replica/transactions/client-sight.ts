@@ -8,7 +8,7 @@ import type { DocumentState } from '../crdt/document-node.ts';
 import { nodeAt } from '../crdt/node.ts';
 import { forEachStamp, type Sight } from '../crdt/seen-part.ts';
 import type { Stamp } from '../crdt/stamp.ts';
-import { type Context, covers, type Earlier, type Position, type Time } from '../crdt/version.ts';
+import { type Context, covers, type Dot, type Earlier, type Position, type Time } from '../crdt/version.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import type { Formers } from '../state/prefix/recent-history.ts';
 import type { FormerState } from '../state/views.ts';
@@ -70,6 +70,14 @@ export class ClientSight {
     };
   }
 
+  /** X5. Whether the client knew of a transaction. Without a token for the collection, the times decide. */
+  hasSeen(collection: string, dot: Dot, time: Time): boolean {
+    const token = (this.#write.collections?.includes(collection) ?? true) ? this.#token : undefined;
+    if (token === undefined) return this.#isOlder({ time });
+    const context = { log: token.log, position: token.position, numberBefore: 0, others: token.journaled };
+    return covers(context, nobody, this.#prefix.ancestry, dot);
+  }
+
   /** A24. A write that names its `collections` has one token for them all, so its own sight decides. */
   hasUnseen(collection: string, id: string, former: FormerState, paths: readonly Path[]): boolean {
     const { collections, seen } = this.#write;
@@ -99,7 +107,7 @@ export class ClientSight {
     return !isDefaultClient || !stamp.isEarlier || this.#isOlder(stamp);
   }
 
-  #isOlder({ time }: Stamp): boolean {
+  #isOlder({ time }: Pick<Stamp, 'time'>): boolean {
     return millisecondsOf(time) <= (this.#write.writtenAt ?? Number.POSITIVE_INFINITY);
   }
 

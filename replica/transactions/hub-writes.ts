@@ -5,6 +5,7 @@ import type { Steps } from '../environment/turns.ts';
 import { departuresOf } from '../sites/departures.ts';
 import type { StateReader } from '../sites/records.ts';
 import type { HubCollections } from '../sites.ts';
+import { withoutErased } from '../tombstones.ts';
 import type { PrivateView } from './private-view.ts';
 
 export function* withDepartures(
@@ -17,6 +18,12 @@ export function* withDepartures(
     former: view.formerOf(collection, id),
     state: view.stored(collection, id)?.state,
   });
-  const departures = yield* departuresOf(collections, logged, written, transitionOf, millisecondsOf(view.time));
+  const departures = yield* departuresOf(
+    collections,
+    logged,
+    withoutErased(written),
+    transitionOf,
+    millisecondsOf(view.time),
+  );
   return departures.length === 0 ? written : [...written, ...departures];
 }

@@ -6,17 +6,19 @@ import { OutcomeUnknownError, StoreUnavailableError } from '../../common/errors.
 import type { Condition } from '../crdt/delta.ts';
 import type { Origin } from '../crdt/version.ts';
 import type { Timers } from '../environment/timers.ts';
+import { historyFormat, orderedFormat } from '../log/formats.ts';
 import type { PreparedTransaction } from '../state/prefix/prefix.ts';
 import type { StateWatcher } from '../state/roles.ts';
 import type { ReplicaState } from '../state/state.ts';
 import type { Link, LinkWatcher } from '../sync/link.ts';
 import type { SiteFormat } from '../sync/site-format.ts';
+import { erasuresCollection } from '../tombstones.ts';
 import { DocumentTurns } from './document-turns.ts';
 
 export interface SiteOrderOptions {
   readonly state: ReplicaState;
   readonly link: Pick<Link, 'kind' | 'problem' | 'watch'>;
-  readonly format: Pick<SiteFormat, 'askForOrder'>;
+  readonly format: Pick<SiteFormat, 'askFor'>;
   readonly timers: Timers;
   readonly newOrigin: () => Origin;
 }
@@ -57,8 +59,12 @@ export class SiteOrder implements StateWatcher, LinkWatcher {
    */
   waitToStage(conditions: readonly Condition[]): Promise<void> | undefined {
     this.checkAttached();
+    // X1. Each transaction of an erasure has a condition on its record.
+    const format = conditions.some(({ collection }) => collection === erasuresCollection)
+      ? historyFormat
+      : orderedFormat;
     // Behind the commits that are held: they would wait for ever if something were always undecided.
-    return this.#options.format.askForOrder() ?? this.#held?.released ?? this.#turns.wait(conditions, this.origin);
+    return this.#options.format.askFor(format) ?? this.#held?.released ?? this.#turns.wait(conditions, this.origin);
   }
 
   /** @throws {StoreUnavailableError} */

@@ -11,6 +11,7 @@ import { storedDocument } from '../query/stored-document.ts';
 import { filterOf } from '../sites/filters.ts';
 import { spokeOf } from '../sites/names.ts';
 import type { HubRecords, StateReader } from '../sites/records.ts';
+import { withoutErased } from '../tombstones.ts';
 import { shadowsOf } from '../values/collections.ts';
 import type { PrivateView } from './private-view.ts';
 
@@ -28,7 +29,8 @@ export function* observedAtSpoke(
   const { name, shared, writable } = hub.settings;
   if (name === '') return undefined;
   const { origin, number, time } = view;
-  const written = operations.filter(({ collection }) => shared.includes(collection));
+  const judgedOperations = withoutErased(operations);
+  const written = judgedOperations.filter(({ collection }) => shared.includes(collection));
   const readOnly = written.find(({ collection }) => !writable.includes(collection));
   if (readOnly)
     throw new ForbiddenError(
@@ -36,7 +38,7 @@ export function* observedAtSpoke(
     );
   if (written.length > 0) checkRoom(hub, origin, written);
   const writer = new ObservingWriter(origin, number, time);
-  for (const touched of operations) {
+  for (const touched of judgedOperations) {
     const former = view.formerOf(touched.collection, touched.id);
     const filter = filterOf(hub.settings, touched.collection);
     const state = former || filter ? applyOperations(former, touched.operations, writer) : undefined;

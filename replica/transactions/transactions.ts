@@ -20,28 +20,26 @@ import { newDocumentId, repeatableDocumentId } from '../log/ids.ts';
 import type { Eviction, Journal } from '../log/journal.ts';
 import { UnbuiltIndexError } from '../query/indexes/unbuilt-index.ts';
 import type { Committed, IdempotencyKey } from '../replica.ts';
-import type { HubCollections } from '../sites.ts';
 import type { ReplicaState } from '../state/state.ts';
 import type { OpenView } from '../state/views.ts';
 import type { SiteFormat } from '../sync/site-format.ts';
 import type { CommitCheck, EarlierWrite, Transaction } from '../transaction.ts';
-import { ClientSight, type TokenPlacer } from './client-sight.ts';
+import { ClientSight } from './client-sight.ts';
 import type { Attempt, Commit, Prepared, Ran, Sent } from './commit.ts';
 import { CommitLine } from './commit-line.ts';
 import type { CommitQueue } from './commit-queue.ts';
-import { withDepartures } from './hub-writes.ts';
 import type { Claim, IdempotentRequests } from './idempotent-requests.ts';
 import { LoggedState } from './logged-state.ts';
 import { PrivateView } from './private-view.ts';
 import { recorded } from './recorded-results.ts';
 import { firstRunOf, RequestTransaction, runAgain } from './requests.ts';
 import type { SiteOrder } from './site-order.ts';
-import { observedAtSpoke } from './spoke-writes.ts';
+import { type WritingSite, writesOf } from './site-writes.ts';
 
 /** Between two looks at an index that a commit waits for. */
 const indexPollMilliseconds = 50;
 
-export interface TransactionsOptions {
+export interface TransactionsOptions extends WritingSite {
   readonly state: ReplicaState;
   readonly queue: CommitQueue;
   readonly journal: Journal | undefined;
@@ -53,8 +51,6 @@ export interface TransactionsOptions {
   readonly idempotent: IdempotentRequests;
   readonly order: SiteOrder;
   readonly format: Pick<SiteFormat, 'isOrdered' | 'askForEarlier'>;
-  readonly standing: TokenPlacer;
-  readonly hubCollections: () => HubCollections | undefined;
   readonly timers: Timers;
   readonly turns: Turns;
   /** The most documents that a commit checks and encodes without a pause. */
@@ -276,11 +272,9 @@ export class Transactions {
 
   /** @returns undefined if the transaction has no effect @throws {PayloadTooLargeError} */
   *#staged(commit: Sent, { view, results, origin, context, head }: Ran): Steps<StagedTransaction | undefined> {
-    const { idempotent, format, state } = this.#options;
+    const { idempotent, format } = this.#options;
     const { transaction, principal, conditions } = commit;
-    const written = yield* this.#paced(view, view.checkedOperations());
-    const shared = this.#options.hubCollections();
-    const operations = shared ? yield* this.#paced(view, withDepartures(shared, state.prefix, view, written)) : written;
+    const { operations, observed } = yield* this.#paced(view, writesOf(this.#options, view, transaction.earlier));
     const { claim } = transaction;
     const idempotency = claim && { key: claim.key, fingerprint: claim.fingerprint, results: recorded(results) };
     // A key is recorded even if nothing was written: a later repetition must not write either.
@@ -288,7 +282,6 @@ export class Transactions {
     const author = idempotent.hasKeys ? principal : undefined;
     const subject = commit.subject !== undefined && format.isOrdered ? commit.subject : undefined;
     const { number, time, earlier } = view;
-    const observed = yield* this.#paced(view, observedAtSpoke(state.prefix, view, operations));
     const delta = {
       origin,
       number,

@@ -18,6 +18,7 @@ import type { Message } from '../messages.ts';
 import { contextAfter, spokeOf } from '../names.ts';
 import { assigning } from '../records.ts';
 import type { SpokeAttachments } from './attachments.ts';
+import { withoutLateWrites } from './erased.ts';
 import { IntakeDrafts } from './intake-drafts.ts';
 import { refusal } from './refusals.ts';
 import type { Scope } from './scope.ts';
@@ -82,8 +83,9 @@ class Judge {
   }
 
   /** @returns the transaction that the log gets under the write's number */
-  *verdictOn(delta: Delta, wasRefused: boolean): Steps<Delta> {
-    const { prefix, attachments } = this.#intake;
+  *verdictOn(sent: Delta, wasRefused: boolean): Steps<Delta> {
+    const { prefix, attachments, scope } = this.#intake;
+    const delta = yield* withoutLateWrites(prefix, this.#drafts, scope, sent);
     const { idempotency } = delta;
     const key = idempotency?.key;
     const counted = key && (this.#fingerprints.get(key) ?? prefix.idempotencyKeys.find(key)?.fingerprint);

@@ -16,7 +16,7 @@ import type { Scope } from './scope.ts';
 const anyWriter = new DraftWriter('hub', 1, 1);
 
 /** So does an upsert of nothing but the `_id`, which is no creation. */
-const beginsLikeCreation = ({ operations: [first] }: DocumentOperations): boolean =>
+export const beginsLikeCreation = ({ operations: [first] }: DocumentOperations): boolean =>
   first?.kind === 'makeMap' && first.path.length === 0;
 
 export class WriteRights {

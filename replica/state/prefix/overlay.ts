@@ -12,6 +12,7 @@ import type { StagedTransaction } from '../../history/staged.ts';
 import type { Selection } from '../../query/filters/selection.ts';
 import { ifMatch } from '../../query/indexes/scan.ts';
 import { type StoredDocument, storedDocument } from '../../query/stored-document.ts';
+import { isLateWrite } from '../../tombstones.ts';
 import { DocumentMap } from './document-map.ts';
 import { type IdRange, type MatchesInRange, type States, throughLayer } from './states.ts';
 
@@ -65,7 +66,7 @@ export class Overlay implements States {
       }
       layer.transactions.push(laid);
       if (layer.isStale) discard(layer);
-      else if (layer.copy) layer.copy = { state: applied(layer.copy.state, laid) };
+      else if (layer.copy) layer.copy = { state: this.#applied(layer.copy.state, laid) };
     }
   }
 
@@ -79,6 +80,10 @@ export class Overlay implements States {
         discard(layer);
       });
     }
+  }
+
+  get hasErasures(): boolean | undefined {
+    return this.#base.hasErasures;
   }
 
   get isEmpty(): boolean {
@@ -157,7 +162,7 @@ export class Overlay implements States {
     const all = this.#layers.get(collection, id)?.transactions ?? [];
     const earlier = all.filter(({ writer }) => writer.number <= (numbers.get(writer.origin) ?? 0));
     if (earlier.length === all.length) return this.state(collection, id);
-    return earlier.reduce(applied, this.#base.state(collection, id));
+    return earlier.reduce(this.#applied, this.#base.state(collection, id));
   }
 
   select(collection: string, id: string, selection: Selection): StoredDocument | undefined {
@@ -188,18 +193,20 @@ export class Overlay implements States {
     if (this.#layers.size <= renewedAfter) this.#layers = new DocumentMap(this.#layers);
   }
 
+  readonly #applied = (state: DocumentState | undefined, { writer, touched, isVoid }: Laid) => {
+    if (this.hasErasures && isLateWrite(this.#base, touched, writer)) return state;
+    return (isVoid ? applyVoid : applyOperations)(state, touched.operations, writer);
+  };
+
   #copyOf(layer: Layer, collection: string, id: string): DocumentState | undefined {
     if (!layer.copy) {
       let state = this.#base.state(collection, id);
-      for (const laid of layer.transactions) state = applied(state, laid);
+      for (const laid of layer.transactions) state = this.#applied(state, laid);
       layer.copy = { state };
     }
     return layer.copy.state;
   }
 }
-
-const applied = (state: DocumentState | undefined, { writer, touched, isVoid }: Laid): DocumentState | undefined =>
-  (isVoid ? applyVoid : applyOperations)(state, touched.operations, writer);
 
 function discard(layer: Layer): void {
   layer.copy = undefined;

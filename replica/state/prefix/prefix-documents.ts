@@ -14,6 +14,7 @@ import type { IndexOption } from '../../query/indexes/index-shape.ts';
 import { ifMatch } from '../../query/indexes/scan.ts';
 import { type StoredDocument, storedDocument } from '../../query/stored-document.ts';
 import type { DocumentTable, RecordsByDocument } from '../../table/table.ts';
+import { isErasureCollection } from '../../tombstones.ts';
 import { hasIndexes, isDerivedCollection, versionsCollection } from '../../values/collections.ts';
 import { compareStrings, sortStrings } from '../../values/value.ts';
 import { PrefixIndexes } from '../indexes/prefix-indexes.ts';
@@ -54,12 +55,19 @@ export class PrefixDocuments implements States {
   /** Given to the table, which may not show them yet. */
   #given = new DocumentMap<KeptRecord>();
   readonly #recent: RecentDocuments;
+  #hasErasures: boolean | undefined;
 
   constructor(table: DocumentTable, { recentDocumentBytes, indexes = [], pageEntries }: DocumentsOptions) {
     this.table = table;
     this.#recent = new RecentDocuments(recentDocumentBytes);
     const recentBytes = recentDocumentBytes * limits.recentIndexShare;
     this.indexes = new PrefixIndexes(table, { indexes, recentBytes, pageEntries });
+  }
+
+  /** A load must have filled the table before the first call. */
+  get hasErasures(): boolean {
+    this.#hasErasures ??= this.table.collections().some(isErasureCollection);
+    return this.#hasErasures;
   }
 
   /** @throws {MalformedBytesError} @throws {UnknownFormatError} the table's record of it does not decode */
@@ -205,6 +213,7 @@ export class PrefixDocuments implements States {
 
   /** As `put`, if the indexes have the change. */
   set(collection: string, id: string, state: DocumentState | undefined, removed?: RemovedDocument): void {
+    if (isErasureCollection(collection)) this.#hasErasures = true;
     this.#changed.set(collection, id, { collection, id, state, removed });
   }
 

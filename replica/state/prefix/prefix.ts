@@ -1,8 +1,7 @@
 /** The state of a log up to a position. It is the same at every replica that has read the log up to there. */
 
 import { limits } from '../../../common/limits.ts';
-import { holds } from '../../crdt/conditions.ts';
-import type { Condition, Delta, WireOperation } from '../../crdt/delta.ts';
+import type { Delta, WireOperation } from '../../crdt/delta.ts';
 import { applyOperations, applyVoid, documentExists, touchPosition } from '../../crdt/document.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Ancestry, Head, Origin, Position, Writer } from '../../crdt/version.ts';
@@ -19,18 +18,19 @@ import type { DocumentChange } from '../../query/live/result-change.ts';
 import type { SpokeEffect } from '../../sites/effects.ts';
 import { HubRecords } from '../../sites/records.ts';
 import { UnsettledWrites } from '../../sites/unsettled.ts';
+import { erasedBy } from '../../tombstones.ts';
 import type { IndexDraft } from '../indexes/index-draft.ts';
 import { splitAhead } from '../indexes/long-texts.ts';
 import type { SomeTouches, Touched } from '../indexes/touch-indexes.ts';
 import { type ChangedRecord, type ChangesAhead, shownChanges } from './changes-ahead.ts';
-import { DocumentMap } from './document-map.ts';
 import { IdempotencyKeys } from './idempotency-keys.ts';
+import { type Contained, EarlierInEntry } from './judging.ts';
 import type { PrefixDocuments } from './prefix-documents.ts';
 import type { PrefixWatcher } from './prefix-watcher.ts';
 import { RecentHistory } from './recent-history.ts';
 import { RemovedDocuments } from './removed-documents.ts';
 import { retainedBytes } from './retained-bytes.ts';
-import { rulingKey, wasVoid, withVoid } from './rulings.ts';
+import { rulingKey, withVoid } from './rulings.ts';
 import { spokeEffect } from './spoke-effect.ts';
 import { StoredMarks } from './stored-marks.ts';
 
@@ -52,12 +52,7 @@ export interface PreparedTransaction {
 interface BegunTransaction extends PreparedTransaction {
   readonly after: ChangedRecord[];
   readonly writer: Writer;
-}
-
-/** What the transactions of an entry leave to those after them. */
-interface EarlierInEntry {
-  readonly states: DocumentMap<ChangedRecord>;
-  readonly keys: Set<string>;
+  readonly erases: ((name: DocumentKey) => boolean) | undefined;
 }
 
 export interface PreparedEntry {
@@ -72,11 +67,6 @@ export interface PreparedEntry {
 export type Missing = readonly (readonly [Origin, number])[];
 
 const nothingMissing: Missing = [];
-
-/** Says which documents already contain the effects up to a position. */
-interface Contained {
-  covers(collection: string, id: string, position: Position): boolean;
-}
 
 interface PrepareOptions {
   /** The documents that it covers are left alone. */
@@ -225,7 +215,7 @@ export class Prefix implements Touched {
    */
   *prepare(entry: LogEntry, deltas = deltasOf(entry), options?: PrepareOptions): Steps<PreparedEntry> {
     const { indexes } = this.documents;
-    const earlier = { states: new DocumentMap<ChangedRecord>(), keys: new Set<string>() };
+    const earlier = new EarlierInEntry(this.documents);
     const transactions: PreparedTransaction[] = [];
     // A draft begins from settled pages.
     if (options?.isAhead) yield* indexes.store.settle();
@@ -233,14 +223,17 @@ export class Prefix implements Touched {
       const changes: DocumentChange[] = [];
       const draft = options?.isAhead ? indexes.store.draft(transactions.at(-1)?.ahead?.indexes) : undefined;
       const position = entry.first + transactions.length;
-      const writer = new DeltaWriter(delta, this.ancestry, { log: entry.log, position });
-      const fails = delta.conditions && (yield* this.#fails(delta.conditions, writer, position, earlier, options));
+      const place = { log: entry.log, position };
+      const writer = new DeltaWriter(delta, this.ancestry, place);
+      const fails = delta.conditions && (yield* earlier.fails(delta.conditions, writer, place, options?.contained));
       const loses = fails || this.#isKeyTaken(delta, earlier.keys);
       const spoke =
         (delta.observed ?? delta.refresh) && (yield* spokeEffect(this, earlier.states, delta, writer, loses));
       const isVoid = loses || (delta.refresh !== undefined && spoke === undefined);
       const ahead = draft && { indexes: draft, changes };
-      const transaction = { delta, position, after: [], isVoid, ahead, spoke, writer };
+      const erases = isVoid ? undefined : erasedBy(delta.operations);
+      if (erases) earlier.hasErasures = true;
+      const transaction = { delta, position, after: [], isVoid, ahead, spoke, writer, erases };
       transactions.push(transaction);
       const ruling = isVoid && delta.conditions && { ...rulingKey(entry.log, position), operations: undefined };
       const more = ruling || (spoke?.backlog && { ...spoke.backlog, operations: undefined });
@@ -269,21 +262,25 @@ export class Prefix implements Touched {
     transaction: BegunTransaction,
     touched: DocumentKey & { readonly operations: readonly WireOperation[] | undefined },
     index: number,
-    { states }: EarlierInEntry,
+    inEntry: EarlierInEntry,
   ): ChangedRecord | undefined {
     const { isVoid, writer, after, position, spoke, delta } = transaction;
     const { collection, id, operations } = touched;
-    const earlier = states.get(collection, id);
+    const earlier = inEntry.states.get(collection, id);
     const before = earlier ? earlier.state : this.state(collection, id);
+    const isErased = transaction.erases?.(touched) ?? false;
     let state: DocumentState | undefined;
     if (!operations) state = spoke?.backlog?.state ?? withVoid(before, this.#head.log, position, writer);
+    // X9. Only refreshes change what a spoke shares.
+    else if (isErased) state = new HubRecords(inEntry).settings.shared.includes(collection) ? before : undefined;
     else if (spoke?.replacing?.has(collection)) state = spoke.replacing.stateOf(index, before);
+    else if (inEntry.isLate(touched, writer)) state = before;
     else state = (isVoid ? applyVoid : applyOperations)(before, operations, writer);
     if (isVoid && state === before) return undefined;
     const removedAt = documentExists(state) ? undefined : this.#removedAt(transaction, touched, before, earlier);
     const hasLeft = delta.refresh?.listed[index] === 'LEFT';
-    const record = { collection, id, before, state, removedAt, bytes: retainedBytes(before, state), hasLeft };
-    states.set(collection, id, record);
+    const record = { collection, id, before, state, removedAt, bytes: retainedBytes(before, state), hasLeft, isErased };
+    inEntry.states.set(collection, id, record);
     after.push(record);
     return record;
   }
@@ -330,24 +327,6 @@ export class Prefix implements Touched {
     if (!isVoid && before !== undefined) return position;
     const former = earlier ? earlier.removedAt : this.documents.removal(collection, id)?.position;
     return isVoid || former === undefined ? former : position;
-  }
-
-  /** C1. Whether a condition fails. C5. If a document is ahead of the position, the ruling is in the snapshot. */
-  *#fails(
-    conditions: readonly Condition[],
-    writer: Writer,
-    position: Position,
-    { states }: EarlierInEntry,
-    { contained }: PrepareOptions = {},
-  ): Steps<boolean> {
-    for (const condition of conditions) {
-      const { collection, id } = condition;
-      if (condition !== conditions[0]) yield;
-      if (contained?.covers(collection, id, position)) return wasVoid(this, this.#head.log, position) === true;
-      const earlier = states.get(collection, id);
-      if (!holds(condition, earlier ? earlier.state : this.state(collection, id), writer)) return true;
-    }
-    return false;
   }
 
   /** M26. @param earlier the keys in the entry before the transaction; takes its key */

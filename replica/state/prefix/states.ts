@@ -11,6 +11,8 @@ import type { DocumentMap } from './document-map.ts';
 
 /** Document states, including those of hidden documents. */
 export interface States {
+  /** False spares each write the search for a tombstone. */
+  readonly hasErasures?: boolean | undefined;
   /** That of a removed document, too. */
   state(collection: string, id: string): DocumentState | undefined;
   /** A document, if it exists and matches. */

@@ -1,0 +1,25 @@
+/** X10. Takes late writes to erased documents out of a spoke's transaction, so that the hub's log never has them. */
+import type { Delta, DocumentOperations } from '../../crdt/delta.ts';
+import { each, type Steps } from '../../environment/turns.ts';
+import type { Prefix } from '../../state/prefix/prefix.ts';
+import { hubTombstonesCollection, isWhole, tombstoneOf } from '../../tombstones.ts';
+import type { StateReader } from '../records.ts';
+import type { Scope } from './scope.ts';
+import { beginsLikeCreation } from './write-rights.ts';
+
+export function* withoutLateWrites(prefix: Prefix, drafts: StateReader, scope: Scope, delta: Delta): Steps<Delta> {
+  if (!prefix.documents.hasErasures) return delta;
+  const observed = new Map(delta.observed);
+  const operations: DocumentOperations[] = [];
+  yield* each(delta.operations, (touched) => {
+    const { dot, time = 0 } = tombstoneOf(prefix, touched) ?? {};
+    if (dot && dot.number > (delta.observed?.get(dot.origin) ?? 0)) {
+      // A released spoke gets no tombstones, so its clock has to tell a new document from the erased one.
+      const isNew = beginsLikeCreation(touched) || isWhole(drafts.state(touched.collection, touched.id));
+      if (scope.get(hubTombstonesCollection) || !isNew || delta.time <= time) return;
+      observed.set(dot.origin, Math.max(dot.number, observed.get(dot.origin) ?? 0));
+    }
+    operations.push(touched);
+  });
+  return { ...delta, operations, observed };
+}

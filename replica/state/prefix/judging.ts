@@ -1,0 +1,64 @@
+/** Judges a transaction over the prefix, and over what the transactions before it in its entry have left. */
+import { holds } from '../../crdt/conditions.ts';
+import type { Condition, DocumentName } from '../../crdt/delta.ts';
+import type { DocumentState } from '../../crdt/document-node.ts';
+import type { Placed, Position, Writer } from '../../crdt/version.ts';
+import type { Steps } from '../../environment/turns.ts';
+import { isLateWrite, tombstoneId, tombstonesCollection } from '../../tombstones.ts';
+import type { ChangedRecord } from './changes-ahead.ts';
+import { DocumentMap } from './document-map.ts';
+import { wasVoid } from './rulings.ts';
+import type { States } from './states.ts';
+
+/** Says which documents already contain the effects up to a position. */
+export interface Contained {
+  covers(collection: string, id: string, position: Position): boolean;
+}
+
+export class EarlierInEntry {
+  readonly states = new DocumentMap<ChangedRecord>();
+  readonly keys = new Set<string>();
+  hasErasures: boolean;
+  readonly #prefix: States;
+
+  constructor(prefix: States) {
+    this.#prefix = prefix;
+    this.hasErasures = prefix.hasErasures === true;
+  }
+
+  state(collection: string, id: string): DocumentState | undefined {
+    const earlier = this.states.get(collection, id);
+    return earlier ? earlier.state : this.#prefix.state(collection, id);
+  }
+
+  isLate(name: DocumentName, writer: Writer): boolean {
+    return this.hasErasures && isLateWrite(this, name, writer);
+  }
+
+  /** C1. Whether a condition fails. C5. If a document is ahead of the position, the ruling is in the snapshot. */
+  *fails(
+    conditions: readonly Condition[],
+    writer: Writer,
+    { log, position }: Placed,
+    contained?: Contained,
+  ): Steps<boolean> {
+    for (const condition of conditions) {
+      if (condition !== conditions[0]) yield;
+      if (contained && this.#isAhead(condition, position, contained))
+        return wasVoid(this.#prefix, log, position) === true;
+      if (!holds(condition, this.state(condition.collection, condition.id), writer)) return true;
+    }
+    return false;
+  }
+
+  /** X3. A tombstone that is ahead may have replaced an older tombstone, which had dropped writes. */
+  #isAhead(name: DocumentName, position: Position, contained: Contained): boolean {
+    if (contained.covers(name.collection, name.id, position)) return true;
+    const id = this.hasErasures && tombstoneId(name);
+    return (
+      id !== false &&
+      contained.covers(tombstonesCollection, id, position) &&
+      this.state(tombstonesCollection, id) !== undefined
+    );
+  }
+}

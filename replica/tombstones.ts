@@ -1,0 +1,99 @@
+/** What a site keeps of an erased document, so that no late write brings it back. docs/internals/erasure.md. */
+import type { Delta, DocumentName } from './crdt/delta.ts';
+import { documentExists, documentValue } from './crdt/document.ts';
+import type { DocumentState } from './crdt/document-node.ts';
+import { isRemnant } from './crdt/unsettled.ts';
+import type { Dot, Time, Writer } from './crdt/version.ts';
+import { sha1 } from './log/sealed.ts';
+import type { DocumentReader } from './query/indexes/document-reader.ts';
+import type { StoredDocument } from './query/stored-document.ts';
+import { isSystemCollection } from './values/collections.ts';
+
+export const erasuresCollection = '__erasures';
+export const tombstonesCollection = '__erased';
+/** X9. A spoke's shadows of the hub's tombstones. They have no names, as most are outside its scope. */
+export const hubTombstonesCollection = '__erasedAtHub';
+/** X7. The attachments of erased documents, until the job has looked for other uses. */
+export const erasedFilesCollection = '__erasedFiles';
+
+export const isErasureCollection = (name: string): boolean => name.startsWith('__eras');
+
+/** The documents whose removal removes this document. */
+export type OwnersOf = (document: StoredDocument) => readonly DocumentName[];
+
+/** What the erasure job needs from a replica. */
+export interface ErasureSupport {
+  /** X6. By erasure, the attachments of the late writes that this replica has applied. The caller deletes entries. */
+  readonly lateWrites: Map<string, Set<string>>;
+  /** Is called after each late write, and must not throw or write. */
+  onLateWrite: (() => void) | undefined;
+  /** No query at this replica finds these documents. */
+  evicted(): Iterable<StoredDocument>;
+}
+
+export interface Tombstone {
+  /** The id of the erasure's record. */
+  readonly erasure: string;
+  readonly time: Time;
+  /** Of the transaction that erased the document. */
+  readonly dot: Dot;
+  /** Where this site's log got the tombstone. */
+  readonly arrival: Dot;
+}
+
+interface States {
+  state(collection: string, id: string): DocumentState | undefined;
+}
+
+export const statesOf = (reader: Pick<DocumentReader, 'get'>): States => ({
+  state: (collection, id) => reader.get(collection, id)?.state,
+});
+
+/** Names the tombstone of a document, and the erasure that begins with it. */
+export const tombstoneId = ({ collection, id }: DocumentName): string => sha1(`${collection}\0${id}`);
+
+export function tombstoneOf(states: States, name: DocumentName, place = tombstonesCollection): Tombstone | undefined {
+  const state = states.state(place, tombstoneId(name));
+  if (state === undefined) return undefined;
+  const { erasure, time, origin, number } = documentValue(state);
+  const arrival = state.lastStamp;
+  const dot = typeof origin === 'string' ? { origin, number: Number(number), log: undefined, position: 0 } : arrival;
+  return { erasure: String(erasure), time: Number(time), dot, arrival };
+}
+
+/** At a spoke, the hub's tombstone comes first. */
+export const anyTombstoneOf = (states: States, name: DocumentName): Tombstone | undefined =>
+  tombstoneOf(states, name, hubTombstonesCollection) ?? tombstoneOf(states, name);
+
+export const isWhole = (state: DocumentState | undefined): boolean => documentExists(state) && !isRemnant(state);
+
+/** X4. The tombstone for a write of this time; undefined if the write is about a new document with the same id. */
+export function tombstoneAt(states: States, name: DocumentName, time: Time): Tombstone | undefined {
+  const tombstone = anyTombstoneOf(states, name);
+  return tombstone && (time <= tombstone.time || !isWhole(states.state(name.collection, name.id)))
+    ? tombstone
+    : undefined;
+}
+
+/** X3. Whether the writer had not seen the erasure of a document. */
+export function isLateWrite(states: States, name: DocumentName, writer: Writer): boolean {
+  const dot = isSystemCollection(name.collection) ? undefined : tombstoneOf(states, name)?.dot;
+  if (dot === undefined) return false;
+  // P29. The tombstone's chunk may be ahead of the transaction.
+  const isAhead = writer.log !== undefined && dot.log === writer.log && dot.position > writer.position;
+  return !isAhead && !writer.covers(dot);
+}
+
+const isTombstone = ({ collection }: DocumentName): boolean => collection === tombstonesCollection;
+
+/** X2. A transaction erases the documents whose tombstones it writes. @returns undefined if it erases nothing */
+export function erasedBy(operations: Delta['operations']): ((name: DocumentName) => boolean) | undefined {
+  if (!operations.some(isTombstone)) return undefined;
+  const ids = new Set(operations.filter(isTombstone).map(({ id }) => id));
+  return (name) => !isSystemCollection(name.collection) && ids.has(tombstoneId(name));
+}
+
+export function withoutErased(operations: Delta['operations']): Delta['operations'] {
+  const isErased = erasedBy(operations);
+  return isErased ? operations.filter((touched) => !isErased(touched)) : operations;
+}
