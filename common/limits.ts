@@ -709,6 +709,19 @@ const serverLimits = /* @__PURE__ */ computed(() => ({
   /** A running backup renews its marker this often. One that has not for the second time counts as dead. */
   backupMarkerMilliseconds: 60_000,
   backupDeadMilliseconds: 60 * 60_000,
+  /** X20. Forgetting the bytes of erased documents. */
+  forgetting: {
+    /** Of the records that a new file takes at a time: some milliseconds of work. */
+    commitBytes: mebibyte / 2,
+    /** A replica rests so many times as long as it has worked, so requests take a fifth of its time at most. */
+    restFactor: 4,
+    /** How many heartbeats a step waits for a running replica that lags. That replica then loads the snapshot. */
+    patientHeartbeats: 60,
+    /** Twice the default `stream-node-max-bytes` of Redis. */
+    paddingBytes: 8_192,
+    /** The replicas that a status names as away: containers may have had thousands of names. */
+    awayReplicas: 20,
+  },
   /** P101. The start from a copy. */
   seed: {
     /** How long the peer may wait for its next checkpoint, which usually takes a second. */

@@ -123,6 +123,12 @@ export class KeptEntries {
     return lacking;
   }
 
+  /** X26. Drops the entries up to that of a position, which may be in an earlier log. */
+  dropUpTo(log: LogId, position: Position): void {
+    const last = [...this].findLastIndex((entry) => entry.log === log && entry.first <= position);
+    for (let dropped = 0; dropped <= last; dropped += 1) this.#dropOldest();
+  }
+
   #dropOldest(): void {
     const oldest = this.#entries.removeOldest()?.entry;
     if (oldest === undefined) return;

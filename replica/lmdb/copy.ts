@@ -108,7 +108,7 @@ async function* deltasBeyond(folder: string, store: Store, tables: LmdbTables): 
     for (const entry of entries) yield* deltasOf(entry);
     position = entries.at(-1)?.last ?? head.position;
   }
-  const journal = new LmdbJournal(store, meta, new TooLateFile(folder), limits.journalBytes, '', record);
+  const journal = new LmdbJournal(store, meta, new TooLateFile(folder), limits.journalBytes, async () => '', record);
   for (const { bytes } of await journal.load()) yield decodeDelta(bytes);
 }
 
@@ -147,8 +147,9 @@ async function withStore<Result>(
     ]);
   }
   try {
-    return await use(store);
+    if (!store.isReplaced) return await use(store);
   } finally {
     await store.close();
   }
+  return withStore(folder, access, use);
 }

@@ -10,7 +10,8 @@ import type { Log } from '../log/log.ts';
 import { parseNumber } from '../log/sealed.ts';
 import type { DocumentTable, TableChange, TableDocument, Tables } from '../table/table.ts';
 import { documentOfKey, numberBytes, numberOfKey } from './keys.ts';
-import type { Store, Table } from './store.ts';
+import type { Store } from './store.ts';
+import type { Table } from './table.ts';
 
 const nothing: TableChange = { documents: [], origins: new Map(), runs: [], whole: undefined };
 
@@ -39,7 +40,7 @@ export async function upgradeFormat1(
   }
   // Until then, the next start would read the old records again.
   await recordFormat();
-  for (const old of [states, removed]) await old.clearAsync();
+  for (const old of [states, removed]) await old.database.clearAsync();
 }
 
 /** @throws {MalformedBytesError} @throws {UnknownFormatError} */

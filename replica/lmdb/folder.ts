@@ -2,10 +2,12 @@
  * A data folder. One process holds it at a time, and its kind never changes, except by P80 and in a restored
  * copy. docs/internals/protocol.md, P15 and P16.
  */
+import { flushNames } from './flush-names.ts';
+import { removeRewriting } from './rewrite.ts';
 import { randomBytes } from 'node:crypto';
 import { access, constants, mkdir, open, realpath, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { ConfigurationError, UnknownFormatError } from '../../common/errors.ts';
+import { ConfigurationError, FolderInUseError, UnknownFormatError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Head } from '../crdt/version.ts';
 import type { Turns } from '../environment/turns.ts';
@@ -18,7 +20,8 @@ import { upgradeFormat1 } from './folder-format-1.ts';
 import { holdFolder } from './holder.ts';
 import { LmdbJournal } from './journal.ts';
 import { LmdbLog, logHeadIn } from './log.ts';
-import { Store, storeFile, type Table } from './store.ts';
+import { Store, storeFile } from './store.ts';
+import type { Table } from './table.ts';
 import { checkpointHeadIn, LmdbTables } from './tables.ts';
 import { TooLateFile } from './too-late.ts';
 
@@ -73,10 +76,12 @@ export async function openDataFolder(options: DataFolderOptions): Promise<DataFo
   await checkPermissions(path);
   const store = openStore(path);
   try {
-    await flushNames(path);
+    await flushNames(path, dirname(path));
     const meta = store.table('meta');
     const hold = await holdFolder(path, store, meta, randomBytes(4).toString('hex'));
     try {
+      if (store.isReplaced) throw new FolderInUseError(path, 'a process that has just stopped');
+      await removeRewriting(path);
       const identity = identify(path, store, meta, options);
       const { kind: found, format } = identity;
       const record = new FolderRecord(store, meta, identity);
@@ -88,7 +93,7 @@ export async function openDataFolder(options: DataFolderOptions): Promise<DataFo
       if (log !== undefined && format === 1) await upgradeFormat1(store, log, tables, () => record.write());
       const moves = log !== undefined && options.kind === 'REPLICA';
       const journalBytes = options.journalBytes ?? limits.journalBytes;
-      const fileIdentity = await identityOfFile(join(path, storeFile));
+      const fileIdentity = () => identityOfFile(join(path, storeFile));
       const journal = new LmdbJournal(store, meta, new TooLateFile(path), journalBytes, fileIdentity, record);
       let closing: Promise<void> | undefined;
       const close = async () => {
@@ -191,18 +196,6 @@ const isFolder = async (path: string): Promise<boolean> =>
     () => false,
   );
 
-/** Flushes the folders: without it, a power failure may lose a flushed file with its name. */
-async function flushNames(path: string): Promise<void> {
-  for (const folder of [path, dirname(path)]) {
-    try {
-      await using opened = await open(folder, 'r');
-      await opened.sync();
-    } catch {
-      // Some systems cannot open folders, and the parent may not be readable.
-    }
-  }
-}
-
 function openStore(path: string): Store {
   try {
     return new Store(path);
@@ -281,7 +274,7 @@ interface Identity {
 function identify(path: string, store: Store, meta: Table, { kind, namespace }: DataFolderOptions): Identity {
   const found = store.exclusively(() => {
     const current = meta.get(identityKey);
-    if (current === undefined) meta.putSync(identityKey, identityOf(kind, namespace));
+    if (current === undefined) meta.database.putSync(identityKey, identityOf(kind, namespace));
     return current;
   });
   if (found === undefined) return { format: formats[kind].usual, kind, namespace };

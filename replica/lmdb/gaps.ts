@@ -3,7 +3,8 @@
  * it is its last one. So the few records that follow a gap in the same page would leave each page half empty, while
  * they move on from one to the next. A transaction ends the page at the gap, with a record that it removes again.
  */
-import type { Table, Write } from './store.ts';
+import type { Write } from './store.ts';
+import type { Table } from './table.ts';
 
 /** So many keys in one gap are worth it: some dozen pages. */
 const runKeys = 256;

@@ -12,7 +12,8 @@ import { statfs, unlink } from 'node:fs/promises';
 import { connect, createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import { ConfigurationError, FolderInUseError } from '../../common/errors.ts';
-import type { Store, Table } from './store.ts';
+import type { Store } from './store.ts';
+import type { Table } from './table.ts';
 
 /** The longest path for a socket's address on every system (104 bytes on macOS, 108 on Linux, with the final zero). */
 const socketPathBytes = 103;
@@ -54,7 +55,7 @@ export async function holdFolder(folder: string, store: Store, meta: Table, name
       found = store.exclusively(() => {
         const current = meta.get(recordKey);
         if (!sameBytes(current, expected)) return current;
-        meta.putSync(recordKey, ownBytes);
+        meta.database.putSync(recordKey, ownBytes);
         return ownBytes;
       });
       if (found !== ownBytes) continue;
@@ -69,7 +70,7 @@ export async function holdFolder(folder: string, store: Store, meta: Table, name
   return {
     async release() {
       store.exclusively(() => {
-        if (sameBytes(meta.get(recordKey), ownBytes)) meta.removeSync(recordKey);
+        if (sameBytes(meta.get(recordKey), ownBytes)) meta.database.removeSync(recordKey);
       });
       await close();
     },

@@ -8,6 +8,7 @@ import { isLogId, isMark, isOrigin } from '../log/ids.ts';
 import type {
   CleanMark,
   Eviction,
+  IsErased,
   Journal,
   JournaledTransaction,
   KeptFormat,
@@ -17,7 +18,8 @@ import type {
 } from '../log/journal.ts';
 import { parseNumber, seal, unseal } from '../log/sealed.ts';
 import { documentKey, documentOfKey, nameAndNumberKey, nameAndNumberOfKey, numberKey, numberOfKey } from './keys.ts';
-import type { Store, Table, Write } from './store.ts';
+import type { Store, Write } from './store.ts';
+import type { Table } from './table.ts';
 import type { TooLateFile } from './too-late.ts';
 
 const journaledFormat = 2;
@@ -34,7 +36,7 @@ export class LmdbJournal implements Journal {
   readonly #known: Table;
   readonly #evictions: Table;
   readonly #maximumBytes: number;
-  readonly #fileIdentity: string;
+  readonly #fileIdentity: () => Promise<string>;
   readonly #format: KeptFormat;
   /** The size of transactions and known entries, and the next sequence number; stored with each change of them. */
   #bytes: number;
@@ -49,7 +51,7 @@ export class LmdbJournal implements Journal {
     meta: Table,
     tooLate: TooLateFile,
     maximumBytes: number,
-    fileIdentity: string,
+    fileIdentity: () => Promise<string>,
     format: KeptFormat,
   ) {
     this.#format = format;
@@ -117,21 +119,21 @@ export class LmdbJournal implements Journal {
 
   removeUpTo(origin: Origin, number: number): Promise<void> {
     const range = { start: nameAndNumberKey(origin, 0), end: nameAndNumberKey(origin, number + 1) };
-    return this.#remove(this.#transactions.getKeys(range));
+    return this.#remove(() => this.#transactions.getKeys(range));
   }
 
-  #remove(keys: Iterable<Buffer>): Promise<void> {
+  #remove(keys: () => Iterable<Buffer>): Promise<void> {
     return this.#store.inTurn(async () => {
       const writes: Write[] = [];
       let bytes = this.#bytes;
-      for (const key of keys) {
+      for (const key of keys()) {
         const value = this.#transactions.get(key);
         if (value === undefined) continue;
         bytes -= key.length + value.length;
         writes.push([this.#transactions, key, undefined]);
       }
       if (writes.length === 0) return;
-      if (this.#transactions.getKeysCount({ limit: writes.length + 1 }) === writes.length) {
+      if (this.#transactions.getCount({ limit: writes.length + 1 }) === writes.length) {
         for (const key of this.#known.getKeys()) writes.push([this.#known, key, undefined]);
         bytes = 0;
       }
@@ -140,8 +142,12 @@ export class LmdbJournal implements Journal {
   }
 
   async setAside(transactions: readonly JournaledTransaction[]): Promise<void> {
-    await this.#tooLate.add(transactions);
-    await this.#remove(transactions.map(({ origin, number }) => nameAndNumberKey(origin, number)));
+    await this.#store.inTurn(() => this.#tooLate.add(transactions));
+    await this.#remove(() => transactions.map(({ origin, number }) => nameAndNumberKey(origin, number)));
+  }
+
+  forget(isErased: IsErased): Promise<void> {
+    return this.#store.inTurn(() => this.#tooLate.forget(isErased));
   }
 
   takeCleanMark(): Promise<CleanMark | undefined> {
@@ -151,7 +157,7 @@ export class LmdbJournal implements Journal {
       await this.#store.commit([[this.#meta, cleanMarkKey, undefined]]);
       const [origin, numberText, secret, fileIdentity] = bytes.toString('latin1').split('\n');
       // P98. The file that this one was copied from has the same mark, and may have used it.
-      if (fileIdentity !== this.#fileIdentity) return undefined;
+      if (fileIdentity !== (await this.#fileIdentity())) return undefined;
       const number = parseNumber(numberText);
       // A damaged mark counts as none: the process then takes a new origin.
       return isOrigin(origin) && number !== undefined && secret !== undefined ? { origin, number, secret } : undefined;
@@ -159,8 +165,10 @@ export class LmdbJournal implements Journal {
   }
 
   leaveCleanMark({ origin, number, secret }: CleanMark): Promise<void> {
-    const bytes = Buffer.from(`${origin}\n${number}\n${secret}\n${this.#fileIdentity}`);
-    return this.#store.inTurn(() => this.#store.commit([[this.#meta, cleanMarkKey, bytes]]));
+    return this.#store.inTurn(async () => {
+    const bytes = Buffer.from(`${origin}\n${number}\n${secret}\n${await this.#fileIdentity()}`);
+    await this.#store.commit([[this.#meta, cleanMarkKey, bytes]]);
+    });
   }
 
   async loadEvictions(): Promise<readonly Eviction[]> {

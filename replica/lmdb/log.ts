@@ -14,7 +14,8 @@ import type { KeptFormat } from '../log/journal.ts';
 import type { Batch, Log, LogEntry, OriginClaim } from '../log/log.ts';
 import { parseNumber } from '../log/sealed.ts';
 import { numberKey, numberOfKey } from './keys.ts';
-import type { Store, Table, Write } from './store.ts';
+import type { Store, Write } from './store.ts';
+import type { Table } from './table.ts';
 
 const headKey = Buffer.from('head');
 
@@ -90,7 +91,7 @@ export class LmdbLog implements Log {
       for (const [origin, number] of numbers) {
         writes.push([this.#origins, Buffer.from(origin), encodeOrigin(number, secret)]);
       }
-      const trimmed = this.#trim(logBytes);
+      const trimmed = this.#oldest(logBytes - this.#maximumBytes, head.position);
       const next = { ...end, logBytes: logBytes - trimmed.bytes };
       await this.#commit([...writes, ...trimmed.writes, [this.#meta, headKey, encodeHead(next)]], next);
       return entries;
@@ -130,11 +131,23 @@ export class LmdbLog implements Log {
     await this.#store.inTurn(() => this.#commit([...writes, [this.#meta, headKey, encodeHead(head)]], head));
   }
 
+  async trim(upTo: Position): Promise<void> {
+    const trimSome = async () => {
+      const head = this.#head;
+      if (head === undefined) return false;
+      const { writes, bytes } = this.#oldest(limits.forgetting.commitBytes, upTo);
+      const next = { ...head, logBytes: head.logBytes - bytes };
+      await this.#commit([...writes, [this.#meta, headKey, encodeHead(next)]], next);
+      return writes.length > 0;
+    };
+    while (await this.#store.inTurn(trimSome));
+  }
+
   /** Deletes the log, as the site has moved away. Anything left by a crash in between is never read. */
   clear(): Promise<void> {
     return this.#store.inTurn(async () => {
       await this.#commit([[this.#meta, headKey, undefined]], undefined);
-      for (const table of [this.#entries, this.#origins]) await table.clearAsync();
+      for (const table of [this.#entries, this.#origins]) await table.database.clearAsync();
     });
   }
 
@@ -179,15 +192,15 @@ export class LmdbLog implements Log {
     }
   }
 
-  /** P14. The oldest entries that the tables have, until the rest fits the limit. */
-  #trim(logBytes: number): { writes: Write[]; bytes: number } {
+  /** P14. The oldest entries that the tables have, until they reach a size or a position. */
+  #oldest(wantedBytes: number, upTo: Position): { writes: Write[]; bytes: number } {
     const writes: Write[] = [];
     let bytes = 0;
-    if (logBytes <= this.#maximumBytes) return { writes, bytes };
-    for (const { key, value } of this.#entries.getRange({ end: numberKey(this.#tables.position + 1) })) {
+    if (wantedBytes <= 0) return { writes, bytes };
+    for (const { key, value } of this.#entries.getRange({ end: numberKey(Math.min(upTo, this.#tables.position) + 1) })) {
       writes.push([this.#entries, key, undefined]);
       bytes += value.length;
-      if (logBytes - bytes <= this.#maximumBytes) break;
+      if (bytes >= wantedBytes) break;
     }
     return { writes, bytes };
   }

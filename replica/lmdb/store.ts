@@ -1,12 +1,14 @@
 /** The LMDB environment of a data folder: its tables, and atomic writes that are flushed to disk. */
-import { closeSync, openSync, readSync } from 'node:fs';
+import { closeSync, openSync, readSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Database, open, type RootDatabase } from 'lmdb';
+import { copyFile, open as openFile } from 'node:fs/promises';
+import { open } from 'lmdb';
+import { flushNames } from './flush-names.ts';
+import { type Root, Table } from './table.ts';
 import { StoreUnavailableError } from '../../common/errors.ts';
 
-export type Table = Database<Buffer, Buffer>;
 /** A table whose ranges copy nothing: keys come as it reads them, and a value is valid until the next read. */
-export type TableInPlace = Database<Uint8Array, Buffer | string>;
+export type TableInPlace = Table<Uint8Array, Buffer | string>;
 /** Puts a value; an undefined value removes the key. */
 export type Write = readonly [table: Table, key: Buffer, value: Buffer | undefined];
 
@@ -21,32 +23,40 @@ const magic = { at: 24, value: 0xbeefc0de };
 export const storeFile = 'replica.mdb';
 
 export class Store {
-  readonly #root: RootDatabase<Buffer, Buffer>;
+  readonly folder: string;
+  #root: Root;
+  readonly #openedInode: bigint | undefined;
+  readonly #tables = new Map<string, Table>();
+  readonly #inPlace = new Map<string, TableInPlace>();
+  #committed: ((writes: readonly Write[]) => void) | undefined;
   #last: Promise<unknown> = Promise.resolve();
   #copying: Promise<unknown> = Promise.resolve();
   #isClosing = false;
 
   /** @throws {Error} the file cannot be opened, or is not an LMDB file */
   constructor(folder: string, { readOnly = false } = {}) {
-    const path = join(folder, storeFile);
-    checkFile(path);
-    this.#root = open<Buffer, Buffer>({
-      path,
-      readOnly,
-      maxDbs: 32,
-      // A commit resolves only once it is on disk, as the log and the journal promise.
-      overlappingSync: false,
-      // Otherwise a failed commit rejects a promise of its batch that no one handles.
-      eventTurnBatching: false,
-      ...binary,
-    });
+    this.folder = folder;
+    this.#openedInode = inodeIn(folder);
+    this.#root = openRoot(folder, readOnly);
+  }
+
+  /** X25. Whether the holder of the folder has replaced the file since this store began to open it. */
+  get isReplaced(): boolean {
+    return this.#openedInode !== undefined && this.#openedInode !== inodeIn(this.folder);
+  }
+
+  /** The tables that were opened. */
+  get tableNames(): readonly string[] {
+    return [...this.#tables.keys()];
   }
 
   table(name: string): Table {
-    return this.#root.openDB<Buffer, Buffer>(name, binary);
+    const table = this.#tables.get(name) ?? new Table(name, this.#root, (root) => root.openDB<Buffer, Buffer>(name, binary));
+    this.#tables.set(name, table);
+    return table;
   }
 
-  /** @param readKey gets the bytes of a key, between two indexes */
+  /** @param readKey gets the bytes of a key, between two indexes; its name tells it from other readers */
   tableInPlace(name: string, readKey: (bytes: Buffer, start: number, end: number) => Buffer | string): TableInPlace {
     const writeKey = (key: Buffer, target: Uint8Array, start: number) => {
       target.set(key, start);
@@ -55,7 +65,57 @@ export class Store {
     const encoder = { encode: same, decode: same };
     // Undefined, because the root's encodings would count otherwise.
     const options = { encoding: undefined, keyEncoding: undefined, encoder, keyEncoder: { writeKey, readKey } };
-    return this.#root.openDB<Uint8Array, Buffer | string>(name, options);
+    const key = `${name} ${readKey.name}`;
+    const table = this.#inPlace.get(key) ?? new Table(name, this.#root, (root) => root.openDB<Uint8Array, Buffer | string>(name, options));
+    this.#inPlace.set(key, table);
+    return table;
+  }
+
+  /** Tells one watcher of each `commit`, before it resolves. */
+  watch(committed: (writes: readonly Write[]) => void): Disposable {
+    this.#committed = committed;
+    return {
+      [Symbol.dispose]: () => {
+        this.#committed = undefined;
+      },
+    };
+  }
+
+  /** X25. Call it in turn. Closing the other store then closes the former file, once no copy reads that. */
+  async takeFileOf(other: Store): Promise<void> {
+    if (process.platform === 'win32') await this.#takeCopyOf(other);
+    else {
+      // A reader opens the file before its lock, so no reader gets the new file with the former lock.
+      for (const name of [`${storeFile}-lock`, storeFile]) renameSync(join(other.folder, name), join(this.folder, name));
+      other.#copying = this.#copying;
+      other.#root = this.#moveTo(other.#root);
+    }
+    await flushNames(this.folder);
+  }
+
+  /** Windows renames no open file. Reads go to the other store while a copy of its file takes the place. */
+  async #takeCopyOf(other: Store): Promise<void> {
+    const copy = join(other.folder, 'copy');
+    await copyFile(join(other.folder, storeFile), copy);
+    const file = await openFile(copy, 'r+');
+    await file.sync().finally(() => file.close());
+    const former = this.#moveTo(other.#root);
+    try {
+      await this.#copying;
+      await former.close();
+      renameSync(copy, join(this.folder, storeFile));
+    } finally {
+      other.#copying = this.#copying;
+      this.#moveTo(openRoot(this.folder, false));
+    }
+  }
+
+  /** @returns the former root */
+  #moveTo(root: Root): Root {
+    const former = this.#root;
+    this.#root = root;
+    for (const table of [...this.#tables.values(), ...this.#inPlace.values()]) table.moveTo(root);
+    return former;
   }
 
   /** Runs a transaction that excludes all other processes. It blocks, so use it only for opening and closing. */
@@ -83,12 +143,13 @@ export class Store {
     try {
       pending.add(
         this.#root.batch(() => {
-          for (const [table, key, value] of writes) {
-            pending.add(value === undefined ? table.remove(key) : table.put(key, value));
+          for (const [{ database }, key, value] of writes) {
+            pending.add(value === undefined ? database.remove(key) : database.put(key, value));
           }
         }),
       );
       await Promise.all(pending);
+      this.#committed?.(writes);
     } catch (error) {
       // LMDB passes the cause as a further promise, which no one else handles.
       if (error instanceof Error && 'commitError' in error && error.commitError instanceof Promise) {
@@ -113,6 +174,23 @@ export class Store {
     await this.#copying;
     await this.#root.close();
   }
+}
+
+const inodeIn = (folder: string) => statSync(join(folder, storeFile), { bigint: true, throwIfNoEntry: false })?.ino;
+
+function openRoot(folder: string, readOnly: boolean): Root {
+  const path = join(folder, storeFile);
+  checkFile(path);
+  return open<Buffer, Buffer>({
+    path,
+    readOnly,
+    maxDbs: 32,
+    // A commit resolves only once it is on disk, as the log and the journal promise.
+    overlappingSync: false,
+    // Otherwise a failed commit rejects a promise of its batch that no one handles.
+    eventTurnBatching: false,
+    ...binary,
+  });
 }
 
 /** LMDB maps the file into memory and follows its pointers: a file of another kind would crash the process. */

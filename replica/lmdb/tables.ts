@@ -3,6 +3,8 @@
  * that says up to which position they are complete. The record exists only while they are. There are two places for a
  * table: one is written beside the whole one, and replaces it in one transaction. docs/internals/protocol.md, P33.
  */
+import { clear, droppingEntries, indexesMarkKey, type Place, placeIn, tablesIn, wholeKeyOf } from './place.ts';
+import { rewrite } from './rewrite.ts';
 import { StoreUnavailableError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import { limits } from '../../common/limits.ts';
@@ -30,31 +32,19 @@ import {
   documentKey,
   documentOfKey,
   endOfCollection,
-  idOfKey,
   maximumKeyBytes,
   numberKey,
   numberOfKey,
 } from './keys.ts';
 import { malformed, sealRecord, unsealRecord, unsealState, viewFrom } from './sealed-records.ts';
-import type { Store, Table, TableInPlace, Write } from './store.ts';
+import type { Store, Write } from './store.ts';
+import type { Table } from './table.ts';
 
 const format = 3;
+const forgottenKey = Buffer.from('forgotten');
 const besideSuffix = '-beside';
 /** Of the documents that are sealed in one step: some dozen small ones. */
 const bytesPerStep = 8_192;
-
-/** The LMDB tables of one of our tables. */
-interface Place {
-  readonly wholeKey: Buffer;
-  readonly states: Table;
-  readonly statesInPlace: TableInPlace;
-  readonly origins: Table;
-  readonly removed: Table;
-  readonly runs: Table;
-  readonly keys: Table;
-  /** Records of indexes by number, and at 0 the mark of the head that they are as of. */
-  readonly indexes: Table;
-}
 
 export class LmdbTables implements Tables {
   readonly keepEntries: boolean;
@@ -131,6 +121,30 @@ export class LmdbTables implements Tables {
     return table;
   }
 
+  get forgotten(): number {
+    return this.#begun ? 0 : (parseNumber(this.#meta.get(forgottenKey)?.toString('latin1')) ?? 0);
+  }
+
+  async forget(request: number, upTo: Position, signal: AbortSignal): Promise<void> {
+    const [store, whole, place] = [this.#store, this.#whole, this.#wholePlace];
+    invariant(place !== undefined, 'a replica forgets after a checkpoint');
+    // A load that was given up has left its documents in the other place.
+    if (this.#begun) this.#begun.use.isOver = true;
+    this.#begun = undefined;
+    await store.inTurn(() => clear(tablesIn(this.#freePlace)));
+    const dropSome = async () => {
+      const writes = this.#whole === whole ? droppingEntries(place, upTo) : [];
+      await store.commit(writes);
+      return writes.length > 0;
+    };
+    while (await store.inTurn(dropSome));
+    await rewrite(store, signal, () => {
+      // A load clears a place, and the new file would miss that.
+      if (this.#begun || this.#whole !== whole) throw new StoreUnavailableError('the state is being loaded anew');
+      return [[this.#meta, forgottenKey, Buffer.from(`${request}`)]];
+    });
+  }
+
   get #freePlace(): Place {
     const [one, other] = this.#places;
     return this.#wholePlace === one ? other : one;
@@ -149,7 +163,11 @@ export class LmdbTables implements Tables {
   #write(table: LmdbTable, place: Place, change: TableChange): Promise<void> {
     return this.#store.inTurn(async () => {
       if (table.use.isOver) return;
-      if (table.use.isFresh) await clear(tablesIn(place));
+      if (table.use.isFresh) {
+        // X27. What is loaded may have bytes that this file had forgotten.
+        if (this.#meta.doesExist(forgottenKey)) await this.#store.commit([[this.#meta, forgottenKey, undefined]]);
+        await clear(tablesIn(place));
+      }
       const other = this.#places.find((one) => one !== place && this.#meta.doesExist(one.wholeKey));
       await this.#store.commit(await this.#turns.inBackground(this.#writesOf(place, other, change)));
       table.use.isFresh = false;
@@ -317,32 +335,6 @@ const rangeAfter = (collection: string, after: string) => ({
 export function checkpointHeadIn(meta: Table): Head | undefined {
   const bytes = meta.get(wholeKeyOf('')) ?? meta.get(wholeKeyOf(besideSuffix));
   return bytes && decodeWhole(bytes).head;
-}
-
-const wholeKeyOf = (suffix: string): Buffer => Buffer.from(`kept-prefix${suffix}`);
-
-const placeIn = (store: Store, suffix: string): Place => ({
-  wholeKey: wholeKeyOf(suffix),
-  states: store.table(`kept-states${suffix}`),
-  statesInPlace: store.tableInPlace(`kept-states${suffix}`, idOfKey),
-  origins: store.table(`kept-origins${suffix}`),
-  removed: store.table(`kept-removed${suffix}`),
-  runs: store.table(`kept-entries${suffix}`),
-  keys: store.table(`kept-keys${suffix}`),
-  indexes: store.table(`kept-indexes${suffix}`),
-});
-
-const indexesMarkKey = numberKey(0);
-
-const tablesIn = ({ wholeKey: _, statesInPlace: __, ...tables }: Place): readonly Table[] => Object.values(tables);
-
-/** @throws {StoreUnavailableError} */
-async function clear(tables: readonly Table[]): Promise<void> {
-  try {
-    for (const table of tables) await table.clearAsync();
-  } catch (error) {
-    throw new StoreUnavailableError('the disk of DATA_DIR is full or failing', { cause: error });
-  }
 }
 
 function* keysIn({ keys }: Place): Generator<StoredKeyBlock> {

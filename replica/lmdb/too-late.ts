@@ -2,13 +2,15 @@
  * The file in the data folder for transactions that came too late for the log: one line of JSON for each, readable for
  * people and programs. docs/guide/recovery.md, section "What came too late".
  */
-import { open } from 'node:fs/promises';
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { flushNames } from './flush-names.ts';
+import { open, rename } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { StoreUnavailableError } from '../../common/errors.ts';
 import { decodeDelta } from '../codec/delta-codec.ts';
 import { millisecondsOf } from '../crdt/clock.ts';
 import type { WireOperation } from '../crdt/delta.ts';
-import type { JournaledTransaction } from '../log/journal.ts';
+import type { IsErased, JournaledTransaction } from '../log/journal.ts';
 import { jsonFromValue } from '../values/json.ts';
 import { formatKeypath } from '../values/keypath.ts';
 
@@ -39,6 +41,26 @@ export class TooLateFile {
     }
   }
 
+  /** X24. Drops the operations on erased documents. No `add` may be under way. @throws {StoreUnavailableError} */
+  async forget(isErased: IsErased): Promise<void> {
+    if (!existsSync(this.#path)) return;
+    const next = `${this.#path}.new`;
+    try {
+      await this.#copy(next, (line) => withoutErased(line, isErased));
+      await rename(next, this.#path);
+      await flushNames(dirname(next));
+    } catch (error) {
+      throw new StoreUnavailableError(`${this.#path} cannot be written`, { cause: error });
+    }
+  }
+
+  async #copy(path: string, convert: (line: string) => string): Promise<void> {
+    await using source = await open(this.#path);
+    await using target = await open(path, 'w', (await source.stat()).mode);
+    for await (const line of source.readLines()) await target.appendFile(`${convert(line)}\n`);
+    await target.sync();
+  }
+
   /** The transactions in the file, which an operator may edit or delete. @throws {StoreUnavailableError} */
   async count(): Promise<number> {
     try {
@@ -57,13 +79,38 @@ export class TooLateFile {
   }
 }
 
+/** The start of a change, as `describe` writes it. A crash may have cut a line short, so lines are not parsed whole. */
+const changeStart = /\{"collection":("(?:[^"\\]|\\.)*"),"id":("(?:[^"\\]|\\.)*"),"operations":/g;
+
+function withoutErased(line: string, isErased: IsErased): string {
+  let kept = '';
+  let from = 0;
+  for (const { 0: start, 1: collection = '', 2: id = '', index } of line.matchAll(changeStart)) {
+    if (index < from || !isErased(JSON.parse(collection), JSON.parse(id))) continue;
+    kept += `${line.slice(from, index + start.length)}[]`;
+    from = endOfList(line, index + start.length);
+  }
+  return kept + line.slice(from);
+}
+
+function endOfList(json: string, start: number): number {
+  let [depth, isInString] = [0, false];
+  for (let at = start; at < json.length; at += 1) {
+    if (json[at] === '\\') at += 1;
+    else if (json[at] === '"') isInString = !isInString;
+    else if (!isInString) depth += Number(json[at] === '[') - Number(json[at] === ']');
+    if (depth === 0) return at + 1;
+  }
+  return json.length;
+}
+
 function describe({ bytes }: JournaledTransaction): object {
   const { origin, number, time, operations } = decodeDelta(bytes);
   return {
     replica: origin,
     number,
     time: new Date(millisecondsOf(time)).toISOString(),
-    changes: operations.map((touched) => ({ ...touched, operations: touched.operations.map(describeOperation) })),
+    changes: operations.map(({ collection, id, operations }) => ({ collection, id, operations: operations.map(describeOperation) })),
   };
 }
 

@@ -85,4 +85,9 @@ export interface Journal extends Partial<KeptFormat> {
   saveEvictions(added: readonly Eviction[], removed: readonly Eviction[]): Promise<void>;
 
   close(): Promise<void>;
+
+  /** X24. Drops the values of erased documents from what was set aside. */
+  forget?(isErased: IsErased): Promise<void>;
 }
+
+export type IsErased = (collection: string, id: string) => boolean;

@@ -138,6 +138,9 @@ export interface Log {
   watchConnection(changed: (connected: boolean) => void): Disposable;
 
   close(): Promise<void>;
+
+  /** X26. A log without snapshots drops the entries up to a position, if its tables have them. */
+  trim?(upTo: Position): Promise<void>;
 }
 
 /** A document that was removed. */

@@ -73,6 +73,14 @@ export interface Tables {
    * nobody's any more.
    */
   begin(): DocumentTable;
+  /** X27. The request of the last `forget`; 0 if a table was begun since. Absent if `forget` is. */
+  readonly forgotten?: number;
+  /**
+   * X25. Drops the entries up to a position, a table that is not whole, and the bytes of all that was deleted. Absent
+   * if the tables keep no such bytes.
+   * @throws {StoreUnavailableError}
+   */
+  forget?(request: number, upTo: Position, signal: AbortSignal): Promise<void>;
 }
 
 /** A whole table. */

@@ -11,6 +11,7 @@
  * Sources: Brodal and Fagerberg, Lower bounds for external memory dictionaries (SODA 2003); for the counts, as
  * replica/query/structures/counted-list.ts.
  */
+import { after, childOn, type Descent, renewSeparators } from './separators.ts';
 import type { EntryChange, IndexPage, PagesBelow } from '../../codec/index-codec.ts';
 import { atOnce, type Steps } from '../../environment/turns.ts';
 import { partitionPoint } from '../../values/binary-search.ts';
@@ -161,6 +162,19 @@ export class PagedIndex implements SortedIndex {
     while (this.#settleSome()) yield;
   }
 
+  /** X23. Afterwards no page has a key that was deleted before the first step. Changes may come between the steps. */
+  *purge(): Steps<void> {
+    yield* this.settle();
+    // Ids are not erased.
+    if (this.#pages.get(rootPage).keys === undefined) return;
+    const flush = (descent: Descent) => this.#change([], false, descent);
+    for (const pass of [flush, (descent: Descent) => renewSeparators(this.#pages, rootPage, descent)])
+      for (let descent: Descent | undefined = { to: undefined }; descent; descent = after(descent)) {
+        pass(descent);
+        yield;
+      }
+  }
+
   /** Forgets the pending changes, as the pages are given up. */
   abandon(): void {
     this.#pending = undefined;
@@ -219,9 +233,9 @@ export class PagedIndex implements SortedIndex {
   }
 
   /** @param batch sorted */
-  #change(batch: readonly EntryChange[], mayBeLarge: boolean): void {
+  #change(batch: readonly EntryChange[], mayBeLarge: boolean, descent?: Descent): void {
     const isLarge = mayBeLarge && batch.some(hasLargeKey);
-    let root = this.#give(rootPage, batch, isLarge);
+    let root = this.#give(rootPage, batch, isLarge, descent);
     this.#lastFound.delete(root);
     while (this.#piecesOf(root, isLarge) > 1) {
       const content = root;
@@ -241,17 +255,20 @@ export class PagedIndex implements SortedIndex {
   /**
    * Hands sorted changes to a page.
    * @param mayBeLarge false if none of them has a large key
+   * @param descent has all buffers on its way flushed
    * @returns the page, which may be empty or too wide now
    */
-  #give(number: number, changes: readonly EntryChange[], mayBeLarge: boolean): IndexPage {
+  #give(number: number, changes: readonly EntryChange[], mayBeLarge: boolean, descent?: Descent): IndexPage {
     const page = this.#pages.get(number);
     if (page.below === undefined) {
+      if (changes.length === 0) return page;
       const leaf = this.#changedLeaf(page, changes);
       this.#pages.set(number, leaf);
       return leaf;
     }
     const branch = this.#pages.own(number);
     distribute(branch, changes);
+    if (descent) this.#flush(branch, childOn(descent, branch), false, descent);
     // A large key would be written again with each change of the branch.
     const isLarge = mayBeLarge && changes.some(hasLargeKey);
     for (;;) {
@@ -268,11 +285,11 @@ export class PagedIndex implements SortedIndex {
   }
 
   /** Hands a buffer to the page below. */
-  #flush(branch: IndexPage, child: number, mayBeLarge: boolean): void {
+  #flush(branch: IndexPage, child: number, mayBeLarge: boolean, descent?: Descent): void {
     const below = belowOf(branch);
     const number = pageAt(below, child);
     const { length: formerWidth } = this.#pages.get(number).ids;
-    const content = this.#give(number, below.buffers[child] ?? [], mayBeLarge);
+    const content = this.#give(number, below.buffers[child] ?? [], mayBeLarge, descent);
     below.buffers[child] = [];
     const { length: width } = content.ids;
     if (width === 0) {

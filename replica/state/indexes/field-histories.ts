@@ -5,6 +5,8 @@
  *      changed one of the fields. Its key has the position, and these fields as they were. The history has each such
  *      write after the position of its first entry.
  */
+import type { IsErased } from '../../log/journal.ts';
+import { compareToEntry, type IndexEntry } from '../../query/indexes/sorted-index.ts';
 import { isUndecodable } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
 import { decodeDocument, encodeDocument } from '../../codec/document-codec.ts';
@@ -48,6 +50,8 @@ export class FieldHistories {
   readonly #byCollection = new Map<string, StoredIndex>();
   /** Once for each transaction is enough. */
   readonly #trimmedAt = new WeakMap<StoredIndex, Position>();
+  /** Counts the entries that `forget` has moved: a reader loses its place by them. */
+  #forgotten = 0;
 
   constructor(store: IndexStore) {
     this.#store = store;
@@ -103,11 +107,12 @@ export class FieldHistories {
   *#read(index: StoredIndex, since: Position, upTo: Position): Steps<readonly FormerFields[] | undefined> {
     const { entries } = index;
     const formers: FormerFields[] = [];
+    const forgotten = this.#forgotten;
     let bytes = 0;
     // Old entries may go between two steps, so each step finds its place anew.
     while (this.#byCollection.get(index.collection) === index && !index.isDamaged) {
       const begin = entries.countWhile((key) => positionIn(key) <= since);
-      if (begin === 0) return undefined;
+      if (begin === 0 || forgotten !== this.#forgotten) return undefined;
       const end = entries.countWhile((key) => positionIn(key) <= upTo);
       let place = begin + formers.length;
       const enough = bytes + bytesAtOnce;
@@ -124,6 +129,30 @@ export class FieldHistories {
       yield;
     }
     return undefined;
+  }
+
+  /** X24. The former fields of erased documents become unknown, as fields are that were too large. */
+  *forget(isErased: IsErased): Steps<void> {
+    for (const [collection, index] of [...this.#byCollection]) {
+      let last: IndexEntry | undefined;
+      const forgetSome = ({ entries }: StoredIndex): void => {
+        const from = entries.countWhile((key, id) => last !== undefined && compareToEntry(key, id, last) <= 0);
+        const ids = [...entries.ids(from, from + entriesAtOnce)];
+        const some = ids.map((id, at) => ({ key: entries.keyAt(from + at), id }));
+        last = some.at(-1);
+        for (const { key, id } of some) {
+          if (!Array.isArray(key) || typeof key[1] !== 'string' || !isErased(collection, id)) continue;
+          entries.delete({ key, id });
+          entries.add({ key: [positionIn(key)], id });
+          this.#forgotten += 1;
+        }
+      };
+      while (this.#byCollection.get(collection) === index && !index.isDamaged) {
+        this.#store.change(index, forgetSome);
+        if (last === undefined) break;
+        yield;
+      }
+    }
   }
 
   #drop(collection: string): void {

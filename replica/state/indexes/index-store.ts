@@ -32,6 +32,7 @@ export class IndexStore {
   /** Numbers of indexes whose records have to be deleted, and numbers that a new index may have. */
   readonly #dropped: number[] = [];
   readonly #free: number[] = [];
+  readonly #byNumber = new Map<number, StoredIndex>();
   readonly #damaged: IndexedPath[] = [];
   /** Q80. The indexes that got changes since they were last settled here, and about the number of these. */
   readonly #unsettled = new Set<StoredIndex>();
@@ -67,13 +68,18 @@ export class IndexStore {
     const bytes = this.#table.indexRecord(number * recordsOfIndex);
     // Its pages get the newest format as they change. By the header, an earlier version knows to build it again.
     if (bytes && !hasNewestFormat(bytes)) this.#records.set(number * recordsOfIndex, header);
-    return new StoredIndex(this.#records, number, header, shape, this.#options.pageEntries);
+    return this.#noted(new StoredIndex(this.#records, number, header, shape, this.#options.pageEntries));
+  }
+
+  #noted(index: StoredIndex): StoredIndex {
+    this.#byNumber.set(index.number, index);
+    return index;
   }
 
   /** Begins an index without entries. */
   begin(index: NewIndex): StoredIndex {
     const number = this.#free.pop() ?? this.#nextNumber++;
-    return StoredIndex.begin(this.#records, number, index, this.#options.pageEntries);
+    return this.#noted(StoredIndex.begin(this.#records, number, index, this.#options.pageEntries));
   }
 
   /**
@@ -160,8 +166,30 @@ export class IndexStore {
     }
   }
 
+  /** X23. Takes deleted keys out of all pages. */
+  *purge(): Steps<void> {
+    for (const index of [...this.#byNumber.values()]) {
+      const isInUse = () => this.#byNumber.get(index.number) === index;
+      // Sorted runs have deleted keys, too.
+      for (; isInUse() && index.isDeferred; yield) this.mergeSome(index);
+      const steps = index.entries.purge();
+      for (let isDone = false; !isDone && isInUse() && !index.isDamaged; yield)
+        this.change(index, () => {
+          isDone = steps.next().done === true;
+        });
+      // Its owner drops a damaged index later, and its number is not free until then.
+      if (isInUse() && index.isDamaged) yield* index.clear(isInUse);
+    }
+  }
+
+  /** Whether the table may still have records of dropped indexes. */
+  get isDropping(): boolean {
+    return this.#dropped.length > 0;
+  }
+
   drop(index: StoredIndex): void {
     const { number, collection, shape, isDamaged } = index;
+    this.#byNumber.delete(number);
     if (isDamaged) this.#damaged.push({ collection, path: shape.path });
     index.abandon();
     this.#drop(number);

@@ -188,6 +188,15 @@ export class StoredIndex implements Pages, Blocks {
     this.#records.set(this.#numberOf(0), undefined);
   }
 
+  /** Deletes all records of a damaged index, as long as `isInUse`. */
+  *clear(isInUse: () => boolean): Steps<void> {
+    this.lose();
+    for (let page = rootPage; page < this.#header.nextPage && isInUse(); page += 1) {
+      this.set(page, undefined);
+      yield;
+    }
+  }
+
   get(page: number): IndexPage {
     try {
       const record = this.#records.get(this.#numberOf(page));

@@ -5,6 +5,8 @@
  * L39. The history has at most so many records and bytes. The oldest go first, and tokens from before them get the
  * whole result.
  */
+import type { Steps } from '../../environment/turns.ts';
+import type { IsErased } from '../../log/journal.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Position } from '../../crdt/version.ts';
 import { Queue } from '../../values/queue.ts';
@@ -21,6 +23,8 @@ interface Collection {
   /** By position, rising. */
   readonly formers: Queue<Former>;
   lastTouched: Position;
+  /** X24. Nobody gets the former states up to this position. */
+  forgotten: Position;
 }
 
 /** By document, oldest first; no list is empty. */
@@ -88,7 +92,17 @@ export class RecentHistory {
   since(collection: string, position: Position): Formers | undefined {
     const touched = this.#collections.get(collection);
     if (position < this.#complete && position < (touched?.lastTouched ?? this.#begun)) return undefined;
-    return formersAfter(touched, position);
+    return position < (touched?.forgotten ?? 0) ? undefined : formersAfter(touched, position);
+  }
+
+  /** X24. The history of each collection begins after its last state of an erased document, up to a position. */
+  *forget(isErased: IsErased, upTo: Position): Steps<void> {
+    for (const [collection, touched] of [...this.#collections])
+      for (const { position, id, state } of touched.formers.slice(0).toReversed()) {
+        if (position <= touched.forgotten) break;
+        if (position <= upTo && state && isErased(collection, id)) touched.forgotten = position;
+        yield;
+      }
   }
 
   /** How often documents of a collection were touched since a position, as far as it is known. */
@@ -99,7 +113,8 @@ export class RecentHistory {
 
   /** All former states that are known, however far they reach back. */
   known(collection: string): Formers {
-    return formersAfter(this.#collections.get(collection), 0);
+    const touched = this.#collections.get(collection);
+    return formersAfter(touched, touched?.forgotten ?? 0);
   }
 
   #collectionOf(name: string, position: Position): Collection {
@@ -107,7 +122,7 @@ export class RecentHistory {
     if (known !== undefined) return known;
     // Only made-up names lead to so many collections.
     if (this.#collections.size >= this.#limits.collections) this.restart(position - 1);
-    const made = { formers: new Queue<Former>(), lastTouched: position };
+    const made = { formers: new Queue<Former>(), lastTouched: position, forgotten: 0 };
     this.#collections.set(name, made);
     return made;
   }

@@ -1,0 +1,57 @@
+/** The two places for a table in a store. docs/internals/protocol.md, P33. */
+import { StoreUnavailableError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import type { Position } from '../crdt/version.ts';
+import { decodeRun, encodeRun } from '../log/run.ts';
+import { idOfKey, numberKey } from './keys.ts';
+import type { Store, TableInPlace, Write } from './store.ts';
+import type { Table } from './table.ts';
+
+/** The LMDB tables of one of our tables. */
+export interface Place {
+  readonly wholeKey: Buffer;
+  readonly states: Table;
+  readonly statesInPlace: TableInPlace;
+  readonly origins: Table;
+  readonly removed: Table;
+  readonly runs: Table;
+  readonly keys: Table;
+  /** Records of indexes by number, and at 0 the mark of the head that they are as of. */
+  readonly indexes: Table;
+}
+
+export const wholeKeyOf = (suffix: string): Buffer => Buffer.from(`kept-prefix${suffix}`);
+
+export const placeIn = (store: Store, suffix: string): Place => ({
+  wholeKey: wholeKeyOf(suffix),
+  states: store.table(`kept-states${suffix}`),
+  statesInPlace: store.tableInPlace(`kept-states${suffix}`, idOfKey),
+  origins: store.table(`kept-origins${suffix}`),
+  removed: store.table(`kept-removed${suffix}`),
+  runs: store.table(`kept-entries${suffix}`),
+  keys: store.table(`kept-keys${suffix}`),
+  indexes: store.table(`kept-indexes${suffix}`),
+});
+
+export const indexesMarkKey = numberKey(0);
+
+export const tablesIn = ({ wholeKey: _, statesInPlace: __, ...tables }: Place): readonly Table[] => Object.values(tables);
+
+/** @throws {StoreUnavailableError} */
+export async function clear(tables: readonly Table[]): Promise<void> {
+  try {
+    for (const table of tables) await table.database.clearAsync();
+  } catch (error) {
+    throw new StoreUnavailableError('the disk of DATA_DIR is full or failing', { cause: error });
+  }
+}
+
+/** X26. The next writes that drop the kept entries up to a position; none once all are gone. */
+export function droppingEntries({ runs }: Place, upTo: Position): readonly Write[] {
+  const keys = [...runs.getKeys({ end: numberKey(upTo + 1), limit: limits.keysPerTurn })];
+  if (keys.length > 0) return keys.map((key) => [runs, key, undefined]);
+  const [run] = runs.getRange({ limit: 1 });
+  const entries = run ? decodeRun(run.value) : [];
+  const [first, ...others] = entries.filter(({ last }) => last > upTo);
+  return run && first && first !== entries[0] ? [[runs, run.key, encodeRun([first, ...others])]] : [];
+}
