@@ -715,6 +715,8 @@ const serverLimits = /* @__PURE__ */ computed(() => ({
     commitBytes: mebibyte / 2,
     /** A replica rests so many times as long as it has worked, so requests take a fifth of its time at most. */
     restFactor: 4,
+    /** The longest rest: the clock may have jumped during the work. */
+    restMilliseconds: 60 * 60_000,
     /** How many heartbeats a step waits for a running replica that lags. That replica then loads the snapshot. */
     patientHeartbeats: 60,
     /** Twice the default `stream-node-max-bytes` of Redis. */

@@ -6,6 +6,7 @@ import type { Write } from './crdt/written-paths.ts';
 import type { Steps, Turns } from './environment/turns.ts';
 import type { StagingObserver } from './environment/write-observer.ts';
 import type { Events } from './events.ts';
+import type { Forgetting } from './forgetting.ts';
 import type { Past } from './past.ts';
 import type { Predicate } from './query/filters/filter.ts';
 import type { GroupsChange, LiveAggregateDefinition } from './query/live/live-aggregate.ts';
@@ -260,6 +261,9 @@ export interface Replica {
   readonly events: Events;
   /** The history of documents. Get it anew for each request. @throws {StoreUnavailableError} before it is ready */
   readonly versions: Versions;
+
+  /** @throws {StoreUnavailableError} before it is ready */
+  readonly forgetting: Forgetting;
 
   /** The replica as a part of a hub, and as one of a spoke. @throws {StoreUnavailableError} before it is ready */
   readonly spokes: Spokes;

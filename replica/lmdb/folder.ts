@@ -2,8 +2,7 @@
  * A data folder. One process holds it at a time, and its kind never changes, except by P80 and in a restored
  * copy. docs/internals/protocol.md, P15 and P16.
  */
-import { flushNames } from './flush-names.ts';
-import { removeRewriting } from './rewrite.ts';
+
 import { randomBytes } from 'node:crypto';
 import { access, constants, mkdir, open, realpath, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -16,10 +15,12 @@ import type { Journal, KeptFormat } from '../log/journal.ts';
 import type { EmbeddedSite, Log } from '../log/log.ts';
 import type { CopiedFolder } from './copied-folder.ts';
 import { identityOfFile } from './file-identity.ts';
+import { flushNames } from './flush-names.ts';
 import { upgradeFormat1 } from './folder-format-1.ts';
 import { holdFolder } from './holder.ts';
 import { LmdbJournal } from './journal.ts';
 import { LmdbLog, logHeadIn } from './log.ts';
+import { removeRewriting } from './rewrite.ts';
 import { Store, storeFile } from './store.ts';
 import type { Table } from './table.ts';
 import { checkpointHeadIn, LmdbTables } from './tables.ts';

@@ -166,8 +166,8 @@ export class LmdbJournal implements Journal {
 
   leaveCleanMark({ origin, number, secret }: CleanMark): Promise<void> {
     return this.#store.inTurn(async () => {
-    const bytes = Buffer.from(`${origin}\n${number}\n${secret}\n${await this.#fileIdentity()}`);
-    await this.#store.commit([[this.#meta, cleanMarkKey, bytes]]);
+      const bytes = Buffer.from(`${origin}\n${number}\n${secret}\n${await this.#fileIdentity()}`);
+      await this.#store.commit([[this.#meta, cleanMarkKey, bytes]]);
     });
   }
 

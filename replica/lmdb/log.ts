@@ -131,7 +131,9 @@ export class LmdbLog implements Log {
     await this.#store.inTurn(() => this.#commit([...writes, [this.#meta, headKey, encodeHead(head)]], head));
   }
 
-  async trim(upTo: Position): Promise<void> {
+  async trim(position: Position): Promise<void> {
+    const entry = this.#entryAfter(position - 1);
+    const upTo = entry && entry.first <= position ? entry.last : position;
     const trimSome = async () => {
       const head = this.#head;
       if (head === undefined) return false;
@@ -197,7 +199,9 @@ export class LmdbLog implements Log {
     const writes: Write[] = [];
     let bytes = 0;
     if (wantedBytes <= 0) return { writes, bytes };
-    for (const { key, value } of this.#entries.getRange({ end: numberKey(Math.min(upTo, this.#tables.position) + 1) })) {
+    for (const { key, value } of this.#entries.getRange({
+      end: numberKey(Math.min(upTo, this.#tables.position) + 1),
+    })) {
       writes.push([this.#entries, key, undefined]);
       bytes += value.length;
       if (bytes >= wantedBytes) break;

@@ -35,7 +35,8 @@ export const placeIn = (store: Store, suffix: string): Place => ({
 
 export const indexesMarkKey = numberKey(0);
 
-export const tablesIn = ({ wholeKey: _, statesInPlace: __, ...tables }: Place): readonly Table[] => Object.values(tables);
+export const tablesIn = ({ wholeKey: _, statesInPlace: __, ...tables }: Place): readonly Table[] =>
+  Object.values(tables);
 
 /** @throws {StoreUnavailableError} */
 export async function clear(tables: readonly Table[]): Promise<void> {

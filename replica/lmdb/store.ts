@@ -1,11 +1,11 @@
 /** The LMDB environment of a data folder: its tables, and atomic writes that are flushed to disk. */
 import { closeSync, openSync, readSync, renameSync, statSync } from 'node:fs';
-import { join } from 'node:path';
 import { copyFile, open as openFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { open } from 'lmdb';
+import { StoreUnavailableError } from '../../common/errors.ts';
 import { flushNames } from './flush-names.ts';
 import { type Root, Table } from './table.ts';
-import { StoreUnavailableError } from '../../common/errors.ts';
 
 /** A table whose ranges copy nothing: keys come as it reads them, and a value is valid until the next read. */
 export type TableInPlace = Table<Uint8Array, Buffer | string>;
@@ -51,7 +51,8 @@ export class Store {
   }
 
   table(name: string): Table {
-    const table = this.#tables.get(name) ?? new Table(name, this.#root, (root) => root.openDB<Buffer, Buffer>(name, binary));
+    const table =
+      this.#tables.get(name) ?? new Table(name, this.#root, (root) => root.openDB<Buffer, Buffer>(name, binary));
     this.#tables.set(name, table);
     return table;
   }
@@ -66,7 +67,9 @@ export class Store {
     // Undefined, because the root's encodings would count otherwise.
     const options = { encoding: undefined, keyEncoding: undefined, encoder, keyEncoder: { writeKey, readKey } };
     const key = `${name} ${readKey.name}`;
-    const table = this.#inPlace.get(key) ?? new Table(name, this.#root, (root) => root.openDB<Uint8Array, Buffer | string>(name, options));
+    const table =
+      this.#inPlace.get(key) ??
+      new Table(name, this.#root, (root) => root.openDB<Uint8Array, Buffer | string>(name, options));
     this.#inPlace.set(key, table);
     return table;
   }
@@ -86,7 +89,8 @@ export class Store {
     if (process.platform === 'win32') await this.#takeCopyOf(other);
     else {
       // A reader opens the file before its lock, so no reader gets the new file with the former lock.
-      for (const name of [`${storeFile}-lock`, storeFile]) renameSync(join(other.folder, name), join(this.folder, name));
+      for (const name of [`${storeFile}-lock`, storeFile])
+        renameSync(join(other.folder, name), join(this.folder, name));
       other.#copying = this.#copying;
       other.#root = this.#moveTo(other.#root);
     }

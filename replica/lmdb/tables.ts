@@ -3,8 +3,7 @@
  * that says up to which position they are complete. The record exists only while they are. There are two places for a
  * table: one is written beside the whole one, and replaces it in one transaction. docs/internals/protocol.md, P33.
  */
-import { clear, droppingEntries, indexesMarkKey, type Place, placeIn, tablesIn, wholeKeyOf } from './place.ts';
-import { rewrite } from './rewrite.ts';
+
 import { StoreUnavailableError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import { limits } from '../../common/limits.ts';
@@ -28,14 +27,9 @@ import type {
 } from '../table/table.ts';
 import { copyRecords, tableToCopy } from './copy-records.ts';
 import { fillingPages } from './gaps.ts';
-import {
-  documentKey,
-  documentOfKey,
-  endOfCollection,
-  maximumKeyBytes,
-  numberKey,
-  numberOfKey,
-} from './keys.ts';
+import { documentKey, documentOfKey, endOfCollection, maximumKeyBytes, numberKey, numberOfKey } from './keys.ts';
+import { clear, droppingEntries, indexesMarkKey, type Place, placeIn, tablesIn, wholeKeyOf } from './place.ts';
+import { rewrite } from './rewrite.ts';
 import { malformed, sealRecord, unsealRecord, unsealState, viewFrom } from './sealed-records.ts';
 import type { Store, Write } from './store.ts';
 import type { Table } from './table.ts';

@@ -3,7 +3,6 @@
  * people and programs. docs/guide/recovery.md, section "What came too late".
  */
 import { existsSync } from 'node:fs';
-import { flushNames } from './flush-names.ts';
 import { open, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { StoreUnavailableError } from '../../common/errors.ts';
@@ -13,6 +12,7 @@ import type { WireOperation } from '../crdt/delta.ts';
 import type { IsErased, JournaledTransaction } from '../log/journal.ts';
 import { jsonFromValue } from '../values/json.ts';
 import { formatKeypath } from '../values/keypath.ts';
+import { flushNames } from './flush-names.ts';
 
 const tooLateName = 'too-late.ndjson';
 
@@ -110,7 +110,11 @@ function describe({ bytes }: JournaledTransaction): object {
     replica: origin,
     number,
     time: new Date(millisecondsOf(time)).toISOString(),
-    changes: operations.map(({ collection, id, operations }) => ({ collection, id, operations: operations.map(describeOperation) })),
+    changes: operations.map(({ collection, id, operations }) => ({
+      collection,
+      id,
+      operations: operations.map(describeOperation),
+    })),
   };
 }
 

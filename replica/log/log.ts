@@ -139,8 +139,8 @@ export interface Log {
 
   close(): Promise<void>;
 
-  /** X26. A log without snapshots drops the entries up to a position, if its tables have them. */
-  trim?(upTo: Position): Promise<void>;
+  /** X26. A log without snapshots drops the entries up to that of a position, if its tables have them. */
+  trim?(position: Position): Promise<void>;
 }
 
 /** A document that was removed. */

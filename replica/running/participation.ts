@@ -86,6 +86,7 @@ export class Participation implements PeersHost, LogObserver, RejoinHost, StartH
       reads: this.#reads,
       release: this.#options.options.release,
       snapshotStore: this.#options.options.snapshotBucket?.address,
+      ...this.#open?.parts.forgetter.heartbeat,
     };
   }
 
@@ -155,11 +156,14 @@ export class Participation implements PeersHost, LogObserver, RejoinHost, StartH
     if (this.#link.kind === 'blocked') rejoin.passBlock();
     else if (this.#link.kind === 'attached') parts.snapshotWriter?.consider();
     parts.format.consider();
+    parts.forgetter.beat();
   }
 
-  heard({ head, missingGeneration }: Heartbeat): void {
+  heard(heartbeat: Heartbeat): void {
     if (!this.#open) return;
-    const { state, follower, snapshotWriter } = this.#open.parts;
+    const { state, follower, snapshotWriter, forgetter } = this.#open.parts;
+    const { head, missingGeneration } = heartbeat;
+    forgetter.roster.heard(heartbeat);
     if (head) follower.hint(head);
     const isAhead = head === undefined || (head.log === state.head.log && head.position < state.head.position);
     if (missingGeneration !== undefined && isAhead && this.#link.kind === 'attached')

@@ -2,6 +2,7 @@
  * N3. Begins a site in an empty Redis with the newest generation of its bucket that loads as a whole. The new log grows
  * from the lost one, as after healing (P43), so a replica that comes back with its disk adds the writes that it has.
  */
+
 import { ConfigurationError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
@@ -13,6 +14,7 @@ import { historyFormat, orderedFormat } from '../log/formats.ts';
 import type { Log } from '../log/log.ts';
 import type { Snapshots } from '../log/snapshots.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
+import { requestsIn } from '../sync/forgetting-records.ts';
 import { heal } from '../sync/healing/heal.ts';
 import { listCopies, readCopy } from '../sync/snapshots/copies.ts';
 import { LoadInterrupted } from '../sync/snapshots/load.ts';
@@ -61,7 +63,8 @@ export async function recover(parts: RecoverParts): Promise<Recovered> {
     ]);
   }
   // C6. A new head has the first format, and no empty replica remembers that the documents need a later one.
-  await parts.log.raiseFormat(head.log, prefix.events.sinks.has(historySink) ? historyFormat : orderedFormat);
+  const needsHistory = prefix.events.sinks.has(historySink) || requestsIn(prefix) > 0;
+  await parts.log.raiseFormat(head.log, needsHistory ? historyFormat : orderedFormat);
   return recovered;
 }
 

@@ -253,6 +253,10 @@ class RunningReplica implements Replica {
     return new StoredVersions(this.#check().state);
   }
 
+  get forgetting(): Replica['forgetting'] {
+    return this.#check().forgetter;
+  }
+
   get spokes(): Replica['spokes'] {
     return this.#check().spokes;
   }
@@ -279,7 +283,7 @@ class RunningReplica implements Replica {
     const parts = this.#parts;
     if (parts) {
       await parts.outbox.close();
-      await this.handOver();
+      await Promise.all([this.handOver(), parts.forgetter.stopped()]);
       parts.readers.feed.end(new StoreUnavailableError('this replica is stopping'));
     }
     this.#link.dispatch({ kind: 'closed' });

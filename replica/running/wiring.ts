@@ -29,6 +29,8 @@ import type { Prefix } from '../state/prefix/prefix.ts';
 import { ReplicaState } from '../state/state.ts';
 import { Applier } from '../sync/applier.ts';
 import { Follower, type LogObserver } from '../sync/follower.ts';
+import { Forgetter } from '../sync/forgetting/forgetter.ts';
+import { Scrubbing } from '../sync/forgetting/scrubbing.ts';
 import type { Link } from '../sync/link.ts';
 import { Outbox } from '../sync/outbox/outbox.ts';
 import { Unsent } from '../sync/outbox/unsent.ts';
@@ -59,6 +61,7 @@ export interface Parts {
   readonly events: ReplicaEvents;
   readonly spokes: ConnectedSpokes;
   readonly hub: ReplicaHub;
+  readonly forgetter: Forgetter;
   /** Undefined if the log stores document states itself. */
   readonly snapshotWriter: SnapshotWriter | undefined;
   /** The histories in which unsent transactions were made. */
@@ -141,7 +144,10 @@ export function putTogether(given: WiringOptions): Parts {
   });
   const events = new ReplicaEvents({ replica, state, format, timers, logger, signal });
   state.watch(events);
-  const snapshotWriter = snapshots && new SnapshotWriter({ ...options, ...timing, snapshots, state, peers, format });
+  const scrubbing = new Scrubbing({ ...options, state, tableWriter, signal });
+  const upkeep = { ...options, ...timing, state, peers, format, scrubbing };
+  const snapshotWriter = snapshots && new SnapshotWriter({ ...upkeep, snapshots });
+  const forgetter = new Forgetter({ ...upkeep, replica, origin, link, tableWriter, snapshotWriter, signal });
   const questions = new Asking({ link, timers, logger, replica });
   const waits = new TokenWaits({ state, standing, follower, waiters, questions });
   const site = { state, log, link, follower, format, waits, secret, clock, timers, turns, logger };
@@ -170,7 +176,7 @@ export function putTogether(given: WiringOptions): Parts {
     ...{ state, standing, waits, unsent, applier, follower, outbox, format, transactions },
     erasures: new LateWrites(state, options.ownersOf),
     keys: new KeyWatches(state, idempotent),
-    ...{ readers, changes, events, snapshotWriter, seen, spokes, hub },
+    ...{ readers, changes, events, snapshotWriter, forgetter, seen, spokes, hub },
   };
 }
 

@@ -26,6 +26,9 @@ export interface Heartbeat {
   readonly release?: string | undefined;
   /** N4. The address of the bucket in which the sender wants the snapshots; undefined for Redis. */
   readonly snapshotStore?: string | undefined;
+  /** X30. The newest request to forget that the sender has done, and what holds up its work. */
+  readonly forgotten?: number | undefined;
+  readonly forgettingProblem?: string | undefined;
   /** True in the last heartbeat before the process stops. */
   readonly leaving: boolean;
 }
@@ -68,6 +71,8 @@ export function decodeHeartbeat(bytes: Uint8Array): Heartbeat {
     leaving,
     ...(typeof fields.snapshotStore === 'string' && { snapshotStore: fields.snapshotStore }),
     ...(isGenerationName(fields.loadingGeneration) && { loadingGeneration: fields.loadingGeneration }),
+    ...(isCount(fields.forgotten) && { forgotten: fields.forgotten }),
+    ...(typeof fields.forgettingProblem === 'string' && { forgettingProblem: fields.forgettingProblem }),
     // Only operators read it, so a strange one does not cost the heartbeat.
     ...(isRelease(fields.release) && { release: fields.release }),
   };

@@ -97,6 +97,11 @@ export class Peers {
     if ((peer === undefined) !== heartbeat.leaving) this.#options.host.peersChanged();
   }
 
+  /** The last heartbeat of each running peer. */
+  get heartbeats(): readonly Heartbeat[] {
+    return Array.from(this.#peers.values(), ({ heartbeat }) => heartbeat);
+  }
+
   /** Whether a peer knows a log. */
   get anyKnowsLog(): boolean {
     return [...this.#peers.values()].some(({ heartbeat }) => heartbeat.head !== undefined);
@@ -198,7 +203,7 @@ export class Peers {
   }
 }
 
-const nameOf = (origin: Origin): string => origin.slice(0, origin.lastIndexOf('.'));
+export const nameOf = (origin: Origin): string => origin.slice(0, origin.lastIndexOf('.'));
 
 const behindBy = (head: Head | undefined, own: Head): number =>
   head?.log === own.log ? Math.max(0, own.position - head.position) : own.position;

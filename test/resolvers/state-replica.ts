@@ -43,6 +43,9 @@ export function replicaOf(state: ReplicaState, live: LiveQueries): Replica {
     get idempotencyStamp() {
       return missing();
     },
+    get forgetting() {
+      return missing();
+    },
     get spokes() {
       return missing();
     },

@@ -70,6 +70,7 @@ export const folders: readonly Folder[] = [
   { path: 'replica/sync/snapshots/', ...inside },
   { path: 'replica/sync/healing/', ...inside },
   { path: 'replica/sync/start/', ...inside },
+  { path: 'replica/sync/forgetting/', ...inside },
   { path: 'replica/transactions/', ...inside },
   { path: 'replica/readers/', ...inside },
   { path: 'replica/sites/connection/', ...inside },

@@ -11,7 +11,7 @@
  * Sources: Brodal and Fagerberg, Lower bounds for external memory dictionaries (SODA 2003); for the counts, as
  * replica/query/structures/counted-list.ts.
  */
-import { after, childOn, type Descent, renewSeparators } from './separators.ts';
+
 import type { EntryChange, IndexPage, PagesBelow } from '../../codec/index-codec.ts';
 import { atOnce, type Steps } from '../../environment/turns.ts';
 import { partitionPoint } from '../../values/binary-search.ts';
@@ -36,6 +36,7 @@ import {
   sliceOf,
 } from './index-pages.ts';
 import { PendingChanges } from './pending-changes.ts';
+import { after, childOn, type Descent, renewSeparators } from './separators.ts';
 import type { IndexEntry, SortedIndex } from './sorted-index.ts';
 
 /** The most entries of a leaf, and the most changes in a branch: with short ids, either fits into a disk page. */

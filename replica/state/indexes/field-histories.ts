@@ -5,8 +5,7 @@
  *      changed one of the fields. Its key has the position, and these fields as they were. The history has each such
  *      write after the position of its first entry.
  */
-import type { IsErased } from '../../log/journal.ts';
-import { compareToEntry, type IndexEntry } from '../../query/indexes/sorted-index.ts';
+
 import { isUndecodable } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
 import { decodeDocument, encodeDocument } from '../../codec/document-codec.ts';
@@ -16,9 +15,11 @@ import { isUnsettled } from '../../crdt/unsettled.ts';
 import type { Position } from '../../crdt/version.ts';
 import { withoutFields } from '../../crdt/without-fields.ts';
 import type { Steps } from '../../environment/turns.ts';
+import type { IsErased } from '../../log/journal.ts';
 import type { DocumentRecord } from '../../log/log.ts';
 import type { Key } from '../../query/filters/key-set.ts';
 import { type IndexShape, shapeOfPath } from '../../query/indexes/index-shape.ts';
+import { compareToEntry, type IndexEntry } from '../../query/indexes/sorted-index.ts';
 import type { Path } from '../../values/keypath.ts';
 import { equalValues, sortStrings } from '../../values/value.ts';
 import type { IndexDraft } from './index-draft.ts';

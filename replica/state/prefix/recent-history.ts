@@ -5,10 +5,11 @@
  * L39. The history has at most so many records and bytes. The oldest go first, and tokens from before them get the
  * whole result.
  */
-import type { Steps } from '../../environment/turns.ts';
-import type { IsErased } from '../../log/journal.ts';
+
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Position } from '../../crdt/version.ts';
+import type { Steps } from '../../environment/turns.ts';
+import type { IsErased } from '../../log/journal.ts';
 import { Queue } from '../../values/queue.ts';
 
 /** A document's state in the log before the transaction at a position. */

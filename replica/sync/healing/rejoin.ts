@@ -4,6 +4,7 @@
  * Meanwhile the replica follows and appends nothing, and still shows its documents. It loads a state beside its own and
  * swaps them in one turn (P31), or heals the log. docs/internals/protocol.md, P44, P45 and P48.
  */
+
 import { isUndecodable, LogReplacedError, LogUnavailableError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
 import { showsSame } from '../../crdt/document.ts';
@@ -16,6 +17,7 @@ import { noGeneration } from '../../log/ids.ts';
 import type { GenerationName, Manifest } from '../../log/snapshots.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { isFurthest } from '../candidate.ts';
+import { requestsIn } from '../forgetting-records.ts';
 import type { Peers } from '../peers.ts';
 import { LoadInterrupted, type LoadParts, loadStored, readManifest } from '../snapshots/load.ts';
 import { type HealParts, heal } from './heal.ts';
@@ -162,7 +164,9 @@ export class Rejoin {
     }
     const shared = head && ((await this.#sharedBeginning(own, head, manifest)) ?? (await this.#sharedEnd(own, head)));
     const found = head && { head, manifest, shared };
-    const decision = decideRejoin(own, found);
+    // X31. Only the state has the transactions whose entries were forgotten.
+    const mustHeal = shared && requestsIn(own) > 0 && !own.kept.lackingFrom(await log.origins());
+    const decision = mustHeal ? 'heal' : decideRejoin(own, found);
     this.mayHeal = decision === 'heal';
     if (decision === 'load' && head) return this.#loadAndSwap(head);
     if (decision === 'heal') return this.#heal(own, found, round);

@@ -1,6 +1,9 @@
 /** N6. Keeps a lease while a bucket takes longer for one request than the lease lasts. */
 import type { Timers } from '../../environment/timers.ts';
 
+/** The reason why a replica abandons work that it will begin again. */
+export class GivenUp extends Error {}
+
 /** So many times within a lease, the holder looks whether it has to renew it, or to stop. */
 const looksPerLease = 10;
 

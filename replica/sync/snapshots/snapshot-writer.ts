@@ -4,6 +4,7 @@
  * deletes them, and the site takes none of its later steps. docs/internals/protocol.md, P19 to P28, P32 and P90;
  * docs/internals/snapshots-in-a-bucket.md.
  */
+
 import { BucketUnavailableError, LogReplacedError, LogUnavailableError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
 import type { Logger } from '../../../common/logger.ts';
@@ -23,7 +24,8 @@ import { nextOrder, putCopy } from './copies.ts';
 import { type DueOptions, isDue } from './due.ts';
 import { readManifest, trimmedUpTo } from './load.ts';
 import { nextPlace, type PlaceParts, placeProblem } from './places.ts';
-import { whileRenewing } from './renewing.ts';
+import { GivenUp, whileRenewing } from './renewing.ts';
+import { listReplaced, type Replacement } from './replacement.ts';
 import { listBucket, sweep } from './sweep.ts';
 import { writeChunks } from './write-chunks.ts';
 import { writeToBucket } from './write-to-bucket.ts';
@@ -38,15 +40,14 @@ export interface SnapshotWriterOptions extends PlaceParts, DueOptions {
   readonly logger: Logger;
   /** Its prefix is replaced when the replica loads its state again. */
   readonly state: { readonly prefix: Prefix };
+  /** X22. No generation may bring back what the site has forgotten. */
+  readonly scrubbing?: { isDue(prefix: Prefix): boolean; scrub(prefix: Prefix): Promise<void> };
   readonly bucketGraceMilliseconds: number;
   readonly leaseMilliseconds: number;
   readonly chunkKeepMilliseconds: number;
   /** The most documents of a chunk. */
   readonly chunkDocuments: number;
 }
-
-/** The reason why the writer abandons a generation. */
-class GivenUp extends Error {}
 
 /** A generation under way. */
 interface Writing {
@@ -56,6 +57,7 @@ interface Writing {
   /** The generation that stays beside it. */
   readonly before: Generation | undefined;
   readonly renew: () => Promise<void>;
+  readonly replacement: Replacement | undefined;
 }
 
 /** A writer takes one more step in a turn whenever the log has grown by this share of its bound. */
@@ -148,6 +150,15 @@ export class SnapshotWriter {
     }
   }
 
+  /** X28. Does nothing while another generation is being written. @throws why it failed */
+  async replaceAll(replacement: Replacement): Promise<void> {
+    while (this.#working) await this.#working;
+    if (this.#stopped) return;
+    const work = this.#writeUnderLease(replacement);
+    this.#run(work.catch(() => undefined));
+    await work;
+  }
+
   #run(work: Promise<void>): void {
     this.#working = work
       .catch((error: unknown) => this.#failed(error))
@@ -176,9 +187,12 @@ export class SnapshotWriter {
   }
 
   async #work(): Promise<void> {
-    const { log, snapshots, random, leaseMilliseconds } = this.#options;
     if (this.#untrimmed) await this.#trim(this.#untrimmed);
-    if (!this.#isDue()) return;
+    if (this.#isDue()) await this.#writeUnderLease();
+  }
+
+  async #writeUnderLease(replacement?: Replacement): Promise<void> {
+    const { log, snapshots, random, leaseMilliseconds } = this.#options;
     const lease = newSecret(random);
     // P90. Replicas of the former version cannot load ranges. They write the snapshots as long as there are any.
     if (log.format === firstFormat || !(await snapshots.takeLease('snapshot', lease, leaseMilliseconds))) {
@@ -186,7 +200,7 @@ export class SnapshotWriter {
       return;
     }
     try {
-      await this.#write(lease);
+      await this.#write(lease, replacement);
     } finally {
       await snapshots.releaseLease('snapshot', lease);
     }
@@ -201,8 +215,8 @@ export class SnapshotWriter {
     else logger.error({ err: error }, 'writing a snapshot failed');
   }
 
-  async #write(lease: string): Promise<void> {
-    const { state, random } = this.#options;
+  async #write(lease: string, replacement: Replacement | undefined): Promise<void> {
+    const { state, random, scrubbing } = this.#options;
     const manifest = await readManifest(this.#options);
     this.learn(manifest);
     const { prefix } = state;
@@ -211,13 +225,21 @@ export class SnapshotWriter {
     const place = nextPlace(this.#options, newest);
     // Another replica has written a snapshot meanwhile.
     if (reached?.log === prefix.head.log && reached.position > prefix.head.position) return;
-    if (place === undefined || !this.#isDue()) return;
+    if (place === undefined || !(replacement?.isDue() ?? this.#isDue())) return;
 
     const isMissing = this.#requested !== undefined && this.#requested === newest?.name;
     const kept = isMissing ? manifest?.before : newest;
-    const before = kept?.begin.log === prefix.head.log ? kept : undefined;
-    const writing = { prefix, name: newSecret(random), lease, before, renew: this.#renewal(prefix, lease) };
+    const before = !replacement && kept?.begin.log === prefix.head.log ? kept : undefined;
+    const renew = this.#renewal(prefix, lease);
+    const writing = { prefix, name: newSecret(random), lease, before, renew, replacement };
+    if (scrubbing?.isDue(prefix)) await whileRenewing(this.#options, renew, () => scrubbing.scrub(prefix));
+    const list = () => listReplaced(this.#options, prefix, replacement?.spared);
+    const deleteReplaced = replacement && (await whileRenewing(this.#options, renew, list));
+    this.#checkPrefix(prefix);
     await (place === 'REDIS' ? this.#writeToRedis(writing) : this.#writeToBucket(writing, place));
+    if (!replacement || !deleteReplaced) return;
+    await whileRenewing(this.#options, renew, deleteReplaced);
+    await replacement.done();
   }
 
   /** P21, P22, P26. */
@@ -273,8 +295,9 @@ export class SnapshotWriter {
   }
 
   /** P20, P21, P24. */
-  async #name({ prefix, lease }: Writing, next: Manifest, listedBefore: readonly ListedGeneration[]): Promise<void> {
+  async #name(writing: Writing, next: Manifest, listedBefore: readonly ListedGeneration[]): Promise<void> {
     const { snapshots, logger } = this.#options;
+    const { prefix, lease, renew, replacement } = writing;
     const { name, begin, chunks, bytes, bucket } = next.generation;
     this.#checkPrefix(prefix);
     if (!(await snapshots.name(next, prefix.head, lease))) throw new GivenUp('the lease is over');
@@ -285,7 +308,11 @@ export class SnapshotWriter {
       { generation: name, log: begin.log, position: begin.position, chunks, bytes, ...place },
       'a snapshot was written',
     );
-    await this.#trim(next);
+    if (replacement) {
+      await whileRenewing(this.#options, renew, () => replacement.beforeTrim(begin.position));
+      this.#untrimmed = undefined;
+      if (!(await snapshots.trim(begin.position, name, prefix.head, true))) throw new GivenUp('the lease is over');
+    } else await this.#trim(next);
     await this.#deleteAll(listedBefore, next);
   }
 

@@ -60,7 +60,13 @@ export async function sweep(parts: Sweep): Promise<void> {
     if (own !== log) return own !== undefined && ended.has(own);
     return !needed.has(key) && modifiedAtMilliseconds <= oldest;
   });
-  // The copies go first, so that none of them names what is gone.
+  await deleteInOrder(bucket, copies, objects, step);
+}
+
+type Keyed = readonly { readonly key: string }[];
+
+/** The copies go first, so that none of them names what is gone. */
+export async function deleteInOrder(bucket: Bucket, copies: Keyed, objects: Keyed, step: Sweep['step']): Promise<void> {
   for (const keys of [copies, objects].map((some) => some.map(({ key }) => key)))
     for (let from = 0; from < keys.length; from += deletedAtOnce) {
       await step();

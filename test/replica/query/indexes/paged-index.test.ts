@@ -107,6 +107,37 @@ const keys = fc.option(values, { nil: undefined });
 const toggles = fc.array(fc.tuple(ids, keys, fc.boolean()), { maxLength: 120, size: 'max' });
 
 describe('an index in pages', () => {
+  it('X23: keeps no deleted key after a purge, whatever changes between its steps', () => {
+    const numbers = fc.array(fc.nat(299), { maxLength: 400, size: 'max' });
+    const property = fc.property(fc.integer({ min: 4, max: 12 }), numbers, numbers, (width, deleted, later) => {
+      const pages = new CountedPages();
+      const index = new PagedIndex(pages, width);
+      const present = new Set<number>();
+      const toggle = (at: number) => {
+        if (present.delete(at)) index.delete(scattered(at));
+        else if (present.add(at)) index.add(scattered(at));
+        atOnce(index.settle());
+      };
+      const gone = new Set(deleted);
+      for (const at of [...Array(300).keys(), ...gone]) toggle(at);
+
+      const rest = later.map((at) => (gone.has(at) ? at + 300 : at));
+      for (const _ of index.purge()) for (const at of rest.splice(0, 3)) toggle(at);
+
+      const stored = [...pages.contents.values()].flatMap(({ ids, below }) => [
+        ...ids,
+        ...(below?.buffers.flat().map(({ id }) => id) ?? []),
+      ]);
+      expect(stored.filter((id) => gone.has(Number(id)))).toEqual([]);
+      for (const at of rest) toggle(at);
+      const sorted = [...present].map(scattered).sort(compareEntries);
+      expect([...index.ids(0, index.length)]).toEqual(sorted.map(({ id }) => id));
+      const places = sorted.map((entry) => index.countWhile((key, id) => compareEntries({ key, id }, entry) < 0));
+      expect(places).toEqual([...sorted.keys()]);
+    });
+    fc.assert(property, { numRuns: scaled(100) });
+  });
+
   it('L19: equals a sorted array after every change, whatever the size of its pages', () => {
     fc.assert(
       fc.property(

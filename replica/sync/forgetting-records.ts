@@ -1,0 +1,23 @@
+/** X20. What the state says about forgetting. It travels as documents do, so it outlasts any failure that they outlast. */
+import { documentValue, touchPosition } from '../crdt/document.ts';
+import type { Position } from '../crdt/version.ts';
+import type { Prefix } from '../state/prefix/prefix.ts';
+
+export const forgettingCollection = '__forgetting';
+
+/** `requests` counts them. The other records have the newest request that is done. */
+export type RecordId = 'requests' | 'site' | `replica ${string}`;
+
+export function recordIn(prefix: Prefix, id: RecordId): { readonly request: number; readonly log: string } {
+  const state = prefix.state(forgettingCollection, id);
+  const { request = 0, log = '' } = state ? documentValue(state) : {};
+  return { request: Number(request), log: String(log) };
+}
+
+export const requestsIn = (prefix: Prefix): number => recordIn(prefix, 'requests').request;
+
+/** Of the newest request; 0 if an earlier log had it. */
+export function positionOfRequest(prefix: Prefix): Position {
+  const state = prefix.state(forgettingCollection, 'requests');
+  return state ? touchPosition(state, prefix.head.log) : 0;
+}

@@ -1,0 +1,76 @@
+/** X21. Does one round of some work at a time, and rests after it, so that requests coalesce. */
+
+import { TidelineError } from '../../../common/errors.ts';
+import { limits } from '../../../common/limits.ts';
+import type { Logger } from '../../../common/logger.ts';
+import { ageOf, type Timers } from '../../environment/timers.ts';
+import { GivenUp } from '../snapshots/renewing.ts';
+
+export interface RoundsOptions {
+  readonly timers: Timers;
+  readonly logger: Logger;
+  readonly heartbeatMilliseconds: number;
+  /** Aborted once the replica is closed. */
+  readonly signal: AbortSignal;
+}
+
+export class Rounds {
+  readonly #options: RoundsOptions;
+  #restingHeartbeats = 0;
+  #waitedMilliseconds = 0;
+  #wake: (() => void) | undefined;
+  /** Never rejects. */
+  working: Promise<void> | undefined;
+  /** Why the last round failed. */
+  problem: string | undefined;
+
+  constructor(options: RoundsOptions) {
+    this.#options = options;
+    options.signal.addEventListener('abort', () => this.#wake?.());
+  }
+
+  /** Call it at each heartbeat. @param round does nothing if nothing is due */
+  beat(round: () => Promise<void>): void {
+    this.#wake?.();
+    this.#restingHeartbeats -= 1;
+    if (this.working || this.#restingHeartbeats > 0 || this.#options.signal.aborted) return;
+    this.working = this.#run(round).finally(() => {
+      this.working = undefined;
+    });
+  }
+
+  /** Lets the round wait for a condition, for `limits.forgetting.patientHeartbeats` at most. */
+  async until(isMet: () => boolean): Promise<void> {
+    const { timers, signal } = this.#options;
+    const begun = timers.now();
+    for (let left = limits.forgetting.patientHeartbeats; left > 0 && !signal.aborted && !isMet(); left -= 1)
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve;
+      });
+    this.#waitedMilliseconds += ageOf(begun, timers);
+    signal.throwIfAborted();
+  }
+
+  async #run(round: () => Promise<void>): Promise<void> {
+    const { timers, heartbeatMilliseconds } = this.#options;
+    const { restFactor, restMilliseconds } = limits.forgetting;
+    const begun = timers.now();
+    this.#waitedMilliseconds = 0;
+    this.problem = await round().then(
+      () => undefined,
+      (error: unknown) => this.#reported(error),
+    );
+    const rest = restFactor * (ageOf(begun, timers) - this.#waitedMilliseconds);
+    this.#restingHeartbeats = Math.min(rest, restMilliseconds) / heartbeatMilliseconds;
+  }
+
+  #reported(error: unknown): string | undefined {
+    const { logger, signal } = this.#options;
+    if (signal.aborted) return undefined;
+    const problem = error instanceof Error ? error.message : String(error);
+    const isExpected = error instanceof TidelineError || error instanceof GivenUp;
+    if (problem !== this.problem)
+      logger[isExpected ? 'warn' : 'error']({ err: error }, 'erased bytes cannot be forgotten yet');
+    return problem;
+  }
+}
