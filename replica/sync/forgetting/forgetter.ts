@@ -10,11 +10,11 @@ import type { Forgetting, ForgettingReplica, ForgettingStatus } from '../../forg
 import { historyFormat } from '../../log/formats.ts';
 import type { IsErased, Journal } from '../../log/journal.ts';
 import type { Log } from '../../log/log.ts';
+import { sha1 } from '../../log/sealed.ts';
 import type { Replica } from '../../replica.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import type { Tables } from '../../table/table.ts';
 import { decodeToken } from '../../token.ts';
-import { anyTombstoneOf } from '../../tombstones.ts';
 import type { ValueObject } from '../../values/value.ts';
 import { forgettingCollection, positionOfRequest, type RecordId, recordIn, requestsIn } from '../forgetting-records.ts';
 import type { Heartbeat } from '../heartbeat.ts';
@@ -142,7 +142,7 @@ export class Forgetter implements Forgetting {
     const [request, position] = [requestsIn(prefix), positionOfRequest(prefix)];
     const stamp = prefix.state(forgettingCollection, 'requests')?.lastStamp;
     const { indexes } = prefix.documents;
-    const isErased: IsErased = (collection, id) => anyTombstoneOf(prefix, { collection, id }) !== undefined;
+    const isErased: IsErased = (collection, id) => prefix.state('__erased', sha1(`${collection}\0${id}`)) !== undefined;
     await this.#awaitPeers(this.#own, prefix, position);
     if (journal && (await journal.load()).length > 0)
       throw new StoreUnavailableError('the journal has writes that wait for the log');
