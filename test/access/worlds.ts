@@ -72,11 +72,11 @@ export class Worlds implements AsyncDisposable {
     this.#setting = setting;
   }
 
-  static async open(): Promise<Worlds> {
+  static async open(definitions = itemsWithoutRules): Promise<Worlds> {
     const setting: Setting = { now: 1_700_000_000_000, reader: { principal: anonymous, rights: allRights } };
     const open = async (): Promise<Site> => {
       const chance = new Chance();
-      const api = await openApi(itemsWithoutRules, {
+      const api = await openApi(definitions, {
         timers: { ...timers, now: () => setting.now },
         random: (bytes) => chance.bytes(bytes),
         rightsOf: rightsOfAll(() => setting.reader.rights),

@@ -11,6 +11,7 @@ import type { Definitions } from '../../definitions/definitions.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
 import { Turns } from '../../replica/environment/turns.ts';
 import { Presence } from '../../replica/presence/presence.ts';
+import { historySelection } from '../../replica/versions.ts';
 import { buildSchema } from '../../schema/schema.ts';
 import { Execution } from '../../server/execution/execution.ts';
 import { PersistedDocuments } from '../../server/operation/persisted-documents.ts';
@@ -91,6 +92,7 @@ export async function openApi(
   const folder = await temporaryFolder(parentFolder);
   const opened = await openEmbedded(folder.path, 'a', definitions.indexes, given);
   const { replica } = opened;
+  if (definitions.history) await replica.events.declare([historySelection(definitions.history)]);
   const attachments = new AttachmentService({
     id: () => replica.id,
     blobs: await openFolderBlobs(join(folder.path, 'blobs'), Date.now()),

@@ -5,8 +5,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { TidelineError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
-import type { SinkSelection } from '../../replica/events.ts';
+import type { EventChange, SinkSelection } from '../../replica/events.ts';
+import { documentJson } from '../../replica/store/documents.ts';
 import { eventsCollection } from '../../replica/values/collections.ts';
+import { historySelection } from '../../replica/versions.ts';
 import { BucketOperator } from './bucket-operator.ts';
 import { Faults } from './faults.ts';
 import { writeUntilAnswered } from './keyed-writes.ts';
@@ -43,13 +45,15 @@ export async function runDelivery(seed: number) {
   const operator = hasBucket(seed) ? new BucketOperator(world, seed, canRollBack) : undefined;
   world.bucketOperator = operator;
   world.keepsPrefix = random.chance(0.7);
+  // In every other schedule, it drops versions all the time.
+  const history = historySelection({ days: 30, bytes: seed % 2 === 0 ? 20_000 : limits.history.keptBytes });
   const receiver = new Receiver(world, collections);
   const declared = new WeakSet<Running>();
   const pursue = (work: Promise<unknown>) => work.catch((error: unknown) => world.violation('client', String(error)));
   world.onReady = (machine) => {
     const { running } = machine;
     if (!running) return;
-    pursue(running.replica.events.declare(sinks).then(() => declared.add(running)));
+    pursue(running.replica.events.declare([...sinks, history]).then(() => declared.add(running)));
     pursue(deliver(world, running, receiver));
   };
   const act = () => {
@@ -73,6 +77,7 @@ export async function runDelivery(seed: number) {
   await operator?.heal();
   await comeToRest(world, receiver);
   checkAlike(world);
+  checkHistory(world);
   const { received, repeated } = receiver;
   return { received, repeated, snapshots: world.server.redis.snapshots.named, healed: Number(world.wasRolledBack) };
 }
@@ -135,4 +140,30 @@ function checkAlike({ machines, keepsPrefix }: World): void {
   const count = records.filter(({ collection, state }) => collection === eventsCollection && state).length;
   if (keepsPrefix && count !== stored[0]?.all.length)
     throw new InvariantError(`a disk has ${count} events of ${stored[0]?.all.length}`);
+}
+
+const factsOf = (
+  transaction: string,
+  { collection, id, kind, before, after }: Omit<EventChange, 'paths' | 'valuesLeftOut'>,
+) => [transaction, collection, id, kind, before && documentJson(before), after && documentJson(after)];
+
+/** H1. By its index, each replica finds the same versions, and they are the newest changes that the sink has. */
+function checkHistory({ machines }: World): void {
+  const replicas = machines.flatMap(({ running }) => running?.replica ?? []);
+  for (const { events, versions } of replicas) {
+    const status = versions.status();
+    if (!status || !isDeepStrictEqual(status, replicas[0]?.versions.status()))
+      throw new InvariantError('replicas have other histories');
+    const stored = events.read('all', events.status('all')?.oldest ?? '', everything) ?? [];
+    const changes = stored.flatMap((event) =>
+      event.kind === 'gap' ? [] : event.changes.map((one) => factsOf(event.id, one)),
+    );
+    const found = collections
+      .flatMap((collection) => [...versions.ofCollection(collection)])
+      .sort((one, other) => one.number - other.number)
+      .map((one) => factsOf(one.transaction, { ...one, before: one.before(), after: one.after() }));
+    const kept = [...versions.since(0)].filter(({ collection }) => collections.includes(collection)).length;
+    const expected = status.keptBytes === limits.history.keptBytes ? changes : changes.slice(changes.length - kept);
+    if (!isDeepStrictEqual(found, expected)) throw new InvariantError('the history differs from the events of a sink');
+  }
 }

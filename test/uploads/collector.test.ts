@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { limits } from '../../common/limits.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
+import { historySelection } from '../../replica/versions.ts';
 import { openFolderBlobs } from '../../uploads/blobs/folder.ts';
 import { Collector } from '../../uploads/collector.ts';
 import { timers as realTimers } from '../replica/replicas.ts';
@@ -59,6 +60,24 @@ async function unused({ url }: EmbeddedServer): Promise<readonly unknown[]> {
 }
 
 describe('an attachment', () => {
+  it('H5: does not expire while the history has it', async () => {
+    const clock = new Clock();
+    await using site = await open(clock);
+    const { server, collector } = site;
+    await server.tideline.replica.events.declare([historySelection({ days: 365, bytes: limits.history.keptBytes })]);
+    const [kept, never] = [await upload(server, 'a flag'), await upload(server, 'in no document')];
+    await put(server, kept.id);
+    await removeNote(server);
+
+    for (const _ of Array(3)) {
+      await collector.collect();
+      clock.pass(expiredKeepMilliseconds);
+    }
+
+    expect([await statusOf(server, kept.id), await statusOf(server, never.id)]).toEqual([200, 404]);
+    expect((await put(server, kept.id)).errors).toEqual([]);
+  });
+
   it('U1: stays as long as a document contains it, and is removed with its bytes a month after it has expired', async () => {
     const clock = new Clock();
     await using site = await open(clock);
