@@ -18,6 +18,7 @@ const benches: Readonly<Record<string, Needs>> = {
   crdt: {},
   crowd: {},
   device: { programs: ['chromium'], folders: ['test/clients'] },
+  history: { programs: ['redis-server'] },
   live: {},
   plans: {},
   presence: {},

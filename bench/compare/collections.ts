@@ -4,7 +4,7 @@ import { boolean, claim, collection, defineCollections, int, mapOf, path, refere
 const isMember = path('members', claim('sub')).eq(true);
 const inMyProject = signedIn({ project: { is: isMember } });
 
-export default defineCollections({
+export const collections = {
   projects: collection(
     'Project',
     { members: mapOf(boolean()) },
@@ -15,4 +15,6 @@ export default defineCollections({
     { project: reference('projects'), title: string(), rank: int({ index: true }), points: int() },
     { access: { read: inMyProject, create: inMyProject, update: inMyProject } },
   ),
-});
+};
+
+export default defineCollections(collections);

@@ -20,21 +20,29 @@ export interface Repetitions {
 /** The times of each work, by pair of servers. */
 type Measured = ReadonlyMap<Work, (readonly Times[])[]>;
 
+/** Starts the team app. @param folder gets its data folder */
+export function openSide(
+  compiled: Compiled,
+  checkout: string,
+  folder: string,
+  site: Readonly<Record<string, string>>,
+): Side {
+  const environment = {
+    COLLECTIONS: join(import.meta.dirname, 'collections.ts'),
+    DATA_DIR: mkdtempSync(join(folder, 'data-')),
+    PUBLIC_URL: 'https://api.example.org',
+    CLIENT_COST_PER_MINUTE: '1000000000',
+    LOG_LEVEL: 'warn',
+    ...site,
+  };
+  return new Side(compiled, new Child(compiled.start('bench/built-server', [checkout], environment)));
+}
+
 /** @param folder has the other commit in `checkout` */
 async function measurePair(compiled: Compiled, folder: string, rounds: number, measured: Measured): Promise<void> {
   await using redis = await startRedis({ settings: { appendfsync: 'everysec' } });
-  const open = (checkout: string, namespace: string) => {
-    const environment = {
-      COLLECTIONS: join(import.meta.dirname, 'collections.ts'),
-      REDIS_URL: redis.url,
-      NAMESPACE: namespace,
-      DATA_DIR: mkdtempSync(join(folder, 'data-')),
-      PUBLIC_URL: 'https://api.example.org',
-      CLIENT_COST_PER_MINUTE: '1000000000',
-      LOG_LEVEL: 'warn',
-    };
-    return new Side(compiled, new Child(compiled.start('bench/built-server', [checkout], environment)));
-  };
+  const open = (checkout: string, namespace: string) =>
+    openSide(compiled, checkout, folder, { REDIS_URL: redis.url, NAMESPACE: namespace });
   await using ours = open(root, 'ours');
   await using theirs = open(join(folder, 'checkout'), 'theirs');
   for (const side of [ours, theirs]) for (const work of [project, filling]) await side.time(work, 0);
