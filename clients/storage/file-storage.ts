@@ -1,12 +1,26 @@
-/** A device's data in an LMDB file. Transactions are synchronous, so they keep their order among all who open it. */
+/**
+ * A device's data in a folder: the keys in LMDB, and the values in a file beside it. Each call is synchronous and holds
+ * LMDB's write lock, so calls keep their order among all who open the folder.
+ * X40. A value is on disk before its key commits, and is overwritten after its key has let go of it.
+ */
 import { createHash } from 'node:crypto';
-import { closeSync, mkdirSync, openSync, readSync } from 'node:fs';
+import { closeSync, existsSync, mkdirSync, openSync, readSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
 import { open, type RootDatabase } from 'lmdb';
 import { type DeviceStorage, type Entries, storageErrorOf, withOwnBytes } from './storage.ts';
+import { allocate, type Extent, emptySpace, type Space, unusedIn, ValueFile } from './value-file.ts';
 
 type Table = RootDatabase<Buffer, Buffer>;
+
+interface Folder {
+  /** The extent of each entry's record. */
+  readonly table: Table;
+  readonly values: ValueFile;
+}
+
+/** The key of each entry begins with a zero. */
+const spaceKey = Buffer.from('space');
 
 /** A record has its whole key, as LMDB's key may be shortened. */
 type Entry = readonly [key: string, value: unknown];
@@ -20,31 +34,65 @@ const magic = { at: 24, value: 0xbeefc0de };
 /** @param folder on a local disk. The first use creates it. */
 export function fileStorage(folder: string): DeviceStorage {
   const path = resolve(folder);
-  let opened: Table | undefined;
-  const withTable = async <Result>(work: (table: Table) => Result): Promise<Result> => {
+  let opened: Folder | undefined;
+  const withFolder = async <Result>(work: (folder: Folder) => Result): Promise<Result> => {
     try {
-      opened ??= openTable(path);
+      opened ??= openFolder(path);
       return work(opened);
     } catch (error) {
       throw storageErrorOf(error);
     }
   };
   return {
-    read: (prefix) => withTable((table) => readRange(table, prefix)),
-    update: (keys, change) =>
-      withTable((table) => table.transactionSync(() => write(table, change(readKeys(table, keys))))),
+    read: (prefix) => withFolder((folder) => folder.table.transactionSync(() => readRange(folder, prefix))),
+    update: (keys, change) => withFolder((folder) => commit(folder, () => change(readKeys(folder, keys)))),
     onEnd: () => undefined,
     async close() {
-      const table = opened;
+      const folder = opened;
       opened = undefined;
-      await table?.close();
+      folder?.values.close();
+      await folder?.table.close();
     },
   };
 }
 
-function openTable(folder: string): Table {
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  const path = join(folder, 'device.mdb');
+function openFolder(path: string): Folder {
+  mkdirSync(path, { recursive: true, mode: 0o700 });
+  const values = new ValueFile(join(path, 'values'));
+  let table: Table | undefined;
+  try {
+    table = openTable(join(path, 'keys.mdb'));
+    const folder = { table, values };
+    // A killed process may have written values that no key names.
+    wipe(folder, unusedIn);
+    adopt(folder, join(path, 'device.mdb'));
+    return folder;
+  } catch (error) {
+    values.close();
+    void table?.close();
+    throw error;
+  }
+}
+
+/** Moves the entries out of a file of the first format, in which LMDB has the records themselves. */
+function adopt(folder: Folder, path: string): void {
+  if (!existsSync(path)) return;
+  folder.table.transactionSync(() => {
+    if (folder.table.doesExist(spaceKey)) return;
+    const former = openTable(path);
+    try {
+      write(
+        folder,
+        former.getRange().map(({ value }) => entryOf(value)),
+      );
+    } finally {
+      void former.close();
+    }
+  });
+  for (const file of [`${path}-lock`, path]) rmSync(file, { force: true });
+}
+
+function openTable(path: string): Table {
   checkFile(path);
   // Without overlapping, a commit returns only once it is on disk.
   return open({ path, overlappingSync: false, encoding: 'binary', keyEncoding: 'binary' });
@@ -74,27 +122,70 @@ function entryOf(record: Buffer): Entry {
   return [key, withOwnBytes(value)];
 }
 
-function readRange(table: Table, prefix: string): Entries {
-  // LMDB keeps a snapshot for a while, which lacks what others have written since.
-  table.resetReadTxn();
+const extentOf = (stored: Buffer): Extent => JSON.parse(stored.toString());
+
+function spaceIn(table: Table): Space {
+  const stored = table.get(spaceKey);
+  return stored ? deserialize(stored) : emptySpace;
+}
+
+function readRange({ table, values }: Folder, prefix: string): Entries {
   const start = stemOf(prefix);
   const entries: Entry[] = [];
   for (const { key, value } of table.getRange({ start })) {
     if (!start.equals(key.subarray(0, start.length))) break;
-    const entry = entryOf(value);
+    const entry = entryOf(values.read(extentOf(value)));
     if (entry[0].startsWith(prefix)) entries.push(entry);
   }
   return new Map(entries.sort(([one], [other]) => (one < other ? -1 : 1)));
 }
 
-function readKeys(table: Table, keys: readonly string[]): Entries {
-  const records = keys.flatMap((key) => table.get(bytesOf(key)) ?? []);
-  return new Map(records.map(entryOf));
+function readKeys({ table, values }: Folder, keys: readonly string[]): Entries {
+  const extents = keys.flatMap((key) => table.get(bytesOf(key)) ?? []).map(extentOf);
+  return new Map(extents.map((extent) => entryOf(values.read(extent))));
 }
 
-function write(table: Table, entries: Entries): void {
+function commit(folder: Folder, change: () => Entries): void {
+  try {
+    const freed = folder.table.transactionSync(() => {
+      const entries = change();
+      return entries.size > 0 ? write(folder, entries) : [];
+    });
+    // Another process may have committed since, and has then wiped these extents.
+    if (freed.length > 0) wipe(folder, (space) => space.freed);
+  } catch (error) {
+    wipe(folder, unusedIn);
+    throw error;
+  }
+}
+
+/** @returns the extents of the former values */
+function write({ table, values }: Folder, entries: Iterable<Entry>): readonly Extent[] {
+  const space = spaceIn(table);
+  values.wipe(space.freed);
+  const free = unusedIn(space);
+  const freed: Extent[] = [];
   for (const [key, value] of entries) {
-    if (value === undefined) table.removeSync(bytesOf(key));
-    else table.putSync(bytesOf(key), serialize([key, value]));
+    const name = bytesOf(key);
+    const former = table.get(name);
+    if (former) freed.push(extentOf(former));
+    if (value === undefined) table.removeSync(name);
+    else {
+      const record = serialize([key, value]);
+      const extent = allocate(free, record.length);
+      values.write(extent[0], record);
+      table.putSync(name, Buffer.from(JSON.stringify(extent)));
+    }
+  }
+  values.flush();
+  table.putSync(spaceKey, serialize({ free, freed } satisfies Space));
+  return freed;
+}
+
+function wipe({ table, values }: Folder, extentsOf: (space: Space) => readonly Extent[]): void {
+  try {
+    table.transactionSync(() => values.wipe(extentsOf(spaceIn(table))));
+  } catch {
+    // The data is whole and readable. The next change wipes again, and reports the failure.
   }
 }

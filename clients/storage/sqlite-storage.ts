@@ -4,12 +4,22 @@ import { type Prepare, preparerOf, type Row, type SqliteHandle } from './sqlite-
 import { type DeviceStorage, type Entries, StorageError, storageErrorOf, withOwnBytes } from './storage.ts';
 import { textOfValue, valueOfText } from './value-text.ts';
 
-/** A value is a BLOB if it is bytes, and otherwise text. */
-const createTable = 'CREATE TABLE IF NOT EXISTS tideline_entries (key TEXT PRIMARY KEY NOT NULL, value BLOB)';
+/**
+ * A value is a BLOB if it is bytes, and otherwise text. X41: a page of padding moves it out of the B-tree, where SQLite
+ * leaves copies of the rows that it rearranges, even with `secure_delete`.
+ */
+const createTable =
+  'CREATE TABLE IF NOT EXISTS tideline_entries (key TEXT PRIMARY KEY NOT NULL, padding BLOB, value BLOB)';
 
 /** An app that awaits a mutation within its own transaction would otherwise wait for ever. */
 const patienceMilliseconds = 5_000;
 const retryMilliseconds = 10;
+
+/** X41. SQLite zeroes what a transaction deletes, and keeps no rollback journal after it. */
+const overwriting = { 'main.secure_delete': 1, journal_size_limit: 0 };
+
+/** A checkpoint flushes two files, so the changes of this time share it. */
+const checkpointMilliseconds = 1_000;
 
 /** SQLite's own words, which all drivers pass on. */
 const taken = /within a transaction|database (table )?is locked|connection is busy/;
@@ -27,11 +37,30 @@ export function sqliteStorage(handle: SqliteHandle): DeviceStorage {
     lastCalls.set(handle, call.then(ignore, ignore));
     return call;
   };
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const checkpointSoon = () => {
+    timer ??= setTimeout(() => {
+      timer = undefined;
+      if (!checkpoint(prepare)) checkpointSoon();
+    }, checkpointMilliseconds);
+    // Node may end meanwhile.
+    timer.unref?.();
+  };
   return {
     read: (prefix) => inTurn(() => readRange(prepare, prefix)),
-    update: (keys, change) => inTurn(() => transact(prepare, () => write(prepare, change(readKeys(prepare, keys))))),
+    update: (keys, change) =>
+      inTurn(() => {
+        const work = () => write(prepare, change(readKeys(prepare, keys)));
+        withSettings(prepare, overwriting, () => transact(prepare, work));
+        checkpointSoon();
+      }),
     onEnd: ignore,
-    close: () => inTurn(ignore),
+    close: () =>
+      inTurn(() => {
+        if (timer !== undefined) checkpoint(prepare);
+        clearTimeout(timer);
+        timer = undefined;
+      }),
   };
 }
 
@@ -48,6 +77,37 @@ async function onceFree<Result>(work: () => Result, until: number): Promise<Resu
       if (performance.now() > until) throw new StorageError(error, remedy);
     }
     await new Promise((resolve) => setTimeout(resolve, retryMilliseconds));
+  }
+}
+
+const pragma = (prepare: Prepare, text: string): unknown =>
+  Object.values(Object(prepare(`PRAGMA ${text}`).all()[0]))[0];
+
+/** The handle is the app's, so its settings return afterwards. */
+function withSettings<Result>(prepare: Prepare, settings: Record<string, number>, work: () => Result): Result {
+  // SQLite reports FAST as 2, but takes 2 for ON.
+  const former = Object.keys(settings).map((name) =>
+    `${name} = ${pragma(prepare, name)}`.replace('delete = 2', 'delete = FAST'),
+  );
+  try {
+    for (const [name, value] of Object.entries(settings)) pragma(prepare, `${name} = ${value}`);
+    return work();
+  } finally {
+    for (const setting of former) pragma(prepare, setting);
+  }
+}
+
+/** X41. Empties the write-ahead log, unless the app makes its own checkpoints. @returns false if the log is in use */
+function checkpoint(prepare: Prepare): boolean {
+  try {
+    if (Number(pragma(prepare, 'wal_autocheckpoint')) === 0) return true;
+    const [row] = withSettings(prepare, { busy_timeout: 0 }, () =>
+      prepare('PRAGMA main.wal_checkpoint(TRUNCATE)').all(),
+    );
+    return !Object(row).busy;
+  } catch (error) {
+    // The app may have closed the handle.
+    return !taken.test(Object(error).message);
   }
 }
 
@@ -90,9 +150,24 @@ function readKeys(prepare: Prepare, keys: readonly string[]): Entries {
   return new Map(keys.flatMap((key) => select.all(storedKeyOf(key))).map(entryOf));
 }
 
+/** The table of the first format has no padding. */
+function upgrade(prepare: Prepare, padding: string): void {
+  if (prepare('PRAGMA table_info(tideline_entries)').all().length > 2) return;
+  for (const sql of [
+    'CREATE TABLE tideline_former AS SELECT * FROM tideline_entries',
+    'DROP TABLE tideline_entries',
+    createTable,
+    `INSERT INTO tideline_entries SELECT key, ${padding}, value FROM tideline_former`,
+    'DROP TABLE tideline_former',
+  ])
+    prepare(sql).run();
+}
+
 function write(prepare: Prepare, entries: Entries): void {
+  const padding = `zeroblob(${pragma(prepare, 'page_size')})`;
+  upgrade(prepare, padding);
   const remove = prepare('DELETE FROM tideline_entries WHERE key = ?');
-  const put = prepare('INSERT OR REPLACE INTO tideline_entries (key, value) VALUES (?, ?)');
+  const put = prepare(`INSERT OR REPLACE INTO tideline_entries VALUES (?, ${padding}, ?)`);
   for (const [key, value] of entries) {
     if (value === undefined) remove.run(storedKeyOf(key));
     else put.run(storedKeyOf(key), value instanceof Uint8Array ? withOwnBytes(value) : textOfValue(value));

@@ -37,10 +37,10 @@ it('stores no part of a change that fails', async () => {
 it('lets only the owner read the data', async () => {
   const folder = newFolder();
   await set(open(folder), { a: 1 });
-  expect(statSync(join(folder, 'device.mdb')).mode & 0o077).toBe(0);
+  for (const name of ['keys.mdb', 'values']) expect(statSync(join(folder, name)).mode & 0o077).toBe(0);
 });
 
-it.for(['', 'device.mdb', 'device.mdb/file', 'device.mdb-lock/file'])(
+it.for(['', 'device.mdb', 'keys.mdb', 'keys.mdb/file', 'keys.mdb-lock/file', 'values/file'])(
   'fails while a foreign file is at "%s", and works once it is gone',
   async (name) => {
     const folder = newFolder();

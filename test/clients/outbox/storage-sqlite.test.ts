@@ -28,13 +28,21 @@ function open() {
 it('keeps the format that devices have stored, with bytes as a BLOB', async () => {
   const { database, storage } = open();
   await set(storage, { 'ü 5%\0': { a: [1n, undefined], b: { $: '😀' } }, bytes: Uint8Array.of(0, 255) });
-  expect(database.selectArrays('SELECT * FROM tideline_entries ORDER BY key')).toEqual([
+  expect(database.selectArrays('SELECT key, value FROM tideline_entries ORDER BY key')).toEqual([
     [
       '%00fc 5%0025%0000',
       String.raw`{"a":[{"$":["bigint","1"]},{"$":["undefined",null]}],"b":{"$":["object",[["$","\ud83d\ude00"]]]}}`,
     ],
     ['bytes', Uint8Array.of(0, 255)],
   ]);
+});
+
+it('keeps the entries of a table without padding', async () => {
+  const { database, storage } = open();
+  database.exec('CREATE TABLE tideline_entries (key TEXT PRIMARY KEY NOT NULL, value BLOB)');
+  database.exec("INSERT INTO tideline_entries VALUES ('a', '1'), ('b', x'07')");
+  await set(storage, { c: 3 });
+  expect(await all(storage)).toEqual({ a: 1, b: Uint8Array.of(7), c: 3 });
 });
 
 it('gives any value back', () => {
