@@ -160,6 +160,6 @@ export function definitionsSource(collection: string, fields: ProposedFields, co
 
 export default defineCollections({
   ${member},
-});
+}, { history: { days: 30 } });
 `;
 }

@@ -1,4 +1,5 @@
 /** The server of a test site: the real one, in a temporary folder, and with nothing of this process's environment. */
+
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { BadUserInputError } from '../../common/errors.ts';
@@ -6,6 +7,7 @@ import { heapBytes } from '../../common/heap.ts';
 import type { Logger } from '../../common/logger.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
+import { defineCollections } from '../../definitions/language.ts';
 import { random } from '../../replica/store/machine.ts';
 import { objectFromJson } from '../../replica/values/json.ts';
 import type { Configuration } from '../../server/config/configuration.ts';
@@ -70,8 +72,9 @@ export class Server {
 
   /** Definitions that fail their check leave the former ones running. @throws {DefinitionError} */
   async start(collections: unknown): Promise<void> {
-    const { environment = {} } = this.#options;
-    const definitions = withoutUnsetWebhooks(checkDefinitions(collections), environment);
+    const { environment = {}, history } = this.#options;
+    const given = history !== undefined && { history: checkDefinitions(defineCollections({}, { history })).history };
+    const definitions = withoutUnsetWebhooks({ ...checkDefinitions(collections), ...given }, environment);
     readEndpoints(definitions, environment);
     await this.stop();
     const { timers, jobTimers } = this.#clock;

@@ -1,7 +1,7 @@
 /** The public types of the test site. */
 import type { GraphQLFormattedError } from 'graphql';
 import type { Logger } from '../../common/logger.ts';
-import type { CollectionSources } from '../../definitions/language.ts';
+import type { CollectionSources, SiteOptions } from '../../definitions/language.ts';
 import type { SettingOptions } from '../../server/config/option-types.ts';
 import type { Client, ClientOptions, Document, OperationOptions } from '../client/types.ts';
 
@@ -30,6 +30,8 @@ export const settingNames = [
 export interface TestSiteOptions<Collections = CollectionSources> {
   /** What `defineCollections` returns. */
   readonly collections: Collections;
+  /** Replaces the site option `history` of the definitions, also after a deploy. */
+  readonly history?: SiteOptions['history'];
   /** The time at which the clock starts. By default, the present. */
   readonly now?: Instant | undefined;
   readonly settings?: Pick<SettingOptions, (typeof settingNames)[number]> | undefined;
