@@ -79,8 +79,8 @@ export class Mutations {
     if (trial === undefined || trial.kind === 'direct') {
       // Only the tab that sends can hold later mutations back.
       await session.lead();
-      const direct = () => this.#direct(request, trial, replaced);
       const added = this.#files.ownAmong(Object.keys(files ?? {}));
+      const direct = () => this.#direct(request, trial, added, replaced);
       return [added.length > 0 ? this.#files.uploaded(added).then(direct) : direct()];
     }
     const [local, isCovered] = [resultFrom('device', trial.result), trial.kind === 'answered'];
@@ -104,7 +104,12 @@ export class Mutations {
     return [stored.then(() => (isCovered ? local : this.#answerTo(write, local, replaced !== undefined)))];
   }
 
-  async #direct({ body }: ClientRequest, trial: Trial | undefined, replaced?: OutboxWrite): Promise<Result> {
+  async #direct(
+    { body }: ClientRequest,
+    trial: Trial | undefined,
+    added: readonly string[],
+    replaced?: OutboxWrite,
+  ): Promise<Result> {
     const session = this.#session;
     const { queue, connection } = session;
     const hasEarlier = haveArrived(session);
@@ -121,6 +126,7 @@ export class Mutations {
       return resultFrom('device', { errors: errors.map((error) => ({ ...error, message: error.message + doubt })) });
     }
     if (token === undefined) return result;
+    if (!result.errors) for (const id of added) this.#files.operations.attached(id);
     if (replaced) await queue.outbox.dismiss(replaced.key);
     await this.#shown(token);
     return result;

@@ -62,6 +62,11 @@ export class OperationFiles implements Uploads {
     return this.#unread.has(id) || isOnlyHere(this.#files.store.entries.get(id));
   }
 
+  /** The server has taken a mutation that names the file. To renew the upload would bring an erased file back. */
+  attached(id: string): void {
+    if (!this.lacks(id)) void this.#files.store.changeOwn(id, { isAttached: true }).catch(ignore);
+  }
+
   /** Why the server refuses the upload of one of these files. */
   refusalOf(ids: readonly string[]): RequestError | undefined {
     const errors = ids.flatMap((id) => this.#files.store.entries.get(id)?.own?.errors ?? []);
@@ -145,13 +150,12 @@ export class OperationFiles implements Uploads {
   }
 
   #release(id: string, { state }: OutboxWrite): void {
-    const { store, cache } = this.#files;
+    const { cache } = this.#files;
     const count = (cache.named.get(id) ?? 1) - 1;
     if (count > 0) cache.named.set(id, count);
     else for (const byId of [cache.named, this.#joined, this.#sentAgain]) byId.delete(id);
     const isTaken = state === 'sent' || state === 'accepted';
-    if (isTaken && this.#queue.isReady() && !this.lacks(id))
-      void store.changeOwn(id, { isAttached: true }).catch(ignore);
+    if (isTaken && this.#queue.isReady()) this.attached(id);
     this.#files.sweep([id]);
   }
 

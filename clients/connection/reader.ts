@@ -55,6 +55,8 @@ export interface ReaderOptions<Row> {
   readonly tokens: Tokens | undefined;
   /** Whether it shows rows all the same, which the load replaces. */
   readonly hasRows?: boolean;
+  /** Whether the user does not see these rows. */
+  readonly isHidden?: boolean;
   /** Waits until this user is signed in. */
   readonly user: User | undefined;
   readonly signal: AbortSignal;
@@ -95,7 +97,7 @@ export class Reader<Row extends Keyed> {
     this.#source = source;
     this.#options = options;
     this.#tokens = options.tokens;
-    if (options.tokens) noteShown(source.connection, source.collection, options.tokens.newest);
+    if (options.tokens && !options.isHidden) noteShown(source.connection, source.collection, options.tokens.newest);
     this.#isReplacing = options.tokens === undefined && options.hasRows === true;
     this.#status = options.status.part();
     if (options.signal.aborted) this.#status.close();
@@ -242,7 +244,7 @@ export class Reader<Row extends Keyed> {
     const isDue = held !== undefined && tokens !== undefined && !this.#isReplacing && !this.#options.signal.aborted;
     if (!isDue || this.#handing !== undefined) return this.#handing;
     this.#held = undefined;
-    noteShown(this.#source.connection, this.#source.collection, tokens.newest);
+    if (!this.#options.isHidden) noteShown(this.#source.connection, this.#source.collection, tokens.newest);
     const taking = this.#options.next(held.upTo(tokens.newest), tokens);
     if (taking === undefined) return undefined;
     const free = () => {

@@ -15,6 +15,8 @@ export interface OwnFile {
   readonly uploaded?: { readonly at: number; readonly token: string | undefined } | undefined;
   /** The server has accepted a mutation that names the file, so the upload does not expire. */
   readonly isAttached?: boolean | undefined;
+  /** X42. When the server last had the attached file. */
+  readonly checkedAt?: number | undefined;
   /** The file came from the server, which now lacks it or the user's right to it. Only its mutations keep it. */
   readonly isBorrowed?: boolean | undefined;
   /** Why the server refuses the upload. */

@@ -5,10 +5,12 @@ import { utf8Length } from '../../common/utf8.ts';
 import { isAttachmentId, type RecordFields } from '../../uploads/records/attachments.ts';
 import type { Connection } from '../connection/connection.ts';
 import { badInput, RequestError } from '../connection/request-error.ts';
+import { inRounds } from '../connection/rounds.ts';
 import type { Status } from '../connection/status.ts';
 import type { User } from '../connection/users.ts';
 import { type DeviceStorage, StorageError, storageErrorOf } from '../storage/storage.ts';
 import { joinTabs, type TellTabs } from '../storage/tabs.ts';
+import { checkAttached } from './attached-files.ts';
 import { FileCache } from './file-cache.ts';
 import { FileReads } from './file-reads.ts';
 import { FileRoute } from './file-route.ts';
@@ -59,6 +61,8 @@ export class UserFiles {
     this.#uploader = new Uploader({ store, route, signal, isLeader, status: options.status.part() });
     this.prefetcher = new Prefetcher({ store, cache, signal, isLeader, changed, fetch: (id) => this.reads.fetch(id) });
     this.#tellTabs = joinTabs(`tideline files ${options.name}`, (key) => void store.refresh(key).catch(ignore), signal);
+    const check = async (round: AbortSignal) => void (isLeader() && (await checkAttached(store, cache, route, round)));
+    inRounds(connection, check, signal);
     storage.onEnd((end) => end === 'lost' && void store.load().catch(ignore));
   }
 

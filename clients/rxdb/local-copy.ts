@@ -38,9 +38,13 @@ const context = 'tideline';
 
 const documentsAtOnce = 1_000;
 
+/** RxDB deletes removed documents only by their age. With this time, they are older than any unsent removal. */
+const longAgo = Date.UTC(1970, 0, 2);
+
 export class LocalCopy {
   readonly #collection: RxCollection;
   readonly #renamed: Renamed | undefined;
+  #purgedUpTo: unknown = null;
 
   constructor(collection: RxCollection, renamed?: Renamed) {
     this.#collection = collection;
@@ -129,6 +133,26 @@ export class LocalCopy {
   /** Takes all documents out, as if the server had never sent them. */
   async clear(): Promise<void> {
     await this.scan(null, (documents) => this.change([...documents.keys()], () => nothing));
+  }
+
+  /** X44. Deletes the removed documents of which nothing is left to send. Call it while no push is under way. */
+  async purge(): Promise<void> {
+    const { storageInstance, database } = this.#collection;
+    const { originalStorageInstance: storage } = storageInstance;
+    const isDone = ({ fields, known }: Local) => fields === null && known === undefined;
+    this.#purgedUpTo = await this.scan(this.#purgedUpTo, async (documents) => {
+      const ids = [...documents].flatMap(([id, local]) => (isDone(local) ? [id] : []));
+      if (ids.length === 0) return;
+      const rows: readonly Row[] = await storageInstance.findDocumentsById(ids, true);
+      const writes = rows
+        .filter((row) => isDone(localOf(row)))
+        .map((previous) => {
+          const [_rev, _meta] = [createRevision(database.token, previous), { ...previous._meta, lwt: longAgo }];
+          return { previous, document: { ...previous, _rev, _meta } };
+        });
+      if (writes.length > 0) await database.lockedRun(() => storage.bulkWrite(writes, context));
+      for (let isAll = false; !isAll; ) isAll = await storageInstance.cleanup(Date.now() - 2 * longAgo);
+    });
   }
 
   /** Changes documents. If the app writes one of them meanwhile, its change is worked out again. */

@@ -1,7 +1,11 @@
 /** Replicates a collection of RxDB with one of Tideline, in both directions. */
 
 import { hasEncryption, type RxCollection, type RxSchema } from 'rxdb';
-import { type RxReplicationState, replicateRxCollection } from 'rxdb/plugins/replication';
+import {
+  REPLICATION_STATE_BY_COLLECTION,
+  type RxReplicationState,
+  replicateRxCollection,
+} from 'rxdb/plugins/replication';
 import { Subject } from 'rxjs';
 import type { Connection } from '../connection/connection.ts';
 import type { Renamed } from '../connection/renamed.ts';
@@ -139,6 +143,10 @@ export function replicateTideline<Collection extends RxCollection>(
       if (isAsked) receiving.restart();
       isAsked = false;
       await synchronize({ sending, receiving, placeholders, isPaused });
+      const { push, postponed } = ledger.progress;
+      // Another replication of the collection may still have to send a removal.
+      const running = REPLICATION_STATE_BY_COLLECTION.get(collection)?.filter((one) => !one.isStopped());
+      if (push === null && postponed.length === 0 && running?.length === 1) await copy.purge();
     });
   };
   const replicationIdentifier = `tideline ${name} ${JSON.stringify(where ?? {})}`;

@@ -2,9 +2,10 @@
  * The stored rows of one filter, and how far they are. One of the collections that are open with it stores them.
  * All but the unfiltered rows are in the store `state`: a new store needs a new version, which released pages refuse.
  */
-import { unwrap } from 'idb';
+import { type IDBPTransaction, unwrap } from 'idb';
 import type { Filter } from '../connection/filter.ts';
 import type { Tokens } from '../connection/reader.ts';
+import type { RowChange } from '../connection/row-change.ts';
 import type { Conflict } from '../connection/status.ts';
 import type { CacheDatabase } from '../storage/cache-database.ts';
 import { exclusively } from '../storage/tabs.ts';
@@ -33,6 +34,10 @@ const mostFilters = 20;
 /** What the keys of a filter begin with: its JSON, or nothing if there is none. */
 type Prefix = readonly string[];
 
+type Writing = IDBPTransaction<unknown, string[], 'readwrite'>;
+type Change = Omit<RowChange<Identified>, 'token'>;
+
+const prefixOf = (where: Filter | undefined): Prefix => (where ? [JSON.stringify(where)] : []);
 const under = (...key: Prefix) => IDBKeyRange.bound(key, [...key, []]);
 const tokensKey = (prefix: Prefix) => (prefix.length > 0 ? [...prefix, 'tokens'] : 'tokens');
 
@@ -45,7 +50,7 @@ export class StoredRows<Row extends Identified> {
 
   constructor(database: CacheDatabase, where: Filter | undefined, signal: AbortSignal) {
     this.#database = database;
-    this.#prefix = where ? [JSON.stringify(where)] : [];
+    this.#prefix = prefixOf(where);
     this.isKeeper = new Promise((resolve) => {
       const keep = async () => {
         if (signal.aborted) return;
@@ -85,31 +90,69 @@ export class StoredRows<Row extends Identified> {
         read.get('tokens'),
         read.get('filters'),
       ]);
-      const [state, all] = [unwrap(read), unwrap(transaction.objectStore('rows'))];
-      const clear = (cleared: string | undefined) => {
-        state.delete(under(cleared ?? 'conflicts'));
-        if (cleared !== undefined) return;
-        all.clear();
-        state.delete('tokens');
-      };
-      if (unfiltered && !unfiltered.isOfFilter) clear(undefined);
+      if (unfiltered && !unfiltered.isOfFilter) clear(transaction, undefined);
       if (filter !== undefined && filter !== filters[0]) {
         const latest = [...new Set([filter, ...filters])];
-        for (const old of latest.splice(mostFilters)) clear(old);
-        state.put(latest, 'filters');
+        for (const old of latest.splice(mostFilters)) clear(transaction, old);
+        unwrap(read).put(latest, 'filters');
       }
       // Another tab stored rows before this one, and may have been behind or ahead.
-      const isOther = !known?.isOfFilter || known.newest !== before;
-      if (isOther) clear(filter);
-      const stored = filter ? state : all;
-      for (const id of isOther ? rows.keys() : ids) {
-        const [row, key] = [rows.get(id), filter && [filter, 'rows', id]];
-        if (row === undefined) stored.delete(key ?? id);
-        else stored.put(row, key);
-        if (conflicts.has(id)) state.put([id, conflicts.get(id)], [...prefix, 'conflicts', id]);
-        else if (!isOther) state.delete([...prefix, 'conflicts', id]);
-      }
-      state.put({ ...tokens, isOfFilter: true } satisfies StoredTokens, tokensKey(prefix));
+      const isWhole = !known?.isOfFilter || known.newest !== before;
+      write(transaction, prefix, { isWhole, rows, conflicts }, isWhole ? rows.keys() : ids, tokens);
     });
   }
+}
+
+/** The filters that have stored rows. */
+export const storedFilters = (database: CacheDatabase) =>
+  database.transact('readonly', async (transaction) => {
+    const state = transaction.objectStore('state');
+    const filters: readonly string[] = (await state.get('filters')) ?? [];
+    const found: { readonly where: Filter | undefined; readonly tokens: Tokens }[] = [];
+    for (const where of [undefined, ...filters.map((filter): Filter => JSON.parse(filter))]) {
+      const tokens: StoredTokens | undefined = await state.get(tokensKey(prefixOf(where)));
+      if (tokens?.isOfFilter) found.push({ where, tokens });
+    }
+    return found;
+  });
+
+/** For a filter that this page has not open. @returns whether the rows were still those of `before`, and have changed */
+export const storeChange = (
+  database: CacheDatabase,
+  where: Filter | undefined,
+  before: string,
+  change: Change,
+  tokens: Tokens,
+) =>
+  database.transact('readwrite', async (transaction) => {
+    const known: StoredTokens | undefined = await transaction.objectStore('state').get(tokensKey(prefixOf(where)));
+    // After a mere new token, a tab that has the filter open would store all its rows again.
+    const isDue =
+      known?.newest === before &&
+      (change.isWhole || change.rows.size > 0 || (tokens.oldest ?? known.oldest) !== undefined);
+    if (isDue) write(transaction, prefixOf(where), change, change.rows.keys(), tokens);
+    return isDue;
+  });
+
+function clear(transaction: Writing, filter: string | undefined): void {
+  const state = unwrap(transaction.objectStore('state'));
+  state.delete(under(filter ?? 'conflicts'));
+  if (filter !== undefined) return;
+  unwrap(transaction.objectStore('rows')).clear();
+  state.delete('tokens');
+}
+
+function write(transaction: Writing, prefix: Prefix, change: Change, ids: Iterable<string>, tokens: Tokens): void {
+  const [{ isWhole, rows, conflicts }, [filter]] = [change, prefix];
+  const state = unwrap(transaction.objectStore('state'));
+  const stored = filter ? state : unwrap(transaction.objectStore('rows'));
+  if (isWhole) clear(transaction, filter);
+  for (const id of ids) {
+    const [row, key] = [rows.get(id), filter && [filter, 'rows', id]];
+    if (row === undefined) stored.delete(key ?? id);
+    else stored.put(row, key);
+    if (conflicts.has(id)) state.put([id, conflicts.get(id)], [...prefix, 'conflicts', id]);
+    else if (!isWhole) state.delete([...prefix, 'conflicts', id]);
+  }
+  state.put({ ...tokens, isOfFilter: true } satisfies StoredTokens, tokensKey(prefix));
 }

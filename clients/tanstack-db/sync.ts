@@ -10,6 +10,7 @@ import { changeOfEvent, type LiveEvent, type RowChange } from '../connection/row
 import { anySignal } from '../connection/signals.ts';
 import type { Conflict } from '../connection/status.ts';
 import type { User } from '../connection/users.ts';
+import { followClosedFilters } from './closed-filters.ts';
 import type { Copies } from './copies.ts';
 import { LiveRows, type Sink } from './live-rows.ts';
 import type { Reports } from './reports.ts';
@@ -87,6 +88,7 @@ export function syncAll<Row extends Identified>(
       const claimed = await copies.of(user);
       if (claimed !== stored) copy = rowsIn(claimed);
       isClaimed = true;
+      if (claimed) followClosedFilters(source, claimed.database, user, signal);
       void copy?.isKeeper.then(() => save(tokens?.newest, []));
       if (!signal.aborted) take(change, reached);
     };

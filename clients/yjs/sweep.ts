@@ -1,12 +1,12 @@
 /** Deletes the stored texts that their user may no longer read. No live query tells that of a text that is closed. */
 import { collectionDocuments } from '../connection/documents.ts';
 import { BlockedError, RequestError, raise } from '../connection/request-error.ts';
+import { inRounds } from '../connection/rounds.ts';
 import type { StoredTexts } from './stored-texts.ts';
 import { type Texts, TextWrites } from './text-writes.ts';
 
 /** A round ends after so many texts that stay. The next one goes on from there, also in a later page. */
 const textsPerRound = 25;
-const roundMilliseconds = 300_000;
 
 const swept = new WeakSet<StoredTexts>();
 
@@ -19,35 +19,11 @@ export async function sendStoredTexts(texts: Texts & { readonly offline: string 
   keepSwept(texts, await TextWrites.of(texts).stored);
 }
 
-/** Begins a round for each user who signs in, after each lost connection, and from time to time. */
 export function keepSwept({ connection, collection }: Texts, stored: StoredTexts | undefined): void {
   if (stored === undefined || swept.has(stored)) return;
   swept.add(stored);
-  const { status, lifetime } = connection;
-  let round = new AbortController();
-  const begin = () => {
-    round.abort();
-    round = new AbortController();
-    // Without an answer, a text stays until the next round.
-    sweep({ connection, collection }, stored, round.signal).catch(() => undefined);
-  };
-  let wasConnected = status.get().isConnected;
-  const unsubscribe = status.subscribe(() => {
-    const isBack = !wasConnected && status.get().isConnected;
-    wasConnected = status.get().isConnected;
-    if (isBack) begin();
-  });
-  const timer = setInterval(begin, roundMilliseconds);
-  // Node may end meanwhile.
-  Object(timer).unref?.();
-  connection.onUser(begin, lifetime);
-  begin();
-  lifetime.addEventListener('abort', () => {
-    clearInterval(timer);
-    unsubscribe();
-    round.abort();
-    swept.delete(stored);
-  });
+  inRounds(connection, (round) => sweep({ connection, collection }, stored, round), connection.lifetime);
+  connection.lifetime.addEventListener('abort', () => swept.delete(stored));
 }
 
 async function sweep({ connection, collection }: Texts, stored: StoredTexts, signal: AbortSignal): Promise<void> {

@@ -5,7 +5,7 @@ import { databaseNames } from '../../../clients/storage/database.ts';
 import { clearStored } from '../../../clients/tanstack-db/tanstack-db.ts';
 import { openServer, type TestServer } from '../../servers/tideline.ts';
 import { Random } from '../../simulation/random.ts';
-import { addMember, closedSite, type Member, notesOf, upsert } from './members.ts';
+import { addMember, asAdmin, closedSite, type Member, notesOf, upsert } from './members.ts';
 import { Device, Page } from './page.ts';
 import { connectBrowsers, TestBrowser } from './rxdb-browser.ts';
 
@@ -147,4 +147,23 @@ it('RxDB counts a push once whose answer was lost under another filter', async (
   browser.crash();
   browser.send = send;
   for (const start of ['b', 'a']) expect([await reopen(start), await visits()]).toEqual([[start], 1]);
+});
+
+it('X43: a removed row also leaves the stored filters that are not open', async () => {
+  for (const start of ['a', undefined]) await shows(start, start ? ['a'] : ['a', 'b']);
+  const database = await stored();
+  const records = async () => JSON.stringify([await database.getAll('state'), await database.getAll('rows')]);
+  await expect.poll(async () => (await records()).match(/"text":"a"/g)).toHaveLength(2);
+  await closeAll();
+  await asAdmin(server, `mutation { removeNote(id: "${note('a')._id}") { __typename } }`);
+  await upsert(server, 'notes', note('ab'));
+
+  await shows('b', ['b']);
+
+  await expect.poll(records).not.toContain('"text":"a"');
+  database.close();
+  await closeAll();
+  device.goOffline();
+  await shows('a', ['ab']);
+  await shows(undefined, ['ab', 'b']);
 });

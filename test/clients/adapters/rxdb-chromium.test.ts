@@ -170,3 +170,34 @@ it('tells a tab that its filter does not hold, until it replicates itself', asyn
   await expect.poll(() => shownIn(other)).toEqual([]);
   await errorIn(other).toBeUndefined();
 });
+
+it('X44: keeps no record of a removed document, and shows it in all tabs if it returns', async () => {
+  await using server = await openServer();
+  await using own = await openBrowser();
+  const [left, right] = [await own.context.newPage(), await own.context.newPage()];
+  for (const page of [left, right])
+    await page.goto(`${served.url}/?server=${encodeURIComponent(`${server.url}/graphql`)}`);
+  const everywhere = async (texts: readonly string[]) => {
+    for (const page of [left, right])
+      await expect.poll(async () => (await shownIn(page)).map(({ text }) => text)).toEqual(texts);
+  };
+
+  for (const text of ['first', 'again']) {
+    await server.run(
+      `mutation { upsert(collection: "notes", document: { _id: "a", text: "${text}" }) { __typename } }`,
+    );
+    await write(right, 'b', text);
+    await everywhere([text, text]);
+    await expect
+      .poll(() => server.run('{ documents(collection: "notes") { totalCount } }'))
+      .toEqual({ documents: { totalCount: 2 } });
+    await server.run('mutation { remove(collection: "notes", id: "a") { __typename } }');
+    await right.evaluate(async () => (await app).remove('b'));
+
+    await everywhere([]);
+    await expect.poll(() => left.evaluate(async () => (await app).stored(['a', 'b']))).toEqual([]);
+    expect(await server.run('{ documents(collection: "notes") { totalCount } }')).toEqual({
+      documents: { totalCount: 0 },
+    });
+  }
+});

@@ -21,6 +21,8 @@ async function start() {
     status: () => ({ ...status.get(), refused: status.get().refused.map(({ rows }) => rows) }),
     conflicts: () => Object.fromEntries(conflicts.get()),
     settle,
+    stored: (ids: string[]) => notes.storageInstance.findDocumentsById(ids, true),
+    remove: async (_id: string) => void (await (await notes.findOne(_id).exec(true)).incrementalRemove()),
     dismiss: async () => await status.get().refused[0]?.dismiss(),
     edit: async (_id: string, text: string) => (await notes.findOne(_id).exec(true)).incrementalPatch({ text }),
     all: async () => (await notes.find({ sort: [{ _id: 'asc' }] }).exec()).map((note) => note.toJSON()),

@@ -12,6 +12,8 @@ export function newDatabase(): Database {
   return database;
 }
 
+export const bytesOf = (database: Database): Buffer => Buffer.from(sqlite.capi.sqlite3_js_db_export(database));
+
 /** @param bytes makes what the driver gives for a BLOB */
 const running =
   (database: Database, bytes: (blob: Uint8Array) => unknown) =>
