@@ -2,11 +2,13 @@
  * Runs one schedule from a seed: a site with clients and faults. Then all faults end, and the site must come to
  * rest without a loss.
  */
+
 import { ReplicaBehindError, TokenUnreachableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import { decodeToken } from '../../replica/token.ts';
 import { BucketOperator } from './bucket-operator.ts';
 import { Faults } from './faults.ts';
+import { finishForgetting, forgets, keepAskingToForget } from './forgetting.ts';
 import { writeUntilAnswered } from './keyed-writes.ts';
 import { bucketAlone, canRollBack, hasBucket, type Kind, kindOf } from './kinds.ts';
 import type { Outcome } from './ledger.ts';
@@ -105,6 +107,7 @@ async function run(world: World, kind: Kind, seed: number): Promise<void> {
     for (let left = random.chance(0.3) ? 2 : 0; left > 0; left -= 1) act(world, machine);
   };
   work.begin();
+  if (forgets(seed)) keepAskingToForget(world);
   operator?.begin();
   // A replica whose steps take more than a millisecond may fall behind its clients without any fault.
   if (kind === bucketAlone && world.sizes.turnMilliseconds <= world.sizes.stepsPerTurn) probeWrites(world);
@@ -113,6 +116,7 @@ async function run(world: World, kind: Kind, seed: number): Promise<void> {
   faults.heal();
   await operator?.heal();
   await comeToRest(world, work);
+  if (forgets(seed)) await finishForgetting(world);
   if (operator) {
     await operator.checks.settle(operator.store);
     await world.run(() => false, 1_500);
