@@ -28,6 +28,7 @@ import { checkUploader, uploadId, uploadsCollection } from './attachments.ts';
 import { awaitInCopy } from './awaited-copies.ts';
 import { type Completed, createdDocument, updateCompleted, upsertCompleted } from './completed-writes.ts';
 import { followRemoval, hasUnseenDependents } from './dependents.ts';
+import { requestErasure } from './erasure.ts';
 import { GuardedReader } from './guarded-reader.ts';
 import { withLeaves } from './judged-fields.ts';
 import { type MigratedWrite, MigratedWrites } from './migrated-writes.ts';
@@ -251,10 +252,8 @@ export class GuardedWriter extends GuardedReader {
    * @throws {PayloadTooLargeError} too many documents refer to it
    */
   *remove(collection: string, id: string, definitions: DefinedCollections, mayHide = true): Steps<boolean> {
-    this.#touched?.add(collection, id);
-    const before = this.#visible(collection, id);
+    const before = this.#removable(collection, id);
     if (before === undefined) return false;
-    this.#noting(() => this.rights.checkRemove(before, this.referred));
     // Verdicts from before the removal do not hold for what it leaves.
     const sight = (one: StoredDocument) => seen(this.rights, one, this.#writer);
     const mustKnowAll = !mayHide && this.#writer.isEarlier;
@@ -267,12 +266,24 @@ export class GuardedWriter extends GuardedReader {
     return true;
   }
 
+  /** X1. Needs the right to remove. Only the admin erases a document that is gone. @throws {ForbiddenError} */
+  erase({ collection, id }: DocumentKey, subject: string | undefined): boolean {
+    if (!this.#removable(collection, id) && !this.isUnlimited) return false;
+    requestErasure(this.#writer, { collection, id }, subject);
+    this.forgetSearches();
+    return true;
+  }
+
+  #removable(collection: string, id: string): StoredDocument | undefined {
+    this.#touched?.add(collection, id);
+    const document = this.#visible(collection, id);
+    if (document) this.#noting(() => this.rights.checkRemove(document, this.referred));
+    return document;
+  }
+
   /** Needs the right to remove: others do not see the document here any more. @throws {ForbiddenError} */
   evict(collection: string, id: string): boolean {
-    this.#touched?.add(collection, id);
-    const before = this.#visible(collection, id);
-    if (before === undefined) return false;
-    this.#noting(() => this.rights.checkRemove(before, this.referred));
+    if (!this.#removable(collection, id)) return false;
     this.forgetSearches();
     return this.#writer.evict(collection, id);
   }

@@ -19,6 +19,7 @@ const commands: Readonly<Record<string, readonly [summary: string, load: () => P
   export: ['write collections to files', () => import('./commands/export.ts')],
   update: ['update or remove any number of documents', () => import('./commands/update.ts')],
   migrate: ['bring stored documents up to date with migrate', () => import('./commands/migrate.ts')],
+  erase: ['remove a document and its dependents for good', () => import('./commands/erase.ts')],
   sinks: ['show and steer the delivery of events', () => import('./commands/sinks.ts')],
   refused: ['list, apply or dismiss the writes that a hub has refused', () => import('./commands/refused.ts')],
   backup: ['copy a site with its attachments while it runs', () => import('./commands/backup.ts')],

@@ -265,6 +265,11 @@ export type IssueToken = (
   options?: { readonly expiresInSeconds?: number | undefined },
 ) => Promise<string>;
 
+export interface EraseOptions {
+  /** A user whose sessions end, and whose unused uploads are erased too. */
+  readonly subject?: string | undefined;
+}
+
 export interface ExtensionTools<Collections extends Sources> {
   reader(context: OperationContext): Reader<Collections>;
   /**
@@ -287,6 +292,14 @@ export interface ExtensionTools<Collections extends Sources> {
   ): Promise<AsyncIterable<LiveEvent<DocumentOf<Collections[Name]>>>>;
   /** The same operation, without the limits that rules set to its sender. */
   asAdmin(context: OperationContext): OperationContext;
+  /**
+   * Removes a document in the transaction of the operation. After the commit, a job erases it for good, with its
+   * dependents, versions and files. The caller needs the right to remove the document.
+   * @returns false if the caller sees no such document; the admin also erases a document that was removed
+   */
+  erase(context: OperationContext, collection: keyof Collections, id: string, options?: EraseOptions): boolean;
+  /** After the commit, the site refuses the subject's earlier tokens. No rule applies, so check who asks. */
+  endSessions(context: OperationContext, subject: string): void;
   readonly issueToken: IssueToken;
 }
 

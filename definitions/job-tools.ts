@@ -1,5 +1,5 @@
 /** The types of the tools that own code gets outside of a request: in the handler of a sink, and in a schedule. */
-import type { Reader, Sources, Writer } from './extension.ts';
+import type { EraseOptions, Reader, Sources, Writer } from './extension.ts';
 
 /** Each call of `get`, `find` or `count` reads the present version. */
 export interface JobTools<Collections extends Sources> extends Reader<Collections> {
@@ -12,4 +12,7 @@ export interface JobTools<Collections extends Sources> extends Reader<Collection
    * @returns what `run` returned; undefined if the transaction has counted in an earlier attempt
    */
   transaction<Result>(run: (writer: Writer<Collections>) => Result, name?: string): Promise<Result | undefined>;
+  /** As in a custom resolver, in a transaction of its own that counts once. */
+  erase(collection: keyof Collections, id: string, options?: EraseOptions): Promise<void>;
+  endSessions(subject: string): Promise<void>;
 }

@@ -8,6 +8,7 @@ import { valueAt } from './crdt/document.ts';
 import { atOnce } from './environment/turns.ts';
 import type { DocumentReader } from './query/indexes/document-reader.ts';
 import type { StoredDocument } from './query/stored-document.ts';
+import type { DocumentWriter } from './transaction.ts';
 import { type Json, jsonFromValue, valueFromJson } from './values/json.ts';
 import { formatKeypath, readKeypath } from './values/keypath.ts';
 
@@ -56,11 +57,32 @@ export function storedContent(delta: Delta): { readonly writes: string | null; r
 export function contentOf(reader: Pick<DocumentReader, 'get'>, record: StoredDocument): readonly Written[] {
   const writes = valueAt(record.state, ['writes']);
   if (typeof writes === 'string') return converted(JSON.parse(writes), intentIn);
+  return converted(deltaInParts(reader, record).operations, intentOf);
+}
+
+function deltaInParts(reader: Pick<DocumentReader, 'get'>, record: StoredDocument): Delta {
   const parts = partIdsOf(record).flatMap((id) => reader.get(refusedPartsCollection, id) ?? []);
   if (parts.length === 0)
     throw new BadUserInputError('writes', 'an earlier release did not keep the values of this large write');
   const text = parts.map(({ state }) => valueAt(state, ['text'])).join('');
-  return converted(decodeDelta(Buffer.from(text, 'base64')).operations, intentOf);
+  return decodeDelta(Buffer.from(text, 'base64'));
+}
+
+/** X8. Takes documents out of a refused write. A write with no document left loses its record. */
+export function keepOfRefused(writer: DocumentWriter, record: StoredDocument, keeps: (index: number) => boolean): void {
+  const kept = <Item>(items: readonly Item[]) => items.filter((_, index) => keeps(index));
+  const json = valueAt(record.state, ['writes']);
+  const delta = typeof json === 'string' ? undefined : deltaInParts(writer, record);
+  const { writes, parts } = delta
+    ? storedContent({ ...delta, operations: kept(delta.operations) })
+    : { writes: JSON.stringify(kept(JSON.parse(String(json)))), parts: [] };
+  for (const [index, id] of partIdsOf(record).entries()) {
+    const text = parts[index];
+    if (text === undefined) writer.remove(refusedPartsCollection, id);
+    else writer.upsert(refusedPartsCollection, id, { text }, 'MERGE', () => false);
+  }
+  if (writes === '[]') writer.remove(record.collection, record.id);
+  else writer.upsert(record.collection, record.id, { writes, parts: parts.length }, 'MERGE', () => false);
 }
 
 /** The attachments that a refused write may put into documents. */

@@ -5,6 +5,7 @@ import { limits } from '../common/limits.ts';
 import type { Steps } from '../replica/environment/turns.ts';
 import type { IndexStatus, PeerStatus } from '../replica/status.ts';
 import { type Asker, checkAdmin } from './admin-only.ts';
+import type { ErasureReports } from './erasure-report.ts';
 import type { Links } from './link-status.ts';
 import type { Explanation } from './profile.ts';
 
@@ -148,6 +149,7 @@ export interface Inspection {
   readonly siteFormat: number;
   readonly problem: string | undefined;
   readonly links: Links;
+  readonly erasures: ErasureReports;
   members(): readonly SiteMember[];
   /** The oldest first. */
   activity(): readonly ActivitySample[];
@@ -162,7 +164,7 @@ export interface Inspection {
   failures(): Promise<readonly ReplicaFailures[]>;
   examples(collection: string): readonly OperationExample[];
   findings(): Promise<readonly Finding[]>;
-  documentFindings(): readonly Finding[];
+  documentFindings(): Promise<readonly Finding[]>;
   linkFindings(): Promise<readonly Finding[]>;
 }
 

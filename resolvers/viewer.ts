@@ -4,6 +4,7 @@ import { endedAtSpokeCollection } from '../access/ended-sessions.ts';
 import type { Principal } from '../access/principal.ts';
 import { ForbiddenError } from '../common/errors.ts';
 import { endedSessionsCollection } from '../replica/values/collections.ts';
+import type { ValueObject } from '../replica/values/value.ts';
 import { checkId } from './arguments.ts';
 import type { Context } from './context.ts';
 import { transactionOf } from './write-requests.ts';
@@ -18,12 +19,17 @@ export function endSessions(_: unknown, args: { readonly subject: string }, cont
   if (!context.principal.isAdmin) {
     throw new ForbiddenError('only the admin may end sessions: send `Authorization: Bearer` and the ADMIN_SECRET');
   }
-  const subject = checkId(args.subject, 'subject');
+  endSessionsOf(context, args.subject);
+  return true;
+}
+
+/** @param context the admin's */
+export function endSessionsOf(context: Context, given: string, notes: ValueObject = {}): void {
+  const subject = checkId(given, 'subject');
   const collection = context.replica.isSpoke ? endedAtSpokeCollection : endedSessionsCollection;
   // Each upsert renews the document's time, even if the document has no fields.
   transactionOf(context).request((writer) => {
-    writer.upsert(collection, subject, {}, 'MERGE', () => false);
+    writer.upsert(collection, subject, notes, 'MERGE', () => false);
     return [subject];
   });
-  return true;
 }

@@ -26,6 +26,7 @@ import { addChanges } from './types/changes.ts';
 import { addConflicts } from './types/conflict.ts';
 import { addDeciders } from './types/deciders.ts';
 import { addDocument } from './types/document.ts';
+import { addErasure } from './types/erasure.ts';
 import { addFilter } from './types/filter.ts';
 import { addHistory } from './types/history.ts';
 import { addInspection } from './types/inspection.ts';
@@ -136,6 +137,7 @@ function addGeneric(builder: Builder, names: ApiNames): void {
   addPresence(builder);
   addLinks(builder);
   addDeciders(builder);
+  addErasure(builder);
   addRefusedWrites(builder);
   addMigration(builder);
 }

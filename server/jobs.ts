@@ -1,6 +1,7 @@
 /** Wires the work that a server does outside of requests. */
 
 import type { ApiParts } from './api.ts';
+import { ErasureUpkeep } from './erasure/upkeep.ts';
 import { Expiry } from './jobs/expiry.ts';
 import { Jobs } from './jobs/jobs.ts';
 import type { Work } from './jobs/lease.ts';
@@ -26,9 +27,11 @@ export function openJobs(parts: JobParts, endpoints: Endpoints) {
   const timed = { ...base, timers, elapsed, access };
   const schedules = (definitions.schedules ?? []).map((definition) => new Schedule(definition, timed));
   const expiry = new Expiry(timed);
+  const erasures = new ErasureUpkeep({ ...base, timers: system.timers, access, attachments, jobs });
   return {
     access,
     sinks,
+    erasures,
     schedules,
     /** Of the jobs that `start` runs. Each either works or rests. */
     count: sinks.jobCount + schedules.length + Number(expiry.hasWork),
@@ -40,6 +43,7 @@ export function openJobs(parts: JobParts, endpoints: Endpoints) {
     async start(): Promise<void> {
       await sinks.start();
       for (const schedule of schedules) jobs.run(`schedule:${schedule.name}`, (signal) => schedule.work(signal));
+      jobs.runHere((signal) => erasures.run(signal));
       if (expiry.hasWork) jobs.run('expiry', (signal) => expiry.work(signal));
     },
     run: (name: string, work: Work) => jobs.run(name, work),

@@ -4,6 +4,7 @@ import { rightsByRules, rightsOnOpenServer } from '../access/rules.ts';
 import { StoreUnavailableError } from '../common/errors.ts';
 import { indexesOfConflicts } from '../definitions/conflicts.ts';
 import type { Definitions } from '../definitions/definitions.ts';
+import { ownersOf } from '../definitions/owners.ts';
 import { ruleWarnings } from '../definitions/rule-warnings.ts';
 import { haveUniqueKeys } from '../definitions/unique-keys.ts';
 import type { WriteObserver } from '../replica/environment/write-observer.ts';
@@ -45,7 +46,7 @@ import { Dismissals } from './traffic/dismissals.ts';
 
 export interface Tideline extends RequestHandler {
   readonly replica: Replica;
-  readonly jobs: Pick<ReturnType<typeof openJobs>, 'count' | 'sinks'>;
+  readonly jobs: Pick<ReturnType<typeof openJobs>, 'count' | 'sinks' | 'erasures'>;
   /** Resolves once the replica serves; until then, only health and status requests are answered. */
   readonly ready: Promise<void>;
   /** Hands the work to other replicas: see drain.ts. Resolves after the shutdown delay, or at `close`. Idempotent. */
@@ -158,6 +159,7 @@ async function openWatchedStore(
     timing,
     reads,
     writeObserver,
+    ownersOf: (document) => ownersOf(collections, document),
     release,
     ...((sinks.length > 0 || haveUniqueKeys(collections) || isLinked) && { wantedFormat: orderedFormat }),
     ...(history && { wantedFormat: historyFormat }),

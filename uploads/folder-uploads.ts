@@ -6,8 +6,9 @@
  */
 import { createHash } from 'node:crypto';
 import { text } from 'node:stream/consumers';
+import { limits } from '../common/limits.ts';
 import type { BlobStore } from './blobs/blobs.ts';
-import type { ResumableUpload, ResumableUploads, UploadPlan, UploadResult } from './resumable-uploads.ts';
+import type { ResumableUpload, ResumableUploads, UploadNotes, UploadPlan, UploadResult } from './resumable-uploads.ts';
 
 export class FolderUploads implements ResumableUploads {
   readonly #blobs: Pick<BlobStore, 'openPartial' | 'partialSize'>;
@@ -22,11 +23,23 @@ export class FolderUploads implements ResumableUploads {
   }
 
   async find(id: string): Promise<ResumableUpload | undefined> {
-    const notes = await this.#notes(id);
+    const notes = await this.#notes(notesOf(id));
     if (notes === undefined) return undefined;
     const offset = await this.#blobs.partialSize(id);
     if (offset !== undefined) return this.#upload(id, notes.plan, offset, undefined);
     return notes.result && this.#upload(id, notes.plan, notes.plan.size ?? 0, notes.result);
+  }
+
+  /** @param names of all partials. Only the notes are left of an upload that has ended, so its id is unknown. */
+  async removeAmong(names: readonly string[], isRemoved: (upload: UploadNotes) => boolean): Promise<void> {
+    const [all, idsByNotes] = [new Set(names), new Map(names.map((id) => [notesOf(id), id]))];
+    for (const name of names) {
+      if (all.has(notesOf(name)) || ((await this.#blobs.partialSize(name)) ?? 0) > limits.erasure.uploadNoteBytes)
+        continue;
+      const notes = await this.#notes(name);
+      for (const part of notes && isRemoved(notes) ? [idsByNotes.get(name), name] : [])
+        if (part !== undefined) await (await this.#blobs.openPartial(part)).discard();
+    }
   }
 
   #upload(id: string, plan: UploadPlan, offset: number, result: UploadResult | undefined): ResumableUpload {
@@ -59,8 +72,7 @@ export class FolderUploads implements ResumableUploads {
     await notes.append(Buffer.from(`${JSON.stringify(note)}\n`));
   }
 
-  async #notes(id: string): Promise<Pick<ResumableUpload, 'plan' | 'result'> | undefined> {
-    const name = notesOf(id);
+  async #notes(name: string): Promise<UploadNotes | undefined> {
     if ((await this.#blobs.partialSize(name)) === undefined) return undefined;
     await using notes = await this.#blobs.openPartial(name);
     const lines = (await text(notes.read())).trim().split('\n');

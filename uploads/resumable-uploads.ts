@@ -41,6 +41,8 @@ export interface ResumableUpload {
   remove(): Promise<void>;
 }
 
+export type UploadNotes = Pick<ResumableUpload, 'plan' | 'result'>;
+
 /** An upload's id is 64 random hex digits, which nobody can guess. */
 export interface ResumableUploads {
   create(id: string, plan: UploadPlan): Promise<void>;

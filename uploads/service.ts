@@ -21,7 +21,7 @@ import {
   resumablePath,
 } from './records/attachments.ts';
 import { type ImageBox, parametersOf } from './records/image-box.ts';
-import type { ResumableUploads } from './resumable-uploads.ts';
+import type { ResumableUploads, UploadNotes } from './resumable-uploads.ts';
 import { type SignedUrls, signatureParameter } from './signing/signed-urls.ts';
 import type { Download } from './transfer/download.ts';
 import { readEarly } from './transfer/early-bytes.ts';
@@ -240,6 +240,25 @@ export class AttachmentService implements Attachments {
   /** Deletes bytes unless a request relies on them. @param keptBefore see BlobStore */
   deleteBlob(sha256: string, keptBefore: number): Promise<boolean> {
     return this.#holds.delete(sha256, keptBefore);
+  }
+
+  /** X7. Also deletes what a download has left. @throws {StoreUnavailableError} */
+  async eraseBlob(sha256: string, erasedAtMilliseconds: number): Promise<void> {
+    const { blobs } = this.#options;
+    await this.#transfer?.drop(sha256);
+    if ((await blobs.partialSize(sha256)) !== undefined) await (await blobs.openPartial(sha256)).discard();
+    // Another replica may have taken a new upload of the same bytes since.
+    await this.#holds.delete(sha256, blobs.isShared ? erasedAtMilliseconds : undefined);
+  }
+
+  /** X7. A resumable upload keeps its file's name, also after its end. */
+  async eraseUploads(isErased: (upload: UploadNotes) => boolean): Promise<void> {
+    const { blobs } = this.#options;
+    await new FolderUploads(blobs).removeAmong(await blobs.partialNames(), isErased);
+    for (const id of (await blobs.uploadObjects?.ids?.()) ?? []) {
+      const upload = await this.#resumable.find(id);
+      if (upload && isErased(upload)) await upload.remove();
+    }
   }
 
   async close(): Promise<void> {

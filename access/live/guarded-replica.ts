@@ -70,6 +70,10 @@ export class GuardedReplica {
     return this.#replica.hub.status !== undefined;
   }
 
+  isShared(collection: string): boolean {
+    return this.#replica.hub.shares(collection);
+  }
+
   get idempotencyStamp(): number {
     return this.#replica.idempotencyStamp;
   }

@@ -99,6 +99,7 @@ export class Server {
   /** Resolves when no job is at work. */
   async rested(): Promise<void> {
     const { tideline, stopped } = this.#present();
+    await tideline.jobs.erasures.settled(stopped.signal);
     await this.#clock.resting(tideline.jobs.count, stopped.signal);
   }
 

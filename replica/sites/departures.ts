@@ -33,7 +33,7 @@ export interface Transition {
 const barPrefix = 'barred ';
 const keyDigits = 16;
 
-const recordOf = (document: DocumentName): DocumentName => ({
+export const departuresRecordOf = (document: DocumentName): DocumentName => ({
   collection: departuresCollection,
   id: sha1(keyOf(document)),
 });
@@ -46,7 +46,7 @@ export const notesIn = (record: DocumentState | undefined): readonly DepartureNo
   );
 
 export const notesOn = (states: StateReader, document: DocumentName): readonly DepartureNote[] =>
-  notesIn(states.state(departuresCollection, recordOf(document).id));
+  notesIn(states.state(departuresCollection, departuresRecordOf(document).id));
 
 /** The tested fields of the document as they once were; undefined if the note is a bar. */
 export const formerFieldsIn = ({ key, content }: DepartureNote): DocumentState | undefined =>
@@ -56,7 +56,7 @@ export const isBarOf = (spoke: string, { key }: DepartureNote): boolean => key =
 
 /** S34. Notes that the spoke's document of this name is not the hub's. */
 export const barring = (document: DocumentName, spoke: string, now: number): DocumentOperations => ({
-  ...recordOf(document),
+  ...departuresRecordOf(document),
   operations: assigning([[barPrefix + spoke, [Math.floor(now), '']]]),
 });
 
@@ -82,7 +82,10 @@ export function* departuresOf<Written extends DocumentOperations>(
     characters += contents.join('').length;
     if (characters > limits.sites.departureCharacters) break;
     const notes = contents.map((content) => [sha1(content).slice(0, keyDigits), [Math.floor(now), content]] as const);
-    records.push({ ...recordOf(touched), operations: [...makingRoom(notesOn(states, touched)), ...assigning(notes)] });
+    records.push({
+      ...departuresRecordOf(touched),
+      operations: [...makingRoom(notesOn(states, touched)), ...assigning(notes)],
+    });
   }
   return records;
 }

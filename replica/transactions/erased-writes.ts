@@ -71,7 +71,11 @@ export class ErasedWrites {
       kept.push({ collection: tombstonesCollection, id: tombstoneId(touched), operations });
     }
     for (const [id, erasure] of files)
-      kept.push({ collection: erasedFilesCollection, id, operations: assigning([['erasure', erasure]]) });
+      kept.push({
+        collection: erasedFilesCollection,
+        id,
+        operations: assigning(Object.entries({ erasure, isLate: true })),
+      });
     return kept;
   }
 

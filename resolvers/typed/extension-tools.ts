@@ -9,10 +9,12 @@ import type { Steps } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Context } from '../context.ts';
 import { type NewId, seeded } from '../device-operation.ts';
+import { type EraseOptions, eraseDocument } from '../erasure.ts';
 import { openLiveBy } from '../live.ts';
 import { withSelection } from '../live-selection.ts';
 import { RequestMemory } from '../request-memory.ts';
 import type { LiveResult, Source } from '../streams.ts';
+import { endSessionsOf } from '../viewer.ts';
 import type { TypedLiveArguments, TypedQueryArguments } from './documents.ts';
 import { ResolverDocument } from './resolver-documents.ts';
 import {
@@ -87,4 +89,14 @@ export const resolverEvent = ({ initial, change, token }: LiveResult, context: C
 
 const asAdmin = (context: Context): Context => context.asAdmin();
 
-export const extensionTools = { reader, transaction, live, asAdmin };
+function erase(context: Context, collection: string, id: string, options?: EraseOptions): boolean {
+  if (context.transaction === undefined) throw new Error('custom resolvers can erase in mutations only');
+  return eraseDocument(context, definitionOf(context, collection).name, id, options);
+}
+
+function endSessions(context: Context, subject: string): void {
+  if (context.transaction === undefined) throw new Error('custom resolvers can end sessions in mutations only');
+  endSessionsOf(context.asAdmin(), subject);
+}
+
+export const extensionTools = { reader, transaction, live, asAdmin, erase, endSessions };

@@ -48,7 +48,7 @@ export function watch(
   filter?: Filter,
 ): Disposable {
   const judge = (touched: Touched | undefined) => changed(touched && [...touched.changes.values()].flat());
-  const watcher = { judge, notify() {} };
+  const watcher = { judge, notify() {}, size: { queries: 0, readers: 0 } };
   const all = Array.from(new Set(collections), (collection) => ({ collection, filter, watcher }));
   for (const one of all) watches.add(one);
   return {

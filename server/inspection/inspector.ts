@@ -15,6 +15,7 @@ import type { PeerStatus } from '../../replica/status.ts';
 import type { Finding, Inspection, NamedIndex, ScheduleReport, SiteMember } from '../../resolvers/inspection.ts';
 import type { Links } from '../../resolvers/link-status.ts';
 import type { Environment } from '../config/kinds.ts';
+import { Reports } from '../erasure/reports.ts';
 import type { Execution } from '../execution/execution.ts';
 import { examplesOf } from '../graphiql/collection-examples.ts';
 import type { Sinks } from '../sinks/sinks.ts';
@@ -45,6 +46,7 @@ export interface InspectorOptions extends SiteFailuresOptions {
 }
 
 export class Inspector implements Inspection, Disposable {
+  readonly erasures: Reports;
   readonly #options: InspectorOptions;
   readonly #activity: Activity;
   readonly #failures: SiteFailures;
@@ -59,6 +61,7 @@ export class Inspector implements Inspection, Disposable {
       return { commits, transactions, liveEvents: execution.subscriptions.offeredEvents, sinkEvents: sinks.delivered };
     };
     this.#options = options;
+    this.erasures = new Reports(options);
     this.#activity = new Activity({ timers, elapsed, totals });
     this.#failures = new SiteFailures(options);
     this.#incomplete = new IncompleteDocuments(replica, options.definitions, options.logger);
@@ -184,15 +187,16 @@ export class Inspector implements Inspection, Disposable {
     return [
       ...found,
       ...judgeReplica({ ...status, peers, problem: this.problem }, timers.now()),
-      ...this.documentFindings(),
+      ...(await this.documentFindings()),
       ...(await this.linkFindings()),
     ];
   }
 
-  documentFindings(): readonly Finding[] {
+  async documentFindings(): Promise<readonly Finding[]> {
     const { replica, definitions, timers } = this.#options;
     const history = definitions.history && replica.status.ready ? replica.versions.status() : undefined;
-    return [...this.#incomplete.findings(), ...judgeHistory(history, timers.now())];
+    const erasures = replica.status.ready ? await this.erasures.findings() : [];
+    return [...this.#incomplete.findings(), ...judgeHistory(history, timers.now()), ...erasures];
   }
 
   async linkFindings(): Promise<readonly Finding[]> {

@@ -7,6 +7,7 @@ import type { MaybePromise } from '../../replica/environment/turns.ts';
 import type { IdempotencyKey } from '../../replica/replica.ts';
 import type { Transaction } from '../../replica/transaction.ts';
 import type { Context } from '../../resolvers/context.ts';
+import type { EraseOptions } from '../../resolvers/erasure.ts';
 import { commitCheck } from '../../resolvers/typed/commit-check.ts';
 import { extensionTools, writerOf } from '../../resolvers/typed/extension-tools.ts';
 import { Runner, type RunnerOptions } from '../execution/runner.ts';
@@ -49,6 +50,8 @@ type Writer = ReturnType<typeof writerOf>;
 export interface Tools extends ReturnType<typeof extensionTools.reader> {
   readonly signal: AbortSignal;
   transaction(run: (writer: Writer) => unknown, name?: string): Promise<unknown>;
+  erase(collection: string, id: string, options?: EraseOptions): Promise<unknown>;
+  endSessions(subject: string): Promise<unknown>;
 }
 
 export class JobAccess {
@@ -118,8 +121,18 @@ export class JobAccess {
   async attempt(actor: Actor, key: readonly unknown[], signal: AbortSignal, work: (tools: Tools) => unknown) {
     const forgotten = new Set<Promise<unknown>>();
     let unnamed = 0;
+    const once = (name: readonly string[], request: (context: Context) => unknown) => {
+      signal.throwIfAborted();
+      const outcome = this.write(actor, [...key, name], request);
+      forgotten.add(watched(outcome, () => forgotten.delete(outcome)));
+      return outcome;
+    };
     await work({
       signal,
+      erase: (collection, id, options) =>
+        once(['erase', collection, id], (context) => extensionTools.erase(context, collection, id, options)),
+      endSessions: (subject) =>
+        once(['endSessions', subject], (context) => extensionTools.endSessions(context, subject)),
       get: (collection, id) => {
         using view = this.#options.replica.read();
         return extensionTools.reader(this.#runner.contextOf(requestOf(actor.principal), view)).get(collection, id);

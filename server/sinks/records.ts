@@ -37,7 +37,7 @@ interface Notes {
 }
 
 const notes = '__deliveries';
-const lettersPrefix = '__deadLetters:';
+export const lettersPrefix = '__deadLetters:';
 const noCounter = () => false;
 const fieldsOf = (document: StoredDocument | undefined) => document && documentValue(document.state);
 

@@ -81,7 +81,7 @@ function shownChange(change: EventChange, definition: CollectionDefinition, hasB
 }
 
 /** With the present names of renamed fields. The members of a set have no keypaths of their own. */
-function shownPath(text: string, { fields }: CollectionDefinition): string {
+export function shownPath(text: string, { fields }: CollectionDefinition): string {
   const shown: string[] = [];
   let field: FieldDefinition | undefined = { kind: 'map', fields };
   for (const key of parseKeypath(text, 'path')) {

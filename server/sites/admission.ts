@@ -10,6 +10,7 @@ import { scopeWithKeys, writtenKeys } from '../deciders/key-scope.ts';
 import type { Identity } from '../identity/identity.ts';
 import { type SpokeToken, verifySpokeToken } from '../identity/spoke-tokens.ts';
 import { attachmentChecks } from './attachment-receipts.ts';
+import { enrolForErasures } from './erasure-scope.ts';
 
 export interface AdmissionOptions {
   readonly definitions: Definitions;
@@ -68,10 +69,11 @@ export class Admission {
    * @param decides false for a spoke of a release that neither asks nor answers (S23)
    * @throws {StoreUnavailableError}
    */
-  async enrolled(spoke: AdmittedSpoke, decides: boolean): Promise<AdmittedSpoke> {
+  async enrolled(spoke: AdmittedSpoke, decides: boolean, erases: boolean): Promise<AdmittedSpoke> {
     const { definitions, replica } = this.#options;
     await (decides ? enrol(replica, spoke.name, writtenKeys(definitions, spoke.scope)) : dismiss(replica, spoke.name));
-    return decides ? { ...spoke, scope: scopeWithKeys(definitions, spoke) } : spoke;
+    const scope = decides ? scopeWithKeys(definitions, spoke) : spoke.scope;
+    return { ...spoke, scope: [...scope, ...(await enrolForErasures(replica, spoke.name, erases))] };
   }
 
   /** Calls back when the token expires or is revoked. Disposing the handle stops that. */

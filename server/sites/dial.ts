@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
 import { WebSocket } from 'ws';
 import { shortened } from '../jobs/problems.ts';
 import { agentFor, ProxyFailure } from './forward-proxy.ts';
-import { decidesHeader, type HubSettings, linkPath, newSiteHeader, siteHeader } from './hub-settings.ts';
+import { decidesHeader, erasesHeader, type HubSettings, linkPath, newSiteHeader, siteHeader } from './hub-settings.ts';
 import { type LinkEnd, type LinkLimits, offeredCompression } from './link-socket.ts';
 
 export interface DialOptions {
@@ -30,6 +30,7 @@ export function dial(
       authorization: hub.authorization,
       [siteHeader]: site,
       [decidesHeader]: '1',
+      [erasesHeader]: '1',
       ...(isNew && { [newSiteHeader]: '1' }),
     },
     agent: agentFor(hub),

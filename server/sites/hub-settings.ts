@@ -12,6 +12,8 @@ export const newSiteHeader = 'tideline-new-site';
 
 /** S23. The header of a spoke that asks and answers for unique keys. */
 export const decidesHeader = 'tideline-decides';
+/** X9. Says that the spoke takes part in erasures. */
+export const erasesHeader = 'tideline-erases';
 
 export interface HubToken extends SpokeToken {
   /** The header of each request to the hub. It is a secret. */

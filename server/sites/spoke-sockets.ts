@@ -16,7 +16,7 @@ import { withinTime } from '../traffic/within-time.ts';
 import type { Upgraded } from '../websocket/session-options.ts';
 import { refuseUpgrade } from '../websocket/websocket.ts';
 import type { Admission, AdmittedSpoke } from './admission.ts';
-import { decidesHeader, newSiteHeader, siteHeader } from './hub-settings.ts';
+import { decidesHeader, erasesHeader, newSiteHeader, siteHeader } from './hub-settings.ts';
 import { LinkLog, type LinkLogOptions } from './link-log.ts';
 import type { LinkObserver } from './link-observer.ts';
 import { compression, LinkSocket } from './link-socket.ts';
@@ -107,7 +107,14 @@ export class SpokeSockets {
       const caller = { spoke: admission.scoped(token), site, isNew, address };
       refusal = this.#lacksRoom(caller);
       if (refusal === undefined) {
-        const enrolled = { ...caller, spoke: await admission.enrolled(caller.spoke, decidesHeader in request.headers) };
+        const enrolled = {
+          ...caller,
+          spoke: await admission.enrolled(
+            caller.spoke,
+            decidesHeader in request.headers,
+            erasesHeader in request.headers,
+          ),
+        };
         if (this.#declines) return void socket.destroy();
         return this.#server.handleUpgrade(request, socket, head, (opened) => this.#opened(opened, socket, enrolled));
       }

@@ -15,6 +15,7 @@ export const elsewhere: readonly (readonly [part: string, reason: string])[] = [
   ['npx tideline export ', 'test/cli/import.test.ts'],
   ['npx tideline update ', 'test/cli/update.test.ts'],
   ['npx tideline migrate ', 'test/together/migrations/migrate.test.ts'],
+  ['npx tideline erase ', 'test/together/erasure/drill.test.ts'],
   ['npx tideline check ', 'test/cli/check.test.ts'],
   ['npm install ', 'test/clients/tested.test.ts compares the packages with those of the tests'],
   ['gql.tada/ts-plugin', 'the command of gql.tada needs TypeScript 5; test/clients/typed.test.ts writes the same file'],

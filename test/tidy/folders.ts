@@ -130,6 +130,7 @@ export const folders: readonly Folder[] = [
   { path: 'server/plugins/' },
   { path: 'server/config/' },
   { path: 'server/sinks/' },
+  { path: 'server/erasure/' },
   { path: 'server/inspection/' },
   { path: 'server/backup/' },
   { path: 'server/' },

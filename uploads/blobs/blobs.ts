@@ -65,6 +65,8 @@ export interface UploadObjects {
   read(id: string, name: string): Promise<Uint8Array | undefined>;
   /** In the order of their names. */
   list(id: string, pageSize: number): AsyncIterable<{ readonly name: string; readonly size: number }>;
+  /** Of all uploads. */
+  ids?(): Promise<Iterable<string>>;
   /** Deletes those whose names begin with a text. */
   delete(id: string, namePrefix: string): Promise<void>;
 }

@@ -80,12 +80,20 @@ export class BucketUploadObjects implements UploadObjects {
 
   /** Deletes the uploads whose newest object was written before this time, in milliseconds since 1970. */
   async prune(writtenBefore: number): Promise<void> {
+    for (const [id, writtenAt] of await this.#lastWrites()) if (writtenAt < writtenBefore) await this.delete(id, '');
+  }
+
+  async ids(): Promise<Iterable<string>> {
+    return (await this.#lastWrites()).keys();
+  }
+
+  async #lastWrites(): Promise<ReadonlyMap<string, number>> {
     const lastWritesById = new Map<string, number>();
     for await (const { key, writtenAt } of listObjects(this.#client, this.#bucket, this.#prefix)) {
       const [id = ''] = key.slice(this.#prefix.length).split('/', 1);
       if (isSha256(id)) lastWritesById.set(id, Math.max(writtenAt, lastWritesById.get(id) ?? 0));
     }
-    for (const [id, writtenAt] of lastWritesById) if (writtenAt < writtenBefore) await this.delete(id, '');
+    return lastWritesById;
   }
 
   #object(id: string, name: string) {

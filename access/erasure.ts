@@ -1,0 +1,30 @@
+/** X1. The request for an erasure: it removes one document, and leaves the rest to a job. */
+import { namedAttachments } from '../replica/crdt/attachments.ts';
+import type { DocumentName } from '../replica/crdt/delta.ts';
+import { valueAt } from '../replica/crdt/document.ts';
+import { erasedFilesCollection, erasuresCollection, tombstoneId } from '../replica/tombstones.ts';
+import type { DocumentWriter } from '../replica/transaction.ts';
+import type { ValueObject } from '../replica/values/value.ts';
+
+export const putRecord = (writer: DocumentWriter, collection: string, id: string, fields: ValueObject): void =>
+  void writer.upsert(collection, id, fields, 'MERGE', () => false);
+
+export function requestErasure(writer: DocumentWriter, { collection, id }: DocumentName, subject?: string): void {
+  const erasure = tombstoneId({ collection, id });
+  nextRound(writer, erasure, { collection, id, time: writer.time, ...(subject !== undefined && { subject }) });
+  const document = writer.stored(collection, id);
+  queueFiles(writer, erasure, document ? namedAttachments(document.state) : []);
+  writer.asOfNow(() => writer.remove(collection, id));
+}
+
+/** Makes the job go through the erasure from its beginning. */
+export function nextRound(writer: DocumentWriter, erasure: string, fields: ValueObject = {}): void {
+  writer.require(erasuresCollection, erasure);
+  const record = writer.stored(erasuresCollection, erasure);
+  const round = Number((record && valueAt(record.state, ['round'])) ?? 0) + 1;
+  putRecord(writer, erasuresCollection, erasure, { ...fields, round, problem: null });
+}
+
+export function queueFiles(writer: DocumentWriter, erasure: string, attachments: Iterable<string>): void {
+  for (const attachment of attachments) putRecord(writer, erasedFilesCollection, attachment, { erasure });
+}

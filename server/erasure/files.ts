@@ -1,0 +1,68 @@
+/** X7. Erases the attachments that only erased documents have used. */
+import { uploadId, uploadsCollection } from '../../access/attachments.ts';
+import { putRecord } from '../../access/erasure.ts';
+import { unusedCollection } from '../../access/unused.ts';
+import { StoreUnavailableError } from '../../common/errors.ts';
+import { attachmentOfNote, owedCollection } from '../../replica/attachment-debts.ts';
+import type { DocumentName } from '../../replica/crdt/delta.ts';
+import { updatedAt } from '../../replica/crdt/document.ts';
+import type { Replica } from '../../replica/replica.ts';
+import {
+  erasedFilesCollection,
+  hubTombstonesCollection,
+  statesOf,
+  tombstoneId,
+  tombstoneOf,
+  tombstonesCollection,
+} from '../../replica/tombstones.ts';
+import type { DocumentWriter } from '../../replica/transaction.ts';
+import { attachmentsCollection } from '../../replica/values/collections.ts';
+import { recordOf } from '../../uploads/records/attachments.ts';
+import { writeEach } from '../deciders/records.ts';
+import { append, documentsOf, type Erasure, fieldsOf, lockErasure, saveErasure } from './records.ts';
+import type { Survey } from './survey.ts';
+
+export async function eraseFiles(replica: Replica, erasures: readonly Erasure[], survey: Survey): Promise<void> {
+  const isSpoke = replica.hub.status !== undefined;
+  const keys = new Set(erasures.map(({ key }) => key));
+  const erasureByFile = new Map<string, string>();
+  for await (const queued of documentsOf(replica, erasedFilesCollection))
+    erasureByFile.set(queued.id, String(fieldsOf(queued).erasure));
+  for await (const record of isSpoke ? documentsOf(replica, attachmentsCollection) : []) {
+    const tombstone = tombstoneOf(statesOf(replica.watches.reader), record, hubTombstonesCollection);
+    if (tombstone && updatedAt(record.state) <= tombstone.time) erasureByFile.set(record.id, tombstone.erasure);
+  }
+  const byUploader = new Map(
+    erasures.flatMap((one) => (one.subject === null ? [] : [[uploadId('', one.subject), one]])),
+  );
+  const notesByFile = new Map<string, DocumentName[]>();
+  for (const collection of isSpoke ? [uploadsCollection] : [uploadsCollection, owedCollection])
+    for await (const { id, state } of documentsOf(replica, collection)) {
+      const file = attachmentOfNote(id);
+      const erasure = byUploader.get(id.slice(file.length));
+      if (erasure && updatedAt(state) <= erasure.time) erasureByFile.set(file, erasure.key);
+      if (erasureByFile.has(file)) append(notesByFile, file, { collection, id });
+    }
+  const due = [...erasureByFile].filter(([, key]) => keys.has(key));
+  await writeEach(replica, due, (writer, [file, erasure]) => {
+    writer.remove(erasedFilesCollection, file);
+    if (!survey.usedFiles.has(file)) eraseIfUnused(writer, file, erasure, notesByFile.get(file) ?? []);
+  });
+}
+
+function eraseIfUnused(writer: DocumentWriter, id: string, erasure: string, notes: readonly DocumentName[]): void {
+  const documents = writer.documentsWith(id);
+  if (documents === undefined) throw new StoreUnavailableError('the index of attachments is being built');
+  for (const _ of documents) return;
+  const record = recordOf(writer, id);
+  if (record === undefined) return;
+  saveErasure(writer, erasure, { files: lockErasure(writer, erasure).files + 1 });
+  const name = { collection: attachmentsCollection, id };
+  putRecord(writer, tombstonesCollection, tombstoneId(name), {
+    ...name,
+    erasure,
+    time: writer.time,
+    sha256: record.sha256,
+  });
+  for (const note of [name, { collection: unusedCollection, id }, ...notes]) writer.remove(note.collection, note.id);
+}

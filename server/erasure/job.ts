@@ -1,0 +1,212 @@
+/** The work of the lease `erasure`. All its progress is in the log, so any replica continues after a kill. */
+import { nextRound, putRecord } from '../../access/erasure.ts';
+import { OutcomeUnknownError, StoreUnavailableError, TransactionConflictError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import type { Logger } from '../../common/logger.ts';
+import { millisecondsOf } from '../../replica/crdt/clock.ts';
+import type { Timers } from '../../replica/environment/timers.ts';
+import { each } from '../../replica/environment/turns.ts';
+import { HubRecords } from '../../replica/sites/records.ts';
+import { erasuresCollection, statesOf } from '../../replica/tombstones.ts';
+import type { DocumentWriter } from '../../replica/transaction.ts';
+import { constraining } from '../../resolvers/constraints/constrained-writer.ts';
+import { Asker } from '../deciders/asker.ts';
+import { watch, writeEach } from '../deciders/records.ts';
+import { problemOf, shortened } from '../jobs/problems.ts';
+import { actorOf, type JobAccess } from '../jobs/tools.ts';
+import { Alarm, wait } from '../jobs/waiting.ts';
+import { SinkRecords, sinksWithRecords } from '../sinks/records.ts';
+import { hubErasuresCollection, receiptId, receiptsCollection } from '../sites/erasure-scope.ts';
+import { erasedProblem, scrubCopies } from './copies.ts';
+import { eraseFiles } from './files.ts';
+import { countsOf, perform, planOf, type Task } from './plan.ts';
+import {
+  documentsOf,
+  type Erasure,
+  erasureIn,
+  fieldsOf,
+  inBatches,
+  lockErasure,
+  type Site,
+  saveErasure,
+} from './records.ts';
+import { Survey } from './survey.ts';
+
+export interface JobOptions extends Site {
+  readonly access: JobAccess;
+  readonly timers: Timers;
+  readonly logger: Logger;
+}
+
+const actor = actorOf('erasure');
+const watched = [erasuresCollection, hubErasuresCollection];
+
+export const isPassing = (error: unknown): boolean =>
+  [StoreUnavailableError, OutcomeUnknownError, TransactionConflictError].some((kind) => error instanceof kind);
+
+export class ErasureJob {
+  readonly #options: JobOptions;
+  readonly #signal: AbortSignal;
+  /** The erasures that may have work. */
+  readonly #open = new Set<string>();
+  /** When each erasure with a problem is tried again. */
+  readonly #retries = new Map<string, number>();
+  /** The log whose records were all read. */
+  #log: string | undefined;
+
+  constructor(options: JobOptions, signal: AbortSignal) {
+    this.#options = options;
+    this.#signal = signal;
+  }
+
+  async run(): Promise<void> {
+    const { replica, timers } = this.#options;
+    const alarm = new Alarm(timers, this.#signal);
+    using _ = watch(replica, watched, (changes) => {
+      if (changes === undefined) this.#log = undefined;
+      for (const { id } of changes ?? []) this.#open.add(id);
+      alarm.ring();
+    });
+    while (!this.#signal.aborted) {
+      await this.#advance().catch((error: unknown) => {
+        if (!isPassing(error)) throw error;
+      });
+      await alarm.wait(this.#open.size > 0 ? limits.erasure.lookMilliseconds : limits.jobLeaseLookMilliseconds);
+    }
+  }
+
+  async #advance(): Promise<void> {
+    const { replica, timers } = this.#options;
+    const { reader } = replica.watches;
+    const log = replica.status.version[0]?.log;
+    if (log !== this.#log)
+      for (const name of watched) for await (const { id } of documentsOf(replica, name)) this.#open.add(id);
+    this.#log = log;
+    const [removing, forgotten]: [Erasure[], Erasure[]] = [[], []];
+    for (const key of [...this.#open]) {
+      const erasure = erasureIn(key, reader.get(erasuresCollection, key));
+      const follows = Number(fieldsOf(reader.get(hubErasuresCollection, key)).removedAt ?? erasure.follows);
+      const isRecent = timers.now() - millisecondsOf(erasure.removedAt) < limits.expiredKeepMilliseconds;
+      if (follows !== erasure.follows) await this.#write((writer) => nextRound(writer, key, { follows }));
+      else if (erasure.removed < erasure.round) {
+        if (erasure.problem === null || timers.now() >= (this.#retries.get(key) ?? 0)) removing.push(erasure);
+        else await this.#tellHub(erasure, erasure.problem);
+      }
+      // X6. Healing brings writes that no running replica has seen arrive.
+      else if (erasure.log !== log && isRecent) await this.#write((writer) => nextRound(writer, key));
+      else if (await this.#isJustForgotten(erasure)) forgotten.push(erasure);
+    }
+    if (forgotten.length > 0) await this.#finish(forgotten);
+    if (removing.length > 0 && replica.isWhole) await this.#remove(removing);
+  }
+
+  /** Also closes an erasure that has no work left. */
+  async #isJustForgotten(erasure: Erasure): Promise<boolean> {
+    const { isDone, replicas } = this.#options.replica.forgetting.status(erasure.forgetting);
+    const isForgotten = erasure.forgotten === erasure.round;
+    const left = replicas.find(({ state, problem }) => state !== 'DONE' && (isForgotten || problem !== undefined));
+    const obstacle = left && `its replica ${left.name} has not finished: ${left.problem ?? 'start that replica'}`;
+    const hasTold = (isForgotten || obstacle !== undefined) && this.#tellHub(erasure, obstacle ?? null);
+    if (hasTold) await hasTold;
+    else if (isForgotten && (!left || erasure.follows === 0)) this.#open.delete(erasure.key);
+    return isDone && !isForgotten;
+  }
+
+  /** X9. @param obstacle null once this spoke has finished @returns undefined if the hub knows it already */
+  #tellHub({ key, follows }: Erasure, obstacle: string | null): Promise<void> | undefined {
+    const { hub, watches } = this.#options.replica;
+    const spoke = hub.status?.name;
+    if (follows === 0 || spoke === undefined) return undefined;
+    const told = fieldsOf(watches.reader.get(receiptsCollection, receiptId(key, spoke)));
+    if (told.follows === follows && told.obstacle === obstacle) return undefined;
+    return this.#write((writer) =>
+      putRecord(writer, receiptsCollection, receiptId(key, spoke), { spoke, follows, obstacle }),
+    );
+  }
+
+  /** An erasure goes on to forgetting once a fresh plan is empty, as writes may add dependents meanwhile. */
+  async #remove(erasures: readonly Erasure[]): Promise<void> {
+    const { replica, timers, logger } = this.#options;
+    const isSettled = erasures.some(({ follows }) => follows > 0) && (await this.#awaitBacklog());
+    const ready = erasures.filter(({ follows }) => follows === 0 || isSettled);
+    if (ready.length === 0) return;
+    const survey = await Survey.of(this.#options);
+    const emptied: Erasure[] = [];
+    for (const erasure of ready) {
+      const tasks = await replica.turns.inBackground(planOf(this.#options, erasure, survey));
+      if (tasks.length === 0) emptied.push(erasure);
+      let problem: string | undefined;
+      for (const batch of inBatches(tasks)) problem = (await this.#perform(erasure, survey, batch)) ?? problem;
+      if (problem === undefined) continue;
+      logger.error({ problem }, 'an erasure is held up, and is tried again');
+      this.#retries.set(erasure.key, timers.now() + limits.erasure.retryMilliseconds);
+      if (problem !== erasure.problem) await this.#write((writer) => saveErasure(writer, erasure.key, { problem }));
+    }
+    if (emptied.length > 0) await this.#forget(emptied, survey);
+  }
+
+  /** S12. A refresh replays the unconfirmed writes, which would make new versions of erased documents. */
+  async #awaitBacklog(): Promise<boolean> {
+    const { replica, timers } = this.#options;
+    const { lookMilliseconds, retryMilliseconds } = limits.erasure;
+    const hub = new HubRecords(statesOf(replica.watches.reader));
+    const { newest } = hub;
+    for (let waited = 0; hub.settled < newest && waited < retryMilliseconds; waited += lookMilliseconds)
+      if (!(await wait(timers, lookMilliseconds, this.#signal))) return false;
+    return hub.settled >= newest;
+  }
+
+  /** X12. A refused batch is halved, so a refusal keeps only its own document. @returns a refusal */
+  async #perform(erasure: Erasure, survey: Survey, tasks: readonly Task[]): Promise<string | undefined> {
+    const site = this.#options;
+    const constrained = constraining(site.definitions, new Asker(site.replica, site.definitions));
+    function* request(writer: DocumentWriter) {
+      const { counts } = lockErasure(writer, erasure.key);
+      const performed: Task[] = [];
+      yield* each(tasks, (task) => perform(writer, site, erasure, survey, task) && performed.push(task));
+      if (performed.length > 0) saveErasure(writer, erasure.key, { counts: countsOf(performed, counts) });
+      return [];
+    }
+    this.#signal.throwIfAborted();
+    try {
+      await site.access.write(actor, undefined, ({ turns }, requests) =>
+        turns.run(constrained(requests).requestInSteps(request)),
+      );
+      return undefined;
+    } catch (error) {
+      if (isPassing(error)) throw error;
+      const half = Math.floor(tasks.length / 2);
+      if (half === 0)
+        return `${tasks[0]?.collection} ${JSON.stringify(tasks[0]?.id)} was refused (${shortened(problemOf(error))}): change that document or the check`;
+      const first = await this.#perform(erasure, survey, tasks.slice(0, half));
+      return (await this.#perform(erasure, survey, tasks.slice(half))) ?? first;
+    }
+  }
+
+  async #forget(erasures: readonly Erasure[], survey: Survey): Promise<void> {
+    const { replica } = this.#options;
+    await eraseFiles(replica, erasures, survey);
+    await scrubCopies(this.#options, this.#signal);
+    for (const sink of sinksWithRecords(replica)) {
+      const records = new SinkRecords(replica, sink);
+      const { failure } = records.read();
+      if (failure) await records.write((notes) => notes.note('failure', { ...failure, problem: erasedProblem }));
+    }
+    const done = { log: this.#log ?? '', forgetting: await replica.forgetting.request(), problem: null };
+    await writeEach(replica, erasures, (writer, { key, round }) =>
+      saveErasure(writer, key, { ...done, removed: round, removedAt: writer.time }),
+    );
+  }
+
+  /** Until the events were rewritten, a sink could make another dead letter of them. */
+  async #finish(erasures: readonly Erasure[]): Promise<void> {
+    const hasScrubbed = await scrubCopies(this.#options, this.#signal);
+    await writeEach(this.#options.replica, erasures, (writer, { key, round }) =>
+      hasScrubbed ? nextRound(writer, key) : saveErasure(writer, key, { forgotten: round }),
+    );
+  }
+
+  #write(write: (writer: DocumentWriter) => void): Promise<void> {
+    return writeEach(this.#options.replica, [undefined], write);
+  }
+}

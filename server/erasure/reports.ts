@@ -1,0 +1,125 @@
+/** X13. Tells the admin how far erasures are, and which places they do not reach. */
+import { millisecondsOf } from '../../replica/crdt/clock.ts';
+import type { DocumentName } from '../../replica/crdt/delta.ts';
+import { each } from '../../replica/environment/turns.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import { keyOf } from '../../replica/sites/unsettled.ts';
+import { erasuresCollection, tombstoneId } from '../../replica/tombstones.ts';
+import type { ErasurePlace, ErasurePreview, ErasureReport, ErasureReports } from '../../resolvers/erasure-report.ts';
+import type { Finding } from '../../resolvers/inspection.ts';
+import type { Links } from '../../resolvers/link-status.ts';
+import { outdatedSpokesCollection, receiptId, receiptsCollection } from '../sites/erasure-scope.ts';
+import { countsOf, filesOf, isClearing, planOf } from './plan.ts';
+import { blank, documentsOf, type Erasure, erasureIn, fieldsOf, type Site } from './records.ts';
+import { Survey } from './survey.ts';
+
+export interface ReportsOptions extends Site {
+  readonly links: Pick<Links, 'spokes'>;
+  readonly configuration: { readonly redisUrl?: string | undefined; readonly auditFile?: string | undefined };
+}
+
+const atWork = 'it is at work';
+
+export class Reports implements ErasureReports {
+  readonly #options: ReportsOptions;
+
+  constructor(options: ReportsOptions) {
+    this.#options = options;
+  }
+
+  async preview(name: DocumentName): Promise<ErasurePreview> {
+    const { turns, watches } = this.#options.replica;
+    const survey = await Survey.of(this.#options);
+    const erasure = { ...blank, ...name, key: tombstoneId(name), time: Number.POSITIVE_INFINITY };
+    const tasks = await turns.inBackground(planOf(this.#options, erasure, survey));
+    const files = new Set<string>();
+    const addFiles = (task: DocumentName) => {
+      for (const file of filesOf(survey, task, watches.reader.get(task.collection, task.id))) files.add(file);
+    };
+    await turns.inBackground(each(tasks, (task) => isClearing(task) || addFiles(task)));
+    const exists = watches.reader.get(name.collection, name.id) !== undefined;
+    const isKnown = exists || tasks.length > 1 || survey.gone.has(keyOf(name));
+    return { exists, counts: isKnown ? countsOf(tasks) : [], files: files.size };
+  }
+
+  of(record: StoredDocument): ErasureReport {
+    const erasure = erasureIn(record.id, record);
+    const { collection, id, counts, files, round } = erasure;
+    const status = erasure.removed < round ? undefined : this.#options.replica.forgetting.status(erasure.forgetting);
+    const replicas = status?.replicas.filter(({ state }) => state !== 'DONE') ?? [];
+    const pending = [
+      ...(status?.isSiteDone === false ? [{ place: 'the log and the snapshots', remedy: atWork }] : []),
+      ...replicas.map(({ name, state }) => ({
+        place: `replica ${name}`,
+        remedy: state === 'AWAY' ? 'it finishes on its return; if it is gone for good, delete its data folder' : atWork,
+      })),
+      ...(status ? this.#spokes(erasure) : []),
+    ];
+    const isAtWork = erasure.forgotten < round || pending.some(({ remedy }) => remedy === atWork);
+    return {
+      ...{ collection, id, counts, files, pending, outOfReach: this.#outOfReach() },
+      state: !status ? 'REMOVING' : isAtWork ? 'FORGETTING' : pending.length > 0 ? 'WAITING' : 'DONE',
+      requestedAtMilliseconds: millisecondsOf(erasure.time),
+      problem: erasure.problem ?? status?.replicas.find(({ problem }) => problem && isAtWork)?.problem,
+    };
+  }
+
+  async latest(count: number): Promise<readonly ErasureReport[]> {
+    const records: [time: number, StoredDocument][] = [];
+    for await (const record of documentsOf(this.#options.replica, erasuresCollection)) {
+      const { collection, time } = erasureIn(record.id, record);
+      if (collection !== '') records.push([time, record]);
+    }
+    records.sort(([a], [b]) => b - a);
+    return records.slice(0, count).map(([, record]) => this.of(record));
+  }
+
+  async findings(): Promise<readonly Finding[]> {
+    const found: Finding[] = [];
+    for await (const record of documentsOf(this.#options.replica, erasuresCollection)) {
+      const { collection, id, state, problem, pending } = this.of(record);
+      if (state === 'DONE') continue;
+      const name = collection === '' ? 'An erasure of the hub' : `The erasure of ${collection} ${JSON.stringify(id)}`;
+      const left = pending.map(({ place, remedy }) => `${place} (${remedy})`).join(', ') || 'the job is at work';
+      found.push({ kind: problem ? 'fault' : 'advice', text: `${name} is not finished: ${problem ?? left}.` });
+    }
+    return found;
+  }
+
+  #spokes({ key, removedAt }: Erasure): readonly ErasurePlace[] {
+    const { reader } = this.#options.replica.watches;
+    return this.#options.links.spokes().flatMap(({ name, state }) => {
+      const receipt = fieldsOf(reader.get(receiptsCollection, receiptId(key, name)));
+      const left = (remedy: string) => [{ place: `spoke ${name}`, remedy }];
+      if (receipt.spoke === name && receipt.follows === removedAt)
+        return receipt.obstacle ? left(String(receipt.obstacle)) : [];
+      if (reader.get(outdatedSpokesCollection, name))
+        return left('its release removes the documents, but keeps their bytes: upgrade it');
+      if (state === 'OFFLINE')
+        return left('it finishes on its return; if it is gone for good, delete its data, and send forgetSpoke');
+      return left(state === 'PAUSED' ? 'its link is paused: run `tideline doctor` there' : atWork);
+    });
+  }
+
+  #outOfReach(): readonly ErasurePlace[] {
+    const { configuration, replica } = this.#options;
+    const sinks = replica.events.sinks().join(', ');
+    const places: readonly (readonly [applies: unknown, place: string, remedy: string])[] = [
+      [
+        true,
+        'older backups and exports',
+        'make a new backup, and delete them; after restoring an older backup, erase again',
+      ],
+      [configuration.redisUrl, "Redis' own files", 'run BGREWRITEAOF and BGSAVE at Redis and at its replicas'],
+      [configuration.auditFile, 'the audit log', 'it has subjects, addresses and ids: rotate it'],
+      [sinks, `the receivers of sinks (${sinks})`, 'they must delete their copies when a change has `erased`'],
+      [
+        true,
+        'devices that are offline or signed out',
+        'they drop their copies at their next sync, or at `client.clear()`',
+      ],
+      [true, 'ids, and subjects as the authors of other documents', 'they stay: keep personal data out of them'],
+    ];
+    return places.flatMap(([applies, place, remedy]) => (applies ? { place, remedy } : []));
+  }
+}

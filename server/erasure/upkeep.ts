@@ -1,0 +1,140 @@
+/** What every replica does for erasures: it reports late writes, deletes its own files, and competes for the lease. */
+import { nextRound, queueFiles } from '../../access/erasure.ts';
+import { limits } from '../../common/limits.ts';
+import { millisecondsOf } from '../../replica/crdt/clock.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import {
+  erasedFilesCollection,
+  erasuresCollection,
+  isWhole,
+  statesOf,
+  tombstoneAt,
+  tombstonesCollection,
+} from '../../replica/tombstones.ts';
+import { refusedCollection } from '../../replica/values/collections.ts';
+import { attachmentsWith, recordOf } from '../../uploads/records/attachments.ts';
+import type { AttachmentService } from '../../uploads/service.ts';
+import { watch, writeEach } from '../deciders/records.ts';
+import type { Jobs } from '../jobs/jobs.ts';
+import { Alarm, wait } from '../jobs/waiting.ts';
+import { hubErasuresCollection } from '../sites/erasure-scope.ts';
+import { refusedCopy } from './copies.ts';
+import { ErasureJob, isPassing, type JobOptions } from './job.ts';
+import { documentsOf, erasureIn, fieldsOf } from './records.ts';
+
+export interface UpkeepOptions extends JobOptions {
+  readonly attachments: AttachmentService;
+  readonly jobs: Jobs;
+}
+
+const watched = [
+  erasuresCollection,
+  hubErasuresCollection,
+  tombstonesCollection,
+  erasedFilesCollection,
+  refusedCollection,
+];
+
+export class ErasureUpkeep {
+  readonly #options: UpkeepOptions;
+  /** Undefined if all records have to be read. */
+  #changed: StoredDocument[] | undefined;
+
+  constructor(options: UpkeepOptions) {
+    this.#options = options;
+  }
+
+  /** A site that never erases takes no lease, and reads nothing. Never rejects. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { replica, timers, jobs, logger } = this.#options;
+    const alarm = new Alarm(timers, signal);
+    using _ = watch(replica, watched, (changes) => {
+      if (changes === undefined) this.#changed = undefined;
+      for (const { after } of changes ?? []) if (after) this.#changed?.push(after);
+      alarm.ring();
+    });
+    replica.erasures.onLateWrite = () => alarm.ring();
+    const { reader } = replica.watches;
+    while (!signal.aborted && reader.count(erasuresCollection) + reader.count(hubErasuresCollection) === 0)
+      await alarm.wait(limits.erasure.retryMilliseconds);
+    jobs.run('erasure', (held) => new ErasureJob(this.#options, held).run());
+    while (!signal.aborted) {
+      try {
+        await this.#advance();
+        await alarm.wait(limits.erasure.retryMilliseconds);
+      } catch (err) {
+        this.#changed = undefined;
+        if (!isPassing(err) && !signal.aborted) logger.error({ err }, 'an erasure has failed here, and is tried again');
+        await wait(timers, limits.jobLeaseLookMilliseconds, signal);
+      }
+    }
+  }
+
+  /** Resolves once no erasure has documents left that the job can remove. For a test site. */
+  async settled(signal: AbortSignal): Promise<void> {
+    const { replica, timers } = this.#options;
+    const isRemoving = (record: StoredDocument) => {
+      const { round, removed, problem } = erasureIn(record.id, record);
+      return removed < round && problem === null;
+    };
+    while (!signal.aborted && [...replica.watches.reader.all(erasuresCollection)].some(isRemoving))
+      await wait(timers, limits.erasure.lookMilliseconds, signal);
+  }
+
+  async #advance(): Promise<void> {
+    const { replica, attachments, timers } = this.#options;
+    await this.#reportLateWrites();
+    const sources = this.#changed ? [this.#changed] : watched.map((name) => documentsOf(replica, name));
+    this.#changed = [];
+    const { reader } = replica.watches;
+    const [files, subjects] = [new Set<unknown>(), new Set<unknown>()];
+    for (const records of sources)
+      for await (const record of records) {
+        const { collection, id, sha256, subject, time } = fieldsOf(record);
+        const erasedAt = millisecondsOf(Number(time));
+        // U5. The collector deletes what is older.
+        if (timers.now() - erasedAt > limits.expiredKeepMilliseconds) continue;
+        if (record.collection === erasuresCollection && subject && !reader.get(String(collection), String(id)))
+          subjects.add(subject);
+        else if (typeof sha256 === 'string') {
+          // X7. Another attachment may have the same bytes.
+          if (attachmentsWith(reader, sha256).next().done) await attachments.eraseBlob(sha256, erasedAt);
+          if (recordOf(reader, String(id)) === undefined) files.add(id);
+        } else this.#noteIfLate(record);
+      }
+    if (files.size + subjects.size > 0)
+      await attachments.eraseUploads(({ plan, result }) => subjects.has(plan.subject) || files.has(result?.attachment));
+    await this.#reportLateWrites();
+  }
+
+  /** A dropped write leaves its files in the queue, and a refused write may hold a new dependent. */
+  #noteIfLate(record: StoredDocument): void {
+    const { erasures, watches, hub } = this.#options.replica;
+    const note = (key: string) => erasures.lateWrites.set(key, erasures.lateWrites.get(key) ?? new Set());
+    if (record.collection === erasedFilesCollection && fieldsOf(record).isLate) note(String(fieldsOf(record).erasure));
+    if (record.collection !== refusedCollection || hub.status || !watches.reader.get(record.collection, record.id))
+      return;
+    const states = statesOf(watches.reader);
+    for (const { collection, id, owners = [], time } of refusedCopy(this.#options, record).sightings)
+      for (const owner of isWhole(states.state(collection, id)) ? [] : owners) {
+        const tombstone = tombstoneAt(states, owner, time);
+        if (tombstone) note(tombstone.erasure);
+      }
+  }
+
+  /** X6 */
+  async #reportLateWrites(): Promise<void> {
+    const { replica } = this.#options;
+    const { lateWrites } = replica.erasures;
+    for (const [key, files] of [...lateWrites]) {
+      lateWrites.delete(key);
+      await writeEach(replica, [key], (writer) => {
+        nextRound(writer, key);
+        queueFiles(writer, key, files);
+      }).catch((error: unknown) => {
+        lateWrites.set(key, new Set([...files, ...(lateWrites.get(key) ?? [])]));
+        throw error;
+      });
+    }
+  }
+}

@@ -1,0 +1,40 @@
+/** X9. The system documents by which a spoke learns of the hub's erasures, and reports on its own part. */
+import { putRecord } from '../../access/erasure.ts';
+import { documentValue } from '../../replica/crdt/document.ts';
+import type { Replica } from '../../replica/replica.ts';
+import type { Shadows, SharedCollection, Spoke } from '../../replica/sites.ts';
+import { erasuresCollection, hubTombstonesCollection, tombstonesCollection } from '../../replica/tombstones.ts';
+import { writeEach } from '../deciders/records.ts';
+
+export const hubErasuresCollection = '__erasuresAtHub';
+export const receiptsCollection = '__erasureReceipts';
+export const outdatedSpokesCollection = '__spokesWithoutErasure';
+
+export const receiptId = (erasure: string, spoke: string): string => `${erasure} ${spoke}`;
+
+const shadowed = (name: string, collection: string, fieldsOf: Shadows['fieldsOf']): SharedCollection => ({
+  ...{ collection: name, filter: undefined, mayWrite: false },
+  shadows: { collection, filter: { kind: 'and', filters: [] }, fieldsOf },
+});
+
+const fromHub = [
+  shadowed(hubTombstonesCollection, tombstonesCollection, ({ state }) => {
+    const { erasure = '', time = 0 } = documentValue(state);
+    return Object.entries({ erasure, time, origin: state.lastStamp.origin, number: state.lastStamp.number });
+  }),
+  shadowed(hubErasuresCollection, erasuresCollection, ({ state }) => {
+    const { removedAt } = documentValue(state);
+    return removedAt ? [['removedAt', removedAt]] : [];
+  }),
+];
+
+/** Notes whether a spoke's release knows erasures. @returns what its scope gains @throws {StoreUnavailableError} */
+export async function enrolForErasures(replica: Replica, spoke: string, erases: boolean): Promise<Spoke['scope']> {
+  const wasOutdated = replica.watches.reader.get(outdatedSpokesCollection, spoke) !== undefined;
+  if (erases === wasOutdated)
+    await writeEach(replica, [spoke], (writer) =>
+      erases ? writer.remove(outdatedSpokesCollection, spoke) : putRecord(writer, outdatedSpokesCollection, spoke, {}),
+    );
+  const filter = { kind: 'eq', path: ['spoke'], value: spoke } as const;
+  return erases ? [...fromHub, { collection: receiptsCollection, filter, mayWrite: true }] : [];
+}

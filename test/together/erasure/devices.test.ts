@@ -1,0 +1,61 @@
+/** Erasures in a test site, with real devices. */
+import { expect, it } from 'vitest';
+import { createTestSite } from '../../../clients/testing/testing.ts';
+import collections from './chat-collections.ts';
+
+const sync = [{ collection: 'users' }, { collection: 'messages' }] as const;
+const all = '{ users { nodes { name } } messages { nodes { _id } } }';
+const signUp = (name: string) => `upsertUser(user: { _id: "ada", name: "${name}" }) { __typename }`;
+const post = (id: string, fields: string) =>
+  `${id}: upsertMessage(message: { _id: "${id}", ${fields} }) { __typename }`;
+
+it('X5: drops what an offline device wrote to an erased user and below, and keeps the rest', async () => {
+  await using site = await createTestSite({ collections });
+  await site.admin.execute(`mutation { ${signUp('Lovelace')} }`);
+  const device = await site.user('bob').device({ sync });
+  await device.goOffline();
+  await site.user('ada').execute('mutation { eraseUser(id: "ada") }');
+  await site.settled();
+
+  const late = [signUp('Byron'), post('b', 'parent: "a"'), post('a', 'author: "ada"'), post('own', 'text: "hi"')];
+  expect((await device.execute(`mutation { ${late} }`)).errors).toBeUndefined();
+  await device.execute(`mutation { ${post('c', 'parent: "b"')} }`);
+  await device.goOnline();
+  await site.settled();
+
+  for (const reader of [device, site.admin])
+    expect((await reader.execute(all)).data).toEqual({ users: { nodes: [] }, messages: { nodes: [{ _id: 'own' }] } });
+  await device.execute(`mutation { ${signUp('King')} ${post('d', 'author: "ada"')} }`);
+  await site.settled();
+  expect((await site.admin.execute(all)).data).toEqual({
+    users: { nodes: [{ name: 'King' }] },
+    messages: { nodes: [{ _id: 'd' }, { _id: 'own' }] },
+  });
+});
+
+it('X4: lets a device that is online use an id that was erased after its last change', async () => {
+  await using site = await createTestSite({ collections });
+  await site.admin.execute(`mutation { ${signUp('Lovelace')} }`);
+  const device = await site.user('ada').device({ sync });
+  await site.admin.execute('mutation { removeUser(id: "ada") { __typename } }');
+  await site.settled();
+  await site.admin.execute('mutation { eraseUser(id: "ada") }');
+  await site.settled();
+
+  await device.execute(`mutation { ${signUp('King')} }`);
+  await site.settled();
+
+  expect((await site.admin.execute(all)).data).toMatchObject({ users: { nodes: [{ name: 'King' }] } });
+});
+
+it('lets a sink erase a user and end their sessions', async () => {
+  await using site = await createTestSite({ collections });
+  const ada = site.user('ada');
+  await ada.execute(`mutation { ${signUp('Lovelace')} ${post('a', 'author: "ada"')} }`);
+
+  await site.admin.execute('mutation { upsertBan(ban: { _id: "ada" }) { __typename } }');
+  await site.settled();
+
+  expect((await site.admin.execute(all)).data).toEqual({ users: { nodes: [] }, messages: { nodes: [] } });
+  expect((await ada.execute(all)).errors).toMatchObject([{ extensions: { code: 'UNAUTHENTICATED' } }]);
+});

@@ -1,0 +1,61 @@
+/** Erasures at a hub, and what its spokes do. */
+import { expect, it } from 'vitest';
+import { openHub } from '../../servers/sites.ts';
+import { tracesOf } from '../../servers/traces.ts';
+import { admin, environment, eraseAda, idsAt, put, reaches, run, stored, system } from './site.ts';
+
+const ada = { _id: 'ada', store: '7', name: 'Lovelace', email: 'countess@example.org' };
+
+it('X9: reaches a spoke that the user has left, with its own collections and its backlog', async () => {
+  await using hub = await openHub({ environment, system });
+  await using spoke = await hub.openSpoke('store-7', { system });
+  await put(spoke, {
+    users: [ada, { _id: 'bob', store: '7' }],
+    notes: [
+      { about: 'ada', text: 'Ockham' },
+      { _id: 'n', about: 'bob' },
+    ],
+  });
+  await expect.poll(() => idsAt(hub, 'users')).toEqual(['ada', 'bob']);
+  await put(hub, { users: [{ _id: 'ada', store: 'Horsley' }] });
+  await expect.poll(() => idsAt(spoke, 'users')).toEqual(['bob']);
+  expect((await spoke.ask(eraseAda, {}, admin)).errors).toMatchObject([
+    { message: expect.stringContaining('erase at the hub') },
+  ]);
+
+  await run(hub, eraseAda);
+  await reaches(hub, 'DONE');
+
+  expect(idsAt(spoke, 'notes')).toEqual(['n']);
+  const folders = [hub.dataFolder, spoke.dataFolder];
+  expect(await tracesOf(['Lovelace', 'countess', 'Ockham', 'Horsley'], { folders })).toEqual([]);
+});
+
+it('X10, X13: names a spoke that is away, drops its late writes, and lets it use the id again', async () => {
+  await using hub = await openHub({ environment, system });
+  await put(hub, { users: [ada, { _id: 'taken', store: '8' }] });
+  await using spoke = await hub.openSpoke('store-7', { system });
+  spoke.link.cut();
+  await run(hub, eraseAda);
+  expect((await reaches(hub, 'WAITING')).pending).toMatchObject([{ place: 'spoke store-7' }]);
+  await put(spoke, {
+    users: [{ _id: 'ada', name: 'Augusta' }],
+    messages: [{ author: 'ada', text: 'Bernoulli' }, { _id: 'own' }],
+  });
+  await put(spoke, {
+    users: [{ _id: 'taken', store: '7', name: 'Somerville' }],
+    messages: [{ author: 'ada', text: 'Jacquard' }],
+  });
+
+  spoke.link.heal();
+  await reaches(hub, 'DONE');
+
+  expect([hub, spoke].map((at) => [stored(at, 'users').ada, idsAt(at, 'messages')])).toEqual(
+    Array(2).fill([undefined, ['own']]),
+  );
+  expect(JSON.stringify(stored(hub, '__refusedWrites'))).toContain('Somerville');
+  const folders = [hub.dataFolder, spoke.dataFolder];
+  expect(await tracesOf(['Lovelace', 'Augusta', 'Bernoulli', 'Jacquard'], { folders })).toEqual([]);
+  await put(spoke, { users: [{ _id: 'ada', store: '7' }], messages: [{ _id: 'new', author: 'ada' }] });
+  await expect.poll(() => [stored(hub, 'users').ada, idsAt(hub, 'messages')]).toEqual([{ store: '7' }, ['new', 'own']]);
+});
