@@ -19,3 +19,6 @@ export const authorOf = (principal: Principal): string | undefined =>
 /** Nobody can write as a client of another principal. */
 export const clientHashOf = (principal: Principal, name: string): string =>
   hash('sha256', JSON.stringify([authorOf(principal), name])).slice(0, digits);
+
+/** No principal has this author. */
+export const authorOfJob = (name: string): string => hash('sha256', JSON.stringify(['job', name])).slice(0, digits);

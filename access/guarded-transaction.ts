@@ -16,6 +16,8 @@ export class GuardedTransaction {
   readonly #subject: string | undefined;
   readonly #touched: Touched | undefined;
   readonly #observer: RuleObserver | undefined;
+  /** Whether a custom resolver has taken the rights of the admin. @see Delta.asAdmin */
+  isRaised = false;
 
   /** @param subject that of the principal */
   constructor(
@@ -60,7 +62,15 @@ export class GuardedTransaction {
     );
   }
 
+  /** For a request that asks the rules itself. Unique keys still hold. */
+  requestUnjudged<Result extends RequestResult>(
+    run: (writer: DocumentWriter, touched: Touched | undefined) => Steps<Result>,
+  ): Steps<Result> {
+    return this.#transaction.requestInSteps((writer) => run(writer, this.#touched));
+  }
+
   #guarded(writer: DocumentWriter): GuardedWriter {
+    if (this.isRaised) writer.noteAdmin();
     return new GuardedWriter(writer, this.#rights, this.#subject, this.#touched, this.#observer);
   }
 }

@@ -96,11 +96,11 @@ export class TransactionConflictError extends TidelineError {
 /** Says nothing of the other document: the writer may not see it. */
 export class NotUniqueError extends TidelineError {
   readonly code = 'NOT_UNIQUE';
-  readonly #details: Readonly<Record<string, unknown>>;
+  readonly #details: Readonly<{ collection: string; id: string; fields: readonly string[] }>;
   /** @param id of the document that was to be written @param fields those of the unique key */
-  constructor(collection: string, id: string, fields: readonly string[]) {
+  constructor(collection: string, id: string, fields: readonly string[], advice?: string) {
     const names = fields.join(' and ');
-    const remedy = fields.length === 1 ? 'choose another value' : 'change one of them';
+    const remedy = advice ?? (fields.length === 1 ? 'choose another value' : 'change one of them');
     super(`${names}: another document of ${JSON.stringify(collection)} has the same ${names}: ${remedy}`);
     this.#details = { collection, id, fields };
   }
@@ -180,6 +180,10 @@ export class HistoryUnavailableError extends TidelineError {
   override get details() {
     return this.token === undefined ? {} : { token: this.token };
   }
+}
+
+export class UndoUnavailableError extends TidelineError {
+  readonly code = 'UNDO_UNAVAILABLE';
 }
 
 export class TooManySubscriptionsError extends TidelineError {

@@ -39,6 +39,16 @@ const serverLimits = /* @__PURE__ */ computed(() => ({
   keyBlocks: 4_096,
   /** Ids and collection names that are recorded with a key: enough for the results of ten requests. */
   recordedResultBytes: 256,
+  undo: {
+    /** H25. Up to so many documents, an undo takes milliseconds, and so finds a moment in which nobody writes them. */
+    requiredDocuments: 100,
+    /** More than a person reads, in about 100 kB. */
+    listedSkips: 1_000,
+    /** The documents of a preview: about one screen. */
+    samples: 10,
+    /** A page of transactions ends with the transaction that passes so many versions: some tens of milliseconds. */
+    searchedVersions: 2_000,
+  },
   /** What a site stores for its sinks. All replicas derive it from the log, so these belong to the site's format. */
   events: {
     /** Delivered events can be replayed for so long. */

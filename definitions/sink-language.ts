@@ -24,6 +24,8 @@ export type SinkChange<Collections extends Sources = Sources, Names extends keyo
     readonly after: DocumentOf<Collections[Name]> | null;
     /** The event is too large, so `before` and `after` are null, and paths may be missing: read the document. */
     readonly valuesLeftOut?: true;
+    /** The document was erased: delete your copies of it. The change has no values, and passes every `filter`. */
+    readonly erased?: true;
   };
 }[Names];
 
@@ -36,6 +38,8 @@ export interface SinkEvent<Collections extends Sources = Sources, Names extends 
   /** Who wrote; null if the writer has no subject, as the admin. */
   readonly subject: string | null;
   readonly changes: readonly SinkChange<Collections, Names>[];
+  /** Set for an undo: the `id` of the event that it takes back. A `created` document is then not new. */
+  readonly undoes?: string;
   /** Set if this event has no changes, and stands for so many events that are not stored any more. */
   readonly gap?: number;
 }

@@ -9,5 +9,5 @@ export const nameOf = ({ origin, number }: Pick<ObservedWrite, 'origin' | 'numbe
 export const hashedId = (text: string): string => sha1(text).slice(0, idDigits);
 
 /** O4. After healing, another transaction of the same request may count in place of this one. */
-export const eventIdOf = (write: ObservedWrite): string =>
+export const eventIdOf = (write: Omit<ObservedWrite, 'time'>): string =>
   hashedId(write.idempotency ? `${write.idempotency.key} ${write.idempotency.fingerprint}` : nameOf(write));

@@ -4,7 +4,7 @@ import type { ChangesPage, ChangesRequest } from './changes-page.ts';
 import type { RecordedResult } from './crdt/delta.ts';
 import type { Write } from './crdt/written-paths.ts';
 import type { Steps, Turns } from './environment/turns.ts';
-import type { StagingObserver } from './environment/write-observer.ts';
+import type { ObservedWrite, StagingObserver } from './environment/write-observer.ts';
 import type { Events } from './events.ts';
 import type { Forgetting } from './forgetting.ts';
 import type { Past } from './past.ts';
@@ -109,6 +109,8 @@ export interface Committed {
   readonly again: Transaction | undefined;
   /** The transaction's name, `origin:number`; undefined if nothing was written. */
   readonly write: string | undefined;
+  /** The transaction that counts, for `eventIdOf`. */
+  readonly made?: Omit<ObservedWrite, 'time'> | undefined;
   /** Set if another transaction with the same idempotency key counts instead: `write` is its name. */
   readonly replay: Replay | undefined;
 }

@@ -1,9 +1,9 @@
 /** One mutation operation as a transaction: requests that run now over a private view, and again at commit. */
 
-import { PayloadTooLargeError, TransactionConflictError } from '../common/errors.ts';
+import { type NotUniqueError, PayloadTooLargeError, TransactionConflictError } from '../common/errors.ts';
 import { limits } from '../common/shared-limits.ts';
 import type { Intent } from './crdt/delta.ts';
-import type { Time } from './crdt/version.ts';
+import type { Earlier, Time } from './crdt/version.ts';
 import type { UpdateOperation, WriteStrategy } from './crdt/writes.ts';
 import type { Timers } from './environment/timers.ts';
 import type { Steps } from './environment/turns.ts';
@@ -45,6 +45,15 @@ export interface Errand {
   run(timers: Timers): Promise<void>;
   /** Called after `run`, when the commit has its outcome. */
   end(): void;
+}
+
+export interface Undoing {
+  /** The transaction that is taken back. */
+  readonly undoes: string;
+  /** H24. For the entries of the operations that name dots. */
+  readonly earlier: Earlier;
+  /** The error that the client gets if a restored value is taken. */
+  explain(error: NotUniqueError): Error;
 }
 
 /** Reads and writes the transaction's private view. Reads include its own writes. */
@@ -121,6 +130,15 @@ export interface DocumentWriter extends DocumentReader {
   remove(collection: string, id: string, options?: RemoveOptions): boolean;
   /** S50. Merges an operation that another site has judged. The document need not exist. */
   redo(collection: string, id: string, intent: Intent): void;
+  /**
+   * Makes this run an undo, as of now. It may have no other writes.
+   * @returns what to call after the undo's last write @throws {BadUserInputError}
+   */
+  beginUndo(undoing: Undoing): () => void;
+  /** Like `redo`, for an undo: unique keys hold. @returns undefined if no document is left */
+  restore(collection: string, id: string, intents: readonly Intent[]): StoredDocument | undefined;
+  /** @see Delta.asAdmin */
+  noteAdmin(): void;
   /** Whether this run has removed the document, whatever is left of it. */
   isRemoved(collection: string, id: string): boolean;
   /** Takes effect after commit, on this replica only. False if the document does not exist. */

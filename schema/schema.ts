@@ -40,6 +40,7 @@ import { addRefusedWrites } from './types/refused-writes.ts';
 import { addReplica } from './types/replica.ts';
 import { addScalars } from './types/scalars.ts';
 import { addTransaction } from './types/transaction.ts';
+import { addUndo } from './types/undo.ts';
 import { addViewer } from './types/viewer.ts';
 import { addWriting } from './types/writing.ts';
 
@@ -140,4 +141,5 @@ function addGeneric(builder: Builder, names: ApiNames): void {
   addErasure(builder);
   addRefusedWrites(builder);
   addMigration(builder);
+  addUndo(builder);
 }

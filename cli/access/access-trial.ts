@@ -185,6 +185,12 @@ export class SampleDocuments implements DocumentWriter {
 
   redo(): void {}
 
+  beginUndo = () => () => {};
+
+  restore(): undefined {}
+
+  noteAdmin(): void {}
+
   require(): void {}
 
   requireUnchanged(): void {}

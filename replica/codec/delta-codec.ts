@@ -324,7 +324,7 @@ function readFrame(
   const idempotency = has & flags.idempotency ? readIdempotency(reader) : undefined;
   const author = has & flags.author ? reader.hex(authorBytes) : undefined;
   const fields = base.format === fieldsFormat ? readFields(reader, time, operations.length) : noFields;
-  const { conditions, subject, earlier, observed, refresh } = fields;
+  const { conditions, subject, earlier, observed, refresh, undoes, asAdmin } = fields;
   if (earlier === undefined) checkOrdinary(reader, operations);
   reader.leave(outer);
   return {
@@ -340,6 +340,8 @@ function readFrame(
     earlier,
     observed,
     refresh,
+    undoes,
+    asAdmin,
   };
 }
 

@@ -8,23 +8,30 @@ import { sharedName } from './shared-names.ts';
 import { readNumbers, readRefresh, writeNumbers, writeRefresh } from './sites-codec.ts';
 import { readOrigin } from './value-codec.ts';
 
-export type FrameFields = Pick<Delta, 'conditions' | 'subject' | 'earlier' | 'observed' | 'refresh'>;
+export type FrameFields = Pick<
+  Delta,
+  'conditions' | 'subject' | 'earlier' | 'observed' | 'refresh' | 'undoes' | 'asAdmin'
+>;
 
-const tags = { conditions: 1, subject: 2, earlier: 3, observed: 4, refresh: 5 } as const;
+const tags = { conditions: 1, subject: 2, earlier: 3, observed: 4, refresh: 5, undoes: 8, asAdmin: 9 } as const;
 const clientBytes = 8;
+const transactionBytes = 16;
 
 export const noFields: FrameFields = {};
 
+/** `undoes` comes only with `earlier`, and `asAdmin` only with `subject`. */
 export const hasFields = ({ conditions, subject, earlier, observed, refresh }: FrameFields): boolean =>
   (conditions ?? subject ?? earlier ?? observed ?? refresh) !== undefined;
 
 export function writeFields(frames: ByteWriter, delta: Delta): void {
-  const { conditions, subject, earlier, observed, refresh, time } = delta;
+  const { conditions, subject, earlier, observed, refresh, undoes, asAdmin, time } = delta;
   if (conditions !== undefined) writeField(frames, tags.conditions, () => writeConditions(frames, conditions));
   if (subject !== undefined) writeField(frames, tags.subject, () => frames.string(subject));
   if (earlier !== undefined) writeField(frames, tags.earlier, () => writeEarlier(frames, earlier, time));
   if (observed !== undefined) writeField(frames, tags.observed, () => writeNumbers(frames, observed));
   if (refresh !== undefined) writeField(frames, tags.refresh, () => writeRefresh(frames, refresh));
+  if (undoes !== undefined) writeField(frames, tags.undoes, () => frames.hex(undoes));
+  if (asAdmin) writeField(frames, tags.asAdmin, () => {});
 }
 
 /** @param time that of the transaction @param documents how many it names @throws {MalformedBytesError} */
@@ -34,7 +41,9 @@ export function readFields(reader: ByteReader, time: Time, documents: number): F
   const earlier = readField(reader, tags.earlier, () => readEarlier(reader, time));
   const observed = readField(reader, tags.observed, () => readNumbers(reader));
   const refresh = readField(reader, tags.refresh, () => readRefresh(reader, documents));
-  return { conditions, subject, earlier, observed, refresh };
+  const undoes = readField(reader, tags.undoes, () => reader.hex(transactionBytes));
+  const asAdmin = readField(reader, tags.asAdmin, () => true as const);
+  return { conditions, subject, earlier, observed, refresh, undoes, asAdmin };
 }
 
 /** Call it for a transaction that was not made earlier. @throws {MalformedBytesError} */

@@ -59,6 +59,8 @@ type Effect =
 
 /** S50. What an operation does, without what its writer had seen: any origin can make it anew. */
 export type Intent =
+  // H24. An undo names the dots that it drops.
+  | (Exclude<Effect, { kind: 'increment' }> & { readonly observed: readonly DotName[] })
   | Extract<Effect, { kind: 'makeMap' | 'makeCounter' }>
   | { readonly kind: 'assign'; readonly path: Path; readonly value: Value; readonly isDefault: boolean }
   | { readonly kind: 'increment'; readonly path: Path; readonly by: number }
@@ -145,4 +147,6 @@ export interface Delta {
   readonly refresh?: Refresh | undefined;
   /** 32 hex digits: the transaction that this one takes back. */
   readonly undoes?: string | undefined;
+  /** A custom resolver wrote with the rights of the admin, so the user may not undo the transaction. */
+  readonly asAdmin?: boolean | undefined;
 }

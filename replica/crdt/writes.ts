@@ -178,7 +178,8 @@ export class DocumentDraft {
   /** S50. Makes an operation of another transaction anew. Like merging, it refuses no type. */
   redo(intent: Intent): void {
     const node = this.#nodeAt(intent.path);
-    if (intent.kind === 'assign') this.#assign(intent.path, node, intent.value, intent.isDefault);
+    if ('observed' in intent) this.#apply(intent);
+    else if (intent.kind === 'assign') this.#assign(intent.path, node, intent.value, intent.isDefault);
     else if (intent.kind === 'increment') this.#count(intent.path, node, intent.by);
     else if (intent.kind !== 'remove') this.#apply(intent);
     else if (node) this.#reset(intent.path, node);

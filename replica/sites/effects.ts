@@ -45,7 +45,7 @@ const changed = (records: HubRecords, id: RecordName, fields: Fields): ChunkReco
 
 /** S4, S5. @returns undefined unless this site made the transaction as a spoke, and it writes to the scope */
 export function effectOfWrite(records: HubRecords, delta: Delta, isVoid: boolean): SpokeEffect | undefined {
-  const { origin, number, time, idempotency, author, subject, earlier, observed } = delta;
+  const { origin, number, time, idempotency, author, subject, earlier, observed, undoes, asAdmin } = delta;
   const { name, shared } = records.settings;
   // S31. The spoke's log alone judges conditions.
   if (spokeOf(origin) !== name || (isVoid && delta.conditions)) return undefined;
@@ -54,7 +54,7 @@ export function effectOfWrite(records: HubRecords, delta: Delta, isVoid: boolean
   if (operations.length === 0) return undefined;
   const context = contextAfter(records.number('previous', origin));
   const copy = { origin, number, context, time, operations, idempotency, author, subject, earlier, observed };
-  const { state, bytes } = backlogDocument(copy, isVoid, records.bytes);
+  const { state, bytes } = backlogDocument({ undoes, asAdmin, ...copy }, isVoid, records.bytes);
   const newest = records.newest + 1;
   const latest = [origin, ...records.latest.filter((other) => other !== origin)].slice(0, limits.sites.tokenOrigins);
   const counts = { newest, latest, bytes: records.bytes + bytes, unsettledBytes: records.unsettledBytes + bytes };

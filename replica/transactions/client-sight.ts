@@ -14,6 +14,7 @@ import type { Formers } from '../state/prefix/recent-history.ts';
 import type { FormerState } from '../state/views.ts';
 import type { Token } from '../token.ts';
 import type { EarlierWrite } from '../transaction.ts';
+import { restoresSeen } from '../undo/restored-stamps.ts';
 import type { Path } from '../values/keypath.ts';
 import { compareStrings } from '../values/value.ts';
 
@@ -65,7 +66,8 @@ export class ClientSight {
     const { lastStamp } = state;
     return {
       isWhole: lastStamp.log === token.log && lastStamp.position <= position,
-      has: (stamp) => covers(context, nobody, ancestry, stamp) || isKnown(stamp),
+      has: (stamp) =>
+        covers(context, nobody, ancestry, stamp) || isKnown(stamp) || restoresSeen(stamp, token.log, position),
       stateThen: () => this.#stateAt(context, collection, id),
     };
   }

@@ -1,4 +1,6 @@
 /** The drafts of the documents that one run of a transaction writes to. */
+
+import { BadUserInputError } from '../../common/errors.ts';
 import type { DocumentOperations } from '../crdt/delta.ts';
 import type { DocumentDraft } from '../crdt/writes.ts';
 import type { Steps } from '../environment/turns.ts';
@@ -14,10 +16,24 @@ export interface Draft {
   removed: boolean;
 }
 
+export const undoNotAlone = (): BadUserInputError =>
+  new BadUserInputError('transaction', 'an undo must be the only write of its operation: send the others apart');
+
 export class Drafts extends DocumentMap<Draft> {
   /** The number of documents that the run writes to or evicts. */
   documentCount = 0;
   #systemDocumentCount = 0;
+  #isSealed = false;
+
+  /** The history takes all writes of an undo for the opposite of one transaction, so no other may follow them. */
+  seal(): void {
+    this.#isSealed = true;
+  }
+
+  /** @throws {BadUserInputError} */
+  checkOpen(collection: string): void {
+    if (this.#isSealed && !isSystemCollection(collection)) throw undoNotAlone();
+  }
 
   /** @throws {PayloadTooLargeError} */
   countDocument(collection: string): void {

@@ -19,14 +19,15 @@ import { DocumentMap } from '../state/prefix/document-map.ts';
 import type { Undecided } from '../state/undecided.ts';
 import { type FormerState, type OpenView, shown } from '../state/views.ts';
 import type { Token } from '../token.ts';
-import type { CommitCheck, CounterPaths, DocumentWriter, Errand, RemoveOptions } from '../transaction.ts';
+import type { CommitCheck, CounterPaths, DocumentWriter, RemoveOptions, Undoing } from '../transaction.ts';
 import { removedAndUpserted } from '../transaction.ts';
 import { isSystemCollection } from '../values/collections.ts';
 import type { Path } from '../values/keypath.ts';
 import type { ValueObject } from '../values/value.ts';
 import type { ClientSight } from './client-sight.ts';
-import { type Draft, Drafts } from './drafts.ts';
+import { type Draft, Drafts, undoNotAlone } from './drafts.ts';
 import type { LoggedState } from './logged-state.ts';
+import { RunNotes } from './run-notes.ts';
 
 /** C10. The undecided transactions beside staging, and whether documents that are required show their writes. */
 export interface Beside {
@@ -34,14 +35,12 @@ export interface Beside {
   readonly mayBuildOn: boolean;
 }
 
-export class PrivateView implements DocumentWriter {
+export class PrivateView extends RunNotes implements DocumentWriter {
   readonly #base: OpenView;
-  readonly #writer: Writer;
+  #writer: Writer;
   readonly #drafts = new Drafts();
   readonly #indexes: OverlaidIndexes;
   #evictions: DocumentMap<Eviction> | undefined;
-  #checks: (() => void)[] | undefined;
-  #ends: (() => Steps<void>)[] | undefined;
   /** Within `atomically`: what takes back each write. */
   #undos: (() => void)[] | undefined;
   /** The documents of its conditions, as it found them. */
@@ -50,13 +49,12 @@ export class PrivateView implements DocumentWriter {
   readonly #beside: Beside | undefined;
   readonly #logged: LoggedState | undefined;
   /** Undefined for an ordinary transaction. */
-  readonly #sight: ClientSight | undefined;
+  #sight: ClientSight | undefined;
   #isAsOfNow = false;
   /** Whether it has read or written something that an undecided transaction writes, without seeing that write. */
   hasMissed = false;
   /** Whether it has seen an undecided write. */
   hasBuiltOn = false;
-  errand: Errand | undefined;
   /** The document that was last read from the base: requests read the one that they write several times. */
   #lastCollection: string | undefined;
   #lastId: string | undefined;
@@ -70,6 +68,7 @@ export class PrivateView implements DocumentWriter {
     logged?: LoggedState,
     sight?: ClientSight,
   ) {
+    super();
     this.#sight = sight;
     this.#logged = logged;
     this.#beside = beside;
@@ -185,28 +184,22 @@ export class PrivateView implements DocumentWriter {
     return this.#sight?.hasUnseen(collection, id, this.#former(collection, id), paths) ?? false;
   }
 
-  atEnd(work: () => Steps<void>): void {
-    this.#ends ??= [];
-    this.#ends.push(work);
+  beginUndo({ undoes, earlier }: Undoing): () => void {
+    if (this.undoes !== undefined || this.documentCount > 0) throw undoNotAlone();
+    [this.undoes, this.#sight] = [undoes, undefined];
+    this.#writer = new DraftWriter(this.origin, this.number, this.time, earlier);
+    return () => this.#drafts.seal();
   }
 
-  /** Does the work that its requests have left. Call it once. */
-  *end(): Steps<void> {
-    for (const work of this.#ends ?? []) yield* work();
-  }
-
-  postpone(errand: Errand): void {
-    this.errand = errand;
-  }
-
-  atCommit(check: () => void): void {
-    this.#checks ??= [];
-    this.#checks.push(check);
+  restore(collection: string, id: string, intents: readonly Intent[]): StoredDocument | undefined {
+    const { draft } = this.#draft(collection, id);
+    for (const intent of intents) draft.redo(intent);
+    return this.stored(collection, id);
   }
 
   /** Runs the checks that its requests have left, and then `check` on each change. */
   *judged(check: CommitCheck | undefined): Steps<void> {
-    if (this.#checks) yield* each(this.#checks, (left) => left());
+    yield* this.checks() ?? [];
     if (check) yield* each(this.#drafts.changes(), (change) => check(change, this));
   }
 
@@ -308,6 +301,7 @@ export class PrivateView implements DocumentWriter {
 
   /** The draft of a document that is about to be written. */
   #draft(collection: string, id: string): Draft {
+    this.#drafts.checkOpen(collection);
     this.#indexes.markStale(collection, id);
     const existing = this.#drafts.get(collection, id);
     this.#undos?.push(this.#savepoint(collection, id));

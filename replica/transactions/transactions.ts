@@ -294,6 +294,8 @@ export class Transactions {
       conditions,
       earlier,
       observed,
+      undoes: view.undoes,
+      asAdmin: subject === undefined ? undefined : view.asAdmin,
     };
     const bytes = yield* this.#paced(view, encodeDelta(delta));
     if (bytes.length > limits.transactionBytes)
@@ -346,7 +348,7 @@ export class Transactions {
     const committed = (token = state.token): Committed => {
       this.committed += 1;
       const counted = staged && idempotent.countedFor(staged);
-      if (!counted) return { token, again, write, replay: undefined };
+      if (!counted) return { token, again, write, replay: undefined, made: staged?.delta };
       again?.close();
       return this.#replay(counted);
     };
@@ -358,7 +360,7 @@ export class Transactions {
   #replay(counted: KeyedTransaction): Committed {
     const { token, durableViews } = this.#options.state;
     const replay = { results: counted.results, view: durableViews.open(token) };
-    return { token, again: undefined, write: nameOf(counted), replay };
+    return { token, again: undefined, write: nameOf(counted), replay, made: { ...counted, idempotency: counted } };
   }
 
   async #evict(answered: Promise<unknown>, evictions: readonly Eviction[], hasWritten: boolean): Promise<undefined> {

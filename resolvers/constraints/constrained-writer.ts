@@ -6,6 +6,7 @@ import { memoized } from '../../common/memoized.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { memberAt } from '../../definitions/required.ts';
 import { haveUniqueKeys } from '../../definitions/unique-keys.ts';
+import { valueAt } from '../../replica/crdt/document.ts';
 import type { UpdateOperation } from '../../replica/crdt/writes.ts';
 import type { DocumentWriter, Requests } from '../../replica/transaction.ts';
 import type { Path } from '../../replica/values/keypath.ts';
@@ -58,6 +59,19 @@ const constrainedWriter = (writer: DocumentWriter, constraints: Constraints): Do
     return writer.remove(collection, id, options);
   },
 
+  restore(collection, id, intents) {
+    if (constraints.keysOf(collection) === undefined) return writer.restore(collection, id, intents);
+    const [before, after] = [writer.stored(collection, id), writer.restore(collection, id, intents)];
+    if (before && !after) constraints.removed(before);
+    return after && constraints.wrote(before, after, (path) => (valueAt(after.state, path) ?? null) !== null);
+  },
+
+  beginUndo(undoing) {
+    constraints.explain = undoing.explain;
+    return writer.beginUndo(undoing);
+  },
+
+  noteAdmin: () => writer.noteAdmin(),
   time: writer.time,
   isEarlier: writer.isEarlier,
   isRemoved: (collection, id) => writer.isRemoved(collection, id),

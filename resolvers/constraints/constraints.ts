@@ -5,11 +5,12 @@
  *      writes could merge into values that neither has claimed.
  */
 
+import { NotUniqueError } from '../../common/errors.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { type UniqueKey, uniqueKeysOf } from '../../definitions/unique-keys.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
-import type { DocumentWriter } from '../../replica/transaction.ts';
+import type { DocumentWriter, Undoing } from '../../replica/transaction.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import { equalValues } from '../../replica/values/value.ts';
 import { checkFree, claim, type Holding, release } from './claims.ts';
@@ -39,6 +40,7 @@ export class Constraints {
   readonly #indexes: RunIndexes;
   /** Undefined in a site without links. */
   readonly #linked: LinkedKeys | undefined;
+  explain: Undoing['explain'] | undefined;
 
   constructor(writer: DocumentWriter, definitions: Pick<Definitions, 'get'>, linking: Linking | undefined) {
     this.#indexes = new RunIndexes(writer);
@@ -114,7 +116,11 @@ export class Constraints {
     this.#indexes.endNumbering();
     const freed: Holding[] = [];
     const all = [...this.#written.values()].flatMap((byId) => [...byId.values()]);
-    yield* each(all, (written) => this.#settleOne(written, freed), checkedAtOnce);
+    try {
+      yield* each(all, (written) => this.#settleOne(written, freed), checkedAtOnce);
+    } catch (error) {
+      throw error instanceof NotUniqueError && this.explain ? this.explain(error) : error;
+    }
     yield* each(freed, (holding) => release(this.#writer, holding), checkedAtOnce);
     this.#linked?.end();
   }

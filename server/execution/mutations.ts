@@ -6,6 +6,7 @@ import { tokenFor } from '../../access/token-tags.ts';
 import { IdempotencyExpiredError, IdempotencyMismatchError, StoreUnavailableError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import type { StagingObserver } from '../../replica/environment/write-observer.ts';
+import { eventIdOf } from '../../replica/event-id.ts';
 import type { Committed, IdempotencyKey, Replay } from '../../replica/replica.ts';
 import type { EarlierWrite, Transaction } from '../../replica/transaction.ts';
 import { commitCheck } from '../../resolvers/typed/commit-check.ts';
@@ -131,15 +132,16 @@ export class Mutations {
   }
 
   #answer(
-    { token, write, again, replay }: Committed,
+    { token, write, again, replay, made }: Committed,
     first: Result,
     operation: Operation,
     request: OperationRequest,
     warnings: Warnings | undefined,
   ): Result | Promise<Result> {
-    const { rightsOf, replica } = this.#options;
+    const { rightsOf, replica, definitions } = this.#options;
     const shown = tokenFor(rightsOf(request.principal), token, replica.siteFormat);
-    const causality: Causality = write === undefined ? { token: shown } : { token: shown, write };
+    let causality: Causality = write === undefined ? { token: shown } : { token: shown, write };
+    if (definitions.history && write && made) causality = { token: shown, write, transaction: eventIdOf(made) };
     if (replay !== undefined) return this.#replay(replay, causality, operation, request);
     return again === undefined
       ? wrote(causality, first, warnings)

@@ -118,8 +118,16 @@ export class Runner {
       heap: this.#options.heap,
       ofPlugins: request.ofPlugins,
       warnings: warns ? new Warnings(shown, definitions) : undefined,
-      asAdmin: () =>
-        this.contextOf({ ...request, principal: { ...principal, isAdmin: true } }, reader, transaction, device),
+      asAdmin: () => {
+        const raised = this.contextOf(
+          { ...request, principal: { ...principal, isAdmin: true } },
+          reader,
+          transaction,
+          device,
+        );
+        if (raised.transaction && (definitions.history || raised.replica.isSpoke)) raised.transaction.isRaised = true;
+        return raised;
+      },
     };
   }
 

@@ -1,5 +1,6 @@
 /** How jobs read and write, and the tools that their own code gets. */
 import { createHash } from 'node:crypto';
+import { authorOfJob } from '../../access/author.ts';
 import { anonymous, type Principal } from '../../access/principal.ts';
 import { handled } from '../../common/handled.ts';
 import { invariant } from '../../common/invariant.ts';
@@ -35,7 +36,7 @@ const hashOf = (parts: readonly unknown[], digits: number): string =>
 export const actorOf = (name: string, role?: string): Actor => ({
   name,
   principal: role === undefined ? admin : { ...anonymous, subject: name, roles: [role], claims: { sub: name } },
-  author: hashOf(['job', name], 16),
+  author: authorOfJob(name),
 });
 
 /** No client's key has this form (server/operation/idempotency.ts). */

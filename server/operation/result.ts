@@ -12,6 +12,8 @@ export interface Causality {
   readonly token: string;
   /** The name of the transaction that wrote, `origin:number`. Live events name it when they first show it. */
   readonly write?: string | undefined;
+  /** Its id for `undo`, in a site that keeps history. */
+  readonly transaction?: string;
 }
 
 export type ResultExtensions = {

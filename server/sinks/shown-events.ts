@@ -18,6 +18,7 @@ export interface ShownChange extends Pick<EventChange, 'collection' | 'id' | 'ki
   readonly before?: object | null;
   readonly after: object | null;
   readonly valuesLeftOut?: true;
+  readonly erased?: true;
 }
 
 export interface ShownEvent {
@@ -25,6 +26,7 @@ export interface ShownEvent {
   readonly time: string;
   readonly subject: string | null;
   readonly changes: readonly ShownChange[];
+  readonly undoes?: string;
   readonly gap?: number;
 }
 
@@ -48,7 +50,7 @@ export function* shownEvent(event: SinkEvent, { sink, definitions, reader }: Sig
     return seen === undefined ? [] : [shownChange({ ...stored, ...seen }, definition, sink.before)];
   };
   const changes = (yield* mapped(event.changes, show, changesAtOnce)).flat();
-  return { id, time, subject: event.subject ?? null, changes };
+  return { id, time, subject: event.subject ?? null, changes, ...(event.undoes && { undoes: event.undoes }) };
 }
 
 /** Undefined if nothing is left of the event. @throws whatever the sink's filter throws */
@@ -56,7 +58,7 @@ export function filteredEvent(event: ShownEvent, { filter }: SinkDefinition): Sh
   if (event.gap !== undefined) return event;
   const keeps = (change: ShownChange) => {
     // A filter cannot judge a change without its values.
-    const verdict = filter === undefined || change.valuesLeftOut === true || filter(change);
+    const verdict = filter === undefined || change.valuesLeftOut === true || change.erased === true || filter(change);
     if (!(verdict instanceof Promise)) return Boolean(verdict);
     verdict.catch(() => undefined);
     throw new Error('the filter of a sink must not be async');
@@ -77,6 +79,7 @@ function shownChange(change: EventChange, definition: CollectionDefinition, hasB
     ...(hasBefore && { before: own(change.before) }),
     after: own(change.after),
     ...(change.valuesLeftOut && { valuesLeftOut: true }),
+    ...(change.isErased && { erased: true }),
   };
 }
 

@@ -1,6 +1,6 @@
 /** S35. The hub applies `onRemove` to the documents that a spoke did not have when it removed what they refer to. */
 import { detach, referenceAt } from '../../access/dependents.ts';
-import { OutcomeUnknownError, StoreUnavailableError } from '../../common/errors.ts';
+import { OutcomeUnknownError, StoreUnavailableError, UndoUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
@@ -14,7 +14,10 @@ import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { type Cascade, cascadeId, cascadeIn, cascadesCollection } from '../../replica/sites/cascades.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
+import { undoneRemovalsCollection } from '../../replica/undo/lineage.ts';
 import type { Path } from '../../replica/values/keypath.ts';
+import { cascadesJob, cascadesOf } from '../../resolvers/undo/cascades.ts';
+import { undo } from '../../resolvers/undo/undo.ts';
 import { actorOf, type JobAccess } from '../jobs/tools.ts';
 import { wait } from '../jobs/waiting.ts';
 
@@ -26,7 +29,7 @@ export interface CascadesOptions {
   readonly logger: Logger;
 }
 
-const actor = actorOf('onRemove');
+const actor = actorOf(cascadesJob);
 
 /** The work of the lease `cascades`. @throws {StoreUnavailableError} @throws {OutcomeUnknownError} */
 export async function completeCascades(options: CascadesOptions, signal: AbortSignal): Promise<void> {
@@ -38,6 +41,7 @@ export async function completeCascades(options: CascadesOptions, signal: AbortSi
       refused.clear();
       rested = 0;
     }
+    if (definitions.history) await undoCascades(options, refused, signal);
     const open = openCascades(replica, refused);
     rest = open.length > 0 ? 0 : lookMilliseconds;
     for (const cascade of open) {
@@ -54,6 +58,35 @@ export async function completeCascades(options: CascadesOptions, signal: AbortSi
       }
     }
   }
+}
+
+/** H32. Follows the undo of a spoke's removal, at whichever site that was made. */
+async function undoCascades(
+  { replica, access, logger }: CascadesOptions,
+  refused: Set<string>,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const undone of undoneRemovals(replica).filter((id) => !refused.has(id))) {
+    for (const transaction of await access.read(actor, (context) => context.turns.run(cascadesOf(undone, context)))) {
+      if (signal.aborted) return;
+      try {
+        await access.write(actor, undefined, (context) => undo(undefined, { transaction }, context));
+      } catch (err) {
+        if (err instanceof StoreUnavailableError || err instanceof OutcomeUnknownError) throw err;
+        // An erasure may have left nothing to undo.
+        if (err instanceof UndoUnavailableError) continue;
+        refused.add(undone);
+        logger.error({ err, transaction }, "the undo of the hub's onRemove was refused, and is tried again");
+      }
+    }
+    const dropNote = (writer: DocumentWriter) => (writer.remove(undoneRemovalsCollection, undone) ? [undone] : []);
+    if (!refused.has(undone)) await access.write(actor, undefined, (_, transaction) => transaction.request(dropNote));
+  }
+}
+
+function undoneRemovals(replica: CascadesOptions['replica']): readonly string[] {
+  using view = replica.read();
+  return Array.from(view.all(undoneRemovalsCollection), ({ id }) => id);
 }
 
 function openCascades(replica: CascadesOptions['replica'], refused: ReadonlySet<string>): readonly Cascade[] {

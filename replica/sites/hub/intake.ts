@@ -22,6 +22,7 @@ import { withoutLateWrites } from './erased.ts';
 import { IntakeDrafts } from './intake-drafts.ts';
 import { refusal } from './refusals.ts';
 import type { Scope } from './scope.ts';
+import { SpokeUndos } from './spoke-undos.ts';
 import { WriteRights } from './write-rights.ts';
 
 export interface Intake {
@@ -54,14 +55,15 @@ export function* judged(intake: Intake, push: Message<'push'>): Steps<readonly D
 
 /** Keeps only what a spoke may say. */
 function cleaned(delta: Delta, { spoke, now }: Intake): Delta {
-  const { origin, number, operations, idempotency, author, subject, observed } = delta;
+  const { origin, number, operations, idempotency, author, subject, observed, undoes, asAdmin } = delta;
   if (!isOrigin(origin) || spokeOf(origin) !== spoke || delta.refresh || operations.length === 0)
     throw new MalformedBytesError(`the spoke ${spoke} sent what is no write of its own`);
   // S20
   const time = millisecondsOf(delta.time) > now + limits.clockDriftMilliseconds ? timeAt(now) : delta.time;
   const earlier = delta.earlier && { ...delta.earlier, time: Math.min(delta.earlier.time, time) };
   const context = contextAfter(delta.context.numberBefore);
-  return { origin, number, context, time, operations, idempotency, author, subject, earlier, observed };
+  const signed = { author, subject, undoes, asAdmin };
+  return { origin, number, context, time, operations, idempotency, earlier, observed, ...signed };
 }
 
 /** Serves the writes of one message. */
@@ -70,6 +72,7 @@ class Judge {
   readonly #records: ReadonlyMap<string, PushedRecord>;
   readonly #drafts: IntakeDrafts;
   readonly #rights: WriteRights;
+  readonly #undos: SpokeUndos;
   /** S8. By idempotency key, those of the requests that count. */
   readonly #fingerprints = new Map<string, string>();
 
@@ -78,6 +81,7 @@ class Judge {
     this.#intake = intake;
     this.#records = new Map(records.map((record) => [record.id, record]));
     this.#drafts = new IntakeDrafts(prefix);
+    this.#undos = new SpokeUndos(prefix, this.#drafts);
     const logs = [...prefix.closedLogs, prefix.head].map(({ log }) => log);
     this.#rights = new WriteRights(spoke, scope, this.#drafts, logs, intake.collections);
   }
@@ -97,13 +101,13 @@ class Judge {
     if (delta.operations.length > limits.transactionDocuments) return yield* refused('it writes to too many documents');
     const files = yield* attachments.additionsTo(delta, this.#records);
     if (typeof files === 'string') return yield* refused(files);
-    const taken = yield* this.#withEdits(delta);
+    const taken = yield* this.#withEdits(yield* this.#undos.narrowed(delta, writer));
     const written = yield* this.#merged(taken, writer);
     if (typeof written === 'string') return yield* refused(written);
     if (isVoid) return extended(taken, files);
     if (idempotency) this.#fingerprints.set(idempotency.key, idempotency.fingerprint);
     for (const document of written) this.#drafts.keep(document, document);
-    return extended(taken, [...files, ...(yield* this.#notesOf(written, writer))]);
+    return extended(taken, [...files, ...(yield* this.#notesOf(written, writer, delta.undoes))]);
   }
 
   /** @see WriteRights.asEdit */
@@ -146,10 +150,19 @@ class Judge {
   }
 
   /** S33, S35 */
-  *#notesOf(written: readonly Written[], writer: Writer): Steps<readonly DocumentOperations[]> {
+  *#notesOf(
+    written: readonly Written[],
+    writer: Writer,
+    undoes: string | undefined,
+  ): Steps<readonly DocumentOperations[]> {
     const { collections, now } = this.#intake;
     if (collections === undefined) return [];
     const departures = yield* departuresOf(collections, this.#drafts, written, (document) => document, now);
+    if (undoes !== undefined) {
+      // H27. An undo starts no cascade.
+      const mayHaveCascaded = written.some(({ collection }) => collections.withDependents.has(collection));
+      return [...this.#drafted(departures, writer), ...this.#undos.notesOf(undoes, mayHaveCascaded)];
+    }
     const cascades = written
       .filter(({ collection, former }) => collections.withDependents.has(collection) && documentExists(former))
       .filter(({ operations }) => operations.some(({ kind, path }) => kind === 'remove' && path.length === 0))

@@ -1,0 +1,69 @@
+/** H31. Holds the undo of a spoke to what the hub knows and the spoke did not. Serves the writes of one message. */
+import type { Delta, DocumentName, DocumentOperations } from '../../crdt/delta.ts';
+import { documentExists } from '../../crdt/document.ts';
+import type { Writer } from '../../crdt/version.ts';
+import type { Steps } from '../../environment/turns.ts';
+import { eventIdOf } from '../../event-id.ts';
+import { StoredVersions } from '../../events/stored-versions.ts';
+import type { Prefix } from '../../state/prefix/prefix.ts';
+import { Lineages, lastUndo, undoneRemovalsCollection } from '../../undo/lineage.ts';
+import { assigning } from '../records.ts';
+import { keyOf } from '../unsettled.ts';
+import type { IntakeDrafts } from './intake-drafts.ts';
+
+export class SpokeUndos {
+  readonly #lineages: Lineages;
+  readonly #drafts: IntakeDrafts;
+  /** By root and document: whether the message's last member of the lineage is an inverse. */
+  readonly #taken = new Map<string, boolean>();
+
+  constructor(prefix: Prefix, drafts: IntakeDrafts) {
+    this.#lineages = new Lineages(new StoredVersions({ prefix }));
+    this.#drafts = drafts;
+  }
+
+  /** Leaves out what would count twice, and the removal of a document that others have edited. */
+  *narrowed(delta: Delta, writer: Writer): Steps<Delta> {
+    const { undoes } = delta;
+    if (undoes === undefined) return delta;
+    const hasHistory = this.#lineages.versions.status() !== undefined;
+    const descent = hasHistory && (yield* this.#lineages.descentOf({ transaction: eventIdOf(delta), undoes }));
+    const operations: DocumentOperations[] = [];
+    for (const touched of delta.operations) {
+      yield;
+      const isRemoval = touched.operations.every(({ kind, path }) => kind === 'remove' && path.length === 0);
+      if (isRemoval && documentExists(this.#drafts.transitionBy(touched, writer).state)) continue;
+      if (descent) {
+        const key = `${descent.root} ${keyOf(touched)}`;
+        const isInverse = this.#taken.get(key) ?? (yield* this.#isUndone(descent.root, touched));
+        if (isInverse === descent.isInverse && !mayRepeat(touched)) continue;
+        this.#taken.set(key, descent.isInverse);
+      }
+      operations.push(touched);
+    }
+    return { ...delta, operations };
+  }
+
+  /** H25, H32. @param mayHaveCascaded whether the undo writes a document that may have dependents */
+  notesOf(undoes: string, mayHaveCascaded: boolean): readonly DocumentOperations[] {
+    if (this.#lineages.versions.status() === undefined) return [];
+    const names = [lastUndo, ...(mayHaveCascaded ? [{ collection: undoneRemovalsCollection, id: undoes }] : [])];
+    return names.map((name) => ({ ...name, operations: assigning([['undoes', undoes]]) }));
+  }
+
+  /** Undefined if the history of the document lacks the lineage. */
+  *#isUndone(root: string, document: DocumentName): Steps<boolean | undefined> {
+    for (const version of this.#lineages.versions.ofDocument(document)) {
+      const descent = yield* this.#lineages.descentOf(version);
+      if (descent.root === root) return descent.isInverse;
+      yield;
+    }
+    return undefined;
+  }
+}
+
+/** A second undo may restore registers that the first had to skip, and equal registers merge into one value. */
+const mayRepeat = ({ operations }: DocumentOperations): boolean =>
+  operations.every(
+    (one) => one.path.length > 0 && ('floors' in one ? one.floors.length === 0 : one.kind === 'makeMap'),
+  );

@@ -1,0 +1,176 @@
+/**
+ * Decides what an undo writes to one document.
+ * H20. A node gets its former content only if nobody has written it since.
+ * H22. The history tells of logged writes. Staged and journaled writes show as a difference from the logged document.
+ */
+import type { Intent } from '../crdt/delta.ts';
+import { listedConflicts } from '../crdt/document.ts';
+import { isLive, nodeAt, sameNode } from '../crdt/node.ts';
+import { shownValue } from '../crdt/shown.ts';
+import { isRemnant, mayHaveConflicts } from '../crdt/unsettled.ts';
+import type { Steps } from '../environment/turns.ts';
+import type { StoredDocument } from '../query/stored-document.ts';
+import { isWithin, type Path } from '../values/keypath.ts';
+import { equalValues } from '../values/value.ts';
+import type { DocumentVersion } from '../versions.ts';
+import { LaterWrites } from './later-writes.ts';
+import type { Lineages } from './lineage.ts';
+import { countedBetween, type MaybeNode, mapPresence, replacement, typeOf, withdrawal } from './restoration.ts';
+
+export type SkipReason =
+  | 'WRITTEN_SINCE'
+  | 'REMOVED_SINCE'
+  | 'REFERRED_TO'
+  | 'TARGET_MISSING'
+  | 'EXPIRED'
+  | 'REQUIRED'
+  | 'CONFLICT';
+
+export interface Change {
+  readonly path: Path;
+  readonly wanted: MaybeNode;
+  /** Set if the change takes back increments. */
+  readonly by?: number | undefined;
+  readonly intents: readonly Intent[];
+}
+
+const valueIn = (node: MaybeNode) => node && shownValue(node);
+/** A remnant is between a missing document and a whole document. */
+const rankOf = (document: StoredDocument | undefined): number => (document ? (isRemnant(document.state) ? 1 : 2) : 0);
+
+export class DocumentUndo {
+  readonly version: DocumentVersion;
+  readonly before: StoredDocument | undefined;
+  readonly after: StoredDocument | undefined;
+  readonly present: StoredDocument | undefined;
+  /** What the undo does to the document: `created` brings it back. */
+  readonly kind: DocumentVersion['kind'];
+  changes: Change[] = [];
+  skipped: { readonly path: Path; readonly reason: SkipReason }[] = [];
+  #later: LaterWrites | undefined;
+  /** Whether only the later versions can tell what was written since. */
+  #isInDoubt = false;
+
+  constructor(version: DocumentVersion, present: StoredDocument | undefined) {
+    this.version = version;
+    this.before = version.before();
+    this.after = version.after();
+    this.present = present;
+    const rise = rankOf(this.before) - rankOf(this.after);
+    this.kind = rise > 0 ? 'created' : rise < 0 ? 'removed' : 'updated';
+  }
+
+  /** @param isAlone whether the transaction is the only member of its lineage */
+  *plan(lineages: Lineages, isAlone: boolean): Steps<void> {
+    // The entries of a document mostly show what was written since, and a busy document has many versions.
+    if (isAlone && this.kind === 'updated') {
+      this.#decide();
+      if (!this.#isInDoubt) return;
+    }
+    this.#later = yield* LaterWrites.since(this.version, lineages);
+    this.#decide();
+  }
+
+  /** Gives up the changes that concern a keypath. */
+  skip(path: Path, reason: SkipReason): void {
+    const concerns = (change: Change) => isWithin(change.path, path) || isWithin(path, change.path);
+    const first = this.changes.find(concerns);
+    if (first === undefined) return;
+    this.skipped.push({ path: path.slice(0, first.path.length), reason });
+    this.changes = this.changes.filter((change) => !concerns(change));
+  }
+
+  #decide(): void {
+    [this.changes, this.skipped] = [[], []];
+    const [before, after, present] = [this.before?.state.root, this.after?.state.root, this.present?.state.root];
+    if ((this.kind !== 'updated' || present === undefined) && this.#later?.isUndone([])) return;
+    if (this.kind === 'updated') {
+      if (present) this.#revertMembers([], before, after, present);
+      else this.#leave([], 'REMOVED_SINCE');
+    } else if (this.kind === 'created') {
+      if (this.#later?.isRemoved || rankOf(this.present) === 2) this.#leave([]);
+      else this.#fill([], before, after, present);
+    } else if (present) {
+      if (this.#later?.isWritten([]) || !sameNode(present, this.#later?.logged)) this.#leave([]);
+      else this.#replace([], present, before);
+    }
+    this.#noteLostConflicts();
+  }
+
+  #revertMembers(path: Path, before: MaybeNode, after: MaybeNode, present: MaybeNode): void {
+    for (const key of new Set([...(before?.map?.keys() ?? []), ...(after?.map?.keys() ?? [])]))
+      this.#revert([...path, key], before?.map?.get(key), after?.map?.get(key), present?.map?.get(key));
+  }
+
+  #revert(path: Path, before: MaybeNode, after: MaybeNode, present: MaybeNode): void {
+    if (sameNode(before, after) || !(isLive(before) || isLive(after))) return;
+    const isMap = typeOf(after) === 'MAP' && typeOf(present) === 'MAP';
+    if (isMap && typeOf(before) === 'MAP' && before?.registers.length === after?.registers.length) {
+      this.#revertMembers(path, before, after, present);
+      return;
+    }
+    if (this.#later?.isUndone(path)) return;
+    const counted = countedBetween(before, after);
+    const by = counted ? -counted : undefined;
+    // The opposite of a fraction may miss the former value by a rounding error.
+    const isExact = Number.isInteger(by) && typeOf(before) === 'COUNTER' && Number.isInteger(valueIn(before));
+    if (!isExact && this.#isIntact(path, after, present)) this.#replace(path, present, before, by);
+    else if (by !== undefined && this.#stillCounts(path, after, present))
+      this.changes.push({ path, wanted: undefined, by, intents: [{ kind: 'increment', path, by }] });
+    // Others have added to a map that the transaction made, such as a set.
+    else if (isMap && (valueIn(before) ?? null) === null) this.#revertMembers(path, undefined, after, present);
+    else this.#leave(path);
+  }
+
+  #isIntact(path: Path, after: MaybeNode, present: MaybeNode): boolean {
+    if (!equalValues(valueIn(after), valueIn(present))) return false;
+    if (this.#later) return !this.#later.isWritten(path) && sameNode(present, nodeAt(this.#later.logged, path));
+    this.#isInDoubt ||= !isLive(after) || !sameNode(after, present);
+    return true;
+  }
+
+  /** H23. A reset has taken the increments away already. */
+  #stillCounts(path: Path, after: MaybeNode, present: MaybeNode): boolean {
+    const known = this.#later ? nodeAt(this.#later.logged, path) : after;
+    const counts = typeOf(known) === 'COUNTER' && countedBetween(known, present) !== undefined;
+    this.#isInDoubt ||= !counts;
+    return counts && !this.#later?.isReplaced(path);
+  }
+
+  /** H26. Brings a removed document back around the writes that were concurrent with its removal. */
+  #fill(path: Path, before: MaybeNode, after: MaybeNode, present: MaybeNode): void {
+    const type = typeOf(before);
+    if (type === undefined) return;
+    if (!isLive(present)) this.#replace(path, present, before);
+    else if (type === 'MAP' && typeOf(present) === 'MAP') {
+      if (before?.map?.hasPresence) this.changes.push({ path, wanted: undefined, intents: [mapPresence(path)] });
+      for (const [key, child] of before?.map ?? [])
+        this.#fill([...path, key], child, after?.map?.get(key), present?.map?.get(key));
+    } else if (type === 'COUNTER' && typeOf(present) === 'COUNTER' && present?.counter?.bases.length === 0) {
+      const base = Number(valueIn(before)) - (typeOf(after) === 'COUNTER' ? Number(valueIn(after)) : 0);
+      this.changes.push({
+        path,
+        wanted: undefined,
+        by: base,
+        intents: [{ kind: 'makeCounter', path, base, isDefault: false }],
+      });
+    } else if (!equalValues(valueIn(before), valueIn(present))) this.#leave(path);
+  }
+
+  #replace(path: Path, present: MaybeNode, wanted: MaybeNode, by?: number): void {
+    const withdrawn = withdrawal(path, present, wanted);
+    if (withdrawn) this.changes.push({ path, wanted: undefined, intents: [withdrawn] });
+    else this.changes.push({ path, wanted, by, intents: replacement(path, present, wanted) });
+  }
+
+  #leave(path: Path, reason: SkipReason = 'WRITTEN_SINCE'): void {
+    this.skipped.push({ path, reason });
+  }
+
+  /** One transaction cannot write siblings, so only the value that was shown comes back. */
+  #noteLostConflicts(): void {
+    if (this.before === undefined || !mayHaveConflicts(this.before.state)) return;
+    for (const { path } of listedConflicts(this.before.state))
+      if (this.changes.some((change) => change.wanted && isWithin(path, change.path))) this.#leave(path, 'CONFLICT');
+  }
+}

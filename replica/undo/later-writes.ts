@@ -1,0 +1,91 @@
+/** What the log has written to a document since one of its versions, by keypath. */
+import type { DocumentNode } from '../crdt/document-node.ts';
+import { nodeAt } from '../crdt/node.ts';
+import type { Write } from '../crdt/written-paths.ts';
+import type { Steps } from '../environment/turns.ts';
+import type { Path } from '../values/keypath.ts';
+import type { DocumentVersion } from '../versions.ts';
+import { type Descent, type Lineages, rootsInEffect } from './lineage.ts';
+import { countedBetween } from './restoration.ts';
+
+interface LaterWrite extends Descent, Write {
+  readonly number: number;
+}
+
+const creation: readonly Write[] = [{ kind: 'assign', path: [] }];
+const versionsAtOnce = 32;
+
+export class LaterWrites {
+  readonly #own: Descent;
+  /** By keypath: the writes that replace its whole node, and all writes at it or below. */
+  readonly #replacing = new Map<string, LaterWrite[]>();
+  readonly #within = new Map<string, LaterWrite[]>();
+  #inEffect: ReadonlySet<string> = new Set();
+  /** The document as the log has it. */
+  logged: DocumentNode | undefined;
+
+  private constructor(own: Descent) {
+    this.#own = own;
+  }
+
+  static *since(version: DocumentVersion, lineages: Lineages): Steps<LaterWrites> {
+    const writes = new LaterWrites(yield* lineages.descentOf(version));
+    const members: Descent[] = [];
+    let last = version;
+    for (last of lineages.versions.laterThan(version)) {
+      const descent = yield* lineages.descentOf(last);
+      for (const { kind, path } of writesOf(last)) writes.#add({ kind, path, number: last.number, ...descent });
+      if (members.push(descent) % versionsAtOnce === 0) yield;
+    }
+    writes.#inEffect = rootsInEffect(members.filter(({ root }) => root !== writes.#own.root));
+    writes.logged = last.after()?.state.root;
+    return writes;
+  }
+
+  /** Whether an undo has taken the version back at this keypath, and is still in effect. */
+  isUndone(path: Path): boolean {
+    return this.#at(path).findLast(({ root }) => root === this.#own.root)?.isInverse === !this.#own.isInverse;
+  }
+
+  isWritten(path: Path): boolean {
+    return this.#at(path).some(({ root }) => this.#inEffect.has(root));
+  }
+
+  /** Whether a node was set or removed as a whole. Only an undo that reached this keypath cancels that. */
+  isReplaced(path: Path): boolean {
+    const others = this.#at(path).filter(({ root }) => root !== this.#own.root);
+    const roots = rootsInEffect(others);
+    const replaces = (write: Write) => isReplacing(write) && write.path.length <= path.length;
+    return others.some((write) => roots.has(write.root) && replaces(write));
+  }
+
+  /** Whether the document was removed. */
+  get isRemoved(): boolean {
+    return (this.#replacing.get('[]') ?? []).some(({ kind, root }) => kind === 'remove' && this.#inEffect.has(root));
+  }
+
+  #at(path: Path): readonly LaterWrite[] {
+    const above = path.flatMap((_, depth) => this.#replacing.get(keyOf(path, depth)) ?? []);
+    return [...above, ...(this.#within.get(keyOf(path)) ?? [])].sort((a, b) => a.number - b.number);
+  }
+
+  #add(write: LaterWrite): void {
+    const append = (lists: Map<string, LaterWrite[]>, key: string) =>
+      lists.get(key)?.push(write) ?? lists.set(key, [write]);
+    if (isReplacing(write)) append(this.#replacing, keyOf(write.path));
+    for (let depth = 0; depth <= write.path.length; depth++) append(this.#within, keyOf(write.path, depth));
+  }
+}
+
+const keyOf = (path: Path, depth = path.length): string => JSON.stringify(path.slice(0, depth));
+const isReplacing = ({ kind }: Write): boolean => kind === 'assign' || kind === 'remove';
+
+/** A refresh calls each change of a counter an assignment (S30). */
+function writesOf(version: DocumentVersion): readonly Write[] {
+  if (version.kind === 'created') return creation;
+  if (version.kind === 'removed') return [{ kind: 'remove', path: [] }];
+  if (!version.isFromHub) return version.writes;
+  const [before, after] = [version.before()?.state.root, version.after()?.state.root];
+  const isCount = (path: Path) => countedBetween(nodeAt(before, path), nodeAt(after, path)) !== undefined;
+  return version.writes.map(({ kind, path }) => ({ kind: isCount(path) ? 'increment' : kind, path }));
+}

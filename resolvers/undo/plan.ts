@@ -1,0 +1,201 @@
+/** Decides what an undo writes: for each document, and then as far as definitions and references allow. */
+import { referenceAt } from '../../access/dependents.ts';
+import type { Definitions } from '../../definitions/definitions.ts';
+import { expiringPaths, expiryAt } from '../../definitions/expiry.ts';
+import { refersTo } from '../../definitions/reference-paths.ts';
+import { fieldLost } from '../../definitions/required.ts';
+import { serverFieldAt } from '../../definitions/server-fields.ts';
+import { millisecondsOf } from '../../replica/crdt/clock.ts';
+import { stampsInNode, valueAt } from '../../replica/crdt/document.ts';
+import type { DocumentNode } from '../../replica/crdt/document-node.ts';
+import { each, type Steps } from '../../replica/environment/turns.ts';
+import { matching } from '../../replica/query/plans/matching.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import { anyTombstoneOf, statesOf } from '../../replica/tombstones.ts';
+import type { DocumentWriter } from '../../replica/transaction.ts';
+import { DocumentUndo, type SkipReason } from '../../replica/undo/document-undo.ts';
+import { Lineages } from '../../replica/undo/lineage.ts';
+import { overlaps, type Path } from '../../replica/values/keypath.ts';
+import type { DocumentVersion, Versions } from '../../replica/versions.ts';
+import { keyOf, type Link, linksIn, parentsFirst, referencesOf } from './links.ts';
+
+/** Documents in one step: a millisecond or two. */
+export const undoneAtOnce = 32;
+
+export class PlannedUndo extends DocumentUndo {
+  /** The links that the whole undo would add, and take away. */
+  gained: readonly Link[] = [];
+  lost: readonly Link[] = [];
+  /** The links by which `onRemove` ties this document to another that comes back, or that goes. */
+  readonly causes = new Map<Link, PlannedUndo>();
+  /** The links without which the document comes back. */
+  readonly cleared = new Set<Link>();
+  /** What follows if the document is skipped. */
+  readonly ifSkipped: (() => void)[] = [];
+
+  writes(path: Path = []): boolean {
+    return this.changes.some((change) => overlaps(change.path, path));
+  }
+}
+
+export class UndoPlan {
+  readonly #writer: DocumentWriter;
+  readonly #definitions: Definitions;
+  readonly #versions: Versions;
+  readonly #byKey = new Map<string, PlannedUndo>();
+  /** The documents that stay as they are. */
+  readonly #left = new Set<PlannedUndo>();
+
+  constructor(writer: DocumentWriter, definitions: Definitions, versions: Versions) {
+    this.#writer = writer;
+    this.#definitions = definitions;
+    this.#versions = versions;
+  }
+
+  /**
+   * @param collection only its documents, and their dependents
+   * @returns the documents, each after those to which it refers
+   */
+  *of(first: DocumentVersion, collection: string | undefined): Steps<readonly PlannedUndo[]> {
+    const lineages = new Lineages(this.#versions);
+    const [undone = first.undoes] = this.#versions.undosOf(first.transaction);
+    for (const version of this.#versions.ofTransaction(first.transaction) ?? []) {
+      const undo = new PlannedUndo(version, this.#writer.stored(version.collection, version.id));
+      yield* undo.plan(lineages, undone === undefined);
+      this.#holdToDefinition(undo);
+      if (this.#byKey.set(keyOf(version), undo).size % undoneAtOnce === 0) yield;
+    }
+    yield* each(this.#byKey.values(), (undo) => this.#link(undo), undoneAtOnce);
+    const chosen = this.#chosen(collection);
+    yield* each(chosen, (undo) => this.#needTargets(undo, first.number), undoneAtOnce);
+    const removals = chosen.filter((undo) => undo.kind === 'removed' && undo.writes());
+    yield* this.#keepReferred(removals);
+    yield* this.#keepTextEdits(removals);
+    for (const undo of this.#left) yield* each(undo.ifSkipped, (follow) => follow(), undoneAtOnce);
+    return chosen;
+  }
+
+  #holdToDefinition(undo: PlannedUndo): void {
+    const { before, present, version } = undo;
+    const definition = this.#definitions.get(version.collection);
+    if (definition === undefined || before === undefined) return;
+    // The stamp of a later write is nothing to report.
+    undo.skipped = undo.skipped.filter(({ path }) => serverFieldAt(definition, path)?.on !== 'write');
+    for (const path of expiringPaths(definition))
+      if (expiryAt(before, path) <= millisecondsOf(this.#writer.time)) undo.skip(path, 'EXPIRED');
+    for (const path of undo.kind === 'updated' ? (definition.required ?? []) : [])
+      if (fieldLost([path], present, before)) undo.skip(path, 'REQUIRED');
+  }
+
+  #link(undo: PlannedUndo): void {
+    undo.gained = linksIn(this.#definitions, undo.before, undo.after);
+    undo.lost = linksIn(this.#definitions, undo.after, undo.before);
+    const onRemove = undo.kind === 'updated' ? 'clear' : 'removeDependents';
+    for (const kind of ['created', 'removed'])
+      for (const link of kind === 'created' ? undo.gained : undo.lost) {
+        const target = this.#byKey.get(keyOf(link));
+        if (target?.kind === kind && link.reference.onRemove === onRemove) undo.causes.set(link, target);
+      }
+  }
+
+  #chosen(collection: string | undefined): readonly PlannedUndo[] {
+    const targetsOf = ({ gained, lost }: PlannedUndo) =>
+      [...gained, ...lost].flatMap((link) => this.#byKey.get(keyOf(link)) ?? []);
+    const causesOf = ({ causes }: PlannedUndo) => [...causes.values()];
+    const chosen = new Set<PlannedUndo>();
+    // In a cycle of references, `onRemove` decides the order.
+    for (const undo of parentsFirst(parentsFirst([...this.#byKey.values()], targetsOf), causesOf)) {
+      const isNamed = collection === undefined || undo.version.collection === collection;
+      if (isNamed || causesOf(undo).some((cause) => chosen.has(cause))) chosen.add(undo);
+      else undo.changes = [];
+      if (!undo.writes()) this.#left.add(undo);
+    }
+    return [...chosen];
+  }
+
+  #skip(undo: PlannedUndo, path: Path, reason: SkipReason): void {
+    undo.skip(undo.kind === 'updated' ? path : [], reason);
+    if (!undo.writes()) this.#left.add(undo);
+  }
+
+  /** H27. What comes back obeys the `onRemove` of targets that stay away. @param since the transaction's first version */
+  #needTargets(undo: PlannedUndo, since: number): void {
+    for (const link of undo.gained) {
+      const { onRemove, mustExist } = link.reference;
+      if (!onRemove && !mustExist) continue;
+      const giveUp = () => {
+        if (undo.kind !== 'created' || onRemove !== 'clear') return this.#skip(undo, link.path, 'TARGET_MISSING');
+        if (undo.writes()) undo.skipped.push({ path: link.path, reason: 'TARGET_MISSING' });
+        undo.cleared.add(link);
+      };
+      const target = this.#byKey.get(keyOf(link));
+      if (target?.kind === 'created' && target.writes()) target.ifSkipped.push(giveUp);
+      // Another document may have the id by now.
+      else if ((target?.kind === 'created' && target.skipped.length > 0) || this.#isGone(link, since)) giveUp();
+    }
+    // A removal that is made again takes no dependents from a document that stays.
+    for (const [link, cause] of undo.version.undoes ? undo.causes : [])
+      if (cause.kind === 'removed' && cause.present)
+        cause.ifSkipped.push(() => this.#skip(undo, link.path, 'WRITTEN_SINCE'));
+  }
+
+  /** A reference that led nowhere before the transaction comes back as it was. */
+  #isGone(target: Link, since: number): boolean {
+    if (this.#writer.stored(target.collection, target.id)) return false;
+    const [newest] = this.#versions.ofDocument(target);
+    return newest ? newest.number >= since : anyTombstoneOf(statesOf(this.#writer), target) !== undefined;
+  }
+
+  /** H27. An undo runs no cascade, so a document stays if a reference to it was written since. */
+  *#keepReferred(removals: readonly PlannedUndo[]): Steps<void> {
+    for (const definition of this.#definitions.collections)
+      for (const reference of referencesOf(definition)) {
+        const ids = removals.flatMap(({ version }) => (version.collection === reference.to ? version.id : []));
+        // A reference with `onRemove` has an index. For any other, one scan serves all ids.
+        const filters =
+          reference.onRemove || ids.length <= 1 ? ids.map((id) => refersTo(reference.queried, id)) : [undefined];
+        const met = new Set<string>();
+        const look = (referrer: StoredDocument) => {
+          for (const link of met.has(referrer.id) ? [] : linksIn(this.#definitions, referrer))
+            if (link.reference === reference) this.#keepTarget(referrer, link);
+          if (filters.length > 1) met.add(referrer.id);
+        };
+        for (const filter of filters)
+          for (const documents of matching(this.#writer, definition.name, filter)) {
+            documents.forEach(look);
+            yield;
+          }
+      }
+  }
+
+  #keepTarget(referrer: StoredDocument, link: Link): void {
+    const [target, own] = [this.#byKey.get(keyOf(link)), this.#byKey.get(keyOf(referrer))];
+    if (target?.kind !== 'removed' || !isSince(referenceAt(referrer, link.reference.queried, link.id), target)) return;
+    const keep = () => this.#skip(target, [], 'REFERRED_TO');
+    if (own?.writes(link.path)) own.ifSkipped.push(keep);
+    else keep();
+  }
+
+  /** H28. The later updates of a Yjs text build on the earlier updates, and would not show without them. */
+  *#keepTextEdits(removals: readonly PlannedUndo[]): Steps<void> {
+    const isContinued = new Map<string, boolean>();
+    for (const undo of removals) {
+      const [text, update] = ['text', 'update'].map((key) => undo.present && valueAt(undo.present.state, [key]));
+      if (typeof text !== 'string' || typeof update !== 'string') continue;
+      const { collection } = undo.version;
+      const key = keyOf({ collection, id: text });
+      const isLater = (other: StoredDocument) => !this.#byKey.has(keyOf(other)) && isSince(other.state.root, undo);
+      for (const others of isContinued.has(key) ? [] : matching(this.#writer, collection, refersTo(['text'], text))) {
+        isContinued.set(key, isContinued.get(key) || others.some(isLater));
+        yield;
+      }
+      if (isContinued.get(key)) this.#skip(undo, [], 'REFERRED_TO');
+    }
+  }
+}
+
+/** Whether a node has an entry that may be of the undone transaction, or later. */
+function isSince(node: DocumentNode, { after }: PlannedUndo): boolean {
+  const made = after?.state.lastStamp;
+  return stampsInNode(node).some(({ log, position }) => !made || log !== made.log || position >= made.position);
+}

@@ -1,0 +1,150 @@
+/** One run of an undo: it finds the transaction, and plans, judges and makes the writes. docs/internals/undo.md */
+import { authorOf } from '../../access/author.ts';
+import type { Touched } from '../../access/guarded-writer.ts';
+import { MigratedWrites } from '../../access/migrated-writes.ts';
+import { markAsUsed, unusedCollection } from '../../access/unused.ts';
+import { NotUniqueError, UndoUnavailableError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import { clearing } from '../../definitions/sets.ts';
+import { namedAttachments } from '../../replica/crdt/attachments.ts';
+import { each, type Steps } from '../../replica/environment/turns.ts';
+import type { DocumentWriter } from '../../replica/transaction.ts';
+import { lastUndo, undoneRemovalsCollection } from '../../replica/undo/lineage.ts';
+import { earlierOf } from '../../replica/undo/restored-stamps.ts';
+import { overlaps } from '../../replica/values/keypath.ts';
+import type { DocumentVersion, Versions } from '../../replica/versions.ts';
+import type { Context } from '../context.ts';
+import { mayHaveCascaded } from './cascades.ts';
+import { type PlannedUndo, UndoPlan, undoneAtOnce } from './plan.ts';
+import { UndoRules, undoRefused } from './rules.ts';
+
+export interface UndoArguments {
+  readonly transaction: string;
+  readonly collection?: string | null | undefined;
+  /** At most so many documents are written. */
+  readonly first?: number | null | undefined;
+}
+
+/** H30. Has only what the principal sees. */
+export interface Undone {
+  readonly written: readonly PlannedUndo[];
+  readonly skipped: readonly (PlannedUndo['skipped'][number] & Pick<PlannedUndo, 'version'>)[];
+}
+
+/** @throws {UndoUnavailableError} */
+export function keptVersions({ definitions, replica }: Context): Versions {
+  const versions = replica.unguardedVersions;
+  if (definitions.history && versions.status()) return versions;
+  throw new UndoUnavailableError(
+    'this site keeps no history: set the site option history, such as { days: 30 }, for later writes',
+  );
+}
+
+/** @throws {UndoUnavailableError} @throws {ForbiddenError} @throws {BadUserInputError} */
+export function* takeBack(
+  writer: DocumentWriter,
+  asked: UndoArguments,
+  context: Context,
+  touched?: Touched,
+): Steps<Undone> {
+  const { definitions, replica } = context;
+  const [{ transaction: undoes }, versions] = [asked, keptVersions(context)];
+  const first = firstVersion(versions, undoes, context);
+  // H25. The history lacks an undecided undo. After this read, the commit waits for it, and runs again (C10).
+  writer.get(lastUndo.collection, lastUndo.id);
+  writer.require(lastUndo.collection, lastUndo.id);
+  const planned = yield* new UndoPlan(writer, definitions, versions).of(first, asked.collection ?? undefined);
+  const rules = replica.rights.isUnlimited ? undefined : new UndoRules(writer, replica.rights, context);
+  const shown = new Set<PlannedUndo>();
+  const admit = (undo: PlannedUndo) => {
+    rules?.admit(undo);
+    if (!rules || rules.shows(undo.present)) shown.add(undo);
+  };
+  yield* each(planned, admit, undoneAtOnce);
+
+  const ofKind = (kind: PlannedUndo['kind']) => planned.filter((undo) => undo.kind === kind && undo.writes());
+  const all = [...ofKind('created'), ...ofKind('updated'), ...ofKind('removed').reverse()];
+  const written = all.slice(0, asked.first ?? undefined);
+  const earlier = yield* earlierOf(
+    written.flatMap(({ changes }) => changes),
+    writer.time,
+  );
+  const end = writer.beginUndo({ undoes, earlier, explain: (error) => explained(error, writer, rules) });
+  const write = (undo: PlannedUndo) => {
+    const { collection, id } = undo.version;
+    touched?.add(collection, id);
+    if (needsCondition(undo, written.length)) writer.require(collection, id);
+    if (rules) rules.judge(undo, () => restore(writer, undo, context));
+    else restore(writer, undo, context);
+  };
+  yield* each(written, write, undoneAtOnce);
+  if (rules) yield* each(written, (undo) => rules.confirm(undo), undoneAtOnce);
+  end();
+  const note = (collection: string, id: string) => writer.upsert(collection, id, { undoes }, 'MERGE', () => false);
+  if (written.length > 0) note(lastUndo.collection, lastUndo.id);
+  const back = new Set(written.flatMap(({ kind, version }) => (kind === 'created' ? version.collection : [])));
+  if ([...back].some((collection) => mayHaveCascaded(collection, context))) note(undoneRemovalsCollection, undoes);
+
+  const skipped: Undone['skipped'][number][] = [];
+  const report = (undo: PlannedUndo) => {
+    const { version } = undo;
+    const document = rules && (writer.stored(version.collection, version.id) ?? undo.after ?? undo.before);
+    if (undo.kind !== 'removed' && rules?.shows(document)) shown.add(undo);
+    for (const { path, reason } of undo.skipped) {
+      if (!rules) skipped.push({ version, path, reason });
+      // The referring document may be hidden.
+      else if (rules.shows(document, path))
+        skipped.push({ version, path, reason: reason === 'REFERRED_TO' ? 'WRITTEN_SINCE' : reason });
+    }
+  };
+  yield* each(planned, report, undoneAtOnce);
+  return { written: written.filter((undo) => shown.has(undo)), skipped };
+}
+
+/** H30. To a user, the transaction of somebody else is unknown. */
+function firstVersion(versions: Versions, transaction: string, { principal, replica }: Context): DocumentVersion {
+  const [found, { isUnlimited }] = [versions.ofTransaction(transaction), replica.rights];
+  const [first] = found ?? [];
+  if (isUnlimited && found && !first)
+    throw new UndoUnavailableError('the documents of this transaction were erased, and never come back');
+  if (first === undefined || !(isUnlimited || (first.author !== undefined && first.author === authorOf(principal)))) {
+    const since = new Date(versions.status()?.completeSince ?? 0).toISOString();
+    throw new UndoUnavailableError(
+      `the history has no such transaction${isUnlimited ? ` since ${since}` : ' of yours'}: it is too old, unknown, or not in this replica's log yet. Take its id from history, or from extensions.causality.transaction`,
+    );
+  }
+  if (first.isFromHub)
+    throw new UndoUnavailableError('this change came from the hub: find its transaction there, and undo it there');
+  if (first.asAdmin && !isUnlimited) throw undoRefused();
+  return first;
+}
+
+/** H25. Increments merge with anything. A large undo would never count while others write to any of its documents. */
+const needsCondition = ({ kind, changes }: PlannedUndo, documents: number): boolean =>
+  kind !== 'updated' || (documents <= limits.undo.requiredDocuments && changes.every(({ by }) => by === undefined));
+
+function restore(writer: DocumentWriter, undo: PlannedUndo, { definitions }: Context): void {
+  const { collection, id } = undo.version;
+  const restored = writer.restore(
+    collection,
+    id,
+    undo.changes.flatMap(({ intents }) => intents),
+  );
+  if (restored === undefined) return;
+  let document = restored;
+  for (const link of undo.cleared)
+    if (!undo.skipped.some(({ path, reason }) => reason === 'WRITTEN_SINCE' && overlaps(path, link.path)))
+      document = writer.update(collection, id, clearing(document, link.reference.queried, link.id), () => false);
+  if (writer.count(unusedCollection) > 0)
+    for (const attachment of namedAttachments(restored.state, undo.present?.state)) markAsUsed(writer, attachment);
+  const definition = definitions.get(collection);
+  if (definition?.migrate) new MigratedWrites(writer, false, () => {}).migrate(definition, id);
+}
+
+function explained(error: NotUniqueError, writer: DocumentWriter, rules: UndoRules | undefined): Error {
+  const { collection, id, fields } = error.details;
+  const document = writer.stored(collection, id);
+  if (rules && !rules.showsKey(document, fields)) return undoRefused();
+  const remedy = `it took that from ${JSON.stringify(id)} meanwhile, so nothing was undone. Change or remove it, and undo again`;
+  return new NotUniqueError(collection, id, fields, remedy);
+}
