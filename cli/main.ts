@@ -18,6 +18,7 @@ const commands: Readonly<Record<string, readonly [summary: string, load: () => P
   infer: ['propose a definition for a file, or for stored documents', () => import('./commands/infer.ts')],
   export: ['write collections to files', () => import('./commands/export.ts')],
   update: ['update or remove any number of documents', () => import('./commands/update.ts')],
+  undo: ['take back a transaction, or all since a time', () => import('./commands/undo.ts')],
   migrate: ['bring stored documents up to date with migrate', () => import('./commands/migrate.ts')],
   erase: ['remove a document and its dependents for good', () => import('./commands/erase.ts')],
   sinks: ['show and steer the delivery of events', () => import('./commands/sinks.ts')],

@@ -58,11 +58,6 @@ export class GuardedReplica {
     return this.#replica.versions;
   }
 
-  /** For an undo, which asks the rules itself. */
-  get unguardedVersions(): Replica['versions'] {
-    return this.#replica.versions;
-  }
-
   get isWhole(): boolean {
     return this.#replica.isWhole;
   }

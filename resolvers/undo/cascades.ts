@@ -19,7 +19,7 @@ export const mayHaveCascaded = (collection: string, { definitions, replica }: Co
 export function* cascadesOf(transaction: string, context: Context): Steps<readonly string[]> {
   const { definitions, replica } = context;
   if (definitions.spokes === undefined) return [];
-  const [versions, author] = [replica.unguardedVersions, authorOfJob(cascadesJob)];
+  const [versions, author] = [replica.versions, authorOfJob(cascadesJob)];
   const [removed, parents, searched] = [new Set<string>(), new Set<string>(), new Set<string>()];
   let since = 0;
   const note = (version: DocumentVersion) => {

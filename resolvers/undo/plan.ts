@@ -67,7 +67,7 @@ export class UndoPlan {
     }
     yield* each(this.#byKey.values(), (undo) => this.#link(undo), undoneAtOnce);
     const chosen = this.#chosen(collection);
-    yield* each(chosen, (undo) => this.#needTargets(undo, first.number), undoneAtOnce);
+    yield* each(chosen, (undo) => this.#needTargets(undo), undoneAtOnce);
     const removals = chosen.filter((undo) => undo.kind === 'removed' && undo.writes());
     yield* this.#keepReferred(removals);
     yield* this.#keepTextEdits(removals);
@@ -118,8 +118,8 @@ export class UndoPlan {
     if (!undo.writes()) this.#left.add(undo);
   }
 
-  /** H27. What comes back obeys the `onRemove` of targets that stay away. @param since the transaction's first version */
-  #needTargets(undo: PlannedUndo, since: number): void {
+  /** H27. What comes back obeys the `onRemove` of targets that stay away. */
+  #needTargets(undo: PlannedUndo): void {
     for (const link of undo.gained) {
       const { onRemove, mustExist } = link.reference;
       if (!onRemove && !mustExist) continue;
@@ -131,7 +131,7 @@ export class UndoPlan {
       const target = this.#byKey.get(keyOf(link));
       if (target?.kind === 'created' && target.writes()) target.ifSkipped.push(giveUp);
       // Another document may have the id by now.
-      else if ((target?.kind === 'created' && target.skipped.length > 0) || this.#isGone(link, since)) giveUp();
+      else if ((target?.kind === 'created' && target.skipped.length > 0) || this.#isGone(link, undo.version)) giveUp();
     }
     // A removal that is made again takes no dependents from a document that stays.
     for (const [link, cause] of undo.version.undoes ? undo.causes : [])
@@ -140,10 +140,12 @@ export class UndoPlan {
   }
 
   /** A reference that led nowhere before the transaction comes back as it was. */
-  #isGone(target: Link, since: number): boolean {
+  #isGone(target: Link, { firstNumber, time }: DocumentVersion): boolean {
+    const erased = anyTombstoneOf(statesOf(this.#writer), target);
+    if (erased && millisecondsOf(erased.time) >= time) return true;
     if (this.#writer.stored(target.collection, target.id)) return false;
     const [newest] = this.#versions.ofDocument(target);
-    return newest ? newest.number >= since : anyTombstoneOf(statesOf(this.#writer), target) !== undefined;
+    return newest ? newest.number >= firstNumber : erased !== undefined;
   }
 
   /** H27. An undo runs no cascade, so a document stays if a reference to it was written since. */

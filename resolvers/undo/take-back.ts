@@ -33,7 +33,7 @@ export interface Undone {
 
 /** @throws {UndoUnavailableError} */
 export function keptVersions({ definitions, replica }: Context): Versions {
-  const versions = replica.unguardedVersions;
+  const versions = replica.versions;
   if (definitions.history && versions.status()) return versions;
   throw new UndoUnavailableError(
     'this site keeps no history: set the site option history, such as { days: 30 }, for later writes',

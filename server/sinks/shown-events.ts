@@ -35,18 +35,23 @@ export interface Sight {
   readonly definitions: Definitions;
   /** The present version, in which rules follow references. */
   readonly reader: GuardedReader;
+  /** No rule can judge an erased document. The sink's own receiver may have a copy; a user must not learn its id. */
+  readonly learnsAllErasures: boolean;
 }
 
 const changesAtOnce = 32;
 
 /** The event may have no changes left. */
-export function* shownEvent(event: SinkEvent, { sink, definitions, reader }: Sight): Steps<ShownEvent> {
+export function* shownEvent(
+  event: SinkEvent,
+  { sink, definitions, reader, learnsAllErasures }: Sight,
+): Steps<ShownEvent> {
   const [id, time] = [event.id, new Date(event.time).toISOString()];
   if (event.kind === 'gap') return { id, time, subject: null, changes: [], gap: event.missed };
   const show = (stored: EventChange): readonly ShownChange[] => {
     const definition = definitions.get(stored.collection);
     if (definition === undefined || !sink.collections.includes(stored.collection)) return [];
-    const seen = reader.seenChange(stored, event.time);
+    const seen = stored.isErased && learnsAllErasures ? stored : reader.seenChange(stored, event.time);
     return seen === undefined ? [] : [shownChange({ ...stored, ...seen }, definition, sink.before)];
   };
   const changes = (yield* mapped(event.changes, show, changesAtOnce)).flat();

@@ -63,7 +63,8 @@ export class Sink {
   *show(events: readonly SinkEvent[], rights = this.#rights): Steps<readonly ShownEvent[]> {
     const { replica, definitions } = this.#options;
     using view = replica.read();
-    const sight = { sink: this.definition, definitions, reader: new GuardedReader(view, rights, undefined) };
+    const reader = new GuardedReader(view, rights, undefined);
+    const sight = { sink: this.definition, definitions, reader, learnsAllErasures: rights === this.#rights };
     const shown: ShownEvent[] = [];
     for (const event of events) {
       const isOwn = event.kind === 'changes' && this.#causeOf(event)?.sink === this.definition.name;

@@ -22,6 +22,7 @@ const runElsewhere: ReadonlySet<string> = new Set([
   'accounts',
   'hub',
   'spoke',
+  'undo',
   'test',
 ]);
 

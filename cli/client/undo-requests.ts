@@ -1,0 +1,74 @@
+/** The requests of `tideline undo`. Each may be sent again, as an undo counts once. */
+import { z } from 'zod';
+import { limits } from '../../common/limits.ts';
+import { RefusedError, type Server } from './server.ts';
+
+const [text, number] = [z.string(), z.number()];
+const document = z.record(text, z.unknown()).nullable();
+const counts = z.array(z.object({ collection: text, created: number, updated: number, removed: number }));
+const reportType = z.object({
+  restored: number,
+  skipped: z.array(z.object({ collection: text, id: text, path: text.nullable(), reason: text })),
+  skippedCount: number,
+  counts,
+  samples: z.array(z.object({ collection: text, id: text, before: document, after: document })),
+  cascades: z.array(text),
+});
+const pageType = z.object({
+  nodes: z.array(z.object({ transaction: text, time: text, subject: text.nullable(), isUndone: z.boolean(), counts })),
+  next: text.nullable(),
+  completeSince: text,
+  hasRefreshes: z.boolean(),
+});
+
+export type Counts = z.infer<typeof counts>;
+/** `isWhole` is false if another part follows. */
+export type Report = z.infer<typeof reportType> & { readonly isWhole: boolean };
+
+export interface Search {
+  readonly since: string;
+  readonly until?: string;
+  readonly subject?: string;
+  readonly collection?: string;
+}
+
+const undoing = `mutation ($transaction: ID!, $collection: String, $first: Int) {
+  report: undoDocuments(transaction: $transaction, collection: $collection, first: $first) {
+    restored skipped { collection id path reason } skippedCount cascades
+    counts { collection created updated removed } samples { collection id before after }
+  }
+}`;
+
+const listing = `query ($since: DateTime!, $subject: String, $collection: String, $after: String) {
+  page: undoableTransactions(since: $since, subject: $subject, collection: $collection, after: $after) {
+    nodes { transaction time subject isUndone counts { collection created updated removed } }
+    next completeSince hasRefreshes
+  }
+}`;
+
+/** A removal is small, but its documents may be too large for one transaction. */
+export async function* undoInParts(server: Server, asked: object, dryRun: boolean): AsyncGenerator<Report, undefined> {
+  let first: number | undefined;
+  for (let isWhole = false; !isWhole; ) {
+    try {
+      const report = reportType.parse((await server.ask(undoing, { ...asked, first }, { dryRun })).report);
+      isWhole = report.restored !== first;
+      yield { ...report, isWhole };
+    } catch (error) {
+      if (!(error instanceof RefusedError) || error.code !== 'PAYLOAD_TOO_LARGE' || first === 1) throw error;
+      first = Math.ceil((first ?? limits.transactionDocuments) / 4);
+    }
+  }
+}
+
+/** Newest first. */
+export async function transactionsOf(server: Server, { since, until, subject, collection }: Search) {
+  const pages: z.infer<typeof pageType>[] = [];
+  for (let after: string | null | undefined; after !== null; after = pages.at(-1)?.next)
+    pages.push(pageType.parse((await server.ask(listing, { since, subject, collection, after })).page));
+  return {
+    nodes: pages.flatMap(({ nodes }) => nodes).filter(({ time }) => until === undefined || time <= until),
+    completeSince: pages.at(-1)?.completeSince ?? since,
+    hasRefreshes: pages.some(({ hasRefreshes }) => hasRefreshes),
+  };
+}

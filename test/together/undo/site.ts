@@ -1,0 +1,78 @@
+/** The sites of that app, and people who make mistakes there. */
+import { fileURLToPath } from 'node:url';
+import { expect, onTestFinished } from 'vitest';
+import { adminSecret, jwtSecret } from '../../server/identity/tokens.ts';
+import { admin, user } from '../../server/sinks/site.ts';
+import { openHub, type Site, type SiteOptions } from '../../servers/sites.ts';
+import type { Environment } from '../../servers/tideline.ts';
+import { type Causality, personAt, upsert } from '../earlier/site.ts';
+
+const COLLECTIONS = fileURLToPath(new URL('./collections.ts', import.meta.url));
+
+export const system = {
+  processorTime: () => 0,
+  linkLimits: { firstRetryMilliseconds: 10, longestRetryMilliseconds: 50 },
+  timing: { retryMilliseconds: [20, 50], heartbeatMilliseconds: 100 },
+} as const;
+
+export const undoOf = (transaction: string) =>
+  `undo(transaction: "${transaction}") { restored skipped { id path reason } }`;
+export const update = (collection: string, id: string, operations: string) =>
+  `update(collection: "${collection}", id: "${id}", operations: [${operations}]) { __typename }`;
+
+export function clientAt(url: string, headers: Environment) {
+  const person = personAt(url, headers);
+  return {
+    ...person,
+    /** @returns its transaction */
+    async did(fields: string, causality?: Causality): Promise<string> {
+      const { errors, extensions } = await person.send(fields, causality);
+      expect(errors).toBeUndefined();
+      return extensions.causality.transaction;
+    },
+    /** @returns the code of its error, or the number restored and each skip in words */
+    async undo(transaction: string, causality?: Causality): Promise<string | readonly unknown[]> {
+      const { data, outcome } = await person.send(undoOf(transaction), causality);
+      return data
+        ? [
+            data.undo.restored,
+            ...data.undo.skipped.map((skip: object) => Object.values(skip).filter(Boolean).join(' ')),
+          ]
+        : outcome;
+    },
+    async all(...collections: readonly string[]) {
+      const fields = collections.map(
+        (name) => `${name}: documents(collection: "${name}", first: 100) { totalCount nodes { value } }`,
+      );
+      const { data, errors } = await person.post('graphql', { query: `{ ${fields} }` });
+      expect(errors).toBeUndefined();
+      return data;
+    },
+  };
+}
+
+/** The site ends with the test. */
+export async function withPeople<One extends Site>(site: One) {
+  onTestFinished(async () => await site[Symbol.asyncDispose]());
+  const as = async (name: string) => clientAt(site.url, await user(name));
+  return { ...site, ann: await as('ann'), bob: await as('bob'), admin: clientAt(site.url, admin) };
+}
+
+export async function openEmpty(options: SiteOptions = {}) {
+  const environment = { COLLECTIONS, ADMIN_SECRET: adminSecret, JWT_SECRET: jwtSecret, ...options.environment };
+  return withPeople(await openHub({ system, ...options, environment }));
+}
+
+export const task = (id: string, fields = '') =>
+  `${id}: upsertTask(task: { _id: "${id}", team: "red", title: "first", ${fields} }) { __typename }`;
+
+/** Ann and Bob are in one team, and Bob has created the task `t`. */
+export async function openApp(options?: SiteOptions) {
+  const site = await openEmpty(options);
+  const seats = ['ann', 'bob'].map(
+    (name) => `${name}: ${upsert('seats', `_id: "${name}", team: "red", user: "${name}", profile: "${name}"`)}`,
+  );
+  await site.admin.write(`${upsert('teams', '_id: "red"')} ${seats}`);
+  const basedOn = await site.bob.write(task('t', 'text: "first", labels: ["a", "b"], code: "c", secret: "s"'));
+  return { ...site, basedOn };
+}

@@ -1,0 +1,199 @@
+/** Undos at two replicas on Redis, at a hub and its spoke, and by the command as the guide shows it. */
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { command } from '../../../cli/commands/undo.ts';
+import { runCommand, startCommand } from '../../cli/start-script.ts';
+import { blocksOf } from '../../guide/pages.ts';
+import { adminSecret } from '../../server/identity/tokens.ts';
+import { startProxy } from '../../servers/proxy.ts';
+import { startRedisWithLog } from '../../servers/redis-with-log.ts';
+import { person } from '../../uploads/people.ts';
+import { edit, remove, upsert } from '../earlier/site.ts';
+import { openApp, openEmpty, system, undoOf, withPeople } from './site.ts';
+
+let redis: Awaited<ReturnType<typeof startRedisWithLog>>;
+beforeAll(async () => {
+  redis = await startRedisWithLog();
+  vi.stubEnv('ADMIN_SECRET', adminSecret);
+});
+afterAll(async () => {
+  vi.unstubAllEnvs();
+  await redis[Symbol.asyncDispose]();
+});
+
+const urlOf = ({ port }: { readonly port: number }) => `redis://127.0.0.1:${port}`;
+const guide = (language: string) =>
+  blocksOf('docs/guide/undo.md')
+    .filter((block) => block.language === language)
+    .map(({ text }) => text.trim());
+const [finding = [], undoing = [], undoingSince = []] = guide('sh').map((line) => line.split(' ').slice(3));
+
+const sale = (id: string, fields = '') =>
+  `upsertOrder(order: { _id: "${id}", store: "7", cents: 110, ${fields} }) { __typename } ${upsert('lines', `order: "${id}", item: "tea"`)}`;
+const tip = (id: string, by: number) => `updateOrder(id: "${id}", increment: { tip: ${by} }) { __typename }`;
+const billing = (id: string) =>
+  `${upsert('invoices', `_id: "i", order: "${id}"`)} l: ${upsert('letters', '_id: "l", invoice: "i"')}`;
+
+async function openLinked() {
+  const hub = await openEmpty({ redisUrl: urlOf(redis) });
+  const spoke = await withPeople(await hub.openSpoke('store-7', { system }));
+  const shared = ({ admin }: typeof hub | typeof spoke) => admin.all('orders', 'lines');
+  const settled = () => vi.waitFor(async () => expect(await shared(spoke)).toEqual(await shared(hub)), 20_000);
+  return { hub, spoke, settled, everything: () => hub.admin.all('orders', 'lines', 'invoices', 'letters') };
+}
+
+it('H22, H25: counts once at two replicas, and keeps the writes that race with it or wait in a journal', async () => {
+  const proxy = await startProxy(redis);
+  onTestFinished(async () => await proxy[Symbol.asyncDispose]());
+  const a = await openApp({ redisUrl: urlOf(redis) });
+  const b = await openEmpty({ environment: { ...a.environment, REPLICA_ID: 'b', REDIS_URL: urlOf(proxy) } });
+  const mistaken = async () => {
+    const { token, extensions } = await a.ann.send(edit('set: { title: "x", text: "x" }, increment: { votes: 5 }'));
+    await b.ann.read('tasks', 't', token);
+    return extensions.causality.transaction;
+  };
+  await a.bob.did(edit('increment: { votes: 1 }'));
+  for (const [round, { bob }] of [a, b, a, b].entries()) {
+    const mistake = await mistaken();
+    const [token, ...undos] = await Promise.all([
+      bob.write(edit(`set: { title: "${round}" }`)),
+      a.ann.send(undoOf(mistake)),
+      b.ann.send(undoOf(mistake)),
+    ]);
+    for (const undo of undos) await a.ann.read('tasks', 't', undo.token);
+    expect(await a.ann.read('tasks', 't', token)).toMatchObject({ title: `${round}`, text: 'first', votes: 1 });
+  }
+  const mistake = await mistaken();
+  proxy.cut();
+  const token = await b.bob.write(edit('set: { title: "journaled" }'));
+
+  expect([await b.ann.undo(mistake), await a.ann.undo(mistake)]).toEqual(['STORE_UNAVAILABLE', [1]]);
+  proxy.heal();
+  expect(await a.ann.read('tasks', 't', token)).toMatchObject({ title: 'journaled', text: 'first', votes: 1 });
+});
+
+describe('a mistake at a spoke', () => {
+  it('H32: is mended at the hub by the guide, with lines, tip, file and cascades, and a sink counts no sale twice', async () => {
+    const { hub, spoke, settled, everything } = await openLinked();
+    const receipt = await (await person(spoke, 'ann')).uploaded('paid');
+    for (let sold = 0; sold < 10; sold++)
+      await spoke.ann.did(sale(`o${sold}`, sold === 0 ? `receipt: "${receipt}"` : ''));
+    await spoke.ann.did(tip('o1', 50));
+    await settled();
+    await hub.admin.did(billing('o2'));
+    const before = await everything();
+    const mistake = await spoke.bob.did('removeMany(collection: "orders", all: true) { __typename }');
+    await expect.poll(() => hub.admin.read('letters', 'l')).toBeUndefined();
+
+    const { stdout: list } = await runCommand(command, ...finding, '--url', hub.url);
+    const [, found = ''] = /^(\w+) .* bob +lines: 10 removed; orders: 10 removed$/m.exec(list) ?? [];
+    const answering = (answer: string) => {
+      const { child, ended } = startCommand('undo', ...undoing.with(0, found), '--url', hub.url);
+      child.stdin.end(answer);
+      return ended;
+    };
+    expect(await answering('')).toMatchObject({ code: 1, stderr: expect.stringContaining('Nothing was changed') });
+    const { code, stdout } = await answering('y\n');
+
+    expect([code, found, stdout.split('\n')[0]]).toEqual([0, mistake, guide('text')[1]?.split('\n')[0]]);
+    expect(await everything()).toEqual(before);
+    await settled();
+    const file = async () =>
+      (await hub.ann.post('graphql', { query: '{ order(id: "o0") { receipt { base64 } } }' })).data;
+    await expect.poll(file).toEqual({ order: { receipt: { base64: btoa('paid') } } });
+    const feed = await (await fetch(`${hub.url}/events/sales`, { headers: hub.admin.headers })).text();
+    const events = feed
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line));
+    expect(events.filter(({ changes }) => changes[0]?.kind === 'created').map(({ undoes }) => undoes)).toEqual([
+      ...Array(10),
+      mistake,
+    ]);
+  });
+
+  it('H32: is mended there by its author, and the hub follows with its cascades', async () => {
+    const { hub, spoke, settled, everything } = await openLinked();
+    await hub.ann.did(sale('o', `receipt: "${await (await person(hub, 'ann')).uploaded('paid')}"`));
+    await hub.admin.did(billing('o'));
+    await settled();
+    const before = await everything();
+    const transaction = await spoke.bob.did(remove('orders', 'o'));
+    await expect.poll(() => hub.admin.read('letters', 'l')).toBeUndefined();
+
+    const { data } = await spoke.bob.post('graphql', { query: guide('graphql')[0], variables: { transaction } });
+
+    expect(data.undo).toEqual({ restored: 2, skipped: [] });
+    await expect.poll(everything).toEqual(before);
+    const { history } = (
+      await spoke.admin.post('graphql', {
+        query: '{ history(collection: "orders", id: "o") { nodes { transaction } } }',
+      })
+    ).data;
+    expect((await spoke.admin.send(undoOf(history.nodes.at(-1).transaction))).errors[0].message).toContain(
+      'came from the hub',
+    );
+  });
+
+  it("H31: counts once if both sites undo it, and takes none of the hub's later work", async () => {
+    const { hub, spoke, settled } = await openLinked();
+    await spoke.ann.did(sale('o', 'tip: 1'));
+    const [tipped, edited, billed] = [
+      await spoke.ann.did(tip('o', 50)),
+      await spoke.ann.did(sale('p')),
+      await spoke.ann.did(sale('q')),
+    ];
+    await settled();
+    spoke.link.cut();
+
+    await hub.admin.did(`${tip('p', 2)} ${billing('q')}`);
+    expect([await hub.ann.undo(tipped), await spoke.ann.undo(tipped)]).toEqual([[1], [1]]);
+    expect([await spoke.ann.undo(edited), await spoke.ann.undo(billed)]).toEqual([[2], [2]]);
+    await spoke.ann.did(tip('o', 3));
+    spoke.link.heal();
+
+    await settled();
+    expect([await hub.ann.read('orders', 'o'), await hub.ann.read('orders', 'p')]).toMatchObject([
+      { tip: 4 },
+      { cents: 110, tip: 2 },
+    ]);
+    using view = hub.tideline.replica.read();
+    expect([view.count('__cascades'), view.count('invoices')]).toEqual([0, 1]);
+  });
+});
+
+describe('tideline undo', () => {
+  it('H33: takes back what somebody did since a time: one collection, then the rest, then nothing', async () => {
+    const { url, ann, bob, admin } = await openApp();
+    await ann.did(`${sale('o')} ${edit('increment: { votes: 1 }')}`);
+    const before = await admin.all('orders', 'lines');
+    for (const title of ['x', 'y'])
+      await bob.did(`${edit(`set: { title: "${title}" }, increment: { votes: 5 }`)} ${tip('o', 5)}`);
+    await bob.undo(await bob.did(edit('set: { title: "z" }')));
+    await bob.did(remove('orders', 'o'));
+    await ann.did(edit('set: { text: "later" }'));
+    const run = (...more: string[]) => runCommand(command, ...undoingSince, '--url', url, ...more);
+
+    await run('--collection', 'orders');
+    expect([await admin.all('orders', 'lines'), await ann.read()]).toMatchObject([before, { title: 'y' }]);
+    await run();
+
+    expect(await run()).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('Documents restored: 0. Skipped: 1.'),
+    });
+    expect(await admin.all('orders', 'lines')).toEqual(before);
+    expect(await ann.read()).toMatchObject({ title: 'first', text: 'later', votes: 1 });
+  });
+
+  it('brings back in parts what is too large for one transaction', async () => {
+    const { url, admin, tideline } = await openEmpty();
+    const query = 'mutation ($document: JSON!) { upsert(collection: "things", document: $document) { __typename } }';
+    for (let made = 0; made < 42; made++)
+      await admin.post('graphql', { query, variables: { document: { text: `${made}`.padEnd(850_000) } } });
+    const mistake = await admin.did('removeMany(collection: "things", all: true) { __typename }');
+
+    expect(await runCommand(command, mistake, '--yes', '--url', url)).toMatchObject({ code: 0, stderr: '' });
+    using view = tideline.replica.read();
+    expect(view.count('things')).toBe(42);
+  });
+});
