@@ -30,7 +30,7 @@ await using redis = await startRedis({ settings: { appendfsync: 'everysec' } });
 let sites = 0;
 
 async function open(hasHistory: boolean): Promise<Side> {
-  const definitions = hasHistory ? { COLLECTIONS: join(import.meta.dirname, 'collections.ts') } : {};
+  const definitions = hasHistory && { COLLECTIONS: join(import.meta.dirname, 'collections.ts') };
   const site = { REDIS_URL: redis.url, NAMESPACE: `site-${sites++}`, ADMIN_SECRET: adminSecret, ...definitions };
   const side = openSide(compiled, root, folder, site);
   for (const work of [project, filling]) await side.time(work, 0);
