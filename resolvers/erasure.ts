@@ -39,7 +39,7 @@ export function eraseDocument(context: Context, collection: string, id: string, 
   const erased = transactionOf(context).request((writer) =>
     writer.atomically(() => writer.erase(name, subject)) ? [name.id] : [],
   );
-  if (erased.length > 0 && subject !== undefined) endSessionsOf(context.asAdmin(), subject, { isErased: true });
+  if (erased.length > 0 && subject !== undefined) endSessionsOf(context.asAdmin(), subject);
   return erased.length > 0;
 }
 

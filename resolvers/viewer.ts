@@ -4,7 +4,6 @@ import { endedAtSpokeCollection } from '../access/ended-sessions.ts';
 import type { Principal } from '../access/principal.ts';
 import { ForbiddenError } from '../common/errors.ts';
 import { endedSessionsCollection } from '../replica/values/collections.ts';
-import type { ValueObject } from '../replica/values/value.ts';
 import { checkId } from './arguments.ts';
 import type { Context } from './context.ts';
 import { transactionOf } from './write-requests.ts';
@@ -24,12 +23,12 @@ export function endSessions(_: unknown, args: { readonly subject: string }, cont
 }
 
 /** @param context the admin's */
-export function endSessionsOf(context: Context, given: string, notes: ValueObject = {}): void {
+export function endSessionsOf(context: Context, given: string): void {
   const subject = checkId(given, 'subject');
   const collection = context.replica.isSpoke ? endedAtSpokeCollection : endedSessionsCollection;
   // Each upsert renews the document's time, even if the document has no fields.
   transactionOf(context).request((writer) => {
-    writer.upsert(collection, subject, notes, 'MERGE', () => false);
+    writer.upsert(collection, subject, {}, 'MERGE', () => false);
     return [subject];
   });
 }

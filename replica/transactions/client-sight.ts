@@ -75,7 +75,7 @@ export class ClientSight {
   /** X5. Whether the client knew of a transaction. Without a token for the collection, the times decide. */
   hasSeen(collection: string, dot: Dot, time: Time): boolean {
     const token = (this.#write.collections?.includes(collection) ?? true) ? this.#token : undefined;
-    if (token === undefined) return this.#isOlder({ time });
+    if (!token?.position) return this.#isOlder({ time });
     const context = { log: token.log, position: token.position, numberBefore: 0, others: token.journaled };
     return covers(context, nobody, this.#prefix.ancestry, dot);
   }

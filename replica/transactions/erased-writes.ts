@@ -2,12 +2,14 @@
 
 import { limits } from '../../common/limits.ts';
 import { namedAttachments } from '../crdt/attachments.ts';
+import { millisecondsOf } from '../crdt/clock.ts';
 import type { DocumentName, DocumentOperations, Numbers } from '../crdt/delta.ts';
 import { documentExists, valueAt } from '../crdt/document.ts';
 import { nodeAt } from '../crdt/node.ts';
 import { pause } from '../environment/timers.ts';
 import { each, type Steps } from '../environment/turns.ts';
-import { assigning, type StateReader } from '../sites/records.ts';
+import { assigning } from '../sites/records.ts';
+import type { Prefix } from '../state/prefix/prefix.ts';
 import {
   erasedFilesCollection,
   erasuresCollection,
@@ -27,13 +29,13 @@ import type { PrivateView } from './private-view.ts';
 type Written = readonly DocumentOperations[];
 
 export class ErasedWrites {
-  readonly #logged: StateReader;
+  readonly #logged: Prefix;
   readonly #view: PrivateView;
   readonly #ownersOf: OwnersOf;
   /** The documents that have no erased owner. */
   readonly #harmless = new Set<string>();
 
-  constructor(logged: StateReader, view: PrivateView, ownersOf: OwnersOf = () => []) {
+  constructor(logged: Prefix, view: PrivateView, ownersOf: OwnersOf = () => []) {
     this.#logged = logged;
     this.#view = view;
     this.#ownersOf = ownersOf;
@@ -104,13 +106,22 @@ export class ErasedWrites {
   }
 
   #unseen(name: DocumentName, sight: ClientSight): Tombstone | undefined {
-    const tombstone = tombstoneAt(this.#logged, name, sight.earlierAt(this.#view.time).time);
+    const { time } = sight.earlierAt(this.#view.time);
+    const tombstone = tombstoneAt(this.#logged, name, time);
     if (tombstone === undefined) return undefined;
-    // The client saw the first document go with the request, which is older than the tombstone.
+    // A token moves only with the client's rows, which may have lost the document before it got its tombstone.
     const record = this.#logged.state(erasuresCollection, tombstoneId(name));
     const request = nodeAt(record?.root, ['time'])?.registers[0]?.stamp;
-    const hasSeen = sight.hasSeen(name.collection, tombstone.arrival, tombstone.time);
-    return hasSeen || (request && sight.hasSeen(name.collection, request, request.time)) ? undefined : tombstone;
+    const isAfter = millisecondsOf(time) >= millisecondsOf(tombstone.time);
+    const removal = isAfter ? this.#logged.removed.get(name.collection, name.id) : undefined;
+    const dots = [
+      tombstone.arrival,
+      request,
+      removal && { log: this.#logged.head.log, position: removal.position, origin: '-', number: 1 },
+    ];
+    return dots.some((dot) => dot && sight.hasSeen(name.collection, dot, (request ?? tombstone).time))
+      ? undefined
+      : tombstone;
   }
 
   /** Follows the owners of a new document, also through other new documents. */

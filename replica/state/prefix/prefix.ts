@@ -319,14 +319,15 @@ export class Prefix implements Touched {
 
   /** Each write to a removed document counts as its removal, because nothing else has its time. */
   #removedAt(
-    { isVoid, position }: BegunTransaction,
+    { isVoid, position, erases }: BegunTransaction,
     { collection, id }: DocumentKey,
     before: DocumentState | undefined,
     earlier: ChangedRecord | undefined,
   ): Position | undefined {
     if (!isVoid && before !== undefined) return position;
     const former = earlier ? earlier.removedAt : this.documents.removal(collection, id)?.position;
-    return isVoid || former === undefined ? former : position;
+    // X5. A device may know only of the removal.
+    return isVoid || erases || former === undefined ? former : position;
   }
 
   /** M26. @param earlier the keys in the entry before the transaction; takes its key */

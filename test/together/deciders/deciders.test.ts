@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { limits } from '../../../common/limits.ts';
-import { decidesHeader } from '../../../server/sites/hub-settings.ts';
+import { decidesHeader, erasesHeader } from '../../../server/sites/hub-settings.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
 import type { Site, SpokeOptions } from '../../servers/sites.ts';
@@ -256,11 +256,11 @@ it('S46: after a forced hand-over both documents with a value stay, can be edite
 });
 
 it('S23: sites that do not both know deciders link, and each gives numbers by itself', async () => {
-  // The handshake of the release 1d97a457 lacks only this header.
+  // The handshake of the release 1d97a457 lacks only these headers.
   const door = createServer((socket) =>
     socket.once('data', (request) => {
       const onward = connect(Number(new URL(hub.url).port), '127.0.0.1');
-      onward.write(String(request).replace(`${decidesHeader}: 1\r\n`, ''));
+      onward.write(String(request).replace(`${decidesHeader}: 1\r\n`, '').replace(`${erasesHeader}: 1\r\n`, ''));
       pipeline(socket, onward, socket, () => {});
     }),
   );

@@ -1,4 +1,14 @@
-import { attachment, claim, collection, defineCollections, reference, setOf, signedIn, sink, string } from 'tideline';
+import {
+  attachment,
+  claim,
+  collection,
+  defineCollections,
+  reference,
+  setOf,
+  signedIn,
+  sink,
+  string,
+} from '../../../definitions/language.ts';
 
 const open = { access: { read: signedIn, create: signedIn, update: signedIn, remove: signedIn } };
 const owner = { onRemove: 'removeDependents' } as const;

@@ -1,5 +1,10 @@
 /** Erasures at a hub, and what its spokes do. */
-import { expect, it } from 'vitest';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer } from 'node:net';
+import { pipeline } from 'node:stream';
+import { expect, it, onTestFinished } from 'vitest';
+import { erasesHeader } from '../../../server/sites/hub-settings.ts';
+import { startProxy } from '../../servers/proxy.ts';
 import { openHub } from '../../servers/sites.ts';
 import { tracesOf } from '../../servers/traces.ts';
 import { admin, environment, eraseAda, idsAt, put, reaches, run, stored, system } from './site.ts';
@@ -58,4 +63,33 @@ it('X10, X13: names a spoke that is away, drops its late writes, and lets it use
   expect(await tracesOf(['Lovelace', 'Augusta', 'Bernoulli', 'Jacquard'], { folders })).toEqual([]);
   await put(spoke, { users: [{ _id: 'ada', store: '7' }], messages: [{ _id: 'new', author: 'ada' }] });
   await expect.poll(() => [stored(hub, 'users').ada, idsAt(hub, 'messages')]).toEqual([{ store: '7' }, ['new', 'own']]);
+});
+
+it('X10: serves a released spoke, names it, and tells its late writes from a new user', async () => {
+  await using hub = await openHub({ environment, system });
+  await put(hub, { users: [ada] });
+  const door = createServer((socket) =>
+    socket.once('data', (request) => {
+      const onward = connect(Number(new URL(hub.url).port), '127.0.0.1');
+      onward.write(String(request).replace(`${erasesHeader}: 1\r\n`, ''));
+      pipeline(socket, onward, socket, () => {});
+    }),
+  );
+  onTestFinished(() => void door.close());
+  await once(door.listen(0, '127.0.0.1'), 'listening');
+  await using link = await startProxy({ port: (door.address() as AddressInfo).port });
+  await using spoke = await hub.openSpoke('store-7', {
+    system,
+    environment: { HUB_URL: `http://127.0.0.1:${link.port}` },
+  });
+  link.freeze();
+
+  await run(hub, eraseAda);
+  expect((await reaches(hub, 'WAITING')).pending).toMatchObject([{ remedy: expect.stringContaining('upgrade') }]);
+  await put(spoke, { users: [{ _id: 'ada', name: 'Augusta' }] });
+  link.heal();
+  await expect.poll(() => idsAt(spoke, 'users')).toEqual([]);
+  for (const fields of [{ store: '7' }, { name: 'King' }]) await put(spoke, { users: [{ _id: 'ada', ...fields }] });
+
+  await expect.poll(() => stored(hub, 'users')).toEqual({ ada: { store: '7', name: 'King' } });
 });

@@ -1,0 +1,65 @@
+/** Tombstones under journals, healing and loads. */
+import { expect, it } from 'vitest';
+import { nextRound, putRecord } from '../../access/erasure.ts';
+import { tombstoneId, tombstonesCollection } from '../../replica/tombstones.ts';
+import type { DocumentWriter } from '../../replica/transaction.ts';
+import { emptyServer } from './server.ts';
+import { fresh, simulate, upserting } from './site.ts';
+
+const erasing = (collection: string, id: string) => (writer: DocumentWriter) => {
+  nextRound(writer, 'e');
+  putRecord(writer, tombstonesCollection, tombstoneId({ collection, id }), { erasure: 'e', time: writer.time });
+  writer.redo(collection, id, { kind: 'makeMap', path: [], isDefault: false });
+  writer.redo(collection, id, { kind: 'remove', path: [] });
+  return [];
+};
+
+it.each([false, true])(
+  'X3, X6: drops a journaled write, and keeps a new document; Redis is wiped: %s',
+  async (isWiped) => {
+    const { a, b, world, settle } = await simulate({ seed: 1 });
+    await b.waitFor(await a.upsert('users', { _id: 'ada', name: 'Lovelace' }));
+    await b.cutOff();
+    await world.until(a.send(erasing('users', 'ada')));
+    await a.upsert('users', { _id: 'ada', title: 'Countess' });
+    await world.until(b.send(upserting('users', { _id: 'ada', name: 'Byron' }), upserting('users', { _id: 'bob' })));
+
+    if (isWiped) world.rollBack(emptyServer);
+    b.mend();
+    await settle();
+
+    for (const one of [a, b, await fresh(world)])
+      expect([one.read('users', 'ada'), one.read('users', 'bob')]).toEqual([{ title: 'Countess' }, {}]);
+    if (!isWiped) expect([...b.replica.erasures.lateWrites.keys()]).toEqual(['e']);
+  },
+);
+
+it.each([1, 2, 3])('X3: replicas agree that load a snapshot from the midst of erasures, seed %i', async (seed) => {
+  const snapshots = { snapshotMinimumBytes: 1_000, chunkDocuments: 1 };
+  const { a, b, world, settle, pass } = await simulate({ seed, snapshots });
+  // The chunks of one collection come before those of the tombstones, and the other's after them.
+  const names = ['Early', 'late'].flatMap((collection) => ['x', 'y', 'z'].map((id) => [collection, id] as const));
+  const replicas = [a, b];
+  for (let round = 0; round < 40; round += 1) {
+    for (const [index, [collection, _id]] of names.entries()) {
+      const witnessing = (writer: DocumentWriter) => {
+        writer.require(collection, _id);
+        return upserting('Audit', { _id: 'all', [`${round} ${index}`]: writer.stored(collection, _id) !== undefined })(
+          writer,
+        );
+      };
+      const first = (round * seed + index) % 4 === 0 ? erasing(collection, _id) : witnessing;
+      await world.until(Promise.all([a.send(first), b.send(upserting(collection, { _id, [`r${round}`]: index }))]));
+      await pass(10);
+    }
+    if (round % 10 !== 9) continue;
+    replicas.push(await fresh(world));
+    await settle();
+    const [expected, ...others] = replicas.map((one) => [
+      one.read('Audit', 'all'),
+      ...names.map((name) => one.read(...name)),
+    ]);
+    for (const shown of others) expect(shown).toEqual(expected);
+  }
+  expect(world.server.redis.trimmedUpTo).toBeGreaterThan(0);
+});
