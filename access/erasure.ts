@@ -1,8 +1,16 @@
 /** X1. The request for an erasure: it removes one document, and leaves the rest to a job. */
+
+import { DocumentNotFoundError } from '../common/errors.ts';
 import { namedAttachments } from '../replica/crdt/attachments.ts';
 import type { DocumentName } from '../replica/crdt/delta.ts';
 import { valueAt } from '../replica/crdt/document.ts';
-import { erasedFilesCollection, erasuresCollection, tombstoneId } from '../replica/tombstones.ts';
+import {
+  erasedFilesCollection,
+  erasuresCollection,
+  statesOf,
+  tombstoneAt,
+  tombstoneId,
+} from '../replica/tombstones.ts';
 import type { DocumentWriter } from '../replica/transaction.ts';
 import type { ValueObject } from '../replica/values/value.ts';
 
@@ -27,4 +35,10 @@ export function nextRound(writer: DocumentWriter, erasure: string, fields: Value
 
 export function queueFiles(writer: DocumentWriter, erasure: string, attachments: Iterable<string>): void {
   for (const attachment of attachments) putRecord(writer, erasedFilesCollection, attachment, { erasure });
+}
+
+/** X5. Tells a device that its queued write is about an erased document. @throws {DocumentNotFoundError} */
+export function checkNotErased(writer: DocumentWriter, name: DocumentName): void {
+  if (writer.isEarlier && tombstoneAt(statesOf(writer), name, writer.time))
+    throw new DocumentNotFoundError(name.collection, name.id, 'it was erased, so dismiss this write', undefined, true);
 }

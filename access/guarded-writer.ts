@@ -4,15 +4,9 @@
  * A11. The rules judge each run of a request: the one at commit sees what others wrote meanwhile.
  */
 
-import {
-  AttachmentNotFoundError,
-  AttachmentUnavailableError,
-  DocumentNotFoundError,
-  NotUniqueError,
-} from '../common/errors.ts';
+import { DocumentNotFoundError, NotUniqueError } from '../common/errors.ts';
 import { invariant } from '../common/invariant.ts';
 import type { DefinedCollections } from '../definitions/definitions.ts';
-import { owedCollection } from '../replica/attachment-debts.ts';
 import { dividedMapsWritten } from '../replica/crdt/unsettled.ts';
 import type { Time } from '../replica/crdt/version.ts';
 import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
@@ -23,12 +17,11 @@ import type { Token } from '../replica/token.ts';
 import type { CounterPaths, DocumentWriter } from '../replica/transaction.ts';
 import { isSystemCollection } from '../replica/values/collections.ts';
 import type { Path } from '../replica/values/keypath.ts';
-import { attachmentsIn, type Value, type ValueObject } from '../replica/values/value.ts';
+import type { ValueObject } from '../replica/values/value.ts';
 import { checkUploader, uploadId, uploadsCollection } from './attachments.ts';
-import { awaitInCopy } from './awaited-copies.ts';
 import { type Completed, createdDocument, updateCompleted, upsertCompleted } from './completed-writes.ts';
 import { followRemoval, hasUnseenDependents } from './dependents.ts';
-import { requestErasure } from './erasure.ts';
+import { checkNotErased, requestErasure } from './erasure.ts';
 import { GuardedReader } from './guarded-reader.ts';
 import { withLeaves } from './judged-fields.ts';
 import { type MigratedWrite, MigratedWrites } from './migrated-writes.ts';
@@ -38,9 +31,10 @@ import { removeNamed } from './remnants.ts';
 import type { Rights } from './rights.ts';
 import type { ServerValues } from './server-values.ts';
 import { checkFields, checkOperations, isVisible, seen, shownPart } from './sight.ts';
-import { markAsUsed, unusedCollection, unusedMark } from './unused.ts';
+import { unusedCollection, unusedMark } from './unused.ts';
 import type { Referred, Written } from './verdicts.ts';
 import { leavesOf } from './writes.ts';
+import { checkAttachments } from './written-attachments.ts';
 
 /** Learns which documents somebody tries to write to, whether or not the rules allow it. */
 export interface Touched {
@@ -180,7 +174,7 @@ export class GuardedWriter extends GuardedReader {
   ): StoredDocument {
     const { rights } = this;
     this.#touched?.add(collection, id);
-    this.#checkAttachments({ collection, id }, fields);
+    checkAttachments(this, this.#writer, { collection, id }, fields);
     this.#noting(() => checkFields(rights, collection, fields));
     const before = this.#writer.stored(collection, id);
     const isTaken = before
@@ -229,10 +223,11 @@ export class GuardedWriter extends GuardedReader {
     this.#touched?.add(collection, id);
     if (operations.some(setsObject)) {
       const values = operations.flatMap((operation) => (operation.kind === 'set' ? [operation.value] : []));
-      this.#checkAttachments({ collection, id }, values);
+      checkAttachments(this, this.#writer, { collection, id }, values);
     }
     this.#noting(() => checkOperations(this.rights, collection, operations));
     const before = this.#visible(collection, id);
+    if (before === undefined) this.checkNotErased(collection, id);
     if (before === undefined) throw new DocumentNotFoundError(collection, id);
     const written = () => operations.map(({ path }) => path);
     const former = this.#noting(() => this.rights.former(before, written, this.referred));
@@ -272,6 +267,11 @@ export class GuardedWriter extends GuardedReader {
     requestErasure(this.#writer, { collection, id }, subject);
     this.forgetSearches();
     return true;
+  }
+
+  /** @see checkNotErased */
+  checkNotErased(collection: string, id: string): void {
+    checkNotErased(this.#writer, { collection, id });
   }
 
   #removable(collection: string, id: string): StoredDocument | undefined {
@@ -357,23 +357,6 @@ export class GuardedWriter extends GuardedReader {
   #refused(refusal: Refusal): void {
     this.#touched?.refused(refusal);
     this.rights.decisions?.refused(refusal);
-  }
-
-  /** Comes before all other checks: their answers would tell whether the attachment exists. */
-  #checkAttachments(document: DocumentKey, written: Value): void {
-    const someAreUnused = this.#writer.count(unusedCollection) > 0;
-    const mayAwait = this.isUnlimited && this.#writer.count(owedCollection) > 0;
-    if (this.isUnlimited && !someAreUnused && !mayAwait) return;
-    let kept: ReadonlySet<string> | undefined;
-    for (const attachment of attachmentsIn(written)) {
-      kept ??= new Set(this.attachmentsOf(document));
-      if (kept.has(attachment)) continue;
-      const access = this.accessTo(attachment);
-      if (access === undefined) throw new AttachmentNotFoundError(attachment);
-      if (access.isAwaited) throw new AttachmentUnavailableError(attachment, 'spoke');
-      if (someAreUnused) markAsUsed(this.#writer, attachment);
-      if (mayAwait) awaitInCopy(this.#writer, attachment, document);
-    }
   }
 
   /** R2. Marks the written maps on which two creators disagree: this writer knew both. */

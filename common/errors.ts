@@ -50,13 +50,18 @@ export class BadUserInputError extends TidelineError {
 export class DocumentNotFoundError extends TidelineError {
   readonly code = 'DOCUMENT_NOT_FOUND';
   readonly #argument: string | undefined;
+  readonly #isErased: boolean;
   /** @param argument the reference that names the document */
-  constructor(collection: string, id: string, remedy = 'upsert it first', argument?: string) {
+  constructor(collection: string, id: string, remedy = 'upsert it first', argument?: string, isErased = false) {
     super(`no document ${JSON.stringify(id)} in collection ${JSON.stringify(collection)}: ${remedy}`);
     this.#argument = argument;
+    this.#isErased = isErased;
   }
   override get details() {
-    return this.#argument === undefined ? {} : { argument: this.#argument };
+    return {
+      ...(this.#argument !== undefined && { argument: this.#argument }),
+      ...(this.#isErased && { erased: true }),
+    };
   }
 }
 

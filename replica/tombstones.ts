@@ -1,13 +1,13 @@
 /** What a site keeps of an erased document, so that no late write brings it back. docs/internals/erasure.md. */
 import type { Delta, DocumentName } from './crdt/delta.ts';
-import { documentExists, documentValue } from './crdt/document.ts';
+import { documentExists, documentValue, listAt } from './crdt/document.ts';
 import type { DocumentState } from './crdt/document-node.ts';
 import { isRemnant } from './crdt/unsettled.ts';
 import type { Dot, Time, Writer } from './crdt/version.ts';
 import { sha1 } from './log/sealed.ts';
 import type { DocumentReader } from './query/indexes/document-reader.ts';
 import type { StoredDocument } from './query/stored-document.ts';
-import { isSystemCollection } from './values/collections.ts';
+import { hubCollection, isSystemCollection } from './values/collections.ts';
 
 export const erasuresCollection = '__erasures';
 export const tombstonesCollection = '__erased';
@@ -61,9 +61,12 @@ export function tombstoneOf(states: States, name: DocumentName, place = tombston
   return { erasure: String(erasure), time: Number(time), dot, arrival };
 }
 
-/** At a spoke, the hub's tombstone comes first. */
-export const anyTombstoneOf = (states: States, name: DocumentName): Tombstone | undefined =>
-  tombstoneOf(states, name, hubTombstonesCollection) ?? tombstoneOf(states, name);
+/** At a spoke, the hub's tombstone comes first. In a local collection, the same id names another document. */
+export function anyTombstoneOf(states: States, name: DocumentName): Tombstone | undefined {
+  const link = states.state(hubCollection, 'link');
+  const isShared = link !== undefined && listAt(link, ['shared'])?.includes(name.collection);
+  return (isShared ? tombstoneOf(states, name, hubTombstonesCollection) : undefined) ?? tombstoneOf(states, name);
+}
 
 export const isWhole = (state: DocumentState | undefined): boolean => documentExists(state) && !isRemnant(state);
 

@@ -43,6 +43,7 @@ export function checkTargetsAtCommit(
       const kept = targetsOf(document, queried);
       const missing = added.find((id) => kept.has(id) && writer.get(to, id) === undefined);
       if (missing === undefined) return;
+      writer.checkNotErased?.(to, missing);
       // Not BAD_USER_INPUT: an adapter would give up a write that has only overtaken the creation of its target (W7).
       throw new DocumentNotFoundError(
         to,

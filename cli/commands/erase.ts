@@ -6,7 +6,7 @@ import { limits } from '../../common/limits.ts';
 import { printable } from '../../common/printable.ts';
 import { builtInFields } from '../client/built-in-fields.ts';
 import { adminSecretIn, urlOption } from '../client/command-line.ts';
-import { confirm } from '../client/confirm.ts';
+import { isConfirmed } from '../client/confirmation.ts';
 import { count } from '../client/progress.ts';
 import { Server } from '../client/server.ts';
 
@@ -55,8 +55,7 @@ async function erase(collection: string, id: string, { url, subject, yes }: Opti
       `The site has no document or version of ${name}: check the id. If it was removed, its bytes may remain.`,
     );
   printList(`Erasing ${name} takes:`, linesOf(preview));
-  if (!yes && !(await confirm('Erase for good? Nothing can undo it.')))
-    command.error('nothing was erased: answer y, or add --yes');
+  if (!yes && !(await isConfirmed('Erase for good? Nothing can undo it.'))) return;
   const mutation = `mutation (${declared}, $subject: String) { ${field('mutation', 'erase')}(${passed}, subject: $subject) ${report} }`;
   let erasure = reportType.parse((await server.ask(mutation, { collection, id, subject })).erase);
   console.error('The site goes on by itself if you stop this command.');

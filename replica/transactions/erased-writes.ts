@@ -8,8 +8,9 @@ import { documentExists, valueAt } from '../crdt/document.ts';
 import { nodeAt } from '../crdt/node.ts';
 import { pause } from '../environment/timers.ts';
 import { each, type Steps } from '../environment/turns.ts';
-import { assigning } from '../sites/records.ts';
+import { assigning, type StateReader } from '../sites/records.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
+import type { ReplicaState } from '../state/state.ts';
 import {
   erasedFilesCollection,
   erasuresCollection,
@@ -30,13 +31,19 @@ type Written = readonly DocumentOperations[];
 
 export class ErasedWrites {
   readonly #logged: Prefix;
+  readonly #staged: StateReader;
   readonly #view: PrivateView;
   readonly #ownersOf: OwnersOf;
   /** The documents that have no erased owner. */
   readonly #harmless = new Set<string>();
 
-  constructor(logged: Prefix, view: PrivateView, ownersOf: OwnersOf = () => []) {
-    this.#logged = logged;
+  constructor(
+    { prefix, staging }: Pick<ReplicaState, 'prefix' | 'staging'>,
+    view: PrivateView,
+    ownersOf: OwnersOf = () => [],
+  ) {
+    this.#logged = prefix;
+    this.#staged = staging.pending;
     this.#view = view;
     this.#ownersOf = ownersOf;
   }
@@ -107,7 +114,7 @@ export class ErasedWrites {
 
   #unseen(name: DocumentName, sight: ClientSight): Tombstone | undefined {
     const { time } = sight.earlierAt(this.#view.time);
-    const tombstone = tombstoneAt(this.#logged, name, time);
+    const tombstone = tombstoneAt(this.#staged, name, time);
     if (tombstone === undefined) return undefined;
     // A token moves only with the client's rows, which may have lost the document before it got its tombstone.
     const record = this.#logged.state(erasuresCollection, tombstoneId(name));

@@ -2,7 +2,7 @@
 import type { Delta } from '../crdt/delta.ts';
 import type { Steps } from '../environment/turns.ts';
 import type { HubCollections } from '../sites.ts';
-import type { Prefix } from '../state/prefix/prefix.ts';
+import type { ReplicaState } from '../state/state.ts';
 import type { OwnersOf } from '../tombstones.ts';
 import type { EarlierWrite } from '../transaction.ts';
 import { ClientSight, type TokenPlacer } from './client-sight.ts';
@@ -12,7 +12,7 @@ import type { PrivateView } from './private-view.ts';
 import { observedAtSpoke } from './spoke-writes.ts';
 
 export interface WritingSite {
-  readonly state: { readonly prefix: Prefix };
+  readonly state: ReplicaState;
   readonly standing: TokenPlacer;
   readonly hubCollections: () => HubCollections | undefined;
   readonly ownersOf?: OwnersOf | undefined;
@@ -20,12 +20,13 @@ export interface WritingSite {
 
 /** @throws {PayloadTooLargeError} @throws {ForbiddenError} @throws {StoreUnavailableError} */
 export function* writesOf(
-  { state: { prefix }, standing, hubCollections, ownersOf }: WritingSite,
+  { state, standing, hubCollections, ownersOf }: WritingSite,
   view: PrivateView,
   earlier: EarlierWrite | undefined,
 ): Steps<Pick<Delta, 'operations' | 'observed'>> {
+  const { prefix } = state;
   let written = yield* view.checkedOperations();
-  const erased = prefix.documents.hasErasures ? new ErasedWrites(prefix, view, ownersOf) : undefined;
+  const erased = prefix.documents.hasErasures ? new ErasedWrites(state, view, ownersOf) : undefined;
   if (erased) yield* erased.awaitErasures(written);
   if (erased && earlier) written = yield* erased.withoutLate(written, new ClientSight(earlier, prefix, standing));
   const shared = hubCollections();

@@ -97,7 +97,11 @@ export class ErasureJob {
       else if (await this.#isJustForgotten(erasure)) forgotten.push(erasure);
     }
     if (forgotten.length > 0) await this.#finish(forgotten);
-    if (removing.length > 0 && replica.isWhole) await this.#remove(removing);
+    if (removing.length === 0 || !replica.isWhole) return;
+    await this.#remove(removing).catch(async (error: unknown) => {
+      if (isPassing(error) || this.#signal.aborted) throw error;
+      for (const erasure of removing) await this.#holdUp(erasure, shortened(problemOf(error)));
+    });
   }
 
   /** Also closes an erasure that has no work left. */
@@ -126,7 +130,7 @@ export class ErasureJob {
 
   /** An erasure goes on to forgetting once a fresh plan is empty, as writes may add dependents meanwhile. */
   async #remove(erasures: readonly Erasure[]): Promise<void> {
-    const { replica, timers, logger } = this.#options;
+    const { replica } = this.#options;
     const isSettled = erasures.some(({ follows }) => follows > 0) && (await this.#awaitBacklog());
     const ready = erasures.filter(({ follows }) => follows === 0 || isSettled);
     if (ready.length === 0) return;
@@ -137,12 +141,16 @@ export class ErasureJob {
       if (tasks.length === 0) emptied.push(erasure);
       let problem: string | undefined;
       for (const batch of inBatches(tasks)) problem = (await this.#perform(erasure, survey, batch)) ?? problem;
-      if (problem === undefined) continue;
-      logger.error({ problem }, 'an erasure is held up, and is tried again');
-      this.#retries.set(erasure.key, timers.now() + limits.erasure.retryMilliseconds);
-      if (problem !== erasure.problem) await this.#write((writer) => saveErasure(writer, erasure.key, { problem }));
+      if (problem !== undefined) await this.#holdUp(erasure, problem);
     }
     if (emptied.length > 0) await this.#forget(emptied, survey);
+  }
+
+  async #holdUp(erasure: Erasure, problem: string): Promise<void> {
+    const { timers, logger } = this.#options;
+    logger.error({ problem }, 'an erasure is held up, and is tried again');
+    this.#retries.set(erasure.key, timers.now() + limits.erasure.retryMilliseconds);
+    if (problem !== erasure.problem) await this.#write((writer) => saveErasure(writer, erasure.key, { problem }));
   }
 
   /** S12. A refresh replays the unconfirmed writes, which would make new versions of erased documents. */

@@ -47,8 +47,12 @@ function isDue(states: States, { time }: Erasure, name: DocumentName): boolean {
 
 export function* planOf(site: Site, erasure: Erasure, survey: Survey): Steps<readonly Task[]> {
   const { hub, watches } = site.replica;
-  const states = statesOf(watches.reader);
-  const isOfHub = (name: DocumentName) => tombstoneOf(states, name, hubTombstonesCollection) !== undefined;
+  const states = statesOf({
+    get: (collection, id) => watches.reader.get(collection, id) ?? survey.evicted.get(keyOf({ collection, id })),
+  });
+  const isOfHub = (name: DocumentName) =>
+    tombstoneOf(states, name, hubTombstonesCollection) !== undefined &&
+    (hub.shares(name.collection) || !isWhole(states.state(name.collection, name.id)));
   const [reached, erasing, clearing] = [new Map<string, DocumentName>(), new Map<string, Task>(), [] as Task[]];
   const first = erasure.collection === '' ? [] : [{ collection: erasure.collection, id: erasure.id }];
   for (const name of [...first, ...(survey.erased.get(erasure.key) ?? [])]) {

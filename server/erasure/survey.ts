@@ -4,6 +4,7 @@ import { dependenciesIn, targetsOf } from '../../definitions/owners.ts';
 import { timeAt } from '../../replica/crdt/clock.ts';
 import type { DocumentName } from '../../replica/crdt/delta.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { keyOf } from '../../replica/sites/unsettled.ts';
 import {
   hubTombstonesCollection,
@@ -28,6 +29,8 @@ export class Survey {
   readonly usedFiles = new Set<string>();
   /** By erasure, the documents that have its tombstone, here or at the hub. */
   readonly erased = new Map<string, DocumentName[]>();
+  /** By key. They also count as gone, as no index finds them. */
+  readonly evicted = new Map<string, StoredDocument>();
   readonly #site: Site;
 
   private constructor(site: Site) {
@@ -59,7 +62,11 @@ export class Survey {
     const { events, versions, erasures } = site.replica;
     for (const sink of events.sinks()) yield* this.#readEvents(sink);
     yield* each(versions.since(0), (one) => this.#add(sightingOf(site, one, one.before(), timeAt(one.time)), true));
-    yield* each(erasures.evicted(), (one) => this.#add(sightingOf(site, one, one, one.state.lastStamp.time)));
+    yield* each(erasures.evicted(), (one) => {
+      this.evicted.set(keyOf(one), one);
+      this.gone.delete(keyOf(one));
+      this.#add(sightingOf(site, one, one, one.state.lastStamp.time));
+    });
     yield* each(this.gone.values(), (one) => {
       for (const owner of one.owners ?? []) append(this.owned, keyOf(owner), one);
     });

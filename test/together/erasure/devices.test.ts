@@ -20,9 +20,11 @@ it('X5: drops what an offline device wrote to an erased user and below, and keep
   const late = [signUp('Byron'), post('b', 'parent: "a"'), post('a', 'author: "ada"'), post('own', 'text: "hi"')];
   expect((await device.execute(`mutation { ${late} }`)).errors).toBeUndefined();
   await device.execute(`mutation { ${post('c', 'parent: "b"')} }`);
+  await device.execute('mutation { updateUser(id: "ada", set: { name: "Noel" }) { __typename } }');
   await device.goOnline();
   await site.settled();
 
+  expect(device.client.status.get().refused).toMatchObject([{ error: { extensions: { erased: true } } }]);
   for (const reader of [device, site.admin])
     expect((await reader.execute(all)).data).toEqual({ users: { nodes: [] }, messages: { nodes: [{ _id: 'own' }] } });
   await device.execute(`mutation { ${signUp('King')} ${post('d', 'author: "ada"')} }`);

@@ -58,7 +58,7 @@ it('leaves no value of a deleted account in any folder, Redis, the bucket, a fee
   const [COLLECTIONS, deviceFolder] = [join(folder.path, 'collections.ts'), join(folder.path, 'device')];
   await writeFile(COLLECTIONS, recipe.replace('claim,', 'claim, feed,').replace('extend(', `${siteOptions} extend(`));
   const environment = { ...secrets, ...bucket.environment, COLLECTIONS, SNAPSHOT_STORE: bucket.environment.BLOB_STORE };
-  const timing = { ...system.timing, bucketIntervalMilliseconds: 200 };
+  const timing = { ...system.timing, bucketIntervalMilliseconds: 200, snapshotMinimumBytes: 1 };
   await using hub = await openHub({ environment, system: { timing }, redisUrl: redis.url, replicas: 2 });
   await using spoke = await hub.openSpoke('store-7', { system, at: 1 });
   const ada = await person(spoke, 'ada');
@@ -78,7 +78,6 @@ it('leaves no value of a deleted account in any folder, Redis, the bucket, a fee
   await remove(hub, 'messages', 'old');
   const photo = '{ user(id: "ada") { photo { base64 } } }';
   await expect.poll(() => run(hub, photo)).toEqual({ user: { photo: { base64: btoa('Daguerreotype') } } });
-  await expect.poll(async () => (await bucket.keys()).join()).toContain('logs/');
   const token = await tokenOf({ sub: 'bob' });
   const syncDevice = async () => {
     const client = createClient({
@@ -97,12 +96,13 @@ it('leaves no value of a deleted account in any folder, Redis, the bucket, a fee
     await Promise.all([syncDevice(), collect(copies.path, { hub, spoke })]);
     return await tracesOf(values, { folders: [...folders, copies.path], redis: redis.client });
   };
-  const before = (await search()).join('\n');
+  let before = '';
+  while (!before.includes('bucket-site%2Flogs')) before = (await search()).join('\n');
   for (const found of [
     ...values,
     ...folders,
-    'Redis',
-    'bucket-',
+    'redis ',
+    'bucket-site%2Flogs',
     'feed-hub',
     'feed-spoke',
     'backup-hub',

@@ -22,7 +22,7 @@ it('X9: reaches a spoke that the user has left, with its own collections and its
     ],
   });
   await expect.poll(() => idsAt(hub, 'users')).toEqual(['ada', 'bob']);
-  await put(hub, { users: [{ _id: 'ada', store: 'Horsley' }] });
+  await put(hub, { users: [{ _id: 'ada', store: 'Horsley' }], notes: [{ _id: 'n', about: 'ada' }] });
   await expect.poll(() => idsAt(spoke, 'users')).toEqual(['bob']);
   expect((await spoke.ask(eraseAda, {}, admin)).errors).toMatchObject([
     { message: expect.stringContaining('erase at the hub') },
