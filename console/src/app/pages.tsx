@@ -1,6 +1,17 @@
 /** The parts of the console. Most visits begin with the data; the others load when they are first shown. */
 import { Button } from '@mantine/core';
-import { Archive, CircleX, CodeXml, Compass, Gauge, GitMerge, Network, ShieldCheck, Table2 } from 'lucide-react';
+import {
+  Archive,
+  CircleX,
+  CodeXml,
+  Compass,
+  Gauge,
+  GitMerge,
+  History,
+  Network,
+  ShieldCheck,
+  Table2,
+} from 'lucide-react';
 import { lazy, Suspense } from 'react';
 import { Link, Redirect, Route, Switch, useLocation } from 'wouter';
 import { Page } from '../components/page.tsx';
@@ -16,6 +27,7 @@ export const parts = [
     icon: Table2,
     page: DataPage,
   },
+  { name: 'History', path: '/history', icon: History, page: lazy(() => import('../history/history-page.tsx')) },
   { name: 'API', path: '/api', icon: CodeXml, page: lazy(() => import('../examples/examples-page.tsx')) },
   {
     name: 'Conflicts',

@@ -1,4 +1,4 @@
-/** Asks before something that cannot be undone. */
+/** Asks before something that is hard to take back. */
 import { Button, Group, Modal, Text } from '@mantine/core';
 import { type ReactNode, useEffect, useState } from 'react';
 

@@ -5,6 +5,7 @@ import { RequestError } from '../api/errors.ts';
 import { operation } from '../api/operation.ts';
 import { confirm } from '../components/confirm.tsx';
 import { notify } from '../components/notify.ts';
+import { wayBack } from '../history/status.ts';
 import type { Operation } from './unsettled.ts';
 
 interface Shown {
@@ -56,7 +57,7 @@ export function useSettling(shown: Shown) {
     /** Afterwards the document is neither a remnant nor has two creators. */
     accept: (operations: readonly Operation[]) => send(write(operations, true), `Settled ${id}`),
     async remove() {
-      const question = { title: `Remove ${id}?`, message: 'It cannot be undone.', action: 'Remove' };
+      const question = { title: `Remove ${id}?`, message: await wayBack(api), action: 'Remove' };
       if (await confirm(question)) await send(api.request(remove, shown), `Removed ${id}`);
     },
   };

@@ -1,4 +1,4 @@
-import { useLive } from '../api/hooks.ts';
+import { useLive, useRequest } from '../api/hooks.ts';
 import { operation } from '../api/operation.ts';
 
 export interface CountedCollection {
@@ -24,4 +24,14 @@ const liveCounts = operation<{
 export function useCollections() {
   const { data, error, reload } = useLive(liveCounts, {});
   return { collections: data?.replica.collections, duplicates: data?.replica.duplicates ?? [], error, reload };
+}
+
+const namesQuery = operation<{ collections: readonly { name: string }[] }>(
+  'query ConsoleCollectionNames { collections(includeEmpty: true) { name } }',
+);
+
+/** Also of the defined collections that have no documents. */
+export function useCollectionNames() {
+  const { data, ...rest } = useRequest(namesQuery, {});
+  return { names: data?.collections.map(({ name }) => name), ...rest };
 }

@@ -1,7 +1,7 @@
 /** The collections, and the table of one. */
 import { Button, Group } from '@mantine/core';
 import { useDisclosure } from '@mantine/hooks';
-import { Braces, Database, Plus } from 'lucide-react';
+import { Braces, Database, History, Plus } from 'lucide-react';
 import { lazy, Suspense } from 'react';
 import { Redirect } from 'wouter';
 import type { ShownDefinition } from '../../../definitions/shown-types.ts';
@@ -10,7 +10,7 @@ import { ViewAs } from '../api/api.tsx';
 import { Page } from '../components/page.tsx';
 import { Empty, Failure, Loading } from '../components/states.tsx';
 import { useDefinitions } from '../document/definition.ts';
-import { dataUrl } from '../document/references/links.tsx';
+import { DataLink, dataUrl, historyUrl } from '../document/references/links.tsx';
 import { ImportZone } from '../transfer/imports.tsx';
 import { useAddress, useCollectionName } from './address.ts';
 import { CollectionList, NewCollection } from './collection-list.tsx';
@@ -97,6 +97,15 @@ function CollectionPage(props: CollectionPageProps) {
           Define
         </Button>
       )}
+      <Button
+        component={DataLink}
+        href={historyUrl(collection, { kind: 'REMOVED' })}
+        variant="default"
+        size="xs"
+        leftSection={<History size={14} aria-hidden />}
+      >
+        Recently removed
+      </Button>
       <ImportZone collection={collection} />
       <Button size="xs" leftSection={<Plus size={14} aria-hidden />} onClick={() => change({ new: '' })}>
         New document

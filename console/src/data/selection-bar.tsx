@@ -6,6 +6,7 @@ import { useApi } from '../api/api.tsx';
 import { confirm } from '../components/confirm.tsx';
 import { formatCount } from '../components/formats.ts';
 import { notify } from '../components/notify.ts';
+import { wayBack } from '../history/status.ts';
 import { ExportMenu } from '../transfer/export-menu.tsx';
 import classes from './data.module.css';
 import { allOf, type TableQuery } from './query.ts';
@@ -35,7 +36,7 @@ export function useRemoval(onRemoved: () => void) {
       const counted = selection.isAll ? await api.request(matchCount, { collection, where, search }) : undefined;
       const count = sizeOf(selection, counted?.documents.totalCount ?? 0);
       const title = `Remove ${formatCount(count, 'document')}?`;
-      const message = `This removes ${count === 1 ? 'it' : 'them'} from ${collection} on every replica, with all that onRemove takes along. It cannot be undone.`;
+      const message = `This removes ${count === 1 ? 'it' : 'them'} from ${collection} on every replica, with all that onRemove takes along. ${await wayBack(api)}`;
       if (count === 0 || !(await confirm({ title, message, action: 'Remove' }))) return;
       isStopped.current = false;
       setProgress({ removed, count });

@@ -1,8 +1,9 @@
 /** One document at the side of the page. The parameter `new` of the URL may name a document to duplicate. */
 import { Drawer, Text } from '@mantine/core';
-import { useEffect, useMemo, useState } from 'react';
+import { useMemo, useState } from 'react';
 import { useSearch } from 'wouter/use-browser-location';
 import { useRequest } from '../api/hooks.ts';
+import { useFocusBack } from '../components/dialog.tsx';
 import { Failure, Loading } from '../components/states.tsx';
 import { useDefinitions } from './definition.ts';
 import classes from './drawer.module.css';
@@ -64,16 +65,5 @@ export function DocumentDrawer({ collection, id, onClose }: DocumentDrawerProps)
         )}
       </Drawer.Content>
     </Drawer.Root>
-  );
-}
-
-/** Mantine gives the focus back when a drawer closes, but not when it is unmounted. */
-function useFocusBack(): void {
-  const [opener] = useState(document.activeElement);
-  useEffect(
-    () => () => {
-      if (opener instanceof HTMLElement) opener.focus({ preventScroll: true });
-    },
-    [opener],
   );
 }

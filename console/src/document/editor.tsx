@@ -1,6 +1,6 @@
 /** The inside of the drawer: a document as a form or as JSON, and what can be done with it. */
 import { Button, Group, SegmentedControl, Text } from '@mantine/core';
-import { Copy, FileQuestion } from 'lucide-react';
+import { Copy, Eraser, FileQuestion, History, type LucideIcon } from 'lucide-react';
 import { type KeyboardEvent, useEffect, useLayoutEffect, useRef, useState } from 'react';
 import { navigate, useSearch } from 'wouter/use-browser-location';
 import { formatKeypath } from '../../../replica/values/keypath.ts';
@@ -15,7 +15,7 @@ import type { Definitions } from './definition.ts';
 import classes from './drawer.module.css';
 import { Form } from './form/form.tsx';
 import { Notices } from './notices.tsx';
-import { DataLink } from './references/links.tsx';
+import { DataLink, historyUrl } from './references/links.tsx';
 import { Referrers } from './references/referrers.tsx';
 import { RemoveButton } from './remove-button.tsx';
 import { type Editing, type EditingOptions, textOf, useEditing } from './use-editing.ts';
@@ -62,13 +62,16 @@ export function Editor({ definitions, onDirty, onClose, ...options }: EditorProp
     return () => onDirty(false);
   }, [isDirty, onDirty]);
 
+  const history = id !== undefined && (
+    <Tool name="History" icon={History} href={historyUrl(collection, { document: id })} />
+  );
   if (!editing.isLoaded) {
     return (
       <div className={classes.body}>
         {editing.error ? (
           <Failure error={editing.error} onRetry={editing.reload} />
         ) : isGone ? (
-          <Empty title="No such document" icon={FileQuestion}>
+          <Empty title="No such document" icon={FileQuestion} action={history}>
             {isViewed ? 'It does not exist, or this user may not see it.' : 'It was removed, or has not arrived yet.'}
           </Empty>
         ) : (
@@ -102,28 +105,21 @@ export function Editor({ definitions, onDirty, onClose, ...options }: EditorProp
         if (!isViewed) void editing.save();
       }}
     >
-      <Group className={classes.toolbar} gap="xs" wrap="nowrap">
+      <Group className={classes.toolbar} gap={4}>
         <SegmentedControl size="xs" aria-label="View" data={views} value={isJson ? 'json' : 'form'} onChange={show} />
-        <Text size="xs" c="dimmed" flex={1} truncate>
+        <Text size="xs" c="dimmed" flex={1} ml={6} truncate>
           {edit.base.updatedAt && (
             <span className={classes.wideOnly}>
               Written <Time value={edit.base.updatedAt} />
             </span>
           )}
         </Text>
+        {history}
         {id !== undefined && !isCreation && !isViewed && (
           <>
-            <Button
-              component={DataLink}
-              href={urlWith({ document: undefined, new: id })}
-              variant="subtle"
-              color="gray"
-              size="compact-sm"
-              leftSection={<Copy size={14} aria-hidden />}
-            >
-              Duplicate
-            </Button>
+            <Tool name="Duplicate" icon={Copy} href={urlWith({ document: undefined, new: id })} />
             <RemoveButton {...{ collection, id, definitions }} onBusy={setIsRemoving} onRemoved={onClose} />
+            <Tool name="Erase" icon={Eraser} href={historyUrl(collection, { document: id, erase: '' })} />
           </>
         )}
       </Group>
@@ -173,6 +169,19 @@ export function Editor({ definitions, onDirty, onClose, ...options }: EditorProp
     </form>
   );
 }
+
+const Tool = ({ name, icon: Icon, href }: Readonly<{ name: string; icon: LucideIcon; href: string }>) => (
+  <Button
+    component={DataLink}
+    href={href}
+    variant="subtle"
+    color="gray"
+    size="compact-sm"
+    leftSection={<Icon size={14} aria-hidden />}
+  >
+    {name}
+  </Button>
+);
 
 function statusOf({ changes, isSending, isDirty, wasSaved }: Editing, isCreation: boolean): string {
   const changed = new Set(changes.map(({ path }) => formatKeypath(path))).size;

@@ -5,6 +5,7 @@ import { useApi } from '../api/api.tsx';
 import { confirm } from '../components/confirm.tsx';
 import { formatCount } from '../components/formats.ts';
 import { notify } from '../components/notify.ts';
+import { wayBack } from '../history/status.ts';
 import type { Definitions } from './definition.ts';
 import { type DocumentName, removeDocument } from './operations.ts';
 import { type Consequences, consequencesOf } from './references/consequences.ts';
@@ -23,7 +24,7 @@ export function RemoveButton({ collection, id, definitions, onBusy, onRemoved }:
     try {
       setIsCounting(true);
       const consequences = await consequencesOf(api, definitions, collection, [id]).finally(() => setIsCounting(false));
-      const message = <Warning {...{ collection, id, consequences }} />;
+      const message = <Warning {...{ collection, id, consequences }} ending={await wayBack(api)} />;
       if (!(await confirm({ title: 'Remove this document?', message, action: 'Remove' }))) return;
       onBusy(true);
       await api.request(removeDocument, { collection, id });
@@ -48,7 +49,9 @@ export function RemoveButton({ collection, id, definitions, onBusy, onRemoved }:
   );
 }
 
-function Warning({ collection, id, consequences }: DocumentName & { readonly consequences: Consequences }) {
+type WarningProps = DocumentName & { readonly consequences: Consequences; readonly ending: string };
+
+function Warning({ collection, id, consequences, ending }: WarningProps) {
   const { effects, isComplete } = consequences;
   return (
     <>
@@ -56,7 +59,7 @@ function Warning({ collection, id, consequences }: DocumentName & { readonly con
       <b>
         <bdi>{id}</bdi>
       </b>{' '}
-      from <bdi>{collection}</bdi> on every replica, and cannot be undone.
+      from <bdi>{collection}</bdi> on every replica. {ending}
       {effects.length > 0 && (
         <List size="sm" mt="xs">
           {effects.map(({ collection, cleared, count }) => {

@@ -8,12 +8,9 @@ import { Copy } from '../components/copy.tsx';
 import { Page, Section } from '../components/page.tsx';
 import { Empty, Failure, Loading } from '../components/states.tsx';
 import { useAddress } from '../data/address.ts';
+import { useCollectionNames } from '../data/collections.ts';
 import { useDefinition } from '../document/definition.ts';
 import { clientCall, clientSetup, curlCall, type Example, graphiqlUrl, variablesOf } from './calls.ts';
-
-const namesQuery = operation<{ collections: readonly { name: string }[] }>(
-  'query ConsoleCollectionNames { collections(includeEmpty: true) { name } }',
-);
 
 const examplesQuery = operation<{ replica: { inspection: { examples: readonly Example[] } } }, { collection: string }>(`
 query ConsoleExamples($collection: String!) {
@@ -28,8 +25,7 @@ const description = `Operations to copy. The writes share one document, “examp
 
 export default function ExamplesPage() {
   const [parameters, change] = useAddress();
-  const listed = useRequest(namesQuery, {});
-  const names = listed.data?.collections.map(({ name }) => name);
+  const { names, ...listed } = useCollectionNames();
   const collection = parameters.get('collection') ?? names?.[0] ?? '';
   const { data, error, isLoading, reload } = useRequest(examplesQuery, { collection }, { skip: collection === '' });
   const { definition } = useDefinition(collection);

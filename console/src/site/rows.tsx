@@ -7,7 +7,7 @@ export const Rows = ({ children }: { readonly children: ReactNode }) => <ul clas
 
 interface RowProps {
   readonly name: ReactNode;
-  readonly figures: Readonly<Record<string, ReactNode>>;
+  readonly figures?: Readonly<Record<string, ReactNode>>;
   readonly actions?: ReactNode;
   /** Stands below, in the whole width. */
   readonly children?: ReactNode;
@@ -18,14 +18,16 @@ export function Row({ name, figures, actions, children }: RowProps) {
     <li className={classes.row}>
       <div className={classes.head}>
         <div className={classes.name}>{name}</div>
-        <dl className={classes.figures}>
-          {Object.entries(figures).map(([label, figure]) => (
-            <div key={label}>
-              <dt>{label}</dt>
-              <dd>{figure}</dd>
-            </div>
-          ))}
-        </dl>
+        {figures && (
+          <dl className={classes.figures}>
+            {Object.entries(figures).map(([label, figure]) => (
+              <div key={label}>
+                <dt>{label}</dt>
+                <dd>{figure}</dd>
+              </div>
+            ))}
+          </dl>
+        )}
         {actions && <div className={classes.actions}>{actions}</div>}
       </div>
       {children}

@@ -3,12 +3,20 @@ import type { ComponentProps, MouseEvent } from 'react';
 import { navigate } from 'wouter/use-browser-location';
 import { serverUrl } from '../../api/served.ts';
 
+type Given = Readonly<Record<string, string>>;
+
 /** The user as whom the page is viewed stays the same. */
-export function dataUrl(collection: string, given: Readonly<Record<string, string>> = {}): string {
+function pageUrl(path: string, given: Given): string {
   const viewAs = new URLSearchParams(location.search).get('viewAs');
   const parameters = new URLSearchParams({ ...given, ...(viewAs !== null && { viewAs }) });
-  return `${serverUrl.pathname}console/data/${encodeURIComponent(collection)}${parameters.size === 0 ? '' : '?'}${parameters}`;
+  return `${serverUrl.pathname}console/${path}${parameters.size === 0 ? '' : '?'}${parameters}`;
 }
+
+export const dataUrl = (collection: string, given: Given = {}): string =>
+  pageUrl(`data/${encodeURIComponent(collection)}`, given);
+
+export const historyUrl = (collection: string, given: Given = {}): string =>
+  pageUrl('history', { collection, ...given });
 
 export const documentUrl = (collection: string, id: string): string => dataUrl(collection, { document: id });
 
