@@ -3,8 +3,10 @@
  * H20. A node gets its former content only if nobody has written it since.
  * H22. The history tells of logged writes. Staged and journaled writes show as a difference from the logged document.
  */
+
+import { millisecondsOf } from '../crdt/clock.ts';
 import type { Intent } from '../crdt/delta.ts';
-import { listedConflicts } from '../crdt/document.ts';
+import { listedConflicts, stampsInNode } from '../crdt/document.ts';
 import { isLive, nodeAt, sameNode } from '../crdt/node.ts';
 import { shownValue } from '../crdt/shown.ts';
 import { isRemnant, mayHaveConflicts } from '../crdt/unsettled.ts';
@@ -88,6 +90,7 @@ export class DocumentUndo {
       if (present) this.#revertMembers([], before, after, present);
       else this.#leave([], 'REMOVED_SINCE');
     } else if (this.kind === 'created') {
+      if (this.#isBackFromHub()) return;
       if (this.#later?.isRemoved || rankOf(this.present) === 2) this.#leave([]);
       else this.#fill([], before, after, present);
     } else if (present) {
@@ -95,6 +98,15 @@ export class DocumentUndo {
       else this.#replace([], present, before);
     }
     this.#noteLostConflicts();
+  }
+
+  /** A refresh does not say that it brings an undo, but only an undo creates a document of old values (H24). */
+  #isBackFromHub(): boolean {
+    const { present, version } = this;
+    if (!this.#later?.hasRefreshes || present === undefined || isRemnant(present.state)) return false;
+    return stampsInNode(present.state.root).some(
+      ({ isEarlier, time }) => isEarlier && millisecondsOf(time) <= version.time,
+    );
   }
 
   #revertMembers(path: Path, before: MaybeNode, after: MaybeNode, present: MaybeNode): void {

@@ -23,6 +23,7 @@ export class LaterWrites {
   #inEffect: ReadonlySet<string> = new Set();
   /** The document as the log has it. */
   logged: DocumentNode | undefined;
+  hasRefreshes = false;
 
   private constructor(own: Descent) {
     this.#own = own;
@@ -35,6 +36,7 @@ export class LaterWrites {
     for (last of lineages.versions.laterThan(version)) {
       const descent = yield* lineages.descentOf(last);
       for (const { kind, path } of writesOf(last)) writes.#add({ kind, path, number: last.number, ...descent });
+      writes.hasRefreshes ||= last.isFromHub;
       if (members.push(descent) % versionsAtOnce === 0) yield;
     }
     writes.#inEffect = rootsInEffect(members.filter(({ root }) => root !== writes.#own.root));

@@ -6,12 +6,13 @@ import { refersTo } from '../../definitions/reference-paths.ts';
 import { fieldLost } from '../../definitions/required.ts';
 import { serverFieldAt } from '../../definitions/server-fields.ts';
 import { millisecondsOf } from '../../replica/crdt/clock.ts';
+import type { DocumentName } from '../../replica/crdt/delta.ts';
 import { stampsInNode, valueAt } from '../../replica/crdt/document.ts';
 import type { DocumentNode } from '../../replica/crdt/document-node.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
 import { matching } from '../../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
-import { anyTombstoneOf, statesOf } from '../../replica/tombstones.ts';
+import { anyTombstoneOf, hubTombstonesCollection, statesOf, tombstonesCollection } from '../../replica/tombstones.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { DocumentUndo, type SkipReason } from '../../replica/undo/document-undo.ts';
 import { Lineages } from '../../replica/undo/lineage.ts';
@@ -42,6 +43,7 @@ export class UndoPlan {
   readonly #writer: DocumentWriter;
   readonly #definitions: Definitions;
   readonly #versions: Versions;
+  readonly #hasErasures: boolean;
   readonly #byKey = new Map<string, PlannedUndo>();
   /** The documents that stay as they are. */
   readonly #left = new Set<PlannedUndo>();
@@ -50,6 +52,7 @@ export class UndoPlan {
     this.#writer = writer;
     this.#definitions = definitions;
     this.#versions = versions;
+    this.#hasErasures = writer.count(tombstonesCollection) + writer.count(hubTombstonesCollection) > 0;
   }
 
   /**
@@ -61,6 +64,8 @@ export class UndoPlan {
     const [undone = first.undoes] = this.#versions.undosOf(first.transaction);
     for (const version of this.#versions.ofTransaction(first.transaction) ?? []) {
       const undo = new PlannedUndo(version, this.#writer.stored(version.collection, version.id));
+      // The history still has a document whose erasure is staged.
+      if (this.#isErasedSince(version, undo)) continue;
       yield* undo.plan(lineages, undone === undefined);
       this.#holdToDefinition(undo);
       if (this.#byKey.set(keyOf(version), undo).size % undoneAtOnce === 0) yield;
@@ -131,7 +136,7 @@ export class UndoPlan {
       const target = this.#byKey.get(keyOf(link));
       if (target?.kind === 'created' && target.writes()) target.ifSkipped.push(giveUp);
       // Another document may have the id by now.
-      else if ((target?.kind === 'created' && target.skipped.length > 0) || this.#isGone(link, undo.version)) giveUp();
+      else if ((target?.kind === 'created' && target.skipped.length > 0) || this.#isGone(link, undo)) giveUp();
     }
     // A removal that is made again takes no dependents from a document that stays.
     for (const [link, cause] of undo.version.undoes ? undo.causes : [])
@@ -140,12 +145,18 @@ export class UndoPlan {
   }
 
   /** A reference that led nowhere before the transaction comes back as it was. */
-  #isGone(target: Link, { firstNumber, time }: DocumentVersion): boolean {
-    const erased = anyTombstoneOf(statesOf(this.#writer), target);
-    if (erased && millisecondsOf(erased.time) >= time) return true;
+  #isGone(target: Link, undo: PlannedUndo): boolean {
+    if (this.#isErasedSince(target, undo)) return true;
     if (this.#writer.stored(target.collection, target.id)) return false;
     const [newest] = this.#versions.ofDocument(target);
-    return newest ? newest.number >= firstNumber : erased !== undefined;
+    return newest !== undefined && newest.number >= undo.version.firstNumber;
+  }
+
+  #isErasedSince(document: DocumentName, { before }: PlannedUndo): boolean {
+    const erased = this.#hasErasures && anyTombstoneOf(statesOf(this.#writer), document);
+    if (!erased || before === undefined) return false;
+    const [{ log, position }, touch] = [erased.arrival, before.state.lastStamp];
+    return log === undefined || (log === touch.log ? position > touch.position : erased.time > touch.time);
   }
 
   /** H27. An undo runs no cascade, so a document stays if a reference to it was written since. */

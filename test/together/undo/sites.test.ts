@@ -79,9 +79,9 @@ describe('a mistake at a spoke', () => {
       await spoke.ann.did(sale(`o${sold}`, sold === 0 ? `receipt: "${receipt}"` : ''));
     await spoke.ann.did(tip('o1', 50));
     await settled();
-    await hub.admin.did(billing('o2'));
+    for (const { admin } of [hub, spoke]) await admin.did(billing('o2'));
     const before = await everything();
-    const mistake = await spoke.bob.did('removeMany(collection: "orders", all: true) { __typename }');
+    const mistake = await spoke.bob.did('removeMany(collection: "orders", where: {}, all: true) { __typename }');
     await expect.poll(() => hub.admin.read('letters', 'l')).toBeUndefined();
 
     const { stdout: list } = await runCommand(command, ...finding, '--url', hub.url);
@@ -97,6 +97,8 @@ describe('a mistake at a spoke', () => {
     expect([code, found, stdout.split('\n')[0]]).toEqual([0, mistake, guide('text')[1]?.split('\n')[0]]);
     expect(await everything()).toEqual(before);
     await settled();
+    // Only the spoke had its own invoice and letter.
+    expect(await spoke.admin.undo(mistake)).toEqual([2]);
     const file = async () =>
       (await hub.ann.post('graphql', { query: '{ order(id: "o0") { receipt { base64 } } }' })).data;
     await expect.poll(file).toEqual({ order: { receipt: { base64: btoa('paid') } } });
@@ -136,7 +138,7 @@ describe('a mistake at a spoke', () => {
 
   it("H31: counts once if both sites undo it, and takes none of the hub's later work", async () => {
     const { hub, spoke, settled } = await openLinked();
-    await spoke.ann.did(sale('o', 'tip: 1'));
+    await spoke.ann.did(`${sale('o')} ${tip('o', 1)}`);
     const [tipped, edited, billed] = [
       await spoke.ann.did(tip('o', 50)),
       await spoke.ann.did(sale('p')),
@@ -179,7 +181,7 @@ describe('tideline undo', () => {
 
     expect(await run()).toMatchObject({
       code: 0,
-      stdout: expect.stringContaining('Documents restored: 0. Skipped: 1.'),
+      stdout: expect.stringContaining('Documents restored: 0. Skipped: 0.'),
     });
     expect(await admin.all('orders', 'lines')).toEqual(before);
     expect(await ann.read()).toMatchObject({ title: 'first', text: 'later', votes: 1 });
@@ -190,7 +192,7 @@ describe('tideline undo', () => {
     const query = 'mutation ($document: JSON!) { upsert(collection: "things", document: $document) { __typename } }';
     for (let made = 0; made < 42; made++)
       await admin.post('graphql', { query, variables: { document: { text: `${made}`.padEnd(850_000) } } });
-    const mistake = await admin.did('removeMany(collection: "things", all: true) { __typename }');
+    const mistake = await admin.did('removeMany(collection: "things", where: {}, all: true) { __typename }');
 
     expect(await runCommand(command, mistake, '--yes', '--url', url)).toMatchObject({ code: 0, stderr: '' });
     using view = tideline.replica.read();

@@ -14,7 +14,7 @@ describe('fields', () => {
 
     expect(await ann.undo(mistake)).toEqual([1, 't title WRITTEN_SINCE']);
     const { labels, ...fields } = await ann.read();
-    expect([fields, Object.keys(labels).sort()]).toMatchObject([{ title: 'x', text: 'first' }, ['a', 'b', 'c']]);
+    expect([fields, Object.keys(labels).sort()]).toMatchObject([{ title: 'x', text: 'first' }, [':a', ':b', ':c']]);
 
     await bob.undo(later);
     expect(await ann.undo(mistake)).toEqual([1]);
@@ -32,7 +32,7 @@ describe('fields', () => {
 
     expect(answers.flat().sort()).toEqual([0, 0, 1]);
     expect(await ann.read()).toMatchObject({ votes: 2 });
-    await ann.did(edit('set: { votes: 2 }'));
+    await ann.did(update('tasks', 't', '{ set: { path: "votes", value: 2 } }'));
     expect(await bob.undo(later)).toEqual([0, 't votes WRITTEN_SINCE']);
   });
 
@@ -46,7 +46,7 @@ describe('fields', () => {
       await bob.write(edit('set: { title: "offline" }, discard: { labels: ["a"] }'), { basedOn, writtenAt });
 
       const { title, labels, conflicts } = await bob.read();
-      expect([title, labels, conflicts]).toEqual(['offline', { b: true }, {}]);
+      expect([title, labels, conflicts]).toEqual(['offline', { ':b': true }, {}]);
     },
   );
 
@@ -164,9 +164,9 @@ describe('documents', () => {
       'mutation ($documents: [JSON!]!) { upsertMany(collection: "things", documents: $documents) { __typename } }';
     await admin.post('graphql', { query, variables: { documents } });
 
-    expect(await admin.undo(await admin.did('removeMany(collection: "things", all: true) { __typename }'))).toEqual([
-      10_000,
-    ]);
+    expect(
+      await admin.undo(await admin.did('removeMany(collection: "things", where: {}, all: true) { __typename }')),
+    ).toEqual([10_000]);
   });
 });
 
@@ -229,6 +229,23 @@ describe('refusals', () => {
     for (const fields of [`${undo} ${write}`, `${write} ${undo}`, `${undo} again: ${undo}`])
       expect((await ann.send(fields)).outcome).toBe('BAD_USER_INPUT');
     expect(await ann.undo(await send())).toEqual([1]);
+  });
+
+  it('brings back nothing that was erased, also if the erasure races with the undo', async () => {
+    const { ann, admin } = await openApp();
+    await ann.did(`${task('u')} ${upsert('comments', '_id: "c", task: "t", user: "ann"')}`);
+    const [comment, both] = [
+      await ann.did(remove('comments', 'c')),
+      await ann.did(`${remove('tasks', 't')} u: ${remove('tasks', 'u')}`),
+    ];
+
+    await Promise.all([admin.did('erase(collection: "tasks", id: "t") { state }'), ann.undo(both)]);
+    await admin.undo(comment);
+
+    expect(await admin.all('tasks', 'comments')).toMatchObject({
+      tasks: { nodes: [{ value: { _id: 'u' } }] },
+      comments: { nodes: [] },
+    });
   });
 
   it('says that history is off', async () => {
