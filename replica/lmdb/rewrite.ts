@@ -4,7 +4,8 @@
  */
 import { chmod, mkdir, open, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { StoreUnavailableError } from '../../common/errors.ts';
+import { setImmediate } from 'node:timers/promises';
+import { ConfigurationError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import { recordsAfter, tableToCopy } from './copy-records.ts';
 import { Store, storeFile, type Write } from './store.ts';
@@ -17,7 +18,7 @@ export const removeRewriting = (folder: string): Promise<void> =>
 
 /**
  * @param last gives the writes that only the new file gets, while no other write is under way; it may throw
- * @throws {StoreUnavailableError} the store keeps its file
+ * @throws {ConfigurationError} @throws {StoreUnavailableError} the store keeps its file
  */
 export async function rewrite(store: Store, signal: AbortSignal, last: () => readonly Write[]): Promise<void> {
   const { folder } = store;
@@ -27,7 +28,7 @@ export async function rewrite(store: Store, signal: AbortSignal, last: () => rea
   const [{ bavail, bsize }, { size, mode }] = await Promise.all([statfs(folder), former.stat()]);
   if (process.platform === 'win32') await former.close();
   if (bavail * bsize < size)
-    throw new StoreUnavailableError(`DATA_DIR lacks the ${Math.ceil(size / 1e6)} MB for a new ${storeFile}: make room`);
+    throw new ConfigurationError([`DATA_DIR lacks the ${Math.ceil(size / 1e6)} MB for a new ${storeFile}: make room`]);
   await mkdir(rewritingIn(folder), { mode: 0o700 });
   let next: Store | undefined;
   try {
@@ -41,26 +42,29 @@ export async function rewrite(store: Store, signal: AbortSignal, last: () => rea
 }
 
 async function moveInto(next: Store, store: Store, signal: AbortSignal, last: () => readonly Write[]): Promise<void> {
-  const tables = store.tableNames.map((name) => next.table(name));
   const missed: (readonly Write[])[] = [];
   using _ = store.watch((writes) => missed.push(writes));
-  // A record that is read now is at least as new as the missed writes, and each later write follows it.
-  const commit = (records: readonly Write[]) =>
-    next.commit(
-      [...missed.splice(0).flat(), ...records].map(([{ name }, key, value]) => [next.table(name), key, value]),
-    );
-  for (const table of tables) {
+  const copied = new Set<string>();
+  const inNext = ([{ name }, key, value]: Write): Write => [next.table(name), key, value];
+  for (const tableName of store.tableNames) {
+    // Creating a table blocks until the disk has flushed it, so other work comes in between.
+    await setImmediate();
+    const table = next.table(tableName);
     const source = tableToCopy(store, table.name);
     let after: Buffer | undefined;
+    // The copy reads the other records later. Written ahead of it, they would leave each page half empty (Q83).
+    const isPassed = ([{ name }, key]: Write) =>
+      copied.has(name) || (name === table.name && after !== undefined && key.compare(after) <= 0);
     do {
       signal.throwIfAborted();
       const records = recordsAfter(source, after, table, limits.forgetting.commitBytes);
-      await commit(records);
+      await next.commit([...missed.splice(0).flat().filter(isPassed).map(inNext), ...records]);
       after = records.at(-1)?.[1];
     } while (after !== undefined);
+    copied.add(table.name);
   }
   await store.inTurn(async () => {
-    await commit(last());
+    await next.commit([...missed.flat(), ...last()].map(inNext));
     await store.takeFileOf(next);
   });
 }

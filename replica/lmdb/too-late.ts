@@ -83,10 +83,11 @@ export class TooLateFile {
 const changeStart = /\{"collection":("(?:[^"\\]|\\.)*"),"id":("(?:[^"\\]|\\.)*"),"operations":/g;
 
 function withoutErased(line: string, isErased: IsErased): string {
+  const writtenAt = Date.parse(/"time":"([^"]*)"/.exec(line)?.[1] ?? '') || 0;
   let kept = '';
   let from = 0;
   for (const { 0: start, 1: collection = '', 2: id = '', index } of line.matchAll(changeStart)) {
-    if (index < from || !isErased(JSON.parse(collection), JSON.parse(id))) continue;
+    if (index < from || !isErased(JSON.parse(collection), JSON.parse(id), writtenAt)) continue;
     kept += `${line.slice(from, index + start.length)}[]`;
     from = endOfList(line, index + start.length);
   }

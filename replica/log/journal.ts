@@ -90,4 +90,5 @@ export interface Journal extends Partial<KeptFormat> {
   forget?(isErased: IsErased): Promise<void>;
 }
 
-export type IsErased = (collection: string, id: string) => boolean;
+/** @param writtenAtMilliseconds tells a write to a new document with the same id */
+export type IsErased = (collection: string, id: string, writtenAtMilliseconds?: number) => boolean;

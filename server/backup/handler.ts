@@ -13,7 +13,7 @@ import { answerError, answerThrown } from '../../common/http/answers.ts';
 import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
-import type { Timers } from '../../replica/environment/timers.ts';
+import { pause, type Timers } from '../../replica/environment/timers.ts';
 import type { CopiedFolder } from '../../replica/lmdb/copied-folder.ts';
 import { storeFile } from '../../replica/lmdb/store.ts';
 import type { Store } from '../../replica/store/store.ts';
@@ -95,6 +95,7 @@ export class Backups {
       audit?.backup(sender, new StoreUnavailableError('the copy would lack writes'));
       return void response.end(lineOf({ definitions, gaps }));
     }
+    await this.#awaitForgetting(asked, left.signal);
     await this.#tidied;
     await using copy = await openCopy(folder, path);
     const { size: bytes } = await copy.stat();
@@ -104,6 +105,14 @@ export class Backups {
     await pipeline(bodyOf({ definitions, gaps, bytes }, copy), response).catch((err: unknown) => {
       logger.warn({ err }, 'the download of a backup broke off');
     });
+  }
+
+  /** X25. A backup with erased bytes is better than no backup, so a problem ends the wait. */
+  async #awaitForgetting({ waitMilliseconds }: Asked, signal: AbortSignal): Promise<void> {
+    const { store, timers } = this.#options;
+    const isWorking = ([own] = store.replica.forgetting.status().replicas) => own?.state === 'WORKING' && !own.problem;
+    for (const until = timers.now() + waitMilliseconds; isWorking() && timers.now() < until; signal.throwIfAborted())
+      await pause(timers, limits.backupLookMilliseconds);
   }
 
   async #awaitWrites(folder: CopiedFolder, { waitMilliseconds }: Asked, signal: AbortSignal) {

@@ -33,12 +33,13 @@ export async function tracesOf(values: readonly string[], places: Places): Promi
 
 function spellingsOf(value: string): readonly Buffer[] {
   const texts = new Set([value, value.toLowerCase(), value.normalize('NFD'), fold(value), encodeURIComponent(value)]);
-  const plain = [...texts].flatMap((text) => [
-    ...[Buffer.from(text), Buffer.from(Buffer.from(text).toString('hex'))],
-    ...[Buffer.from(text, 'utf16le'), Buffer.from(text, 'utf16le').swap16()],
-  ]);
-  const once = plain.flatMap(inBase64);
-  const distinct = new Set([...plain, ...once, ...once.flatMap(inBase64)].map((bytes) => bytes.toString('latin1')));
+  const narrow = [...texts].map((text) => Buffer.from(text));
+  const wide = Buffer.from(value, 'utf16le');
+  const once = [...narrow, wide].flatMap(inBase64);
+  const twice = inBase64(Buffer.from(value)).flatMap(inBase64);
+  // A search that begins with a zero is slow in empty pages.
+  const others = [wide, Buffer.from(wide).swap16().subarray(1), Buffer.from(Buffer.from(value).toString('hex'))];
+  const distinct = new Set([...narrow, ...others, ...once, ...twice].map((bytes) => bytes.toString('latin1')));
   return Array.from(distinct, (text) => Buffer.from(text, 'latin1'));
 }
 

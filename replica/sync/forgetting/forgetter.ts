@@ -2,25 +2,28 @@
  * Takes requests to forget, and does this replica's part of them. Each step may be repeated, and only the last step
  * notes that a request is done. docs/internals/forgetting.md.
  */
+
 import { StoreUnavailableError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
+import { timeAt } from '../../crdt/clock.ts';
 import type { Origin, Position } from '../../crdt/version.ts';
 import { ageOf } from '../../environment/timers.ts';
 import type { Forgetting, ForgettingReplica, ForgettingStatus } from '../../forgetting.ts';
 import { historyFormat } from '../../log/formats.ts';
 import type { IsErased, Journal } from '../../log/journal.ts';
 import type { Log } from '../../log/log.ts';
-import { sha1 } from '../../log/sealed.ts';
 import type { Replica } from '../../replica.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import type { Tables } from '../../table/table.ts';
 import { decodeToken } from '../../token.ts';
+import { tombstoneAt } from '../../tombstones.ts';
 import type { ValueObject } from '../../values/value.ts';
 import { forgettingCollection, positionOfRequest, type RecordId, recordIn, requestsIn } from '../forgetting-records.ts';
 import type { Heartbeat } from '../heartbeat.ts';
 import type { Link } from '../link.ts';
 import { nameOf, type Peers } from '../peers.ts';
 import type { SiteFormat } from '../site-format.ts';
+import { GivenUp } from '../snapshots/renewing.ts';
 import type { SnapshotWriter } from '../snapshots/snapshot-writer.ts';
 import type { TableWriter } from '../table-writer.ts';
 import { Roster } from './roster.ts';
@@ -142,10 +145,10 @@ export class Forgetter implements Forgetting {
     const [request, position] = [requestsIn(prefix), positionOfRequest(prefix)];
     const stamp = prefix.state(forgettingCollection, 'requests')?.lastStamp;
     const { indexes } = prefix.documents;
-    const isErased: IsErased = (collection, id) => prefix.state('__erased', sha1(`${collection}\0${id}`)) !== undefined;
+    const isErased: IsErased = (collection, id, writtenAt = 0) =>
+      tombstoneAt(prefix, { collection, id }, timeAt(writtenAt)) !== undefined;
     await this.#awaitPeers(this.#own, prefix, position);
-    if (journal && (await journal.load()).length > 0)
-      throw new StoreUnavailableError('the journal has writes that wait for the log');
+    if (journal && (await journal.load()).length > 0) throw new GivenUp('the journal has writes that wait for the log');
     scrubbing.check(prefix);
     await scrubbing.scrub(prefix);
     await scrubbing.run(prefix, prefix.recent.forget(isErased, position));
@@ -172,7 +175,7 @@ export class Forgetter implements Forgetting {
     });
     await tableWriter.flush();
     this.#check(prefix);
-    if (!isKept) throw new StoreUnavailableError(tableWriter.problem ?? 'DATA_DIR has no checkpoint yet');
+    if (!isKept) throw new GivenUp(tableWriter.problem ?? 'DATA_DIR has no checkpoint yet');
   }
 
   async #siteRound(): Promise<void> {
@@ -186,7 +189,7 @@ export class Forgetter implements Forgetting {
     // X32. Only the log is new, and a replica that is away may need its beginning (X31).
     const isRepeated = done.request >= request;
     if (isRepeated && this.#away().length > 0 && ageOf(this.#following.since, timers) < newLogKeepMilliseconds)
-      throw new StoreUnavailableError('the log was healed, and is kept for up to a day for replicas that are away');
+      throw new GivenUp('the log was healed, and is kept for up to a day for replicas that are away');
     await snapshotWriter.replaceAll({
       isDue: () => state.prefix === prefix && isDue(),
       spared: isRepeated ? done.log : undefined,
@@ -194,7 +197,7 @@ export class Forgetter implements Forgetting {
       done: () => this.#write('site', { request, log }),
     });
     const { snapshotProblem } = snapshotWriter.status;
-    if (snapshotProblem && state.prefix === prefix && isDue()) throw new StoreUnavailableError(snapshotProblem);
+    if (snapshotProblem && state.prefix === prefix && isDue()) throw new GivenUp(snapshotProblem);
   }
 
   /** X26. Entries are dropped only once the running replicas have applied them. */
@@ -210,7 +213,7 @@ export class Forgetter implements Forgetting {
   #check(prefix: Prefix): void {
     const { scrubbing, link } = this.#options;
     scrubbing.check(prefix);
-    if (!this.#isAttached) throw new StoreUnavailableError(link.problem ?? cutOff);
+    if (!this.#isAttached) throw new GivenUp(link.problem ?? cutOff);
   }
 
   /** @returns the token of the write */

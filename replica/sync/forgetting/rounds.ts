@@ -14,14 +14,18 @@ export interface RoundsOptions {
   readonly signal: AbortSignal;
 }
 
+/** A load or a short outage fails a round or two, and is nobody's problem. */
+const quietFailures = 2;
+
 export class Rounds {
   readonly #options: RoundsOptions;
   #restingHeartbeats = 0;
   #waitedMilliseconds = 0;
+  #failures = 0;
   #wake: (() => void) | undefined;
   /** Never rejects. */
   working: Promise<void> | undefined;
-  /** Why the last round failed. */
+  /** Why the rounds keep failing. */
   problem: string | undefined;
 
   constructor(options: RoundsOptions) {
@@ -56,19 +60,22 @@ export class Rounds {
     const { restFactor, restMilliseconds } = limits.forgetting;
     const begun = timers.now();
     this.#waitedMilliseconds = 0;
-    this.problem = await round().then(
-      () => undefined,
-      (error: unknown) => this.#reported(error),
-    );
+    try {
+      await round();
+      [this.problem, this.#failures] = [undefined, 0];
+    } catch (error) {
+      this.#failures += 1;
+      this.problem = this.#reported(error);
+    }
     const rest = restFactor * (ageOf(begun, timers) - this.#waitedMilliseconds);
     this.#restingHeartbeats = Math.min(rest, restMilliseconds) / heartbeatMilliseconds;
   }
 
   #reported(error: unknown): string | undefined {
     const { logger, signal } = this.#options;
-    if (signal.aborted) return undefined;
-    const problem = error instanceof Error ? error.message : String(error);
     const isExpected = error instanceof TidelineError || error instanceof GivenUp;
+    if (signal.aborted || (isExpected && this.#failures <= quietFailures)) return undefined;
+    const problem = error instanceof Error ? error.message : String(error);
     if (problem !== this.problem)
       logger[isExpected ? 'warn' : 'error']({ err: error }, 'erased bytes cannot be forgotten yet');
     return problem;

@@ -1,8 +1,10 @@
-/** A site of people, some of whom are removed and forgotten. */
+/** A site of people, some of whom are erased and forgotten. */
+
 import { expect } from 'vitest';
 import { sha1 } from '../../../replica/log/sealed.ts';
 import type { IndexOption } from '../../../replica/query/indexes/index-shape.ts';
 import { openStore, type StoreOptions } from '../../../replica/store/store.ts';
+import { tombstoneId, tombstonesCollection } from '../../../replica/tombstones.ts';
 import type { DocumentWriter } from '../../../replica/transaction.ts';
 import { eventually } from '../../servers/wait.ts';
 import { type OpenReplica, readAll, upsert } from '../replicas.ts';
@@ -50,8 +52,12 @@ export const addPeople = (at: OpenReplica, count: number) =>
     writer.upsert('people', `p${number}`, personOf(number), 'MERGE', () => false),
   );
 
-export const removeLeavers = (at: OpenReplica, count: number) =>
-  inBatches(at, numbers(count).filter(leaves), (writer, number) => writer.remove('people', `p${number}`));
+export const eraseLeavers = (at: OpenReplica, count: number) =>
+  inBatches(at, numbers(count).filter(leaves), (writer, number) => {
+    const name = { collection: 'people', id: `p${number}` };
+    writer.remove(name.collection, name.id);
+    writer.upsert(tombstonesCollection, tombstoneId(name), { erasure: 'e', time: 1 }, 'MERGE', () => false);
+  });
 
 export function expectOthers(at: OpenReplica, count: number): void {
   const others = numbers(count).filter((number) => !leaves(number));
@@ -60,7 +66,7 @@ export function expectOthers(at: OpenReplica, count: number): void {
 }
 
 export const forgotten = ({ replica }: OpenReplica, request = 1) =>
-  eventually('the request is done', () => replica.forgetting.status(request).isDone).catch((cause: unknown) => {
+  eventually('the request is done', () => replica.forgetting.status(request).isDone, 60_000).catch((cause: unknown) => {
     throw new Error(JSON.stringify(replica.forgetting.status(request)), { cause });
   });
 

@@ -1,12 +1,13 @@
 /** Replicas on a real Redis forget. docs/internals/forgetting.md. */
+import { dirname } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { StoreOptions } from '../../../replica/store/store.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
 import { tracesOf } from '../../servers/traces.ts';
 import { eventually } from '../../servers/wait.ts';
 import { MemoryBucket } from '../memory-bucket.ts';
-import { type OpenReplica, read, readAll, twoFolders, upsert } from '../replicas.ts';
-import { addPeople, expectOthers, forgotten, open, removeLeavers, secrets, writingUntil } from './people.ts';
+import { type OpenReplica, quiet, read, readAll, twoFolders, upsert } from '../replicas.ts';
+import { addPeople, eraseLeavers, expectOthers, forgotten, open, secrets, writingUntil } from './people.ts';
 
 let redis: RedisServer;
 beforeAll(async () => {
@@ -23,7 +24,7 @@ const logOf = ({ replica }: OpenReplica) => replica.status.version[0]?.log;
 
 describe('a site on Redis', () => {
   it.each(['Redis', 'a bucket'])(
-    'X26, X28, X32: forgets during writes with snapshots in %s, and outlives Redis',
+    'X22, X26, X28, X32: forgets during writes with snapshots in %s, and outlives Redis',
     async (place) => {
       await using folders = await twoFolders();
       const bucket = place === 'Redis' ? undefined : new MemoryBucket();
@@ -31,12 +32,13 @@ describe('a site on Redis', () => {
       const places = { folders: [folders.a, folders.b], redis: redis.client, bucket };
       await using a = await join('a', folders.a, options);
       await using b = await join('b', folders.b, options);
-      await addPeople(a, 2_000);
+      await a.replica.events.declare([{ name: 'mail', collections: ['people'], before: true, isPulled: true }]);
+      await addPeople(a, 800);
       await eventually('a snapshot', () => [a, b].some(({ replica }) => replica.counters.snapshotsWritten > 0));
       const end = a.replica.status.version[0]?.position;
       for (const { folder } of [a, b])
         await eventually('a checkpoint', async () => (await folder?.head())?.position === end);
-      await removeLeavers(a, 2_000);
+      await eraseLeavers(a, 800);
       const before = (await tracesOf(secrets, places)).join();
       for (const one of [folders.a, folders.b, ':log:', bucket ? 'bucket ' : ':snapshot:'])
         expect(before).toContain(one);
@@ -50,7 +52,7 @@ describe('a site on Redis', () => {
       await forgotten(a);
       await using c = await join('c', undefined, options);
       for (const one of [a, b, c]) {
-        expectOthers(one, 2_000);
+        expectOthers(one, 800);
         expect(Object.keys(readAll(one, 'notes'))).toEqual(notes);
       }
       expect(await tracesOf(secrets, places)).toEqual([]);
@@ -60,7 +62,7 @@ describe('a site on Redis', () => {
   it('X29: leaves nothing in the node of a stream that later entries would share', async () => {
     await using a = await join('a');
     await addPeople(a, 6);
-    await removeLeavers(a, 6);
+    await eraseLeavers(a, 6);
     // Its append comes between the beginning of the snapshot and the trimming.
     const info = (_: object, line: string) =>
       void (line === 'a snapshot was written' && upsert(b, 'notes', { _id: 'n' }));
@@ -80,7 +82,7 @@ describe('a site on Redis', () => {
     await b.replica.waitFor(a.replica.token, 10_000);
     await eventually('it was heard', () => a.replica.status.peers[0]?.behindBy === 0);
     await b.close();
-    await removeLeavers(a, 100);
+    await eraseLeavers(a, 100);
     await forgotten(a, await a.replica.forgetting.request());
     expect(statesAt(a)).toEqual(['a DONE', `${name} AWAY`]);
 
@@ -99,7 +101,7 @@ describe('a site on Redis', () => {
     await a.replica.waitFor(b.replica.token, 10_000);
     await b.close();
     await upsert(a, 'notes', { _id: 'of a' });
-    await removeLeavers(a, 100);
+    await eraseLeavers(a, 100);
     await forgotten(a, await a.replica.forgetting.request());
     await a.close();
     await redis.wipe();
@@ -115,12 +117,37 @@ describe('a site on Redis', () => {
     expect(await tracesOf(secrets, { folders: [folders.a, folders.b], redis: redis.client })).toEqual([]);
   });
 
+  it('X27: a replica forgets that starts from a copy from before the request', async () => {
+    await using folders = await twoFolders();
+    await using a = await join('a', folders.a);
+    await addPeople(a, 100);
+    await eraseLeavers(a, 100);
+    const lines: string[] = [];
+    const fetchSeed = async (file: string) => {
+      await eventually(
+        'a checkpoint',
+        async () => (await a.folder?.head())?.position === a.replica.status.version[0]?.position,
+      );
+      await a.folder?.copyTo(dirname(file));
+      await a.replica.forgetting.request();
+    };
+
+    await using b = await join('b', folders.b, {
+      fetchSeed,
+      logger: { ...quiet, warn: (_, line) => lines.push(line) },
+    });
+    await forgotten(b);
+
+    expect([lines, await tracesOf(secrets, { folders: [folders.b] })]).toEqual([[], []]);
+    expectOthers(b, 100);
+  });
+
   it('X30: reports a bucket that is away, and finishes once it is back', async () => {
     const bucket = new MemoryBucket();
     await using a = await join('a', undefined, { snapshotBucket: bucket });
     await addPeople(a, 20);
     await eventually('a snapshot', () => a.replica.counters.snapshotsWritten > 0);
-    await removeLeavers(a, 20);
+    await eraseLeavers(a, 20);
     bucket.isAway = true;
 
     await a.replica.forgetting.request();

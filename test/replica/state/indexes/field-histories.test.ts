@@ -43,6 +43,16 @@ describe('Q42: the history of fields', () => {
     expect(since(9)).toBeUndefined();
   });
 
+  it('X24: does not reach back past the fields of an erased document', () => {
+    const { histories, write, since } = openHistory();
+    for (let position = 11; position <= 600; position += 1) write(position, { owner: 'ann' }, undefined);
+
+    atOnce(histories.forget(() => false));
+    expect(since(10)).toHaveLength(590);
+    atOnce(histories.forget(() => true));
+    expect([since(599), since(600)]).toEqual([undefined, []]);
+  });
+
   it('begins again if a rule reads another field', () => {
     const { histories, since } = openHistory();
 

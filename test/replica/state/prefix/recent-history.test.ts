@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { applyOperations } from '../../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../../replica/crdt/document-node.ts';
+import { atOnce } from '../../../../replica/environment/turns.ts';
 import { RecentHistory } from '../../../../replica/state/prefix/recent-history.ts';
 import { retainedBytes } from '../../../../replica/state/prefix/retained-bytes.ts';
 import { writtenDocument } from '../../../resolvers/written-document.ts';
@@ -27,6 +28,24 @@ function historyOf(touches: readonly (readonly [collection: string, id: string])
 const touches = fc.array(fc.tuple(fc.constantFrom('a', 'b', 'c'), fc.constantFrom('x', 'y', 'z')), { maxLength: 60 });
 
 describe('RecentHistory', () => {
+  it('X24: gives no state of an erased document, and keeps the other collections', () => {
+    const { history } = historyOf([
+      ['b', 'y'],
+      ['a', 'x'],
+      ['a', 'x'],
+      ['a', 'y'],
+    ]);
+
+    atOnce(history.forget((_, id) => id === 'x', 4));
+
+    expect([history.since('a', 2), history.since('a', 3)?.size, history.since('b', 0)?.size]).toEqual([
+      undefined,
+      1,
+      1,
+    ]);
+    expect([...history.known('a').keys()]).toEqual(['y']);
+  });
+
   it('L36: has the documents that were touched since any position, with their state at that position', () => {
     fc.assert(
       fc.property(touches, fc.integer({ min: 1, max: 80 }), (all, records) => {
