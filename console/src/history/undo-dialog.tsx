@@ -87,7 +87,6 @@ const reasons: Readonly<Record<string, string>> = {
   EXPIRED: 'it has expired',
   REQUIRED: 'the field is required, and had no value before',
   CONFLICT: 'only the shown value of its conflict comes back',
-  ERASED: 'it was erased, or depends on an erased document',
 };
 
 const effects = [

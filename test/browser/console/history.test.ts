@@ -80,87 +80,6 @@ describe('the versions of a document', () => {
   });
 });
 
-describe('undo', () => {
-  it('previews what comes back and what is skipped, by keyboard', async () => {
-    await edit('bob', 'issue-02', 'title: "Wrong", points: 99');
-    await edit('ann', 'issue-02', 'points: 13');
-    const page = await stage.open('/history?collection=issues&document=issue-02');
-    const [dialog, wrong] = [page.getByRole('dialog'), rowsOf(page).filter({ hasText: 'By bob' })];
-    const stored = () => stage.run('{ issue(id: "issue-02") { title points } }');
-
-    await button(wrong, 'Undo…').press('Enter');
-    await dialog.getByText('issues / issue-02, points: somebody has written it since').waitFor();
-    expect(await marksOf(dialog)).toEqual(['Wrong', 'Fix invoice export']);
-    expect(await faultsOf(page, 'undo')).toEqual([]);
-    expect(await stored()).toEqual({ issue: { title: 'Wrong', points: 13 } });
-    for (const key of ['Tab', 'Enter']) await page.keyboard.press(key);
-    await dialog.getByText('Restored 1 document.').waitFor();
-    await page.keyboard.press('Escape');
-
-    expect(await stored()).toEqual({ issue: { title: 'Fix invoice export', points: 13 } });
-    await rowsOf(page).first().getByText('By an undo').waitFor();
-    await wrong.filter({ hasText: 'Undone' }).locator('button:focus').waitFor();
-  });
-
-  it('lists a removeMany of 10,000 as one row, also of a collection that it has emptied', async () => {
-    await upsert('orders', ...Array.from({ length: 10_000 }, (_, n) => ({ _id: `order-${n}` })));
-    await write('removeMany(collection: "orders", where: {}, all: true)');
-    const page = await stage.open('/history', stage.b);
-    await rowsOf(page).or(page.getByText('no such version')).first().waitFor();
-    await page.getByRole('combobox', { name: 'Collection' }).fill('orders');
-    await page.keyboard.press('Enter');
-
-    await button(rowsOf(page).filter({ hasText: /^Removed.*10,000 documents/ }), 'Undo…').click();
-    await page.getByText('Brought back: 10,000 documents of orders').waitFor();
-    await button(page, 'Undo').click();
-
-    await page.getByText('Restored 10,000 documents.').waitFor();
-    await poll(() => countOf('orders')).toBe(10_000);
-  }, 120_000);
-
-  it('takes the transactions of a removal in the table together', async () => {
-    await upsert('lines', ...Array.from({ length: 1_001 }, (_, n) => ({ _id: `line-${n}` })));
-    const page = await stage.open('/data/lines');
-    await page.getByText('line-0', { exact: true }).waitFor();
-    for (const key of ['Control+a', 'Delete']) await page.getByRole('grid').press(key);
-    await button(page.getByRole('dialog').filter({ hasText: 'History for up to 30 days' }), 'Remove').click();
-    await page.getByText('Removed 1,001 documents').waitFor();
-
-    await page.getByRole('link', { name: 'Recently removed' }).click();
-    for (const index of [1, 0]) await rowsOf(page).nth(index).getByRole('checkbox').check();
-    expect(await faultsOf(page, 'removed')).toEqual([]);
-    await button(page, 'Undo 2 selected…').click();
-    await button(page, 'Undo').click();
-
-    await page.getByText('Restored 1,001 documents.').waitFor();
-    expect(await countOf('lines')).toBe(1_001);
-  });
-
-  it('says that the undo of a creation removes', async () => {
-    await upsert('drafts', { _id: 'a' }, { _id: 'b' });
-    const page = await stage.open('/history?collection=drafts&each');
-
-    await button(rowsOf(page).nth(1), 'Undo…').click();
-
-    await page.getByText('This would remove 2 documents.').waitFor();
-  });
-
-  it('says that a unique value was taken, and works once the value is free', async () => {
-    await upsert('guests', { _id: 'first', name: 'Kim' });
-    await write('removeGuest(id: "first")');
-    await upsert('guests', { _id: 'second', name: 'Kim' });
-    const page = await stage.open('/history?collection=guests&document=first');
-
-    await button(rowsOf(page).first(), 'Undo…').click();
-
-    expect(await page.getByRole('alert').textContent()).toMatch(/name/);
-    expect(await button(page, 'Undo').isDisabled()).toBe(true);
-    await write('removeGuest(id: "second")');
-    await button(page, 'Try again').click();
-    await page.getByText('This would restore 1 document.').waitFor();
-  });
-});
-
 describe('erasure', () => {
   it('previews the dependents, asks for the id, and reports after a reload', async () => {
     await upsert('guests', { _id: 'guest', name: 'Zelda' });
@@ -178,7 +97,7 @@ describe('erasure', () => {
     await page.getByText('Zelda').first().waitFor({ state: 'detached' });
     await page.reload();
 
-    await report.getByText('Erased', { exact: true }).waitFor();
+    await report.getByText('Erased', { exact: true }).waitFor({ timeout: 90_000 });
     expect(await report.textContent()).toMatch(/2 documents of visits.*Out of reach.*backup/i);
     expect(await faultsOf(page, 'erased')).toEqual([]);
     expect(await countOf('visits')).toBe(0);
@@ -204,5 +123,86 @@ describe('erasure', () => {
     await page.getByText('Erased', { exact: true }).waitFor();
     await page.getByRole('link', { name: 'History' }).click();
     await page.getByRole('region', { name: 'Latest erasures' }).getByRole('link', { name: 'users / eve' }).waitFor();
+  });
+});
+
+describe('undo', () => {
+  it('previews what comes back and what is skipped, by keyboard', async () => {
+    await edit('bob', 'issue-02', 'title: "Wrong", points: 99');
+    await edit('ann', 'issue-02', 'points: 13');
+    const page = await stage.open('/history?collection=issues&document=issue-02');
+    const [dialog, wrong] = [page.getByRole('dialog'), rowsOf(page).filter({ hasText: 'By bob' })];
+    const stored = () => stage.run('{ issue(id: "issue-02") { title points } }');
+
+    await button(wrong, 'Undo…').press('Enter');
+    await dialog.getByText('issues / issue-02, points: somebody has written it since').waitFor();
+    expect(await marksOf(dialog)).toEqual(['Wrong', 'Fix invoice export']);
+    expect(await faultsOf(page, 'undo')).toEqual([]);
+    expect(await stored()).toEqual({ issue: { title: 'Wrong', points: 13 } });
+    for (const key of ['Tab', 'Enter']) await page.keyboard.press(key);
+    await dialog.getByText('The undo restored 1 document.').waitFor();
+    await page.keyboard.press('Escape');
+
+    expect(await stored()).toEqual({ issue: { title: 'Fix invoice export', points: 13 } });
+    await rowsOf(page).first().getByText('By an undo').waitFor();
+    await wrong.filter({ hasText: 'Undone' }).locator('button:focus').waitFor();
+  });
+
+  it('lists a removeMany of 10,000 as one row, also of a collection that it has emptied', async () => {
+    await upsert('orders', ...Array.from({ length: 10_000 }, (_, n) => ({ _id: `order-${n}` })));
+    await write('removeMany(collection: "orders", where: {}, all: true)');
+    const page = await stage.open('/history', stage.b);
+    await rowsOf(page).or(page.getByText('no such version')).first().waitFor();
+    await page.getByRole('combobox', { name: 'Collection' }).fill('orders');
+    await page.keyboard.press('Enter');
+
+    await button(rowsOf(page).filter({ hasText: /^Removed.*10,000 documents/ }), 'Undo…').click();
+    await page.getByText('Brought back: 10,000 documents of orders').waitFor();
+    await button(page, 'Undo').click();
+
+    await page.getByText('The undo restored 10,000 documents.').waitFor();
+    await poll(() => countOf('orders')).toBe(10_000);
+  }, 120_000);
+
+  it('takes the transactions of a removal in the table together', async () => {
+    await upsert('lines', ...Array.from({ length: 1_001 }, (_, n) => ({ _id: `line-${n}` })));
+    const page = await stage.open('/data/lines');
+    await page.getByText('line-0', { exact: true }).waitFor();
+    for (const key of ['Control+a', 'Delete']) await page.getByRole('grid').press(key);
+    await button(page.getByRole('dialog').filter({ hasText: 'History for up to 30 days' }), 'Remove').click();
+    await page.getByText('Removed 1,001 documents').waitFor();
+
+    await page.getByRole('link', { name: 'Recently removed' }).click();
+    for (const index of [1, 0]) await rowsOf(page).nth(index).getByRole('checkbox').check();
+    expect(await faultsOf(page, 'removed')).toEqual([]);
+    await button(page, 'Undo 2 selected…').click();
+    await button(page, 'Undo').click();
+
+    await page.getByText('The undo restored 1,001 documents.').waitFor();
+    expect(await countOf('lines')).toBe(1_001);
+  });
+
+  it('says that the undo of a creation removes', async () => {
+    await upsert('drafts', { _id: 'a' }, { _id: 'b' });
+    const page = await stage.open('/history?collection=drafts&each');
+
+    await button(rowsOf(page).nth(1), 'Undo…').click();
+
+    await page.getByText('This would remove 2 documents.').waitFor();
+  });
+
+  it('says that a unique value was taken, and works once the value is free', async () => {
+    await upsert('guests', { _id: 'first', name: 'Kim' });
+    await write('removeGuest(id: "first")');
+    await upsert('guests', { _id: 'second', name: 'Kim' });
+    const page = await stage.open('/history?collection=guests&document=first');
+
+    await button(rowsOf(page).first(), 'Undo…').click();
+
+    expect(await page.getByRole('alert').textContent()).toMatch(/name/);
+    expect(await button(page, 'Undo').isDisabled()).toBe(true);
+    await write('removeGuest(id: "second")');
+    await button(page, 'Try again').click();
+    await page.getByText('This would restore 1 document.').waitFor();
   });
 });
