@@ -42,6 +42,8 @@ const serverLimits = /* @__PURE__ */ computed(() => ({
   undo: {
     /** H25. Up to so many documents, an undo takes milliseconds, and so finds a moment in which nobody writes them. */
     requiredDocuments: 100,
+    /** H31. Far longer than a replica of a hub can lag and still append what a spoke sent. */
+    claimMilliseconds: 600_000,
     /** More than a person reads, in about 100 kB. */
     listedSkips: 1_000,
     /** The documents of a preview: about one screen. */

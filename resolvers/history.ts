@@ -7,6 +7,7 @@ import { keypathsOf, storedKeypath } from '../definitions/renames.ts';
 import { rootOf } from '../definitions/values.ts';
 import { sizeOfDocument } from '../replica/crdt/memory.ts';
 import type { MaybePromise, Steps } from '../replica/environment/turns.ts';
+import { Lineages } from '../replica/undo/lineage.ts';
 import { overlaps, type Path, parseKeypath } from '../replica/values/keypath.ts';
 import type { DocumentVersion, HistoryStatus, Versions } from '../replica/versions.ts';
 import { checkAdmin } from './admin-only.ts';
@@ -153,13 +154,12 @@ export function subject({ version, hidden }: VersionShape, _: unknown, { definit
 export const transactionSize = ({ version }: VersionShape, _: unknown, { reader }: Context): number | undefined =>
   reader.isUnlimited ? version.documents : undefined;
 
-export function isUndone({ version }: VersionShape, _: unknown, { reader, replica }: Context): boolean | undefined {
-  if (!reader.isUnlimited) return undefined;
-  let [undo] = replica.versions.undosOf(version.transaction);
-  let undos = 0;
-  for (; undo !== undefined; [undo] = replica.versions.undosOf(undo)) undos += 1;
-  return undos % 2 === 1;
-}
+export const isUndone = (
+  { version }: VersionShape,
+  _: unknown,
+  { reader, replica, turns }: Context,
+): MaybePromise<boolean | undefined> =>
+  reader.isUnlimited ? turns.run(new Lineages(replica.versions).isUndone(version)) : undefined;
 
 /** @throws {ForbiddenError} */
 export function status(_: unknown, __: unknown, context: Context): HistoryStatus | undefined {

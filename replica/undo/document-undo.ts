@@ -10,12 +10,13 @@ import { listedConflicts, stampsInNode } from '../crdt/document.ts';
 import { isLive, nodeAt, sameNode } from '../crdt/node.ts';
 import { shownValue } from '../crdt/shown.ts';
 import { isRemnant, mayHaveConflicts } from '../crdt/unsettled.ts';
+import type { Write } from '../crdt/written-paths.ts';
 import type { Steps } from '../environment/turns.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import { isWithin, type Path } from '../values/keypath.ts';
 import { equalValues } from '../values/value.ts';
 import type { DocumentVersion } from '../versions.ts';
-import { LaterWrites } from './later-writes.ts';
+import { LaterWrites, reaches } from './later-writes.ts';
 import type { Lineages } from './lineage.ts';
 import { countedBetween, type MaybeNode, mapPresence, replacement, typeOf, withdrawal } from './restoration.ts';
 
@@ -50,10 +51,13 @@ export class DocumentUndo {
   changes: Change[] = [];
   skipped: { readonly path: Path; readonly reason: SkipReason }[] = [];
   #later: LaterWrites | undefined;
-  /** Whether only the later versions can tell what was written since. */
-  #isInDoubt = false;
+  /** Where only the later versions can tell what was written since. */
+  readonly #doubts: Write[] = [];
+  readonly #isStamp: (path: Path) => boolean;
 
-  constructor(version: DocumentVersion, present: StoredDocument | undefined) {
+  /** @param isStamp whether each write sets a keypath, so that its later value is nothing to report */
+  constructor(version: DocumentVersion, present: StoredDocument | undefined, isStamp: (path: Path) => boolean) {
+    this.#isStamp = isStamp;
     this.version = version;
     this.before = version.before();
     this.after = version.after();
@@ -65,12 +69,24 @@ export class DocumentUndo {
   /** @param isAlone whether the transaction is the only member of its lineage */
   *plan(lineages: Lineages, isAlone: boolean): Steps<void> {
     // The entries of a document mostly show what was written since, and a busy document has many versions.
-    if (isAlone && this.kind === 'updated') {
+    const isUpdate = this.kind === 'updated';
+    if (isUpdate) {
       this.#decide();
-      if (!this.#isInDoubt) return;
+      if (isAlone && this.#doubts.length === 0) return;
+      if (!isAlone && (yield* this.#isWhollyUndone(lineages))) return;
     }
-    this.#later = yield* LaterWrites.since(this.version, lineages);
+    // A sibling may be of a write that an earlier undo had not seen.
+    const mayPass = isUpdate && isAlone && this.present && !mayHaveConflicts(this.present.state);
+    this.#later = yield* LaterWrites.since(this.version, lineages, mayPass ? this.#doubts : undefined);
     this.#decide();
+  }
+
+  *#isWhollyUndone(lineages: Lineages): Steps<boolean> {
+    const undo = yield* lineages.onlyUndoOf(this.version);
+    const written = [...this.changes, ...this.skipped].map(({ path }): Write => ({ kind: 'increment', path }));
+    if (undo === undefined || !reaches(undo, written)) return false;
+    [this.changes, this.skipped] = [[], []];
+    return true;
   }
 
   /** Gives up the changes that concern a keypath. */
@@ -137,7 +153,7 @@ export class DocumentUndo {
   #isIntact(path: Path, after: MaybeNode, present: MaybeNode): boolean {
     if (!equalValues(valueIn(after), valueIn(present))) return false;
     if (this.#later) return !this.#later.isWritten(path) && sameNode(present, nodeAt(this.#later.logged, path));
-    this.#isInDoubt ||= !isLive(after) || !sameNode(after, present);
+    if (!isLive(after) || !sameNode(after, present)) this.#doubts.push({ kind: 'assign', path });
     return true;
   }
 
@@ -145,7 +161,7 @@ export class DocumentUndo {
   #stillCounts(path: Path, after: MaybeNode, present: MaybeNode): boolean {
     const known = this.#later ? nodeAt(this.#later.logged, path) : after;
     const counts = typeOf(known) === 'COUNTER' && countedBetween(known, present) !== undefined;
-    this.#isInDoubt ||= !counts;
+    if (!counts) this.#doubts.push({ kind: 'increment', path });
     return counts && !this.#later?.isReplaced(path);
   }
 
@@ -176,7 +192,7 @@ export class DocumentUndo {
   }
 
   #leave(path: Path, reason: SkipReason = 'WRITTEN_SINCE'): void {
-    this.skipped.push({ path, reason });
+    if (!this.#isStamp(path)) this.skipped.push({ path, reason });
   }
 
   /** One transaction cannot write siblings, so only the value that was shown comes back. */

@@ -29,11 +29,18 @@ export class LaterWrites {
     this.#own = own;
   }
 
-  static *since(version: DocumentVersion, lineages: Lineages): Steps<LaterWrites> {
+  /**
+   * H34. An undo that restored a keypath had found no write to it in effect since its transaction.
+   * @param asked if only these keypaths matter, the versions between such a pair are not read
+   */
+  static *since(version: DocumentVersion, lineages: Lineages, asked?: readonly Write[]): Steps<LaterWrites> {
     const writes = new LaterWrites(yield* lineages.descentOf(version));
     const members: Descent[] = [];
     let last = version;
-    for (last of lineages.versions.laterThan(version)) {
+    for (let [next] = lineages.versions.laterThan(last); next; [next] = lineages.versions.laterThan(last)) {
+      const undo = asked && reaches(next, asked) ? yield* lineages.onlyUndoOf(next) : undefined;
+      last = asked && undo && reaches(undo, asked) ? undo : next;
+      if (last === undo) continue;
       const descent = yield* lineages.descentOf(last);
       for (const { kind, path } of writesOf(last)) writes.#add({ kind, path, number: last.number, ...descent });
       writes.hasRefreshes ||= last.isFromHub;
@@ -81,6 +88,15 @@ export class LaterWrites {
 
 const keyOf = (path: Path, depth = path.length): string => JSON.stringify(path.slice(0, depth));
 const isReplacing = ({ kind }: Write): boolean => kind === 'assign' || kind === 'remove';
+
+/** Whether an update replaced each keypath or, where an increment is asked for, at least counted there. */
+export function reaches({ kind, writes }: DocumentVersion, asked: readonly Write[]): boolean {
+  const keysOf = (some: readonly Write[]) => new Set(some.map(({ path }) => keyOf(path)));
+  const [replaced, written] = [keysOf(writes.filter(isReplacing)), keysOf(writes)];
+  const isReached = ({ kind, path }: Write) =>
+    (kind === 'increment' && written.has(keyOf(path))) || path.some((_, depth) => replaced.has(keyOf(path, depth + 1)));
+  return kind === 'updated' && asked.every(isReached);
+}
 
 /** A refresh calls each change of a counter an assignment (S30). */
 function writesOf(version: DocumentVersion): readonly Write[] {

@@ -2,6 +2,8 @@
  * H21. A transaction, its undos and their undos form a lineage. In a document, the last of them says whether the first
  * is in effect. docs/internals/undo.md
  */
+
+import type { DocumentName } from '../crdt/delta.ts';
 import type { Steps } from '../environment/turns.ts';
 import type { DocumentVersion, Versions } from '../versions.ts';
 
@@ -9,6 +11,8 @@ import type { DocumentVersion, Versions } from '../versions.ts';
 export const lastUndo = { collection: '__undo', id: 'last' } as const;
 /** H32. By their ids, the undone transactions whose cascades the hub has yet to undo. */
 export const undoneRemovalsCollection = '__undoneRemovals';
+/** H31. The hub's recent undos of increments, each by the member of its lineage that it followed. */
+export const undoClaimsCollection = '__undoClaims';
 
 type Member = Pick<DocumentVersion, 'transaction' | 'undoes'>;
 
@@ -22,6 +26,8 @@ export interface Descent {
 export class Lineages {
   readonly versions: Versions;
   readonly #known = new Map<string, Descent>();
+  /** By transaction and document, the number of a version. */
+  readonly #undos = new Map<string, Map<string, number>>();
 
   constructor(versions: Versions) {
     this.versions = versions;
@@ -44,18 +50,48 @@ export class Lineages {
     return descent;
   }
 
-  /** Whether the transaction's newest undo is in effect. */
-  *isUndone(transaction: string): Steps<boolean> {
-    const undos = new Set<string>();
-    for (
-      let [undo] = this.versions.undosOf(transaction);
-      undo && !undos.has(undo);
-      [undo] = this.versions.undosOf(undo)
-    ) {
-      undos.add(undo);
+  /** Whether the newest member of the lineage is the opposite of this member. */
+  *isUndone(member: Member): Steps<boolean> {
+    const { root, isInverse } = yield* this.descentOf(member);
+    const newest = yield* this.#newestUndo(root);
+    return newest !== undefined && (yield* this.descentOf(newest)).isInverse !== isInverse;
+  }
+
+  /** H31. The claim that the hub's next undo of a lineage writes. */
+  *nextClaim(member: Member): Steps<DocumentName> {
+    const { root } = yield* this.descentOf(member);
+    return { collection: undoClaimsCollection, id: (yield* this.#newestUndo(root))?.transaction ?? root };
+  }
+
+  /** The version that took a version back, if their lineage has no third member. */
+  *onlyUndoOf({ transaction, undoes, collection, id }: DocumentVersion): Steps<DocumentVersion | undefined> {
+    const [undo, second] = undoes === undefined ? this.versions.undosOf(transaction) : [];
+    if (undo === undefined || second !== undefined) return undefined;
+    let byDocument = this.#undos.get(undo);
+    if (byDocument === undefined) {
+      const [redo] = this.versions.undosOf(undo);
+      byDocument = new Map();
+      for (const version of (redo === undefined && this.versions.ofTransaction(undo)) || []) {
+        byDocument.set(JSON.stringify([version.collection, version.id]), version.number);
+        yield;
+      }
+      this.#undos.set(undo, byDocument);
+    }
+    const number = byDocument.get(JSON.stringify([collection, id]));
+    const [found] = number === undefined ? [] : this.versions.ofDocument({ collection, id }, number + 1);
+    return found;
+  }
+
+  *#newestUndo(root: string): Steps<DocumentVersion | undefined> {
+    const undos = new Set(this.versions.undosOf(root));
+    let newest: DocumentVersion | undefined;
+    for (const undo of undos) {
+      const [first] = this.versions.ofTransaction(undo) ?? [];
+      if (first && first.number > (newest?.number ?? 0)) newest = first;
+      for (const next of this.versions.undosOf(undo)) undos.add(next);
       yield;
     }
-    return undos.size % 2 === 1;
+    return newest;
   }
 }
 

@@ -63,7 +63,9 @@ export class UndoPlan {
     const lineages = new Lineages(this.#versions);
     const [undone = first.undoes] = this.#versions.undosOf(first.transaction);
     for (const version of this.#versions.ofTransaction(first.transaction) ?? []) {
-      const undo = new PlannedUndo(version, this.#writer.stored(version.collection, version.id));
+      const definition = this.#definitions.get(version.collection);
+      const isStamp = (path: Path) => (definition && serverFieldAt(definition, path))?.on === 'write';
+      const undo = new PlannedUndo(version, this.#writer.stored(version.collection, version.id), isStamp);
       // The history still has a document whose erasure is staged.
       if (this.#isErasedSince(version, undo)) continue;
       yield* undo.plan(lineages, undone === undefined);
@@ -84,8 +86,6 @@ export class UndoPlan {
     const { before, present, version } = undo;
     const definition = this.#definitions.get(version.collection);
     if (definition === undefined || before === undefined) return;
-    // The stamp of a later write is nothing to report.
-    undo.skipped = undo.skipped.filter(({ path }) => serverFieldAt(definition, path)?.on !== 'write');
     for (const path of expiringPaths(definition))
       if (expiryAt(before, path) <= millisecondsOf(this.#writer.time)) undo.skip(path, 'EXPIRED');
     for (const path of undo.kind === 'updated' ? (definition.required ?? []) : [])
@@ -164,9 +164,11 @@ export class UndoPlan {
     for (const definition of this.#definitions.collections)
       for (const reference of referencesOf(definition)) {
         const ids = removals.flatMap(({ version }) => (version.collection === reference.to ? version.id : []));
-        // A reference with `onRemove` has an index. For any other, one scan serves all ids.
+        // A reference with `onRemove` or `reverse` has an index. For any other, one scan serves all ids.
         const filters =
-          reference.onRemove || ids.length <= 1 ? ids.map((id) => refersTo(reference.queried, id)) : [undefined];
+          reference.onRemove || reference.reverse || ids.length <= 1
+            ? ids.map((id) => refersTo(reference.queried, id))
+            : [undefined];
         const met = new Set<string>();
         const look = (referrer: StoredDocument) => {
           for (const link of met.has(referrer.id) ? [] : linksIn(this.#definitions, referrer))

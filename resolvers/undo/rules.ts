@@ -7,15 +7,17 @@ import type { Rights } from '../../access/rights.ts';
 import { checkOperations, isVisible, maskedIn } from '../../access/sight.ts';
 import { Verdicts } from '../../access/verdicts.ts';
 import { BadUserInputError, ForbiddenError } from '../../common/errors.ts';
-import type { Definitions } from '../../definitions/definitions.ts';
+import type { CollectionDefinition, Definitions } from '../../definitions/definitions.ts';
+import { migrated } from '../../definitions/migrate.ts';
+import { isDefaultAt } from '../../definitions/migrated-fields.ts';
 import { membershipsIn } from '../../definitions/rule-reach.ts';
 import { ClaimReference, type Condition } from '../../definitions/rules.ts';
 import { serverFieldAt } from '../../definitions/server-fields.ts';
 import { uniqueKeysOf } from '../../definitions/unique-keys.ts';
 import { valueAt } from '../../replica/crdt/document.ts';
-import { livenessOf, nodeAt } from '../../replica/crdt/node.ts';
 import { DraftWriter } from '../../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation } from '../../replica/crdt/writes.ts';
+import { withoutHidden } from '../../replica/query/hidden-fields.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import type { Change } from '../../replica/undo/document-undo.ts';
@@ -121,7 +123,7 @@ export class UndoRules {
     }
   }
 
-  /** False for what the server wrote: by `onRemove`, as a value that it sets, or as a backfill. */
+  /** False for what the server wrote: by `onRemove`, as a value that it sets, or by `migrate`. */
   #isOwn(undo: PlannedUndo, path: Path): boolean {
     const { version, causes, gained, lost } = undo;
     const carries = (cause: PlannedUndo | undefined) =>
@@ -129,7 +131,7 @@ export class UndoRules {
     if (undo.kind !== 'updated') return ![...causes.values()].some(carries) || this.#joins(undo);
     const definition = this.#asker.definitions.get(version.collection);
     if (definition && serverFieldAt(definition, path)) return false;
-    if (definition?.migrate && !version.undoes && livenessOf(nodeAt(undo.after?.state.root, path)) === 1) return false;
+    if (definition?.migrate && isMigrated(definition, undo, path)) return false;
     const links = [...gained, ...lost].filter((link) => overlaps(link.path, path));
     const isInLink =
       links.length > 0 && (path.length === 0 || links.every((link) => isWithin(path, link.reference.path)));
@@ -144,6 +146,19 @@ export class UndoRules {
     );
     return undo.writes() && joined.some((link) => this.#met.get(keyOf(link))?.kind !== 'created');
   }
+}
+
+/** Whether a field holds nothing but what `migrate` makes of the other fields, both before and after the transaction. */
+function isMigrated(definition: CollectionDefinition, { before, after, version }: PlannedUndo, [key]: Path): boolean {
+  if (key === undefined || before === undefined || after === undefined) return false;
+  if (!version.undoes && isDefaultAt(after, key)) return true;
+  return [before, after].every((document) => {
+    const [value, derived] = [
+      valueAt(document.state, [key]),
+      migrated(definition, withoutHidden(document, [[key]])).fields.get(key),
+    ];
+    return equalValues(value, derived) || value === undefined;
+  });
 }
 
 function refusing<Result>(check: () => Result): Result {

@@ -7,9 +7,11 @@ import { NotUniqueError, UndoUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import { clearing } from '../../definitions/sets.ts';
 import { namedAttachments } from '../../replica/crdt/attachments.ts';
+import { millisecondsOf } from '../../replica/crdt/clock.ts';
+import type { DocumentName } from '../../replica/crdt/delta.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
-import { lastUndo, undoneRemovalsCollection } from '../../replica/undo/lineage.ts';
+import { Lineages, lastUndo, undoneRemovalsCollection } from '../../replica/undo/lineage.ts';
 import { earlierOf } from '../../replica/undo/restored-stamps.ts';
 import { overlaps } from '../../replica/values/keypath.ts';
 import type { DocumentVersion, Versions } from '../../replica/versions.ts';
@@ -82,6 +84,8 @@ export function* takeBack(
   end();
   const note = (collection: string, id: string) => writer.upsert(collection, id, { undoes }, 'MERGE', () => false);
   if (written.length > 0) note(lastUndo.collection, lastUndo.id);
+  if (definitions.spokes && written.some(({ changes }) => changes.some(({ by }) => by !== undefined)))
+    claim(writer, yield* new Lineages(versions).nextClaim(first));
   const back = new Set(written.flatMap(({ kind, version }) => (kind === 'created' ? version.collection : [])));
   if ([...back].some((collection) => mayHaveCascaded(collection, context))) note(undoneRemovalsCollection, undoes);
 
@@ -122,6 +126,15 @@ function firstVersion(versions: Versions, transaction: string, { principal, repl
 /** H25. Increments merge with anything. A large undo would never count while others write to any of its documents. */
 const needsCondition = ({ kind, changes }: PlannedUndo, documents: number): boolean =>
   kind !== 'updated' || (documents <= limits.undo.requiredDocuments && changes.every(({ by }) => by === undefined));
+
+/** H31. Each claim takes a few old claims away, so they do not pile up. */
+function claim(writer: DocumentWriter, { collection, id }: DocumentName): void {
+  const [first, second, third] = writer.all(collection);
+  for (const old of [first, second, third])
+    if (old && old.id !== id && millisecondsOf(writer.time - old.state.lastStamp.time) > limits.undo.claimMilliseconds)
+      writer.remove(collection, old.id);
+  writer.upsert(collection, id, {}, 'MERGE', () => false);
+}
 
 function restore(writer: DocumentWriter, undo: PlannedUndo, { definitions }: Context): void {
   const { collection, id } = undo.version;

@@ -119,7 +119,7 @@ function* listed({ subject, collection, after, ...search }: Search, context: Con
           transaction,
           time,
           subject: version.subject,
-          isUndone: yield* lineages.isUndone(transaction),
+          isUndone: yield* lineages.isUndone(version),
           counts: [],
         });
     }

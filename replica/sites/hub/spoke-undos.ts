@@ -16,6 +16,7 @@ export class SpokeUndos {
   readonly #drafts: IntakeDrafts;
   /** By root and document: whether the message's last member of the lineage is an inverse. */
   readonly #taken = new Map<string, boolean>();
+  readonly #roots = new Set<string>();
 
   constructor(prefix: Prefix, drafts: IntakeDrafts) {
     this.#lineages = new Lineages(new StoredVersions({ prefix }));
@@ -41,7 +42,11 @@ export class SpokeUndos {
       }
       operations.push(touched);
     }
-    return { ...delta, operations };
+    if (!descent || this.#roots.has(descent.root) || operations.every(mayRepeat)) return { ...delta, operations };
+    this.#roots.add(descent.root);
+    // The hub's own undo may enter the log between this verdict and its append.
+    const claim = yield* this.#lineages.nextClaim({ transaction: descent.root, undoes: undefined });
+    return { ...delta, operations, conditions: [{ ...claim, seen: undefined }] };
   }
 
   /** H25, H32. @param mayHaveCascaded whether the undo writes a document that may have dependents */

@@ -77,8 +77,11 @@ export default defineCollections(
     ),
     people: collection(
       'Person',
-      { name: string({ deprecated: 'use shout' }), shout: string(), city: string({ was: 'town' }) },
-      { migrate: ({ name, shout }) => (name && !shout ? { shout: name.toUpperCase() } : undefined) },
+      { name: string({ deprecated: 'use shout' }), shout: string({ write: [] }), city: string({ was: 'town' }) },
+      {
+        access: all(signedIn),
+        migrate: ({ name, shout }) => (name && !shout ? { shout: name.toUpperCase() } : undefined),
+      },
     ),
     orders: collection(
       'Order',

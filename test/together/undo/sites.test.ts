@@ -62,6 +62,7 @@ it('H22, H25: counts once at two replicas, and keeps the writes that race with i
     for (const undo of undos) await a.ann.read('tasks', 't', undo.token);
     expect(await a.ann.read('tasks', 't', token)).toMatchObject({ title: `${round}`, text: 'first', votes: 1 });
   }
+  await a.bob.did(edit('set: { title: "settled" }'));
   const mistake = await mistaken();
   proxy.cut();
   const token = await b.bob.write(edit('set: { title: "journaled" }'));
@@ -161,6 +162,23 @@ describe('a mistake at a spoke', () => {
     using view = hub.tideline.replica.read();
     expect([view.count('__cascades'), view.count('invoices')]).toEqual([0, 1]);
   });
+
+  it("H31: counts once if the replica that takes the spoke's undo has not yet heard of the hub's", async () => {
+    const proxy = await startProxy(redis);
+    onTestFinished(async () => await proxy[Symbol.asyncDispose]());
+    const a = await openEmpty({ redisUrl: urlOf(redis) });
+    const b = await openEmpty({ environment: { ...a.environment, REPLICA_ID: 'b', REDIS_URL: urlOf(proxy) } });
+    const spoke = await withPeople(await b.openSpoke('store-7', { system }));
+    await spoke.ann.did(`${sale('o')} ${tip('o', 1)}`);
+    const mistake = await spoke.ann.did(tip('o', 50));
+    await expect.poll(() => a.ann.read('orders', 'o')).toMatchObject({ tip: 51 });
+
+    proxy.delay(400);
+    await Promise.all([a.ann.undo(mistake), spoke.ann.undo(mistake)]);
+    await spoke.ann.did(tip('o', 3));
+
+    for (const { ann } of [a, spoke]) await expect.poll(() => ann.read('orders', 'o')).toMatchObject({ tip: 4 });
+  });
 });
 
 describe('tideline undo', () => {
@@ -181,7 +199,7 @@ describe('tideline undo', () => {
 
     expect(await run()).toMatchObject({
       code: 0,
-      stdout: expect.stringContaining('Documents restored: 0. Skipped: 0.'),
+      stdout: expect.stringContaining('Documents restored: 0. Skipped: 1.'),
     });
     expect(await admin.all('orders', 'lines')).toEqual(before);
     expect(await ann.read()).toMatchObject({ title: 'first', text: 'later', votes: 1 });

@@ -1,5 +1,6 @@
 /** What an undo restores and what it leaves, for members at one replica. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { StoredVersions } from '../../../replica/events/stored-versions.ts';
 import { openServer } from '../../servers/tideline.ts';
 import { edit, longAgo, remove, upsert } from '../earlier/site.ts';
 import { openApp, task, undoOf, update } from './site.ts';
@@ -60,6 +61,21 @@ describe('fields', () => {
     expect((await bob.read()).conflicts).toEqual({ title: ['offline', 'second'] });
   });
 
+  it('H34: undoes a long run of writes to one field, also a second time, and reads few versions for each', async () => {
+    const { ann, bob } = await openApp();
+    const made: string[] = [];
+    for (let count = 0; count < 30; count++) {
+      made.unshift(await ann.did(edit(`set: { title: "${count}" }, increment: { votes: 1 }`)));
+      if (count % 10 === 0) await bob.did(edit(`set: { text: "${count}" }`));
+    }
+    using reads = vi.spyOn(StoredVersions.prototype, 'laterThan');
+
+    for (const restored of [1, 0]) for (const one of made) expect(await ann.undo(one)).toEqual([restored]);
+
+    expect(await ann.read()).toMatchObject({ title: 'first', text: '20' });
+    expect(reads.mock.calls.length).toBeLessThan(6 * made.length);
+  });
+
   it('takes a write that had lost out of its conflict, and tells of a conflict that cannot come back', async () => {
     const { ann, bob, admin, basedOn } = await openApp();
     await admin.did(edit('set: { title: "winner" }'));
@@ -74,9 +90,9 @@ describe('fields', () => {
   });
 
   it('restores renamed and migrated fields, and nothing that has expired', async () => {
-    const { admin } = await openApp();
+    const { ann, admin } = await openApp();
     await admin.did('upsertPerson(person: { _id: "p", name: "al", city: "Rome" }) { __typename }');
-    await admin.undo(await admin.did('updatePerson(id: "p", set: { name: "bo", city: "Oslo" }) { __typename }'));
+    await ann.undo(await ann.did('updatePerson(id: "p", set: { name: "bo", city: "Oslo" }) { __typename }'));
     expect(await admin.read('people', 'p')).toMatchObject({ name: 'al', shout: 'AL', town: 'Rome' });
 
     await admin.did(upsert('vouchers', '_id: "v", until: "2001-01-01T00:00:00Z"'));
