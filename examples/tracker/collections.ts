@@ -6,6 +6,7 @@ import { descriptions, mail } from './server/sinks.ts';
 
 export default defineCollections(collections, {
   api: { generic: false, nonNull: true },
+  history: { days: 30 },
   extend: accounts,
   sinks: { mail, descriptions },
 });

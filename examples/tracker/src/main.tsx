@@ -25,8 +25,8 @@ saveBeforeLeaving();
 createRoot(root).render(
   <StrictMode>
     <MantineProvider theme={theme} cssVariablesResolver={colors} defaultColorScheme="auto">
-      <Notifications />
       <Provider value={urql}>
+        <Notifications />
         <App />
       </Provider>
     </MantineProvider>

@@ -68,6 +68,9 @@ async function inIssue(page: Page, title: string, act: () => Promise<unknown>): 
   await closeDialog(page);
 }
 
+const entriesIn = (page: Page) => page.getByRole('region', { name: 'Activity' }).getByRole('listitem');
+const activityIn = (page: Page) => entriesIn(page).locator('p:first-child').allTextContents();
+
 async function moveUp(page: Page, title: string, position: number): Promise<void> {
   await card(page, title).press('Space');
   await announced(page, 'You have lifted');
@@ -353,8 +356,71 @@ describe('A user of the tracker without a network', { timeout: 120_000 }, () => 
     await bringAnnBack();
 
     await ann.getByText('It was not deleted').waitFor();
+    await button(ann, 'Undo').waitFor({ state: 'hidden' });
     await card(ann, 'Rake all leaves').getByRole('img', { name: 'Comments: 2' }).waitFor();
     await button(ann, 'Dismiss').click();
+  });
+
+  it('sees who changed what, with both times of her offline edit and without the typing', async () => {
+    await addIssue(ann, 'Dig a pond');
+    await card(bob, 'Dig a pond').click();
+    await cutAnnOff();
+    await card(ann, 'Dig a pond').click();
+    await ann.getByText('The latest activity shows when you are online.').waitFor();
+    await setTitle(ann, 'Dig a <b>lake</b>');
+    await stateOf(ann).toContain('1 change waiting');
+    const late = Date.now() + 3500;
+    await choose(bob, 'Status', 'Done');
+    await choose(bob, 'Assignee', 'Ann');
+    await bob.getByPlaceholder('Add a label').fill('water');
+    await bob.keyboard.press('Enter');
+    await typeAtEnd(bob, 'Two metres deep, with a shallow end for frogs.');
+    await expect.poll(Date.now).toBeGreaterThan(late);
+
+    await bringAnnBack();
+
+    for (const page of [ann, bob])
+      await expect
+        .poll(() => activityIn(page))
+        .toEqual([
+          'Ann renamed it from “Dig a pond” to “Dig a <b>lake</b>”',
+          'Bob added the label “water”',
+          'Bob assigned Ann',
+          'Bob moved it from To do to Done',
+          'Ann opened the issue',
+        ]);
+    expect(await entriesIn(bob).first().textContent()).toMatch(/Made offline .+ · Arrived .+/);
+    await entriesIn(ann).last().scrollIntoViewIfNeeded();
+    await expectAccessible(ann);
+    await pictures(ann, 'activity');
+  });
+
+  it("deletes an issue, and undoes that once she is back, with Bob's comment, file and description", async () => {
+    await comment(bob, 'I have a spade.');
+    const chooser = bob.waitForEvent('filechooser');
+    await button(bob, 'Attach files').click();
+    await (await chooser).setFiles({ name: 'plan.txt', mimeType: 'text/plain', buffer: Buffer.from('Round') });
+    await ann.getByText('plan.txt').waitFor();
+    await cutAnnOff();
+    await button(ann, 'Delete issue').click();
+    await button(ann, 'Delete').click();
+    await ann.getByText('Deleted. You can undo this when you are online.').waitFor();
+    await pictures(ann, 'deleted-offline');
+    await bringAnnBack();
+    await bob.getByText('There is no such issue').waitFor();
+    await expectAccessible(ann);
+    await pictures(ann, 'deleted');
+
+    await button(ann, 'Undo').click();
+
+    await expect.poll(() => bob.getByRole('article').textContent()).toMatch(/Bob .*I have a spade\./);
+    await bob.getByText('plan.txt').waitFor();
+    await descriptionIn(bob).toBe('Two metres deep, with a shallow end for frogs.');
+    await expect
+      .poll(async () => (await activityIn(bob)).slice(0, 2))
+      .toEqual(['Ann restored the issue', 'Ann deleted the issue']);
+    await button(ann, 'Undo').waitFor({ state: 'hidden' });
+    await closeDialog(bob);
   });
 
   it('W35: is told in both tabs that her storage is full, and loses nothing', async () => {

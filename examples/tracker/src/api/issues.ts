@@ -54,6 +54,9 @@ export const targetOf = ({ _id, title }: Pick<Issue, '_id' | 'title'>) => ({ id:
 /** Names an issue in an address. A new issue has no number until the server gives it one. */
 export const keyOf = ({ _id, number }: Pick<Issue, '_id' | 'number'>) => String(number ?? _id);
 
+/** A stored document has each label as a key that begins with a colon. */
+export const labelsIn = (stored: unknown) => Object.keys(Object(stored)).map((key) => key.slice(1));
+
 export function useIssue(workspace: string, key: string) {
   const named = /^\d{1,9}$/.test(key) ? { number: { eq: Number(key) } } : { _id: { eq: key } };
   const where = { workspaceId: { eq: workspace }, ...named };

@@ -2,6 +2,7 @@
 import type { RefusedWrite } from 'tideline/react';
 import { useQuery } from 'urql';
 import { graphql } from './graphql.ts';
+import { labelsIn } from './issues.ts';
 
 interface Written {
   readonly issue: unknown;
@@ -37,7 +38,6 @@ function writtenIn(refusal: RefusedWrite): Written {
     ([field, value]) => JSON.stringify(value) !== JSON.stringify(before[field]),
   );
   const values = Object.fromEntries(changed);
-  // A row has each label as a key that begins with a colon.
-  if (values.labels) values.labels = Object.keys(values.labels).map((key) => key.slice(1));
+  if (values.labels) values.labels = labelsIn(values.labels);
   return { issue: after.issue ?? row?._id, about: before.title, values };
 }

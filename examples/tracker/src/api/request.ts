@@ -1,4 +1,4 @@
-/** For what must not wait in the browser: signing in, invitations and files. */
+/** For what must not wait in the browser: signing in, invitations, files and undo. */
 import type { TadaDocumentNode } from 'gql.tada';
 import { print } from 'graphql';
 import { RequestError } from 'tideline/client';
@@ -12,7 +12,7 @@ export class UnreachableError extends Error {
   override readonly message = 'This needs the server, which cannot be reached. Try again when you are online.';
 }
 
-/** For a mutation that the client passes on to the server. Resolves once the page's queries show what it wrote. */
+/** For an operation that the client passes on to the server. Resolves once the page's queries show what it wrote. */
 export async function execute<Result, Variables>(
   operation: TadaDocumentNode<Result, Variables>,
   variables: NoInfer<Variables>,

@@ -9,7 +9,7 @@ interface Props {
   readonly children: ReactElement;
 }
 
-/** Asks before an action that cannot be undone. */
+/** Asks before an action that removes something. */
 export function Confirm({ question, answer, action, children }: Props) {
   return (
     <Popover position="bottom-end" width={260} shadow="md" withArrow trapFocus returnFocus>

@@ -8,8 +8,10 @@ import { nameOf } from '../common/Person.tsx';
 import { Time } from '../common/Time.tsx';
 import { useWrite } from '../common/useWrite.ts';
 import { useWorkspace } from '../shell/workspace.ts';
+import { Activity } from './Activity.tsx';
 import { Comments } from './Comments.tsx';
 import { Conflicts } from './Conflicts.tsx';
+import { offerUndo } from './Deleted.tsx';
 import { Files } from './Files.tsx';
 import classes from './issue.module.css';
 import { Properties } from './Properties.tsx';
@@ -20,12 +22,12 @@ const DescriptionEditor = lazy(() => import('./DescriptionEditor.tsx'));
 
 export function IssueDetails({ issue, labels }: { readonly issue: Issue; readonly labels: readonly string[] }) {
   const [, navigate] = useLocation();
-  const { me } = useWorkspace();
+  const { id: workspace, me } = useWorkspace();
   const [write] = useWrite(removeIssue);
 
-  function remove() {
+  async function remove() {
     navigate('/');
-    void write(targetOf(issue));
+    if (await write(targetOf(issue))) offerUndo(workspace, issue);
   }
 
   return (
@@ -66,6 +68,8 @@ export function IssueDetails({ issue, labels }: { readonly issue: Issue; readonl
       <Files issue={issue} />
       <Divider />
       <Comments issue={issue} />
+      <Divider />
+      <Activity issueId={issue._id} />
     </Stack>
   );
 }
