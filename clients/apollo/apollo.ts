@@ -12,7 +12,7 @@ import { print } from '@apollo/client/utilities';
 import { removeDirectivesFromDocument } from '@apollo/client/utilities/internal';
 import { asapScheduler, Observable, of, tap } from 'rxjs';
 import type { OperationClient, Result } from '../client/types.ts';
-import { optionsIn } from '../libraries/context.ts';
+import { optionsIn, typesWithoutIdentity } from '../libraries/context.ts';
 import { LiveQueries } from '../libraries/live-queries.ts';
 import { type ApolloQuery, type ApolloRequest, LiveCache, queryKey } from './live-cache.ts';
 
@@ -47,6 +47,8 @@ class Adapter {
 
   constructor(client: OperationClient, { cache = new InMemoryCache(), ...options }: ApolloOptions) {
     this.#queries = new LiveQueries(client, { show: (changed) => this.#show(changed), forget: () => this.#forget() });
+    if (cache instanceof InMemoryCache)
+      for (const type of typesWithoutIdentity) cache.policies.addTypePolicies({ [type]: { keyFields: false } });
     this.#cache = new LiveCache(cache, this.#queries);
     const link = new ApolloLink((operation) => this.#answer(operation));
     // With deduplication, the second of two equal subscriptions would miss the first event.

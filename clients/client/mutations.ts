@@ -9,6 +9,7 @@ import type { Status } from '../connection/status.ts';
 import { isJudged, type OutboxWrite } from '../outbox/outbox-write.ts';
 import { inOrder } from '../outbox/write-queue.ts';
 import type { WriteChanges } from '../outbox/write-store.ts';
+import { withoutErased } from './erased-operation.ts';
 import { fileIdsOf, operationIn } from './operation-queue.ts';
 import { type ClientRequest, documentOf, failure, requestOf, resultFrom } from './requests.ts';
 import { askServer, haveArrived, isOnline, tokenIn, whileOnline } from './server-operations.ts';
@@ -187,7 +188,10 @@ export class Mutations {
       if (write?.state !== 'refused') this.#refused.delete(key);
       else if (!this.#refused.has(key)) {
         shown.remove(key);
-        if (!this.#unlisted.has(key)) this.#refused.set(key, { write, entry: this.#entryOf(write) });
+        if (this.#unlisted.has(key)) continue;
+        const blank = withoutErased(write);
+        this.#refused.set(key, { write, entry: this.#entryOf(blank ?? write) });
+        if (blank) void queue.store.update([key], (stored) => new Map(stored.map(() => [key, blank])));
       }
     }
     const refused = [...this.#refused.values()].sort((one, other) => inOrder(one.write, other.write));

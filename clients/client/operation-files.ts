@@ -137,7 +137,7 @@ export class OperationFiles implements Uploads {
       if (write && fileIdsOf(write).length > 0) this.#writes.set(key, write);
       else this.#writes.delete(key);
       if (former === undefined) for (const id of fileIdsOf(write)) this.#name(id);
-      else if (write === undefined) for (const id of fileIdsOf(former)) this.#release(id, former);
+      else if (!this.#writes.has(key)) for (const id of fileIdsOf(former)) this.#release(id, former);
     }
   }
 
@@ -149,12 +149,13 @@ export class OperationFiles implements Uploads {
     void store.refresh(id).then(read, read);
   }
 
-  #release(id: string, { state }: OutboxWrite): void {
+  #release(id: string, { state, errors }: OutboxWrite): void {
     const { cache } = this.#files;
     const count = (cache.named.get(id) ?? 1) - 1;
     if (count > 0) cache.named.set(id, count);
     else for (const byId of [cache.named, this.#joined, this.#sentAgain]) byId.delete(id);
-    const isTaken = state === 'sent' || state === 'accepted';
+    // The upload for an erased document is left to expire, too.
+    const isTaken = state === 'sent' || state === 'accepted' || errors?.[0]?.extensions?.erased;
     if (isTaken && this.#queue.isReady()) this.attached(id);
     this.#files.sweep([id]);
   }

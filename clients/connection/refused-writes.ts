@@ -12,6 +12,19 @@ interface PushedState {
   readonly _deleted?: boolean;
 }
 
+/** Whether the server has refused a write because this document is erased. */
+export const isErasedIn = (errors: readonly GraphQLAnswerError[], id: string): boolean =>
+  errors.some(({ message, extensions }) => extensions?.erased && message.includes(`document ${JSON.stringify(id)}`));
+
+/** X45. A pushed row of an erased document keeps only its id. */
+export function unlessErased<Row extends { readonly newDocumentState: PushedState }>(
+  row: Row,
+  { errors }: RequestError,
+) {
+  const { _id } = row.newDocumentState;
+  return isErasedIn(errors, _id) ? { assumedMasterState: { _id }, newDocumentState: { _id } } : row;
+}
+
 export function refusedRowsOf<Row>(
   rows: readonly {
     readonly assumedMasterState?: PushedState | null | undefined;

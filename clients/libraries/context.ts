@@ -7,3 +7,6 @@ export const optionsIn = (context: Readonly<Record<string, unknown>> | null | un
   basedOn: text(context?.basedOn),
   documentId: text(context?.documentId),
 });
+
+/** The `id` of these types names a document. A cache that took it for their own would merge different objects. */
+export const typesWithoutIdentity: readonly string[] = ['UndoSkip', 'UndoSample'];

@@ -10,6 +10,7 @@
  * W7. A refusal is not final if the write has passed an older write.
  * W17. A write that this replica cannot take now lets others pass, and keeps its key.
  */
+import { unlessErased } from '../connection/refused-writes.ts';
 import { isServerFault, notSignedIn, RequestError } from '../connection/request-error.ts';
 import { type Deferral, isJudged, isOperation, type OutboxWrite } from './outbox-write.ts';
 
@@ -60,7 +61,15 @@ export function judged(write: OutboxWrite, verdict: Verdict): OutboxWrite | unde
     return isOperation(write.request) ? { ...write, state: 'accepted', errors: undefined } : undefined;
   if (isJudged(write)) return write;
   const deferral = verdict.kind === 'deferred' ? verdict.deferral : undefined;
-  return { ...write, state: verdict.kind, lease: undefined, deferral, errors: verdict.error?.errors };
+  const kept = verdict.kind === 'refused' ? withoutErasedRows(write, verdict.error) : write;
+  return { ...kept, state: verdict.kind, lease: undefined, deferral, errors: verdict.error?.errors };
+}
+
+function withoutErasedRows(write: OutboxWrite, error: RequestError): OutboxWrite {
+  const [{ request }, { rows }] = [write, Object(write.request?.body)];
+  if (!request || !Array.isArray(rows) || !error.errors[0]?.extensions?.erased) return write;
+  const body = { ...request.body, rows: rows.map((row) => unlessErased(row, error)) };
+  return { ...write, request: { ...request, body } };
 }
 
 /** @returns undefined if the failure would meet every other write too */

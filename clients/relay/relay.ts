@@ -15,7 +15,7 @@ import type {
 import relay from 'relay-runtime';
 import type { OperationClient, Result } from '../client/types.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';
-import { optionsIn } from '../libraries/context.ts';
+import { optionsIn, typesWithoutIdentity } from '../libraries/context.ts';
 import { LiveQueries, type LiveQuery } from '../libraries/live-queries.ts';
 import { cursorIn, isLocal, keyOf, type Request } from '../libraries/page.ts';
 
@@ -24,8 +24,14 @@ export type RelayOptions = Omit<EnvironmentConfig, 'network' | 'scheduler'>;
 
 /** A Relay environment whose queries are live while they are retained, and whose operations work offline. */
 export function createRelayEnvironment(client: OperationClient, options: RelayOptions = {}): Environment {
-  return new LiveEnvironment(client, options);
+  const idOf = options.getDataID ?? usualId;
+  const getDataID: typeof idOf = (value, type) => (typesWithoutIdentity.includes(type) ? undefined : idOf(value, type));
+  return new LiveEnvironment(client, { ...options, getDataID });
 }
+
+/** Relay's default, which it does not export. */
+const usualId: NonNullable<RelayOptions['getDataID']> = ({ id }, type) =>
+  id ?? (type === 'Viewer' ? 'client:root:viewer' : undefined);
 
 interface RelayRequest extends Request {
   readonly node: ConcreteRequest;

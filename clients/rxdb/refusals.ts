@@ -1,6 +1,6 @@
 /** W15. The refused edits of a collection, in RxDB's storage until the app dismisses them. Every tab shows them. */
 import type { RxCollection } from 'rxdb';
-import { type Refusal, RefusedWrites, refusedRowsOf } from '../connection/refused-writes.ts';
+import { type Refusal, RefusedWrites, refusedRowsOf, unlessErased } from '../connection/refused-writes.ts';
 import type { RequestError } from '../connection/request-error.ts';
 import type { Status } from '../connection/status.ts';
 import type { User } from '../connection/users.ts';
@@ -47,8 +47,8 @@ export class Refusals<Row> {
   }
 
   /** @param id is the same if a crash repeats this */
-  async add(id: string, row: PushedRow, { errors }: RequestError): Promise<void> {
-    const rows = refusedRowsOf<Row>([row]);
+  async add(id: string, row: PushedRow, error: RequestError): Promise<void> {
+    const [rows, { errors }] = [refusedRowsOf<Row>([unlessErased(row, error)]), error];
     await this.#records.write(this.#prefix + id, () => ({ id, rows, errors, user: this.#options.owner.user ?? null }));
     // It is shown before its document stops waiting.
     this.#refresh(async () => [this.#prefix + id]);

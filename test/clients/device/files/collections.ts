@@ -1,5 +1,14 @@
 /** Jobs with photos, which the members of their board may read and write. A job that is done takes no photo. */
-import { attachment, claim, collection, defineCollections, list, reference, signedIn, string } from 'tideline';
+import {
+  attachment,
+  claim,
+  collection,
+  defineCollections,
+  list,
+  reference,
+  signedIn,
+  string,
+} from '../../../../definitions/language.ts';
 
 const member = { memberships: { some: { user: { eq: claim('sub') } } } };
 const onMyBoard = { board: { is: member } };
