@@ -1,4 +1,4 @@
-/** The question before a command does what cannot be left to a slip of the hand. */
+/** Asks the operator before a command writes. */
 import { createInterface } from 'node:readline';
 
 /** Anything but a yes, also the end of the input, declines, and makes the exit code 1. */

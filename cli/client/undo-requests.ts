@@ -1,6 +1,8 @@
 /** The requests of `tideline undo`. Each may be sent again, as an undo counts once. */
 import { z } from 'zod';
 import { limits } from '../../common/limits.ts';
+import { memoized } from '../../common/memoized.ts';
+import { builtInFields } from './built-in-fields.ts';
 import { RefusedError, type Server } from './server.ts';
 
 const [text, number] = [z.string(), z.number()];
@@ -32,15 +34,17 @@ export interface Search {
   readonly collection?: string;
 }
 
-const undoing = `mutation ($transaction: ID!, $collection: String, $first: Int) {
-  report: undoDocuments(transaction: $transaction, collection: $collection, first: $first) {
+const fieldsOf = memoized(builtInFields);
+
+const undoing = (field: string) => `mutation ($transaction: ID!, $collection: String, $first: Int) {
+  ${field}(transaction: $transaction, collection: $collection, first: $first) {
     restored skipped { collection id path reason } skippedCount cascades
     counts { collection created updated removed } samples { collection id before after }
   }
 }`;
 
-const listing = `query ($since: DateTime!, $subject: String, $collection: String, $after: String) {
-  page: undoableTransactions(since: $since, subject: $subject, collection: $collection, after: $after) {
+const listing = (field: string) => `query ($since: DateTime!, $subject: String, $collection: String, $after: String) {
+  ${field}(since: $since, subject: $subject, collection: $collection, after: $after) {
     nodes { transaction time subject isUndone counts { collection created updated removed } }
     next completeSince hasRefreshes
   }
@@ -48,10 +52,11 @@ const listing = `query ($since: DateTime!, $subject: String, $collection: String
 
 /** A removal is small, but its documents may be too large for one transaction. */
 export async function* undoInParts(server: Server, asked: object, dryRun: boolean): AsyncGenerator<Report, undefined> {
+  const mutation = undoing((await fieldsOf(server))('mutation', 'undoDocuments'));
   let first: number | undefined;
   for (let isWhole = false; !isWhole; ) {
     try {
-      const report = reportType.parse((await server.ask(undoing, { ...asked, first }, { dryRun })).report);
+      const report = reportType.parse((await server.ask(mutation, { ...asked, first }, { dryRun })).undoDocuments);
       isWhole = report.restored !== first;
       yield { ...report, isWhole };
     } catch (error) {
@@ -63,9 +68,10 @@ export async function* undoInParts(server: Server, asked: object, dryRun: boolea
 
 /** Newest first. */
 export async function transactionsOf(server: Server, { since, until, subject, collection }: Search) {
+  const query = listing((await fieldsOf(server))('query', 'undoableTransactions'));
   const pages: z.infer<typeof pageType>[] = [];
   for (let after: string | null | undefined; after !== null; after = pages.at(-1)?.next)
-    pages.push(pageType.parse((await server.ask(listing, { since, subject, collection, after })).page));
+    pages.push(pageType.parse((await server.ask(query, { since, subject, collection, after })).undoableTransactions));
   return {
     nodes: pages.flatMap(({ nodes }) => nodes).filter(({ time }) => until === undefined || time <= until),
     completeSince: pages.at(-1)?.completeSince ?? since,

@@ -29,6 +29,8 @@ export class SpokeUndos {
     if (undoes === undefined) return delta;
     const hasHistory = this.#lineages.versions.status() !== undefined;
     const descent = hasHistory && (yield* this.#lineages.descentOf({ transaction: eventIdOf(delta), undoes }));
+    // The hub's own undo may enter the log between this verdict and its append.
+    const claim = descent && (yield* this.#lineages.nextClaim({ transaction: descent.root, undoes: undefined }));
     const operations: DocumentOperations[] = [];
     for (const touched of delta.operations) {
       yield;
@@ -42,10 +44,9 @@ export class SpokeUndos {
       }
       operations.push(touched);
     }
-    if (!descent || this.#roots.has(descent.root) || operations.every(mayRepeat)) return { ...delta, operations };
+    if (!descent || !claim || this.#roots.has(descent.root) || operations.every(mayRepeat))
+      return { ...delta, operations };
     this.#roots.add(descent.root);
-    // The hub's own undo may enter the log between this verdict and its append.
-    const claim = yield* this.#lineages.nextClaim({ transaction: descent.root, undoes: undefined });
     return { ...delta, operations, conditions: [{ ...claim, seen: undefined }] };
   }
 
