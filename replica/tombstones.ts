@@ -4,6 +4,7 @@ import { documentExists, documentValue, listAt } from './crdt/document.ts';
 import type { DocumentState } from './crdt/document-node.ts';
 import { isRemnant } from './crdt/unsettled.ts';
 import type { Dot, Time, Writer } from './crdt/version.ts';
+import type { Steps } from './environment/turns.ts';
 import { sha1 } from './log/sealed.ts';
 import type { DocumentReader } from './query/indexes/document-reader.ts';
 import type { StoredDocument } from './query/stored-document.ts';
@@ -24,7 +25,11 @@ export type OwnersOf = (document: StoredDocument) => readonly DocumentName[];
 /** What the erasure job needs from a replica. */
 export interface ErasureSupport {
   /** X6. By erasure, the attachments of the late writes that this replica has applied. The caller deletes entries. */
-  readonly lateWrites: Map<string, Set<string>>;
+  readonly lateWrites: Map<string, readonly string[]>;
+  /** Stores `lateWrites` with the next checkpoint. */
+  save(): void;
+  /** Adds the late writes that the start has replayed from the log. */
+  recover(): Steps<void>;
   /** Is called after each late write, and must not throw or write. */
   onLateWrite: (() => void) | undefined;
   /** No query at this replica finds these documents. */

@@ -11,11 +11,12 @@ export interface ErasurePlace {
 
 export interface ErasurePreview {
   readonly exists: boolean;
+  readonly warning: string | undefined;
   readonly counts: readonly ErasureCount[];
   readonly files: number;
 }
 
-export interface ErasureReport extends DocumentName, Omit<ErasurePreview, 'exists'> {
+export interface ErasureReport extends DocumentName, Omit<ErasurePreview, 'exists' | 'warning'> {
   readonly state: 'REMOVING' | 'FORGETTING' | 'WAITING' | 'DONE';
   readonly requestedAtMilliseconds: number;
   readonly problem: string | undefined;

@@ -29,6 +29,7 @@ const workType = z.object({
   counts: z.array(z.object({ collection: z.string(), erased: z.number(), cleared: z.number() })),
   files: z.number(),
 });
+const previewType = workType.extend({ warning: z.string().nullable() });
 const places = z.array(z.object({ place: z.string(), remedy: z.string() }));
 const reportType = workType.extend({
   state: z.string(),
@@ -49,7 +50,8 @@ async function erase(collection: string, id: string, { url, subject, yes }: Opti
       name
     ];
   const name = printable(`${collection} ${JSON.stringify(id)}`);
-  const preview = workType.parse(await read('erasurePreview', `{ ${work} }`));
+  const preview = previewType.parse(await read('erasurePreview', `{ warning ${work} }`));
+  if (preview.warning !== null) console.log(printable(preview.warning));
   if (preview.counts.length === 0)
     console.log(
       `The site has no document or version of ${name}: check the id. If it was removed, its bytes may remain.`,

@@ -2,15 +2,25 @@
 import { namedAttachments } from '../crdt/attachments.ts';
 import { applyOperations } from '../crdt/document.ts';
 import { DeltaWriter } from '../crdt/writers.ts';
+import { each, type Steps } from '../environment/turns.ts';
+import { deltasOf } from '../log/entry.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
-import { anyTombstoneOf, type ErasureSupport, type OwnersOf, tombstoneAt, withoutErased } from '../tombstones.ts';
-import { isSystemCollection } from '../values/collections.ts';
+import { recordDocument, recordIn } from '../sites/records.ts';
+import {
+  anyTombstoneOf,
+  type ErasureSupport,
+  type OwnersOf,
+  type Tombstone,
+  tombstoneAt,
+  withoutErased,
+} from '../tombstones.ts';
+import { isSystemCollection, lateWritesCollection } from '../values/collections.ts';
 import type { PreparedTransaction } from './prefix/prefix.ts';
 import type { StateWatcher } from './roles.ts';
 import type { ReplicaState } from './state.ts';
 
 export class LateWrites implements StateWatcher, ErasureSupport {
-  readonly lateWrites = new Map<string, Set<string>>();
+  readonly lateWrites: Map<string, readonly string[]>;
   onLateWrite: (() => void) | undefined;
   readonly #state: ReplicaState;
   readonly #ownersOf: OwnersOf;
@@ -18,7 +28,21 @@ export class LateWrites implements StateWatcher, ErasureSupport {
   constructor(state: ReplicaState, ownersOf: OwnersOf = () => []) {
     this.#state = state;
     this.#ownersOf = ownersOf;
+    const stored = state.prefix.documents.hasErasures && recordIn(state.prefix.state(lateWritesCollection, 'all'));
+    this.lateWrites = new Map(stored ? JSON.parse(String(stored)) : []);
     state.watch(this);
+  }
+
+  save(): void {
+    const record = this.lateWrites.size > 0 ? recordDocument(JSON.stringify([...this.lateWrites])) : undefined;
+    this.#state.prefix.documents.set(lateWritesCollection, 'all', record);
+  }
+
+  *recover(): Steps<void> {
+    for (const entry of this.#state.prefix.kept.after(0))
+      yield* each(deltasOf(entry).entries(), ([index, delta]) =>
+        this.applied({ delta, position: entry.first + index }),
+      );
   }
 
   *evicted(): Iterable<StoredDocument> {
@@ -28,22 +52,22 @@ export class LateWrites implements StateWatcher, ErasureSupport {
     }
   }
 
-  applied({ delta }: PreparedTransaction): void {
+  applied({ delta, position }: Pick<PreparedTransaction, 'delta' | 'position'>): void {
     const { prefix } = this.#state;
     if (!prefix.documents.hasErasures || delta.refresh) return;
     const writer = new DeltaWriter(delta, prefix.ancestry, undefined);
+    const isMissed = (one: Tombstone | undefined) =>
+      one && !writer.covers(one.dot) && (one.arrival.log !== prefix.head.log || one.arrival.position < position);
     for (const { collection, id, operations } of withoutErased(delta.operations)) {
       if (isSystemCollection(collection)) continue;
       const document = storedDocument(collection, id, prefix.state(collection, id));
       const above = (document ? this.#ownersOf(document) : []).map((owner) => tombstoneAt(prefix, owner, delta.time));
-      const missed = [anyTombstoneOf(prefix, { collection, id }), ...above].find(
-        (one) => one && !writer.covers(one.dot),
-      );
+      const missed = [anyTombstoneOf(prefix, { collection, id }), ...above].find(isMissed);
       if (missed === undefined) continue;
-      const files = this.lateWrites.get(missed.erasure) ?? new Set();
       const written = applyOperations(undefined, operations, writer);
-      for (const file of written ? namedAttachments(written) : []) files.add(file);
-      this.lateWrites.set(missed.erasure, files);
+      const files = [...(this.lateWrites.get(missed.erasure) ?? []), ...(written ? namedAttachments(written) : [])];
+      this.lateWrites.set(missed.erasure, [...new Set(files)]);
+      this.save();
       this.onLateWrite?.();
     }
   }

@@ -11,6 +11,8 @@ export const eventsCollection = '__events';
 export const versionsCollection = '__versions';
 export const hubCollection = '__hub';
 export const marksCollection = '__marks';
+/** X6. One replica's own note, which no snapshot has. */
+export const lateWritesCollection = '__lateWrites';
 export const logAheadCollection = '__logAhead';
 /** S7. Each spoke gets its own refused writes as documents, together with the refresh that takes them back. */
 export const refusedCollection = '__refusedWrites';
@@ -25,6 +27,7 @@ export const shadowsOf = (collection: string): string => `__shadows_${collection
 export const isMissedIfLost = (name: string): boolean => !isSystemCollection(name) || name === endedSessionsCollection;
 
 const derived = new Set([
+  lateWritesCollection,
   eventsCollection,
   versionsCollection,
   sinksCollection,

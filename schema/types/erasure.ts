@@ -69,6 +69,7 @@ function erasureTypes(builder: Builder) {
   const preview = builder.objectRef<ErasurePreview>('ErasurePreview').implement({
     description: 'What an erasure would take now.',
     fields: (t) => ({
+      warning: t.exposeString('warning', { nullable: true, description: 'Set if an id looks like personal data.' }),
       exists: t.exposeBoolean('exists', { description: 'False if the document was removed, or never existed.' }),
       counts: t.expose('counts', { type: [count], description: 'Empty if the site has no trace of the id.' }),
       files: t.exposeInt('files', { description: 'Attachments. Those that other documents use will stay.' }),

@@ -9,6 +9,7 @@ import { each } from '../../replica/environment/turns.ts';
 import { HubRecords } from '../../replica/sites/records.ts';
 import { erasuresCollection, statesOf } from '../../replica/tombstones.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
+import { equalValues } from '../../replica/values/value.ts';
 import { constraining } from '../../resolvers/constraints/constrained-writer.ts';
 import { Asker } from '../deciders/asker.ts';
 import { watch, writeEach } from '../deciders/records.ts';
@@ -141,9 +142,14 @@ export class ErasureJob {
       if (tasks.length === 0) emptied.push(erasure);
       let problem: string | undefined;
       for (const batch of inBatches(tasks)) problem = (await this.#perform(erasure, survey, batch)) ?? problem;
-      if (problem !== undefined) await this.#holdUp(erasure, problem);
+      if (problem === undefined) continue;
+      // X12. A refusal must not keep the bytes of the other documents.
+      const { counts } = erasureIn(erasure.key, replica.watches.reader.get(erasuresCollection, erasure.key));
+      if (problem !== erasure.problem || !equalValues(counts, erasure.counts))
+        await this.#forget([erasure], await Survey.of(this.#options), false);
+      await this.#holdUp(erasure, problem);
     }
-    if (emptied.length > 0) await this.#forget(emptied, survey);
+    if (emptied.length > 0) await this.#forget(emptied, survey, true);
   }
 
   async #holdUp(erasure: Erasure, problem: string): Promise<void> {
@@ -191,7 +197,7 @@ export class ErasureJob {
     }
   }
 
-  async #forget(erasures: readonly Erasure[], survey: Survey): Promise<void> {
+  async #forget(erasures: readonly Erasure[], survey: Survey, isWhole: boolean): Promise<void> {
     const { replica } = this.#options;
     await eraseFiles(replica, erasures, survey);
     await scrubCopies(this.#options, this.#signal);
@@ -200,9 +206,9 @@ export class ErasureJob {
       const { failure } = records.read();
       if (failure) await records.write((notes) => notes.note('failure', { ...failure, problem: erasedProblem }));
     }
-    const done = { log: this.#log ?? '', forgetting: await replica.forgetting.request(), problem: null };
+    const done = { log: this.#log ?? '', forgetting: await replica.forgetting.request() };
     await writeEach(replica, erasures, (writer, { key, round }) =>
-      saveErasure(writer, key, { ...done, removed: round, removedAt: writer.time }),
+      saveErasure(writer, key, { ...done, removedAt: writer.time, ...(isWhole && { removed: round, problem: null }) }),
     );
   }
 

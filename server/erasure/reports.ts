@@ -39,7 +39,10 @@ export class Reports implements ErasureReports {
     await turns.inBackground(each(tasks, (task) => isClearing(task) || addFiles(task)));
     const exists = watches.reader.get(name.collection, name.id) !== undefined;
     const isKnown = exists || tasks.length > 1 || survey.gone.has(keyOf(name));
-    return { exists, counts: isKnown ? countsOf(tasks) : [], files: files.size };
+    const personal = tasks.find((task) => !isClearing(task) && /[^@\s]@[^@\s]+\.\w/.test(task.id));
+    const warning =
+      personal && `The id ${JSON.stringify(personal.id)} looks like an email address, and the site keeps ids for good.`;
+    return { exists, warning, counts: isKnown ? countsOf(tasks) : [], files: files.size };
   }
 
   of(record: StoredDocument): ErasureReport {

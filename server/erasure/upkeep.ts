@@ -83,6 +83,7 @@ export class ErasureUpkeep {
 
   async #advance(): Promise<void> {
     const { replica, attachments, timers } = this.#options;
+    if (this.#changed === undefined) await replica.turns.inBackground(replica.erasures.recover());
     await this.#reportLateWrites();
     const sources = this.#changed ? [this.#changed] : watched.map((name) => documentsOf(replica, name));
     this.#changed = [];
@@ -110,7 +111,7 @@ export class ErasureUpkeep {
   /** A dropped write leaves its files in the queue, and a refused write may hold a new dependent. */
   #noteIfLate(record: StoredDocument): void {
     const { erasures, watches, hub } = this.#options.replica;
-    const note = (key: string) => erasures.lateWrites.set(key, erasures.lateWrites.get(key) ?? new Set());
+    const note = (key: string) => erasures.lateWrites.set(key, erasures.lateWrites.get(key) ?? []);
     if (record.collection === erasedFilesCollection && fieldsOf(record).isLate) note(String(fieldsOf(record).erasure));
     if (record.collection !== refusedCollection || hub.status || !watches.reader.get(record.collection, record.id))
       return;
@@ -127,14 +128,13 @@ export class ErasureUpkeep {
     const { replica } = this.#options;
     const { lateWrites } = replica.erasures;
     for (const [key, files] of [...lateWrites]) {
-      lateWrites.delete(key);
       await writeEach(replica, [key], (writer) => {
         nextRound(writer, key);
         queueFiles(writer, key, files);
-      }).catch((error: unknown) => {
-        lateWrites.set(key, new Set([...files, ...(lateWrites.get(key) ?? [])]));
-        throw error;
       });
+      // Another late write may have come meanwhile.
+      if (lateWrites.get(key) === files) lateWrites.delete(key);
+      replica.erasures.save();
     }
   }
 }

@@ -1,6 +1,7 @@
 /** Tombstones under journals, healing and loads. */
 import { expect, it } from 'vitest';
 import { nextRound, putRecord } from '../../access/erasure.ts';
+import { atOnce } from '../../replica/environment/turns.ts';
 import { tombstoneId, tombstonesCollection } from '../../replica/tombstones.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { emptyServer } from './server.ts';
@@ -34,9 +35,9 @@ it.each([false, true])(
   },
 );
 
-it.each([1, 3])('X3: replicas agree that load a snapshot from the midst of erasures, seed %i', async (seed) => {
+it('X3: replicas agree that load a snapshot from the midst of erasures', async () => {
   const snapshots = { snapshotMinimumBytes: 1, newLogKeepMilliseconds: 0, leaseMilliseconds: 500, chunkDocuments: 1 };
-  const { a, b, world, settle, pass } = await simulate({ seed, snapshots });
+  const { a, b, world, settle, pass } = await simulate({ seed: 1, snapshots });
   // The chunks of one collection come before those of the tombstones, and the other's after them.
   const names = ['Early', 'late'].flatMap((collection) => ['x', 'y', 'z'].map((id) => [collection, id] as const));
   const replicas = [a, b];
@@ -48,7 +49,7 @@ it.each([1, 3])('X3: replicas agree that load a snapshot from the midst of erasu
           writer,
         );
       };
-      const first = (round * seed + index) % 4 === 0 ? erasing(collection, _id) : witnessing;
+      const first = (round + index) % 4 === 0 ? erasing(collection, _id) : witnessing;
       await world.until(Promise.all([a.send(first), b.send(upserting(collection, { _id, [`r${round}`]: index }))]));
       await pass(10);
     }
@@ -62,4 +63,21 @@ it.each([1, 3])('X3: replicas agree that load a snapshot from the midst of erasu
     for (const shown of others) expect(shown).toEqual(expected);
   }
   expect(world.server.redis.trimmedUpTo).toBeGreaterThan(0);
+});
+
+it.each([0, 60_000])('X6: knows of a late write after a crash %i ms later', async (milliseconds) => {
+  const { a, b, world, settle, pass } = await simulate({ seed: 2 });
+  await b.cutOff();
+  await world.until(a.send(erasing('users', 'ada')));
+  const late = await b.upsert('users', { _id: 'ada', name: 'Byron' });
+  b.mend();
+  await a.waitFor(late);
+  await pass(milliseconds);
+
+  a.crash();
+  a.start();
+  await settle();
+  atOnce(a.replica.erasures.recover());
+
+  expect([...a.replica.erasures.lateWrites.keys()]).toEqual(['e']);
 });

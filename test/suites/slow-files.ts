@@ -71,6 +71,8 @@ export const slowFiles: readonly string[] = [
   'test/simulation/slow-loads.test.ts',
   'test/simulation/snapshots-site.test.ts',
   'test/together/commands.test.ts',
+  'test/together/erasure/erase.test.ts',
+  'test/together/erasure/spokes.test.ts',
   'test/together/undo/property.test.ts',
   'test/together/undo/undo.test.ts',
   'test/types.test.ts',

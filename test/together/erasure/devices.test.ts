@@ -24,7 +24,7 @@ it('X5: drops what an offline device wrote to an erased user and below, and keep
   await device.goOnline();
   await site.settled();
 
-  expect(device.client.status.get().refused).toMatchObject([{ error: { extensions: { erased: true } } }]);
+  expect(device.client.status.get().refused).toMatchObject([{ error: { errors: [{ extensions: { erased: true } }] } }]);
   for (const reader of [device, site.admin])
     expect((await reader.execute(all)).data).toEqual({ users: { nodes: [] }, messages: { nodes: [{ _id: 'own' }] } });
   await device.execute(`mutation { ${signUp('King')} ${post('d', 'author: "ada"')} }`);

@@ -97,12 +97,12 @@ it('leaves no value of a deleted account in any folder, Redis, the bucket, a fee
     return await tracesOf(values, { folders: [...folders, copies.path], redis: redis.client });
   };
   let before = '';
-  while (!before.includes('bucket-site%2Flogs')) before = (await search()).join('\n');
+  for (let tries = 0; tries < 5 && !before.includes('%2Flogs%2F'); tries += 1) before = (await search()).join('\n');
   for (const found of [
     ...values,
     ...folders,
     'redis ',
-    'bucket-site%2Flogs',
+    '%2Flogs%2F',
     'feed-hub',
     'feed-spoke',
     'backup-hub',

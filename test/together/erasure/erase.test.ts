@@ -118,6 +118,8 @@ it('X12: keeps what beforeCommit refuses, erases the rest, and tells doctor', as
     .poll(async () => (await reportAt(site)).problem)
     .toContain('messages "held" was refused (evidence stays)');
   expect(idsAt(site, 'messages')).toEqual(['below', 'held']);
+  await expect.poll(() => site.tideline.replica.forgetting.status().isDone).toBe(true);
+  expect(await tracesOf(['Lovelace'], { folders: [site.dataFolder] })).toEqual([]);
   const { replica } = await run(site, '{ replica { inspection { documentFindings { kind text } } } }');
   expect(replica.inspection.documentFindings).toContainEqual({
     kind: 'fault',
@@ -129,7 +131,7 @@ it('X12: keeps what beforeCommit refuses, erases the rest, and tells doctor', as
   expect(idsAt(site, 'messages')).toEqual([]);
 });
 
-it('refuses users, system collections and empty ids', async () => {
+it('refuses users, system collections and empty ids, and warns of an address as an id', async () => {
   await using site = await openServer(environment, system);
   await put(site, { users });
   const bob = await person(site, 'bob');
@@ -147,6 +149,8 @@ it('refuses users, system collections and empty ids', async () => {
     expect((await site.ask(query, {}, admin)).errors).toMatchObject([{ extensions: { code: 'BAD_USER_INPUT' } }]);
   expect((await bob.ask('mutation { eraseUser(id: "nobody") }')).data).toEqual({ eraseUser: false });
   expect(await run(site, '{ erasures { files } }')).toEqual({ erasures: [] });
+  const { erasurePreview } = await run(site, '{ erasurePreview(collection: "users", id: "a@b.org") { warning } }');
+  expect(erasurePreview.warning).toContain('email address');
 });
 
 it('X1: erases 10,100 messages across a kill at each step, while writes go on', async () => {

@@ -22,7 +22,13 @@ it('X9: reaches a spoke that the user has left, with its own collections and its
     ],
   });
   await expect.poll(() => idsAt(hub, 'users')).toEqual(['ada', 'bob']);
-  await put(hub, { users: [{ _id: 'ada', store: 'Horsley' }], notes: [{ _id: 'n', about: 'ada' }] });
+  await put(hub, {
+    users: [{ _id: 'ada', store: 'Horsley' }],
+    notes: [
+      { _id: 'n', about: 'ada' },
+      { _id: 'Newstead', about: 'ada' },
+    ],
+  });
   await expect.poll(() => idsAt(spoke, 'users')).toEqual(['bob']);
   expect((await spoke.ask(eraseAda, {}, admin)).errors).toMatchObject([
     { message: expect.stringContaining('erase at the hub') },
@@ -32,6 +38,7 @@ it('X9: reaches a spoke that the user has left, with its own collections and its
   await reaches(hub, 'DONE');
 
   expect(idsAt(spoke, 'notes')).toEqual(['n']);
+  expect(await tracesOf(['Newstead'], { folders: [spoke.dataFolder] })).toEqual([]);
   const folders = [hub.dataFolder, spoke.dataFolder];
   expect(await tracesOf(['Lovelace', 'countess', 'Ockham', 'Horsley'], { folders })).toEqual([]);
 });
