@@ -735,6 +735,8 @@ const serverLimits = /* @__PURE__ */ computed(() => ({
     paddingBytes: 8_192,
     /** The replicas that a status names as away: containers may have had thousands of names. */
     awayReplicas: 20,
+    /** A replica that has missed a request for so long counts as retired: containers do not come back. */
+    retiredMilliseconds: 7 * 24 * 60 * 60_000,
   },
   /** P101. The start from a copy. */
   seed: {

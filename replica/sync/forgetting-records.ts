@@ -6,12 +6,12 @@ import type { Prefix } from '../state/prefix/prefix.ts';
 export const forgettingCollection = '__forgetting';
 
 /** `requests` counts them. The other records have the newest request that is done. */
-export type RecordId = 'requests' | 'site' | `replica ${string}`;
+export type RecordId = 'requests' | 'site' | `${'replica' | 'away'} ${string}`;
 
-export function recordIn(prefix: Prefix, id: RecordId): { readonly request: number; readonly log: string } {
+export function recordIn(prefix: Prefix, id: RecordId) {
   const state = prefix.state(forgettingCollection, id);
-  const { request = 0, log = '' } = state ? documentValue(state) : {};
-  return { request: Number(request), log: String(log) };
+  const { request = 0, log = '', since = 0 } = state ? documentValue(state) : {};
+  return { request: Number(request), log: String(log), since: Number(since) };
 }
 
 export const requestsIn = (prefix: Prefix): number => recordIn(prefix, 'requests').request;

@@ -114,6 +114,7 @@ export class Reports implements ErasureReports {
         'make a new backup, and delete them; after restoring an older backup, erase again',
       ],
       [configuration.redisUrl, "Redis' own files", 'run BGREWRITEAOF and BGSAVE at Redis and at its replicas'],
+      [configuration.redisUrl, 'replicas that are away for over a week', 'start them, or delete their data folders'],
       [configuration.auditFile, 'the audit log', 'it has subjects, addresses and ids: rotate it'],
       [sinks, `the receivers of sinks (${sinks})`, 'they must delete their copies when a change has `erased`'],
       [

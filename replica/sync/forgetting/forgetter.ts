@@ -58,6 +58,7 @@ export class Forgetter implements Forgetting {
   readonly #forgotten = new WeakMap<Prefix, number>();
   /** X32. The log that this replica follows, and since when. */
   #following = { log: '', since: 0 };
+  #rounds = 0;
 
   constructor(options: ForgetterOptions) {
     this.#options = options;
@@ -87,9 +88,11 @@ export class Forgetter implements Forgetting {
         return { name: nameOf(origin), state: forgotten >= request ? 'DONE' : 'WORKING', problem };
       },
     );
-    const away = this.#away().map(([name, forgotten]): ForgettingReplica => {
-      return { name, state: forgotten >= request ? 'DONE' : 'AWAY', problem: undefined };
-    });
+    const away = this.#away()
+      .slice(0, limits.forgetting.awayReplicas)
+      .map(({ name, forgotten }): ForgettingReplica => {
+        return { name, state: forgotten >= request ? 'DONE' : 'AWAY', problem: undefined };
+      });
     const site = recordIn(state.prefix, 'site');
     const ofSite = site.log === state.prefix.head.log ? site.request : 0;
     const isSiteDone = (snapshotWriter ? ofSite : this.#done) >= request;
@@ -126,10 +129,23 @@ export class Forgetter implements Forgetting {
     return !this.#options.snapshotWriter || this.#options.peers.hasListened(limits.wantedFormatHeartbeats);
   }
 
-  #away(): ReturnType<Roster['away']> {
-    const { state, origin, peers, snapshotWriter } = this.#options;
+  /** X33. Leaves out the replicas that count as retired. `since` is 0 until a replica is noted as missing. */
+  #away(): readonly { readonly name: string; readonly forgotten: number; readonly since: number }[] {
+    const { state, origin, peers, snapshotWriter, timers } = this.#options;
     const running = peers.heartbeats.map((peer) => peer.origin);
-    return snapshotWriter ? this.roster.away(state.prefix, origin, running) : [];
+    return (snapshotWriter ? this.roster.away(state.prefix, origin, running) : [])
+      .map(([name, forgotten]) => {
+        const { request, since } = recordIn(state.prefix, `away ${name}`);
+        return { name, forgotten, since: request === forgotten ? since : 0 };
+      })
+      .filter(({ since }) => since === 0 || timers.now() - since < limits.forgetting.retiredMilliseconds);
+  }
+
+  async #noteAway(): Promise<void> {
+    const since = Math.floor(this.#options.timers.now());
+    const missing = this.#away().filter((one) => one.since === 0 && one.forgotten < this.#done);
+    for (const { name, forgotten } of missing)
+      if (this.#isAttached) await this.#write(`away ${name}`, { request: forgotten, since });
   }
 
   async #ownRound(): Promise<void> {
@@ -138,6 +154,7 @@ export class Forgetter implements Forgetting {
     const id = `replica ${nameOf(origin)}` as const;
     if (snapshotWriter && this.#isAttached && recordIn(state.prefix, id).request < this.#done)
       await this.#write(id, { request: this.#done });
+    if (this.#done > 0 && ++this.#rounds % limits.forgetting.patientHeartbeats === 0) await this.#noteAway();
   }
 
   async #forget(prefix: Prefix): Promise<void> {

@@ -1,5 +1,4 @@
 /** X30. Names the replicas that have belonged to the site, and do not run now. */
-import { limits } from '../../../common/limits.ts';
 import type { Origin } from '../../crdt/version.ts';
 import { spokeOf } from '../../sites/names.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
@@ -49,6 +48,6 @@ export class Roster {
       const name = nameOf(origin);
       if (spokeOf(origin) === spokeOf(own) && !running.has(name) && !away.has(name)) away.set(name, noted(name));
     }
-    return [...away].sort(([, one], [, other]) => one - other).slice(0, limits.forgetting.awayReplicas);
+    return [...away].sort(([, one], [, other]) => one - other);
   }
 }
