@@ -4,9 +4,9 @@
  */
 import { chmod, mkdir, open, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setImmediate } from 'node:timers/promises';
 import { ConfigurationError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
+import type { Turns } from '../environment/turns.ts';
 import { recordsAfter, tableToCopy } from './copy-records.ts';
 import { Store, storeFile, type Write } from './store.ts';
 
@@ -20,7 +20,12 @@ export const removeRewriting = (folder: string): Promise<void> =>
  * @param last gives the writes that only the new file gets, while no other write is under way; it may throw
  * @throws {ConfigurationError} @throws {StoreUnavailableError} the store keeps its file
  */
-export async function rewrite(store: Store, signal: AbortSignal, last: () => readonly Write[]): Promise<void> {
+export async function rewrite(
+  store: Store,
+  turns: Turns,
+  signal: AbortSignal,
+  last: () => readonly Write[],
+): Promise<void> {
   const { folder } = store;
   await removeRewriting(folder);
   // The system frees a deleted file at its last close, which must not block the event loop.
@@ -34,21 +39,27 @@ export async function rewrite(store: Store, signal: AbortSignal, last: () => rea
   try {
     next = new Store(rewritingIn(folder));
     await chmod(join(next.folder, storeFile), mode);
-    await moveInto(next, store, signal, last);
+    await moveInto(next, store, turns, signal, last);
   } finally {
     await next?.close();
     await removeRewriting(folder);
   }
 }
 
-async function moveInto(next: Store, store: Store, signal: AbortSignal, last: () => readonly Write[]): Promise<void> {
+async function moveInto(
+  next: Store,
+  store: Store,
+  turns: Turns,
+  signal: AbortSignal,
+  last: () => readonly Write[],
+): Promise<void> {
   const missed: (readonly Write[])[] = [];
   using _ = store.watch((writes) => missed.push(writes));
   const copied = new Set<string>();
   const inNext = ([{ name }, key, value]: Write): Write => [next.table(name), key, value];
   for (const tableName of store.tableNames) {
     // Creating a table blocks until the disk has flushed it, so other work comes in between.
-    await setImmediate();
+    await turns.pause('background');
     const table = next.table(tableName);
     const source = tableToCopy(store, table.name);
     let after: Buffer | undefined;

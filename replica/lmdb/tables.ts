@@ -132,7 +132,7 @@ export class LmdbTables implements Tables {
       return writes.length > 0;
     };
     while (await store.inTurn(dropSome));
-    await rewrite(store, signal, () => {
+    await rewrite(store, this.#turns, signal, () => {
       // A load clears a place, and the new file would miss that.
       if (this.#begun || this.#whole !== whole) throw new StoreUnavailableError('the state is being loaded anew');
       return [[this.#meta, forgottenKey, Buffer.from(`${request}`)]];

@@ -1,4 +1,4 @@
-/** X20. What the state says about forgetting. It travels as documents do, so it outlasts any failure that they outlast. */
+/** X20. What the state says about forgetting. The records are documents, so they outlast the same failures. */
 import { documentValue, touchPosition } from '../crdt/document.ts';
 import type { Position } from '../crdt/version.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';

@@ -23,6 +23,7 @@ export const slowFiles: readonly string[] = [
   'test/replica/codec/delta-codec.test.ts',
   'test/replica/codec/document-codec.test.ts',
   'test/replica/crdt/convergence.test.ts',
+  'test/replica/forgetting/embedded.test.ts',
   'test/replica/presence/schedules.test.ts',
   'test/replica/query/plans/compound-plans.test.ts',
   'test/replica/query/indexes/paged-index.test.ts',

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { numberKey, numberOfKey } from '../../../replica/lmdb/keys.ts';
 import { rewrite } from '../../../replica/lmdb/rewrite.ts';
 import { Store, type Write } from '../../../replica/lmdb/store.ts';
+import { turns } from '../../../replica/store/machine.ts';
 import { temporaryFolder } from '../replicas.ts';
 
 it('X25: a rewritten file has each put and removal that came meanwhile, before or behind the copy', async () => {
@@ -21,7 +22,7 @@ it('X25: a rewritten file has each put and removal that came meanwhile, before o
   await write(3_000);
 
   let isOver = false;
-  const rewritten = rewrite(store, new AbortController().signal, () => []).finally(() => {
+  const rewritten = rewrite(store, turns, new AbortController().signal, () => []).finally(() => {
     isOver = true;
   });
   while (!isOver) await write(20);
