@@ -58,7 +58,12 @@ it('leaves no value of a deleted account in any folder, Redis, the bucket, a fee
   const [COLLECTIONS, deviceFolder] = [join(folder.path, 'collections.ts'), join(folder.path, 'device')];
   await writeFile(COLLECTIONS, recipe.replace('claim,', 'claim, feed,').replace('extend(', `${siteOptions} extend(`));
   const environment = { ...secrets, ...bucket.environment, COLLECTIONS, SNAPSHOT_STORE: bucket.environment.BLOB_STORE };
-  const timing = { ...system.timing, bucketIntervalMilliseconds: 200, snapshotMinimumBytes: 1 };
+  const timing = {
+    ...system.timing,
+    bucketIntervalMilliseconds: 200,
+    leaseMilliseconds: 2_000,
+    newLogKeepMilliseconds: 0,
+  };
   await using hub = await openHub({ environment, system: { timing }, redisUrl: redis.url, replicas: 2 });
   await using spoke = await hub.openSpoke('store-7', { system, at: 1 });
   const ada = await person(spoke, 'ada');

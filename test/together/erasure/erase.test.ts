@@ -1,9 +1,26 @@
 /** Erasures at one embedded site. */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { blockOf } from '../../guide/pages.ts';
+import { temporaryFolder } from '../../replica/replicas.ts';
 import { openServer, startServer } from '../../servers/tideline.ts';
 import { tracesOf } from '../../servers/traces.ts';
 import { person } from '../../uploads/people.ts';
-import { admin, environment, eraseAda, idsAt, put, reaches, remove, reportAt, run, stored, system } from './site.ts';
+import {
+  admin,
+  environment,
+  eraseAda,
+  idsAt,
+  put,
+  reaches,
+  remove,
+  reportAt,
+  run,
+  secrets,
+  stored,
+  system,
+} from './site.ts';
 
 const users = [
   { _id: 'ada', name: 'Lovelace', email: 'countess@example.org' },
@@ -153,17 +170,30 @@ it('refuses users, system collections and empty ids, and warns of an address as 
   expect(erasurePreview.warning).toContain('email address');
 });
 
-it('X1: erases 10,100 messages across a kill at each step, while writes go on', async () => {
+const messagesOfAda = (length: number) => Array.from({ length }, () => ({ author: 'ada', text: 'Bernoulli' }));
+
+it('erases more dependents than a transaction takes, while writes go on', async () => {
+  await using site = await openServer(environment, system);
+  for (const count of [10_000, 100]) await put(site, { messages: messagesOfAda(count) });
+
+  await run(site, eraseAda);
+  await expect.poll(async () => (await reportAt(site)).counts, { timeout: 90_000 }).toHaveLength(2);
+  await put(site, { messages: [{ _id: 'own' }, ...messagesOfAda(1)] });
+
+  expect(await reportAt(site)).toMatchObject({ state: 'REMOVING' });
+  expect((await reaches(site, 'DONE')).counts).toMatchObject([{ erased: 1 }, { erased: 10_101 }]);
+  expect(idsAt(site, 'messages')).toEqual(['own']);
+});
+
+it('X1: finishes after a kill at each step, and loses no other document', async () => {
+  await using folder = await temporaryFolder();
+  const environment = { ...secrets, COLLECTIONS: join(folder.path, 'collections.ts') };
+  await writeFile(environment.COLLECTIONS, blockOf('docs/guide/erasure.md', 'ts', 'collections').text);
   await using first = await startServer(environment);
-  for (const half of ['a', 'b'])
-    await put(first, {
-      users,
-      messages: Array.from({ length: 5_050 }, (_, n) => ({ _id: half + n, author: 'ada', text: 'Bernoulli' })),
-    });
+  await put(first, { users, messages: messagesOfAda(1_000) });
   const steps: readonly ((report: { state: string; counts: unknown[] }) => boolean)[] = [
     ({ counts }) => counts.length > 1,
     ({ state }) => state !== 'REMOVING',
-    ({ state }) => state === 'DONE',
   ];
   let written = 0;
 
@@ -177,7 +207,7 @@ it('X1: erases 10,100 messages across a kill at each step, while writes go on', 
   }
 
   await using last = await openServer({ ...environment, DATA_DIR: first.dataFolder });
-  expect((await reportAt(last)).counts).toMatchObject([{ erased: 1 }, { erased: 10_100 }]);
+  expect((await reaches(last, 'DONE')).counts).toMatchObject([{ erased: 1 }, { erased: 1_000 }]);
   expect(Object.values(stored(last, 'messages'))).toEqual(Array(written).fill({ author: 'bob' }));
   expect(await tracesOf(['Lovelace', 'Bernoulli'], { folders: [first.dataFolder] })).toEqual([]);
 });
