@@ -62,7 +62,6 @@ it('leaves no value of a deleted account in any folder, Redis, the bucket, a fee
     ...system.timing,
     bucketIntervalMilliseconds: 200,
     leaseMilliseconds: 2_000,
-    newLogKeepMilliseconds: 0,
   };
   await using hub = await openHub({ environment, system: { timing }, redisUrl: redis.url, replicas: 2 });
   await using spoke = await hub.openSpoke('store-7', { system, at: 1 });
@@ -80,6 +79,8 @@ it('leaves no value of a deleted account in any folder, Redis, the bucket, a fee
     { _id: 'b', author: 'bob', reviewer: 'ada', text: 'Difference' },
   ];
   await put(hub, { messages });
+  // Later snapshots may trim the log.
+  expect(await tracesOf(['Bernoulli'], { redis: redis.client })).not.toEqual([]);
   await remove(hub, 'messages', 'old');
   const photo = '{ user(id: "ada") { photo { base64 } } }';
   await expect.poll(() => run(hub, photo)).toEqual({ user: { photo: { base64: btoa('Daguerreotype') } } });
@@ -103,16 +104,7 @@ it('leaves no value of a deleted account in any folder, Redis, the bucket, a fee
   };
   let before = '';
   for (let tries = 0; tries < 5 && !before.includes('%2Flogs%2F'); tries += 1) before = (await search()).join('\n');
-  for (const found of [
-    ...values,
-    ...folders,
-    'redis ',
-    '%2Flogs%2F',
-    'feed-hub',
-    'feed-spoke',
-    'backup-hub',
-    'backup-spoke',
-  ])
+  for (const found of [...values, ...folders, '%2Flogs%2F', 'feed-hub', 'feed-spoke', 'backup-hub', 'backup-spoke'])
     expect(before).toContain(found);
 
   expect(await run(hub, 'mutation { deleteAccount }', {}, ada.headers)).toEqual({ deleteAccount: true });

@@ -170,10 +170,17 @@ it('refuses users, system collections and empty ids, and warns of an address as 
   expect(erasurePreview.warning).toContain('email address');
 });
 
+async function withRecipe(folder: string) {
+  const environment = { ...secrets, COLLECTIONS: join(folder, 'collections.ts') };
+  await writeFile(environment.COLLECTIONS, blockOf('docs/guide/erasure.md', 'ts', 'collections').text);
+  return environment;
+}
+
 const messagesOfAda = (length: number) => Array.from({ length }, () => ({ author: 'ada', text: 'Bernoulli' }));
 
 it('erases more dependents than a transaction takes, while writes go on', async () => {
-  await using site = await openServer(environment, system);
+  await using folder = await temporaryFolder();
+  await using site = await openServer(await withRecipe(folder.path), system);
   for (const count of [10_000, 100]) await put(site, { messages: messagesOfAda(count) });
 
   await run(site, eraseAda);
@@ -187,8 +194,7 @@ it('erases more dependents than a transaction takes, while writes go on', async 
 
 it('X1: finishes after a kill at each step, and loses no other document', async () => {
   await using folder = await temporaryFolder();
-  const environment = { ...secrets, COLLECTIONS: join(folder.path, 'collections.ts') };
-  await writeFile(environment.COLLECTIONS, blockOf('docs/guide/erasure.md', 'ts', 'collections').text);
+  const environment = await withRecipe(folder.path);
   await using first = await startServer(environment);
   await put(first, { users, messages: messagesOfAda(1_000) });
   const steps: readonly ((report: { state: string; counts: unknown[] }) => boolean)[] = [
