@@ -62,7 +62,10 @@ export class UndoPlan {
   *of(first: DocumentVersion, collection: string | undefined): Steps<readonly PlannedUndo[]> {
     const lineages = new Lineages(this.#versions);
     const [undone = first.undoes] = this.#versions.undosOf(first.transaction);
-    for (const version of this.#versions.ofTransaction(first.transaction) ?? []) {
+    // Two passes, as each reads its own part of the history's index, which remembers only its last leaf.
+    const versions: DocumentVersion[] = [];
+    yield* each(this.#versions.ofTransaction(first.transaction) ?? [], (one) => versions.push(one), undoneAtOnce);
+    for (const version of versions) {
       const definition = this.#definitions.get(version.collection);
       const isStamp = (path: Path) => (definition && serverFieldAt(definition, path))?.on === 'write';
       const undo = new PlannedUndo(version, this.#writer.stored(version.collection, version.id), isStamp);

@@ -102,7 +102,7 @@ export class UndoRules {
     refusing(() => verdicts.afterWrite({ before, after }, check));
   }
 
-  /** Comes after all writes: a document comes back only for a user who could remove it again. @throws {ForbiddenError} */
+  /** Comes after all writes. The user must be able to remove what came back. @throws {ForbiddenError} */
   confirm(undo: PlannedUndo): void {
     if (undo.kind !== 'created' || !this.#judged.has(undo)) return;
     const document = this.#writer.stored(undo.version.collection, undo.version.id);
@@ -148,7 +148,7 @@ export class UndoRules {
   }
 }
 
-/** Whether a field holds nothing but what `migrate` makes of the other fields, both before and after the transaction. */
+/** Whether a field holds only what `migrate` makes of the other fields, before and after the transaction. */
 function isMigrated(definition: CollectionDefinition, { before, after, version }: PlannedUndo, [key]: Path): boolean {
   if (key === undefined || before === undefined || after === undefined) return false;
   if (!version.undoes && isDefaultAt(after, key)) return true;

@@ -1,4 +1,6 @@
 /** Undos at two replicas on Redis, at a hub and its spoke, and by the command as the guide shows it. */
+
+import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { command } from '../../../cli/commands/undo.ts';
 import { runCommand, startCommand } from '../../cli/start-script.ts';
@@ -37,7 +39,7 @@ async function openLinked() {
   const hub = await openEmpty({ redisUrl: urlOf(redis) });
   const spoke = await withPeople(await hub.openSpoke('store-7', { system }));
   const shared = ({ admin }: typeof hub | typeof spoke) => admin.all('orders', 'lines');
-  const settled = () => vi.waitFor(async () => expect(await shared(spoke)).toEqual(await shared(hub)), 20_000);
+  const settled = () => expect.poll(async () => isDeepStrictEqual(await shared(spoke), await shared(hub))).toBe(true);
   return { hub, spoke, settled, everything: () => hub.admin.all('orders', 'lines', 'invoices', 'letters') };
 }
 

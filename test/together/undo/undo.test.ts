@@ -1,6 +1,15 @@
 /** What an undo restores and what it leaves, for members at one replica. */
 import { describe, expect, it, vi } from 'vitest';
+import {
+  collection,
+  defineCollections,
+  type SinkEvent,
+  signedIn,
+  sink,
+  string,
+} from '../../../definitions/language.ts';
 import { StoredVersions } from '../../../replica/events/stored-versions.ts';
+import { openSite } from '../../server/sinks/site.ts';
 import { openServer } from '../../servers/tideline.ts';
 import { edit, longAgo, remove, upsert } from '../earlier/site.ts';
 import { openApp, task, undoOf, update } from './site.ts';
@@ -269,4 +278,31 @@ describe('refusals', () => {
 
     await expect(server.run(`mutation { ${undoOf('x')} }`)).rejects.toThrow(/keeps no history.*UNDO_UNAVAILABLE/);
   });
+});
+
+it('tells a sink of an erasure, whatever its role and its filter', async () => {
+  const events: SinkEvent[] = [];
+  const notes = collection('Note', { text: string() }, { access: { read: signedIn({ text: { eq: 'open' } }) } });
+  const { run } = await openSite(
+    defineCollections(
+      { notes },
+      {
+        sinks: {
+          copy: sink({
+            collections: ['notes'],
+            role: 'copier',
+            filter: () => false,
+            handle: (event) => void events.push(event),
+          }),
+        },
+      },
+    ),
+  );
+
+  await run(`mutation { ${upsert('notes', '_id: "n", text: "open"')} }`);
+  await run('mutation { erase(collection: "notes", id: "n") { state } }');
+
+  await expect
+    .poll(() => events.at(-1)?.changes)
+    .toMatchObject([{ id: 'n', kind: 'removed', erased: true, after: null }]);
 });
