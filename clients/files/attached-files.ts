@@ -1,4 +1,4 @@
-/** X42. No row tells a device that a document outside its scopes is erased. So it asks about the files that it gave those. */
+/** X42. No row tells of an erasure outside the scopes, so a device asks about the files that it attached there. */
 import type { FileCache } from './file-cache.ts';
 import type { FileRoute } from './file-route.ts';
 import type { FileEntry, FileStore } from './file-store.ts';

@@ -116,7 +116,7 @@ export const storedFilters = (database: CacheDatabase) =>
     return found;
   });
 
-/** For a filter that this page has not open. @returns whether the rows were still those of `before`, and have changed */
+/** For a closed filter. @returns whether the rows were still those of `before`, and have changed */
 export const storeChange = (
   database: CacheDatabase,
   where: Filter | undefined,

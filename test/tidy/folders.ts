@@ -35,6 +35,7 @@ export const folders: readonly Folder[] = [
     ],
     seenBy: ['clients/', 'console/'],
   },
+  { path: 'clients/storage/value-file.ts', seenBy: ['clients/storage/file-storage.ts'] },
   { path: 'clients/storage/file-storage.ts', seenBy: ['clients/client/'] },
   { path: 'common/http/', seenBy: ['uploads/', 'server/', 'cli/'] },
   { path: 'replica/environment/', packages: nothing },

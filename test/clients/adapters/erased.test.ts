@@ -35,5 +35,6 @@ it.each(adapters)('X45: %s keeps nothing of an erased row that was edited offlin
   app.setOnline(true);
 
   await expect.poll(app.shown).toEqual([]);
+  await expect.poll(() => app.reports().map(({ code }) => code)).toContain('DOCUMENT_NOT_FOUND');
   await expect.poll(() => storedBy(app)).not.toContain('secret');
 });
