@@ -115,6 +115,7 @@ export class Reports implements ErasureReports {
       ],
       [configuration.redisUrl, "Redis' own files", 'run BGREWRITEAOF and BGSAVE at Redis and at its replicas'],
       [configuration.redisUrl, 'replicas that are away for over a week', 'start them, or delete their data folders'],
+      [true, 'snapshots of disks, and old versions in a bucket with versioning', 'delete them at your provider'],
       [configuration.auditFile, 'the audit log', 'it has subjects, addresses and ids: rotate it'],
       [sinks, `the receivers of sinks (${sinks})`, 'they must delete their copies when a change has `erased`'],
       [

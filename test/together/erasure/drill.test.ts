@@ -1,6 +1,7 @@
 /** The recipe of docs/guide/erasure.md on two replicas, with a real Redis, a real bucket, a spoke and a device. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { GetObjectCommand } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { WebSocket } from 'ws';
@@ -8,7 +9,7 @@ import { command as backup } from '../../../cli/commands/backup.ts';
 import { command as erase } from '../../../cli/commands/erase.ts';
 import { createClient } from '../../../clients/client/client.ts';
 import { fileStorage } from '../../../clients/storage/file-storage.ts';
-import { runCommand, startCommand } from '../../cli/start-script.ts';
+import { runCommand } from '../../cli/start-script.ts';
 import { blockOf } from '../../guide/pages.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';
 import { tokenOf } from '../../server/identity/tokens.ts';
@@ -129,9 +130,11 @@ it('X6: the command names a replica that is cut off, whose late writes go on its
   await using b = await open('b', line.port);
   await put(b, { users: [{ _id: 'ada', name: 'Somerville' }], messages: [{ author: 'ada' }] });
   const words = [...blockOf('docs/guide/erasure.md', 'sh').text.trim().split(' ').slice(3), '--url', a.url];
-  const asking = startCommand('erase', ...words);
-  asking.child.stdin.end('n\n');
-  expect(await asking.ended).toMatchObject({ code: 1, stdout: expect.stringContaining('1 document of messages') });
+  using _ = vi.spyOn(process, 'stdin', 'get').mockReturnValue(Readable.from(['n\n']) as typeof process.stdin);
+  expect(await runCommand(erase, ...words)).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining('1 document of messages'),
+  });
   expect(idsAt(a, 'users')).toEqual(['ada']);
   line.cut();
 
