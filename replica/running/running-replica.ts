@@ -349,16 +349,9 @@ class RunningReplica implements Replica {
     this.#parts = putTogether({
       ...{ options: this.#options, timing: this.#timing, clock: this.#clock, link: this.#link },
       ...{ waiters: this.#waiters, statusWatch: this.#statusWatch, tableWriter: this.#tableWriter },
-      ...{
-        observer: participation,
-        peers: participation.peers,
-        prefix,
-        seen,
-        origin,
-        secret,
-        replica: this,
-        signal: this.#closes.signal,
-      },
+      ...{ observer: participation, peers: participation.peers, prefix, seen, origin, secret },
+      replica: this,
+      signal: this.#closes.signal,
       // P51. A claimed origin takes its next numbers from the clock, which may have been set back.
       lastNumber: origin === fresh ? 0 : Math.max(this.#clock.tick(), prefix.removed.newest),
     });
