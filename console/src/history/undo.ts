@@ -30,7 +30,8 @@ const undoDocuments = operation<{ undoDocuments: UndoReport }, { transaction: st
     }
   }`);
 
-const largestPart = 2_000;
+/** Parts stay small, because a busy site may not confirm a transaction near the limit in time. */
+const largestPart = 250;
 
 /** An undo counts once, so a second run continues a run that failed. */
 export async function undoAll(api: Api, transactions: readonly string[], dryRun: boolean): Promise<Outcome> {
@@ -47,7 +48,7 @@ export async function undoAll(api: Api, transactions: readonly string[], dryRun:
       } catch (error) {
         const isTooLarge = error instanceof RequestError && error.code === 'PAYLOAD_TOO_LARGE';
         if (!isTooLarge || first === 1) return { reports, isPartial, error: asError(error) };
-        first = first === undefined ? largestPart : Math.ceil(first / 4);
+        first = first === undefined ? largestPart : Math.ceil(first / 8);
         isPartial = dryRun;
       }
     }

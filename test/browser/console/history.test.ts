@@ -152,6 +152,7 @@ describe('undo', () => {
     await upsert('orders', ...Array.from({ length: 10_000 }, (_, n) => ({ _id: `order-${n}` })));
     await write('removeMany(collection: "orders", where: {}, all: true)');
     const page = await stage.open('/history', stage.b);
+    page.setDefaultTimeout(60_000);
     await rowsOf(page).or(page.getByText('no such version')).first().waitFor();
     await page.getByRole('combobox', { name: 'Collection' }).fill('orders');
     await page.keyboard.press('Enter');
