@@ -19,7 +19,7 @@ export class Compiled implements Disposable {
     const compiler = join(dirname(createRequire(import.meta.url).resolve('typescript/package.json')), 'bin', 'tsc');
     const { status } = spawnSync(
       process.execPath,
-      [compiler, '-p', join(root, 'bench/tsconfig.json'), '--outDir', this.#folder],
+      [compiler, '-p', join(root, 'bench/tsconfig.json'), '--noCheck', '--outDir', this.#folder],
       { stdio: 'inherit' },
     );
     if (status !== 0) {

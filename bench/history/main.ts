@@ -21,7 +21,7 @@ import { markdownTable } from '../table.ts';
 const { values: options } = parseArgs({
   options: { pairs: { type: 'string', default: '3' }, only: { type: 'string' } },
 });
-const [rounds, removals, adminSecret] = [8, 10_000, 'only for measurements, and long enough'];
+const [rounds, removals, adminSecret] = [8, 10_000, 'only-for-measurements-and-long-enough'];
 const folder = mkdtempSync(join(tmpdir(), 'tideline-bench-'));
 process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
 using compiled = new Compiled();
