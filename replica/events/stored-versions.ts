@@ -125,9 +125,12 @@ export class StoredVersions implements Versions {
   #beside(key: string, number: number, step: 0 | -1): number | undefined {
     const index = this.#prefix.documents.indexes.get(versionsCollection, versionsShape.path);
     if (index === undefined) throw new StoreUnavailableError('this replica is building the index of its history');
-    const place = step + index.countWhile((other, id) => (compareValues(other, key) || countOf(id) - number) < 0);
-    const id = place < 0 ? undefined : index.idAt(place);
-    return id !== undefined && index.keyAt(place) === key ? countOf(id) : undefined;
+    const placeOf = (least: number) =>
+      index.countWhile((other, id) => (compareValues(other, key) || countOf(id) - least) < 0);
+    const place = placeOf(number);
+    // To count is cheaper than to read an entry, and most keys that are asked for have none.
+    const id = place === placeOf(step === 0 ? beyondAll : 0) ? undefined : index.idAt(place + step);
+    return id === undefined ? undefined : countOf(id);
   }
 
   #holding(number: number): SinkState {
