@@ -16,6 +16,7 @@ describe('a commit', () => {
     const { inside, queue, transactions, upsert } = setUp();
     expect(await transactions.commit(upsert(1))).toEqual({
       token: 'answer 1',
+      made: expect.objectContaining({ origin: 'a.aaaaaaaa', number: 1 }),
       again: undefined,
       write: `${me}:1`,
       replay: undefined,
