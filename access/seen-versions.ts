@@ -1,7 +1,7 @@
 /**
  * What a principal may know of the history of one document.
- * H7. The principal must see the document now or, if it is removed, as it was at its removal. Then each version is judged
- *     like the event of a sink: by its own fields, and by today's documents behind its references.
+ * H7. The principal must see the document now or, if it is removed, as it was at its removal. Then each version is
+ *     judged like the event of a sink: by its own fields, and by today's documents behind its references.
  */
 import type { DocumentName } from '../replica/crdt/delta.ts';
 import { allPaths, writtenPaths } from '../replica/crdt/written-paths.ts';

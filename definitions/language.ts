@@ -128,7 +128,7 @@ export interface SiteOptions<Sources extends CollectionSources = CollectionSourc
     /** True: required fields are non-null in outputs, and a document that lacks one is left out of typed reads. */
     readonly nonNull?: boolean | undefined;
   };
-  /** Keeps the versions of all documents for `history` and `undo`: for so many days, and in at most 256 MiB or `bytes`. */
+  /** Keeps versions for `history` and `undo`: for so many days, and in at most 256 MiB or `bytes`. */
   readonly history?: { readonly days: number; readonly bytes?: number | undefined } | undefined;
   /** Makes the schema a subgraph of Apollo Federation. With `builtIn: false`, its SDL has only your root fields. */
   readonly federation?: boolean | { readonly builtIn?: boolean | undefined } | undefined;

@@ -60,7 +60,7 @@ export interface HistoryStatus {
 }
 
 /**
- * Has what the log has: neither staged nor journaled transactions, and no version of a document from before its erasure.
+ * Has what the log has, so neither staged nor journaled transactions. An erased document has no versions.
  * Lists are lazy, cost what is taken from them, and may be read over several turns.
  * Each read may throw a StoreUnavailableError: the index is being built, or the replica has loaded another state.
  */

@@ -11,7 +11,7 @@ import { eventIdOf, idDigits } from '../event-id.ts';
 import type { ChangeEvent, EventChange } from '../events.ts';
 import { fromText, readOneOf, readOptional, toText, writeOptional } from './binary-text.ts';
 
-/** A document that exists before a transaction that writes to it, or after it; or an erased one, without any of that. */
+/** A document that exists before a transaction that writes to it, or after it. An erased one has neither. */
 export interface AppliedChange extends DocumentName {
   readonly operations: readonly Write[];
   readonly before: DocumentState | undefined;
