@@ -2,6 +2,7 @@
 export const slowFiles: readonly string[] = [
   'test/access/compiled-rules.test.ts',
   'test/access/dry-run.test.ts',
+  'test/access/history-worlds.test.ts',
   'test/access/large-references.test.ts',
   'test/access/merged-worlds.test.ts',
   'test/access/non-interference.test.ts',
