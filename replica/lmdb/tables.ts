@@ -36,12 +36,15 @@ import type { Table } from './table.ts';
 
 const format = 3;
 const forgottenKey = Buffer.from('forgotten');
+const forgottenIn = (meta: Table): number => parseNumber(meta.get(forgottenKey)?.toString('latin1')) ?? 0;
 const besideSuffix = '-beside';
 /** Of the documents that are sealed in one step: some dozen small ones. */
 const bytesPerStep = 8_192;
 
 export class LmdbTables implements Tables {
   readonly keepEntries: boolean;
+  /** As the file has it. Each heartbeat asks for it. */
+  #forgotten: number;
   readonly #store: Store;
   readonly #meta: Table;
   readonly #turns: Turns;
@@ -54,6 +57,7 @@ export class LmdbTables implements Tables {
   constructor(store: Store, meta: Table, keepEntries: boolean, turns: Turns) {
     this.#store = store;
     this.#meta = meta;
+    this.#forgotten = forgottenIn(this.#meta);
     this.#turns = turns;
     this.keepEntries = keepEntries;
     this.#places = [placeIn(store, ''), placeIn(store, besideSuffix)];
@@ -116,7 +120,7 @@ export class LmdbTables implements Tables {
   }
 
   get forgotten(): number {
-    return this.#begun ? 0 : (parseNumber(this.#meta.get(forgottenKey)?.toString('latin1')) ?? 0);
+    return this.#begun ? 0 : this.#forgotten;
   }
 
   async forget(request: number, upTo: Position, signal: AbortSignal): Promise<void> {
@@ -137,6 +141,8 @@ export class LmdbTables implements Tables {
       if (this.#begun || this.#whole !== whole) throw new StoreUnavailableError('the state is being loaded anew');
       return [[this.#meta, forgottenKey, Buffer.from(`${request}`)]];
     });
+    // A load may have deleted the number again.
+    this.#forgotten = forgottenIn(this.#meta);
   }
 
   get #freePlace(): Place {
@@ -160,6 +166,7 @@ export class LmdbTables implements Tables {
       if (table.use.isFresh) {
         // X27. What is loaded may have bytes that this file had forgotten.
         if (this.#meta.doesExist(forgottenKey)) await this.#store.commit([[this.#meta, forgottenKey, undefined]]);
+        this.#forgotten = 0;
         await clear(tablesIn(place));
       }
       const other = this.#places.find((one) => one !== place && this.#meta.doesExist(one.wholeKey));

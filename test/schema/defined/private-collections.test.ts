@@ -87,6 +87,8 @@ describe('a collection with api: false', () => {
       document: '{ team: "red" }',
       documents: '[]',
       operations: '[]',
+      since: '"2026-01-01T00:00:00Z"',
+      transaction: `"${'0'.repeat(32)}"`,
       where: '{ path: "_id", eq: "i" }',
     };
     const roots = {
@@ -107,7 +109,7 @@ describe('a collection with api: false', () => {
     for (const operation of operations.filter((text) => !text.includes('setPresence'))) {
       const { errors } = operation.startsWith('query') ? await site.ann.answer(operation) : {};
       const message = errors?.[0]?.message ?? (await site.ann.refused(operation)).message;
-      expect(message, operation).toContain('has api: false');
+      expect(message, operation).toContain(/\{ (undo|eras)/.test(operation) ? 'for the admin only' : 'has api: false');
     }
     expect(await site.admin.value('invitations', 'i')).toMatchObject({ team: 'red' });
   });
