@@ -1,4 +1,5 @@
 /** The requests of `tideline undo`. Each may be sent again, as an undo counts once. */
+import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { limits } from '../../common/limits.ts';
 import { memoized } from '../../common/memoized.ts';
@@ -56,12 +57,17 @@ export async function* undoInParts(server: Server, asked: object, dryRun: boolea
   let first: number | undefined;
   for (let isWhole = false; !isWhole; ) {
     try {
-      const report = reportType.parse((await server.ask(mutation, { ...asked, first }, { dryRun })).undoDocuments);
+      // Without a key, a repetition after a lost answer would report nothing restored.
+      const extensions = dryRun ? { dryRun } : { idempotencyKey: randomUUID() };
+      const report = reportType.parse((await server.ask(mutation, { ...asked, first }, extensions)).undoDocuments);
       isWhole = report.restored !== first;
       yield { ...report, isWhole };
     } catch (error) {
-      if (!(error instanceof RefusedError) || error.code !== 'PAYLOAD_TOO_LARGE' || first === 1) throw error;
-      first = Math.ceil((first ?? limits.transactionDocuments) / 4);
+      const code = error instanceof RefusedError ? error.code : undefined;
+      if (code === 'RESULT_NOT_KEPT') console.error('A part is undone, but its answer was lost: the counts lack it.');
+      else if (code === 'PAYLOAD_TOO_LARGE' && first !== 1)
+        first = Math.ceil((first ?? limits.transactionDocuments) / 4);
+      else throw error;
     }
   }
 }

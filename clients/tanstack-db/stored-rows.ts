@@ -9,6 +9,7 @@ import type { RowChange } from '../connection/row-change.ts';
 import type { Conflict } from '../connection/status.ts';
 import type { CacheDatabase } from '../storage/cache-database.ts';
 import { exclusively } from '../storage/tabs.ts';
+import type { Identified } from './write.ts';
 
 /** Released adapters store the rows of any filter in the place of the unfiltered ones, and without this mark. */
 type StoredTokens = Tokens & { readonly isOfFilter?: true };
@@ -34,13 +35,13 @@ const mostFilters = 20;
 type Prefix = readonly string[];
 
 type Writing = IDBPTransaction<unknown, string[], 'readwrite'>;
-type Change = Omit<RowChange<{ readonly _id: string }>, 'token'>;
+type Change = Omit<RowChange<Identified>, 'token'>;
 
 const prefixOf = (where: Filter | undefined): Prefix => (where ? [JSON.stringify(where)] : []);
 const under = (...key: Prefix) => IDBKeyRange.bound(key, [...key, []]);
 const tokensKey = (prefix: Prefix) => (prefix.length > 0 ? [...prefix, 'tokens'] : 'tokens');
 
-export class StoredRows<Row extends { readonly _id: string }> {
+export class StoredRows<Row extends Identified> {
   /** Resolves once this collection is the one that stores the rows. Without locks, all take turns. */
   readonly isKeeper: Promise<void>;
   readonly #database: CacheDatabase;
