@@ -27,12 +27,15 @@ export const isRecord = (value: unknown): value is Members =>
 
 export const isClaim = (value: unknown): value is { readonly $claim: unknown } => isRecord(value) && '$claim' in value;
 
+export function similarName(name: string, names: readonly string[]): string | undefined {
+  const nearest = names.length === 0 ? undefined : closest(name, names);
+  return nearest !== undefined && distance(name, nearest) <= 1 + name.length / 4 ? nearest : undefined;
+}
+
 /** The similar name, or all names if none is similar. */
 export function suggestion(name: string, names: readonly string[]): string {
-  const nearest = names.length === 0 ? '' : closest(name, names);
-  return distance(name, nearest) <= 1 + name.length / 4
-    ? `did you mean ${nearest}?`
-    : `choose from ${names.join(', ')}`;
+  const similar = similarName(name, names);
+  return similar === undefined ? `choose from ${names.join(', ')}` : `did you mean ${similar}?`;
 }
 
 /** The fields that a condition may name. */

@@ -9,6 +9,7 @@ import type { Context } from './context.ts';
 import { checkName, namedId } from './document-names.ts';
 import type { ErasureReport } from './erasure-report.ts';
 import { inspectionFor } from './inspection.ts';
+import { checkSpelling } from './misspelt-collection.ts';
 import { endSessionsOf } from './viewer.ts';
 import { transactionOf } from './write-requests.ts';
 
@@ -65,9 +66,10 @@ export function erasures(_: unknown, { first }: { readonly first: number }, cont
   return inspection.erasures.latest(first);
 }
 
-export function erasurePreview(_: unknown, args: DocumentName, context: Context) {
+export async function erasurePreview(_: unknown, args: DocumentName, context: Context) {
   const { erasures } = inspectionFor(context, 'erasurePreview');
   const name = nameIn(context, args);
   checkLocal(context, name.collection);
+  await context.turns.run(checkSpelling(name.collection, context));
   return erasures.preview(name);
 }

@@ -141,7 +141,8 @@ export class Server {
     if (refused !== undefined && temporaryCodes.has(refused.code)) throw new AwayError(refused.message);
     // Everything else would get these, too. The rules may refuse a user one document, and allow the next.
     if (refused?.code === 'UNAUTHENTICATED' || (refused?.code === 'FORBIDDEN' && this.#options.bearer === undefined)) {
-      const remedy = "set ADMIN_SECRET to the one of the server, or TIDELINE_TOKEN to a user's token";
+      const orUser = refused.message.includes('for the admin only') ? '' : ", or TIDELINE_TOKEN to a user's token";
+      const remedy = `set ADMIN_SECRET to the one of the server${orUser}`;
       throw new UnusableServerError(`${refused.message}: ${remedy}`);
     }
     if (refused !== undefined) throw refused;

@@ -66,7 +66,7 @@ async function erase(collection: string, id: string, { url, subject, yes }: Opti
     erasure = reportType.parse(await read('erasure', report));
   }
   const described = (list: z.infer<typeof places>) => list.map(({ place, remedy }) => `${place}: ${remedy}`);
-  printList('Erased:', linesOf(erasure));
+  printList('Erased:', preview.counts.length > 0 ? linesOf(erasure) : ['only the bytes of what was removed earlier']);
   printList('Not finished:', [...(erasure.problem === null ? [] : [erasure.problem]), ...described(erasure.pending)]);
   printList('Out of reach:', described(erasure.outOfReach));
   if (erasure.problem !== null) process.exitCode = 1;

@@ -49,6 +49,7 @@ async function undo(transaction: string | undefined, options: Options): Promise<
     );
   if (since === undefined && (options.subject ?? options.until) !== undefined)
     command.error('error: --subject and --until need --since');
+  if (since && options.until && options.until < since) command.error('error: --until is before --since: swap them');
   const server = new Server({ url, bearer: adminSecretIn(process.env) });
   const search = since === undefined ? undefined : { ...options, since };
   const listed = search && (await listTransactions(server, search));
@@ -59,7 +60,11 @@ async function undo(transaction: string | undefined, options: Options): Promise<
     return console.log('There is nothing to undo.');
   const question = second ? `Undo these ${count(transactions.length)} transactions?` : 'Undo it?';
   if (options.dryRun || !(options.yes || (await isConfirmed(question)))) return;
-  if (search) console.log(`If this run ends early, repeat it with --since ${since} --until ${newestOf(listed ?? [])}`);
+  const filters = Object.entries({ subject: options.subject, collection })
+    .map(([name, value]) => (value === undefined ? '' : ` --${name} ${printable(JSON.stringify(value))}`))
+    .join('');
+  if (search)
+    console.log(`If this run ends early, repeat it with --since ${since} --until ${newestOf(listed ?? [])}${filters}`);
   await undoAll(server, transactions, collection);
 }
 
@@ -76,10 +81,15 @@ async function listTransactions(server: Server, search: Search) {
       transaction,
       time,
       subject ?? '-',
-      `${inWords(counts, ['created', 'updated', 'removed'])}${isUndone ? ' (undone)' : ''}`,
+      `${inWords(counts, ['created', 'updated', 'removed'])}${isUndone ? ' (has an undo)' : ''}`,
     ];
   });
   if (rows.length > 0) printTable([['transaction', 'time', 'subject', 'documents'], ...rows]);
+  const others = new Set(nodes.flatMap(({ counts }) => counts.map(({ collection }) => collection)));
+  if (search.collection !== undefined && others.delete(search.collection) && others.size > 0)
+    console.log(
+      printable(`Their writes to ${[...others].join(', ')} stay with --collection, except those of onRemove.`),
+    );
   if (completeSince > search.since)
     console.log(`The history begins at ${completeSince}: earlier writes cannot be undone.`);
   if (hasRefreshes) console.log('Changes that came from the hub are left out: undo these at the hub.');

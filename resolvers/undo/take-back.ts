@@ -114,7 +114,7 @@ function firstVersion(versions: Versions, transaction: string, { principal, repl
   if (first === undefined || !(isUnlimited || (first.author !== undefined && first.author === authorOf(principal)))) {
     const since = new Date(versions.status()?.completeSince ?? 0).toISOString();
     throw new UndoUnavailableError(
-      `the history has no such transaction${isUnlimited ? ` since ${since}` : ' of yours'}: it is too old, unknown, or not in this replica's log yet. Take its id from history, or from extensions.causality.transaction`,
+      `the history has no such transaction${isUnlimited ? ` since ${since}` : ' of yours'}: it is too old, unknown, or not in this replica's log yet. Take its id from history, or from extensions.causality.transaction${replica.isSpoke ? '. If it was made at another site, undo it at the hub' : ''}`,
     );
   }
   if (first.isFromHub)

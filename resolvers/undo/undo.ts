@@ -12,6 +12,7 @@ import type { DocumentVersion } from '../../replica/versions.ts';
 import { checkAdmin } from '../admin-only.ts';
 import type { Context } from '../context.ts';
 import { value } from '../document.ts';
+import { checkSpelling } from '../misspelt-collection.ts';
 import { transactionOf } from '../write-requests.ts';
 import { cascadesJob, cascadesOf } from './cascades.ts';
 import { keptVersions, takeBack, type UndoArguments, type Undone } from './take-back.ts';
@@ -47,6 +48,7 @@ export function undoDocuments(_: unknown, asked: UndoArguments, context: Context
   checkAdmin(context, 'undoDocuments');
   if ((asked.first ?? 1) < 1) throw new BadUserInputError('first', 'must be at least 1');
   const texts = transactionOf(context).requestUnjudged(function* (writer, touched) {
+    if (asked.collection && context.isDryRun) yield* checkSpelling(asked.collection, context);
     const undone = yield* takeBack(writer, asked, context, touched);
     return [JSON.stringify(reportOf(undone, yield* cascadesOf(asked.transaction, context), writer, context))];
   });
@@ -92,6 +94,7 @@ export function undoableTransactions(_: unknown, search: Search, context: Contex
 /** H33. Leaves out the undos of listed transactions, so a second run takes back nothing that the first has mended. */
 function* listed({ subject, collection, after, ...search }: Search, context: Context): Steps<UndoableTransactions> {
   const [versions, since] = [keptVersions(context), Date.parse(search.since)];
+  if (collection) yield* checkSpelling(collection, context);
   const [lineages, ofCascades] = [new Lineages(versions), authorOfJob(cascadesJob)];
   const firstOf = (transaction: string | undefined) => {
     const [first] = (transaction && versions.ofTransaction(transaction)) || [];
