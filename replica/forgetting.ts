@@ -17,6 +17,8 @@ export interface ForgettingStatus {
   readonly isDone: boolean;
   /** Whether the log and the snapshots are done. */
   readonly isSiteDone: boolean;
+  /** X28. Names the folders that the last round has left in buckets, as another site may need them. */
+  readonly leftSnapshots?: string;
   /** This replica comes first. */
   readonly replicas: readonly ForgettingReplica[];
 }

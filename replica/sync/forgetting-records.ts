@@ -10,8 +10,8 @@ export type RecordId = 'requests' | 'site' | `${'replica' | 'away'} ${string}`;
 
 export function recordIn(prefix: Prefix, id: RecordId) {
   const state = prefix.state(forgettingCollection, id);
-  const { request = 0, log = '', since = 0 } = state ? documentValue(state) : {};
-  return { request: Number(request), log: String(log), since: Number(since) };
+  const { request = 0, log = '', since = 0, left = '' } = state ? documentValue(state) : {};
+  return { request: Number(request), log: String(log), since: Number(since), left: String(left) };
 }
 
 export const requestsIn = (prefix: Prefix): number => recordIn(prefix, 'requests').request;

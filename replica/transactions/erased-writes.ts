@@ -1,5 +1,6 @@
 /** What a commit does about erased documents. docs/internals/erasure.md. */
 
+import { DocumentNotFoundError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import { namedAttachments } from '../crdt/attachments.ts';
 import { millisecondsOf } from '../crdt/clock.ts';
@@ -28,6 +29,9 @@ import type { ClientSight } from './client-sight.ts';
 import type { PrivateView } from './private-view.ts';
 
 type Written = readonly DocumentOperations[];
+
+const notCreated =
+  'it was erased before this client heard of that: to create it anew, reconnect and write it again, or use another id';
 
 export class ErasedWrites {
   readonly #logged: Prefix;
@@ -58,7 +62,10 @@ export class ErasedWrites {
     }
   }
 
-  /** X5. Leaves out what a client wrote to erased documents, and below them, before it heard of the erasure. */
+  /**
+   * X5. Leaves out what a client wrote to erased documents, and below them, before it heard of the erasure.
+   * @throws {DocumentNotFoundError} without `erased`, so that the client keeps the values for its user
+   */
   *withoutLate(written: Written, sight: ClientSight): Steps<Written> {
     const kept: DocumentOperations[] = [];
     const files = new Map<string, string>();
@@ -66,6 +73,7 @@ export class ErasedWrites {
       yield;
       const { collection, id } = touched;
       const own = isSystemCollection(collection) ? undefined : this.#unseen(touched, sight);
+      if (own && this.#mayBeNew(touched, own, sight)) throw new DocumentNotFoundError(collection, id, notCreated);
       const erasure = (own ?? (yield* this.#unseenAbove(touched, sight)))?.erasure;
       if (erasure === undefined) {
         kept.push(touched);
@@ -112,13 +120,22 @@ export class ErasedWrites {
     );
   }
 
+  /** An upsert from after the erasure may edit a stale row, or mean a new document. Only its user knows. */
+  #mayBeNew(name: DocumentName, tombstone: Tombstone, sight: ClientSight): boolean {
+    const erasedAt = millisecondsOf((this.#requestOf(name) ?? tombstone).time);
+    return this.#isCreated(name) && millisecondsOf(sight.earlierAt(this.#view.time).time) > erasedAt;
+  }
+
+  #requestOf(name: DocumentName) {
+    return nodeAt(this.#logged.state(erasuresCollection, tombstoneId(name))?.root, ['time'])?.registers[0]?.stamp;
+  }
+
   #unseen(name: DocumentName, sight: ClientSight): Tombstone | undefined {
     const { time } = sight.earlierAt(this.#view.time);
     const tombstone = tombstoneAt(this.#staged, name, time);
     if (tombstone === undefined) return undefined;
     // A token moves only with the client's rows, which may have lost the document before it got its tombstone.
-    const record = this.#logged.state(erasuresCollection, tombstoneId(name));
-    const request = nodeAt(record?.root, ['time'])?.registers[0]?.stamp;
+    const request = this.#requestOf(name);
     const isAfter = millisecondsOf(time) >= millisecondsOf(tombstone.time);
     const removal = isAfter ? this.#logged.removed.get(name.collection, name.id) : undefined;
     const dots = [

@@ -17,6 +17,7 @@ import {
 } from '../../replica/tombstones.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { attachmentsCollection } from '../../replica/values/collections.ts';
+import type { Finding } from '../../resolvers/inspection.ts';
 import { recordOf } from '../../uploads/records/attachments.ts';
 import { writeEach } from '../deciders/records.ts';
 import { append, documentsOf, type Erasure, fieldsOf, lockErasure, saveErasure } from './records.ts';
@@ -48,6 +49,24 @@ export async function eraseFiles(replica: Replica, erasures: readonly Erasure[],
     writer.remove(erasedFilesCollection, file);
     if (!survey.usedFiles.has(file)) eraseIfUnused(writer, file, erasure, notesByFile.get(file) ?? []);
   });
+}
+
+/** A writer that was cut off may have attached a file after its bytes were deleted. Names one document for each file. */
+export async function lostFiles(replica: Replica): Promise<readonly Finding[]> {
+  const found: Finding[] = [];
+  for await (const tombstone of documentsOf(replica, tombstonesCollection)) {
+    const { collection, id } = fieldsOf(tombstone);
+    if (collection !== attachmentsCollection) continue;
+    using view = replica.read();
+    const [document] = recordOf(view, String(id)) ? [] : (view.documentsWith(String(id)) ?? []);
+    if (document === undefined) continue;
+    const name = `${document.collection} ${JSON.stringify(document.id)}`;
+    found.push({
+      kind: 'fault',
+      text: `The file ${id} of ${name} was erased: attach another file, or clear the field.`,
+    });
+  }
+  return found;
 }
 
 function eraseIfUnused(writer: DocumentWriter, id: string, erasure: string, notes: readonly DocumentName[]): void {

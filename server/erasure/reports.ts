@@ -9,6 +9,7 @@ import type { ErasurePlace, ErasurePreview, ErasureReport, ErasureReports } from
 import type { Finding } from '../../resolvers/inspection.ts';
 import type { Links } from '../../resolvers/link-status.ts';
 import { outdatedSpokesCollection, receiptId, receiptsCollection } from '../sites/erasure-scope.ts';
+import { lostFiles } from './files.ts';
 import { countsOf, filesOf, isClearing, planOf } from './plan.ts';
 import { blank, documentsOf, type Erasure, erasureIn, fieldsOf, type Site } from './records.ts';
 import { Survey } from './survey.ts';
@@ -60,7 +61,7 @@ export class Reports implements ErasureReports {
     ];
     const isAtWork = erasure.forgotten < round || pending.some(({ remedy }) => remedy === atWork);
     return {
-      ...{ collection, id, counts, files, pending, outOfReach: this.#outOfReach() },
+      ...{ collection, id, counts, files, pending, outOfReach: this.#outOfReach(status?.leftSnapshots) },
       state: !status ? 'REMOVING' : isAtWork ? 'FORGETTING' : pending.length > 0 ? 'WAITING' : 'DONE',
       requestedAtMilliseconds: millisecondsOf(erasure.time),
       problem: erasure.problem ?? status?.replicas.find(({ problem }) => problem && isAtWork)?.problem,
@@ -86,7 +87,7 @@ export class Reports implements ErasureReports {
       const left = pending.map(({ place, remedy }) => `${place} (${remedy})`).join(', ') || 'the job is at work';
       found.push({ kind: problem ? 'fault' : 'advice', text: `${name} is not finished: ${problem ?? left}.` });
     }
-    return found;
+    return [...found, ...(await lostFiles(this.#options.replica))];
   }
 
   #spokes({ key, removedAt }: Erasure): readonly ErasurePlace[] {
@@ -104,7 +105,7 @@ export class Reports implements ErasureReports {
     });
   }
 
-  #outOfReach(): readonly ErasurePlace[] {
+  #outOfReach(leftSnapshots: string | undefined): readonly ErasurePlace[] {
     const { configuration, replica } = this.#options;
     const sinks = replica.events.sinks().join(', ');
     const places: readonly (readonly [applies: unknown, place: string, remedy: string])[] = [
@@ -115,7 +116,16 @@ export class Reports implements ErasureReports {
       ],
       [configuration.redisUrl, "Redis' own files", 'run BGREWRITEAOF and BGSAVE at Redis and at its replicas'],
       [configuration.redisUrl, 'replicas that are away for over a week', 'start them, or delete their data folders'],
-      [true, 'snapshots of disks, and old versions in a bucket with versioning', 'delete them at your provider'],
+      [
+        leftSnapshots,
+        `the snapshots of another site, or of an earlier log (${leftSnapshots})`,
+        'if another site uses them, erase there too; otherwise delete those that are still there',
+      ],
+      [
+        true,
+        'snapshots of disks, and old versions in a bucket with versioning (SNAPSHOT_STORE, BLOB_STORE)',
+        'delete them at your provider',
+      ],
       [configuration.auditFile, 'the audit log', 'it has subjects, addresses and ids: rotate it'],
       [sinks, `the receivers of sinks (${sinks})`, 'they must delete their copies when a change has `erased`'],
       [

@@ -201,6 +201,17 @@ export function judgeInfo(info: ReadonlyMap<string, string>, now: number): reado
 
 /** @param settings as Redis' CONFIG GET gives them */
 export function judgeSettings(settings: ReadonlyMap<string, string>): readonly Finding[] {
+  return [...judgeDurability(settings), ...judgeStreamNodes(settings)];
+}
+
+/** X29 */
+function judgeStreamNodes(settings: ReadonlyMap<string, string>): readonly Finding[] {
+  const bytes = Number(settings.get('stream-node-max-bytes'));
+  const text = `Erased values may stay in Redis' memory and files (stream-node-max-bytes ${bytes}): set it to 4096, and repeat the last erasure, if any`;
+  return bytes === 0 || bytes > limits.forgetting.paddingBytes ? [advice(text)] : [];
+}
+
+function judgeDurability(settings: ReadonlyMap<string, string>): readonly Finding[] {
   const [file, flush] = [settings.get('appendonly'), settings.get('appendfsync')];
   if (file !== 'yes') {
     return [fault('Redis keeps the log in memory only (appendonly no): a restart loses writes. Set appendonly to yes')];

@@ -150,6 +150,15 @@ it('Doctor judges clocks, memory, failed writes and slow flushes', () => {
   expect(kindOf({ appendfsync: 'always', 'no-appendfsync-on-rewrite': 'yes' })).toEqual(['fault']);
 });
 
+it('X29: Doctor names a size of stream nodes that keeps erased values', async () => {
+  await using redis = await startRedis({ settings: { 'stream-node-max-bytes': '0' } });
+  await using server = await openServer({ REDIS_URL: redis.url });
+  const { output } = await runDoctor({ REDIS_URL: redis.url }, server.url);
+  expect(output).toMatch(/! Erased values .*stream-node-max-bytes 0.*set it to 4096/);
+  const count = (bytes: string) => judgeSettings(new Map([['stream-node-max-bytes', bytes]])).length;
+  expect(['4096', '8192', '8193'].map(count)).toEqual([1, 1, 2]);
+});
+
 it('Doctor warns of the memory of Redis while the site can still double, and names the remedy', () => {
   expect(judgeRoom(100e6, 1_000e6)).toEqual([
     { kind: 'good', text: expect.stringContaining('500 MB of the 1,000 MB') },

@@ -10,9 +10,9 @@ import { Failure, Loading } from '../components/states.tsx';
 import type { DocumentName } from '../document/operations.ts';
 import { type Extent, ExtentList } from './erasures.tsx';
 
-const previewQuery = operation<{ erasurePreview: Extent & { exists: boolean } }, DocumentName>(`
+const previewQuery = operation<{ erasurePreview: Extent & { exists: boolean; warning: string | null } }, DocumentName>(`
   query ConsoleErasurePreview($collection: String!, $id: ID!) {
-    erasurePreview(collection: $collection, id: $id) { exists files counts { collection erased cleared } }
+    erasurePreview(collection: $collection, id: $id) { exists warning files counts { collection erased cleared } }
   }`);
 
 // The selection keeps an app's own `erase` from matching.
@@ -63,6 +63,11 @@ export function EraseDialog({ collection, id, onAnswer, onClose }: EraseDialogPr
           {preview.counts.length > 0
             ? 'The document is removed already.'
             : 'The site knows no document with this id. Check the id.'}
+        </Text>
+      )}
+      {preview?.warning && (
+        <Text size="sm" fw={700} role="alert">
+          {preview.warning}
         </Text>
       )}
       {preview && <ExtentList {...preview} />}

@@ -58,6 +58,7 @@ export class Forgetter implements Forgetting {
   readonly #forgotten = new WeakMap<Prefix, number>();
   /** X32. The log that this replica follows, and since when. */
   #following = { log: '', since: 0 };
+  readonly #followed = new Set<string>();
   #rounds = 0;
 
   constructor(options: ForgetterOptions) {
@@ -97,7 +98,12 @@ export class Forgetter implements Forgetting {
     const ofSite = site.log === state.prefix.head.log ? site.request : 0;
     const isSiteDone = (snapshotWriter ? ofSite : this.#done) >= request;
     const isDone = isSiteDone && this.#knowsPeers && running.every(({ state }) => state === 'DONE');
-    return { isDone, isSiteDone, replicas: [...running, ...away] };
+    return {
+      isDone,
+      isSiteDone,
+      replicas: [...running, ...away],
+      ...(site.left !== '' && { leftSnapshots: site.left }),
+    };
   }
 
   get heartbeat(): Pick<Heartbeat, 'forgotten' | 'forgettingProblem'> {
@@ -106,6 +112,7 @@ export class Forgetter implements Forgetting {
   }
 
   beat(): void {
+    if (this.#isAttached) this.#followed.add(this.#options.state.prefix.head.log);
     if (this.#options.log.format < historyFormat) return;
     this.#own.beat(() => this.#ownRound());
     this.#site.beat(() => this.#siteRound());
@@ -210,8 +217,9 @@ export class Forgetter implements Forgetting {
     await snapshotWriter.replaceAll({
       isDue: () => state.prefix === prefix && isDue(),
       spared: isRepeated ? done.log : undefined,
+      followed: this.#followed,
       beforeTrim: (position) => this.#awaitPeers(this.#site, prefix, position),
-      done: () => this.#write('site', { request, log }),
+      done: (left) => this.#write('site', { request, log, left: left.join(', ') }),
     });
     const { snapshotProblem } = snapshotWriter.status;
     if (snapshotProblem && state.prefix === prefix && isDue()) throw new GivenUp(snapshotProblem);

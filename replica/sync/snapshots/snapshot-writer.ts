@@ -233,13 +233,12 @@ export class SnapshotWriter {
     const renew = this.#renewal(prefix, lease);
     const writing = { prefix, name: newSecret(random), lease, before, renew, replacement };
     if (scrubbing?.isDue(prefix)) await whileRenewing(this.#options, renew, () => scrubbing.scrub(prefix));
-    const list = () => listReplaced(this.#options, prefix, replacement?.spared);
-    const deleteReplaced = replacement && (await whileRenewing(this.#options, renew, list));
+    const list = replacement && (() => listReplaced(this.#options, prefix, replacement));
+    const deleteReplaced = list && (await whileRenewing(this.#options, renew, list));
     this.#checkPrefix(prefix);
     await (place === 'REDIS' ? this.#writeToRedis(writing) : this.#writeToBucket(writing, place));
     if (!replacement || !deleteReplaced) return;
-    await whileRenewing(this.#options, renew, deleteReplaced);
-    await replacement.done();
+    await replacement.done(await whileRenewing(this.#options, renew, deleteReplaced));
   }
 
   /** P21, P22, P26. */

@@ -103,6 +103,17 @@ describe('erasure', () => {
     expect(await countOf('visits')).toBe(0);
   }, 120_000);
 
+  it('warns that an email address stays as an id', async () => {
+    await using server = await openServer({});
+    await server.ask(upsertMany, { c: 'users', d: [{ _id: 'eve@example.org', name: 'Eve' }] });
+    const page = await stage.visit(`${server.url}/console/data/users`);
+    await page.getByRole('link', { name: 'Recently removed' }).click();
+    await page.getByLabel('Document id').pressSequentially('eve@example.org\n');
+    await button(page, 'Erase…').click();
+
+    expect(await page.getByRole('dialog').getByRole('alert').textContent()).toContain('looks like an email address');
+  });
+
   it('takes a removed document of a site without history, whose pages say how to turn history on', async () => {
     await using server = await openServer({});
     await server.ask(upsertMany, { c: 'users', d: [{ _id: 'eve', name: 'Eve' }] });

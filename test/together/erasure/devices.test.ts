@@ -14,11 +14,11 @@ it('X5: drops what an offline device wrote to an erased user and below, and keep
   await site.admin.execute(`mutation { ${signUp('Lovelace')} }`);
   const device = await site.user('bob').device({ sync });
   await device.goOffline();
-  await site.user('ada').execute('mutation { eraseUser(id: "ada") }');
-  await site.settled();
 
   const late = [signUp('Byron'), post('b', 'parent: "a"'), post('a', 'author: "ada"'), post('own', 'text: "hi"')];
   expect((await device.execute(`mutation { ${late} }`)).errors).toBeUndefined();
+  await site.user('ada').execute('mutation { eraseUser(id: "ada") }');
+  await site.settled();
   await device.execute(`mutation { ${post('c', 'parent: "b"')} }`);
   await device.execute('mutation { updateUser(id: "ada", set: { name: "Noel" }) { __typename } }');
   await device.goOnline();
@@ -33,6 +33,28 @@ it('X5: drops what an offline device wrote to an erased user and below, and keep
     users: { nodes: [{ name: 'King' }] },
     messages: { nodes: [{ _id: 'd' }, { _id: 'own' }] },
   });
+});
+
+it.each(['never held', 'holds'])('X5: hands back a later upsert of a device that %s the erased user', async (how) => {
+  await using site = await createTestSite({ collections });
+  await site.admin.execute('mutation { upsertUser(user: { _id: "bob", name: "Babbage" }) { __typename } }');
+  const device = await site.user('bob').device({ sync });
+  if (how === 'never held') await device.goOffline();
+  await site.admin.execute(`mutation { ${signUp('Lovelace')} }`).then(site.settled);
+  if (how === 'holds') await device.goOffline();
+  await site.admin.execute('mutation { eraseUser(id: "ada") }').then(site.settled);
+  await site.clock.advance({ minutes: 1 });
+  const create = 'mutation ($name: String) { upsertUser(user: { _id: "ada", name: $name }) { __typename } }';
+
+  await device.execute(create, { name: 'King' });
+  await device.goOnline();
+  await site.settled();
+
+  const { refused } = device.client.status.get();
+  expect(refused).toMatchObject([{ error: { code: 'DOCUMENT_NOT_FOUND' }, variables: { name: 'King' } }]);
+  expect((await site.admin.execute(all)).data).toMatchObject({ users: { nodes: [{ name: 'Babbage' }] } });
+  await device.execute(create, { name: 'King' }).then(site.settled);
+  expect((await site.admin.execute(all)).data).toMatchObject({ users: { nodes: [{ name: 'King' }, {}] } });
 });
 
 it('X4: lets a device that is online use an id that was erased after its last change', async () => {

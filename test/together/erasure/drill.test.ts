@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { command as backup } from '../../../cli/commands/backup.ts';
 import { command as erase } from '../../../cli/commands/erase.ts';
+import { command as recover } from '../../../cli/commands/recover.ts';
 import { createClient } from '../../../clients/client/client.ts';
 import { fileStorage } from '../../../clients/storage/file-storage.ts';
 import { runCommand } from '../../cli/start-script.ts';
@@ -20,13 +21,27 @@ import { openHub } from '../../servers/sites.ts';
 import { openServer, type TestServer } from '../../servers/tideline.ts';
 import { tracesOf } from '../../servers/traces.ts';
 import { person } from '../../uploads/people.ts';
-import { admin, idsAt, put, reaches, remove, run, secrets, stored, system } from './site.ts';
+import {
+  admin,
+  environment as chat,
+  eraseAda,
+  idsAt,
+  put,
+  reaches,
+  remove,
+  run,
+  secrets,
+  stored,
+  system,
+} from './site.ts';
 
 const recipe = blockOf('docs/guide/erasure.md', 'ts', 'collections').text;
 const siteOptions = `
   history: { days: 30 },
   sinks: { all: feed({ collections: ['users', 'messages'], before: true }) },
   spokes: { shop: { users: { write: true }, messages: { write: true } } },`;
+
+const hasty = { timing: { ...system.timing, leaseMilliseconds: 2_000, bucketIntervalMilliseconds: 200 } };
 
 let bucket: BucketServer;
 let redis: RedisServer;
@@ -153,4 +168,49 @@ it('X6: the command names a replica that is cut off, whose late writes go on its
   for (const at of [a, b]) expect([idsAt(at, 'users'), idsAt(at, 'messages')]).toEqual([[], ['own']]);
   const places = { folders: [a.dataFolder, b.dataFolder], redis: redis.client };
   expect(await tracesOf(['Somerville', 'Augusta', 'Ockham'], places)).toEqual([]);
+});
+
+it('X7: doctor names a document that got an erased file at a replica that was cut off', async () => {
+  await using ownRedis = await startRedis({ appendOnly: false });
+  await using line = await startProxy(ownRedis);
+  const open = (REPLICA_ID: string, port: number) =>
+    openServer({ ...chat, REPLICA_ID, REDIS_URL: `redis://127.0.0.1:${port}` }, hasty);
+  await using a = await open('a', ownRedis.port);
+  await using b = await open('b', line.port);
+  const photo = await (await person(b, 'ada')).uploaded('Daguerreotype');
+  await run(b, `mutation { upsertUser(user: { _id: "ada", photo: "${photo}" }) { __typename } }`);
+  await expect.poll(() => idsAt(a, 'users')).toEqual(['ada']);
+  const findings = async () => JSON.stringify(await run(a, '{ replica { inspection { documentFindings { text } } } }'));
+  line.cut();
+  await run(a, eraseAda);
+  await reaches(a, 'WAITING');
+
+  await run(b, `mutation { upsertMessage(message: { _id: "m", file: "${photo}" }) { __typename } }`);
+  line.heal();
+  await reaches(a, 'DONE');
+
+  expect(await findings()).toContain(`The file ${photo} of messages`);
+  await remove(a, 'messages', 'm');
+  expect(await findings()).not.toContain(photo);
+});
+
+it('X28, N8: a recovered copy keeps the snapshots of the original, and names them', async () => {
+  await using first = await startRedis({ appendOnly: false });
+  await using second = await startRedis({ appendOnly: false });
+  const environment = { ...chat, ...bucket.environment, SNAPSHOT_STORE: `${bucket.environment.BLOB_STORE}-shared` };
+  const keys = async () => (await bucket.keys()).filter((key) => /-shared\/.*(logs|manifests)\//.test(key));
+  await using original = await openServer({ ...environment, NAMESPACE: 'twice', REDIS_URL: first.url }, hasty);
+  await put(original, { users: [{ _id: 'ada' }] });
+  await expect.poll(async () => (await keys()).join(), { timeout: 30_000 }).toContain('manifests/');
+  const before = await keys();
+  const ofCopy = { ...environment, NAMESPACE: 'twice', REDIS_URL: second.url };
+  for (const [name, value] of Object.entries(ofCopy)) vi.stubEnv(name, value);
+  expect(await runCommand(recover)).toMatchObject({ code: 0 });
+  await using copy = await openServer(ofCopy, hasty);
+
+  await run(copy, eraseAda);
+
+  const places = async () => JSON.stringify(await run(copy, '{ erasures { outOfReach { place } } }'));
+  await expect.poll(places, { timeout: 30_000 }).toContain(`logs/${original.tideline.replica.status.version[0]?.log}/`);
+  expect(await keys()).toEqual(expect.arrayContaining(before));
 });
