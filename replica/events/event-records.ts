@@ -23,7 +23,7 @@ export interface RecordDocuments {
   ids(collection: string): Iterable<string>;
   set(collection: string, id: string, state: DocumentState | undefined): void;
   /** Like `set`, and changes the indexes. */
-  put(collection: string, id: string, state: DocumentState | undefined): void;
+  put(collection: string, id: string, state: DocumentState | undefined, isNew: boolean): void;
 }
 
 export interface EventRecord {
@@ -102,7 +102,7 @@ export class EventRecords {
   }
 
   setEvent(sink: SinkState, count: number, event: EventRecord | undefined): void {
-    this.#set(collectionOf(sink), idOf(sink, count), event && eventDocument(event));
+    this.#set(collectionOf(sink), idOf(sink, count), event && eventDocument(event), count > sink.newest.count);
   }
 
   /**
@@ -148,8 +148,8 @@ export class EventRecords {
       }
   }
 
-  #set(collection: string, id: string, state: DocumentState | undefined): void {
-    if (collection === versionsCollection) this.#documents.put(collection, id, state);
+  #set(collection: string, id: string, state: DocumentState | undefined, isNew = false): void {
+    if (collection === versionsCollection) this.#documents.put(collection, id, state, isNew);
     else this.#documents.set(collection, id, state);
     this.#changed({ collection, id, state });
   }

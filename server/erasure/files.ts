@@ -51,7 +51,10 @@ export async function eraseFiles(replica: Replica, erasures: readonly Erasure[],
   });
 }
 
-/** A writer that was cut off may have attached a file after its bytes were deleted. Names one document for each file. */
+/**
+ * A writer that was cut off may have attached a file after its bytes were deleted. Names one document for each
+ * file.
+ */
 export async function lostFiles(replica: Replica): Promise<readonly Finding[]> {
   const found: Finding[] = [];
   for await (const tombstone of documentsOf(replica, tombstonesCollection)) {

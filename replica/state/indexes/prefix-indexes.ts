@@ -160,7 +160,7 @@ export class PrefixIndexes {
       else index.change(changes);
     };
     const byAttachment = this.#byCollection.get(everything)?.get(attachmentsShape.text);
-    if (byAttachment) this.#change(byAttachment, change, draft);
+    if (byAttachment && collection !== versionsCollection) this.#change(byAttachment, change, draft);
     // Even a draft may begin them: readers see no difference between an empty index and none.
     const indexes = this.#byCollection.get(collection) ?? this.#begin(collection, undefined);
     // The index on `_id` has only the documents that exist.

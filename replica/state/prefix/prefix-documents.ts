@@ -201,11 +201,12 @@ export class PrefixDocuments implements States {
   }
 
   /**
+   * @param isNew spares the lookup of a former state
    * @returns the former state
    * @throws {MalformedBytesError} @throws {UnknownFormatError} the table's record of it does not decode
    */
-  put(collection: string, id: string, state: DocumentState | undefined): DocumentState | undefined {
-    const before = this.peek(collection, id);
+  put(collection: string, id: string, state: DocumentState | undefined, isNew = false): DocumentState | undefined {
+    const before = isNew ? undefined : this.peek(collection, id);
     if (hasIndexes(collection)) this.indexes.change({ collection, id, state }, before);
     this.set(collection, id, state);
     return before;

@@ -1,7 +1,7 @@
 /** Erasures in a test site, with real devices. */
 import { expect, it } from 'vitest';
-import { createTestSite } from '../../../clients/testing/testing.ts';
-import collections from './chat-collections.ts';
+import { createTestSite } from '../../../../clients/testing/testing.ts';
+import collections from '../../../together/erasure/chat-collections.ts';
 
 const sync = [{ collection: 'users' }, { collection: 'messages' }] as const;
 const all = '{ users { nodes { name } } messages { nodes { _id } } }';
