@@ -158,8 +158,10 @@ export function definitionsSource(collection: string, fields: ProposedFields, co
   const member = collectionSource(collection, fields, { taken: [], helper }, '  ');
   return `${comment.map((line) => `// ${printable(line)}\n`).join('')}${importSource([...helpers].sort())}
 
-export default defineCollections({
+const collections = {
   ${member},
-}, { history: { days: 30 } });
+};
+
+export default defineCollections(collections, { history: { days: 30 } });
 `;
 }
