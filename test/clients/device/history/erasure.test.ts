@@ -10,6 +10,7 @@ import { fileStorage } from '../../../../clients/client/node.ts';
 import { sqliteStorage } from '../../../../clients/client/sqlite.ts';
 import { createTestSite } from '../../../../clients/testing/testing.ts';
 import { collection, defineCollections, signedIn, string } from '../../../../definitions/language.ts';
+import { siteOptions } from '../../../../definitions/site-options.ts';
 import { blocksOf } from '../../../guide/pages.ts';
 import { textOfFolder } from '../../outbox/churn.ts';
 import { bytesOf, drivers, newDatabase } from '../../outbox/sqlite-handles.ts';
@@ -105,11 +106,12 @@ it("the guide's recipe empties another device of a deleted account", async () =>
     file,
     blocksOf('docs/clients/erased-data.md')
       .map(({ text }) => text)
-      .join('\n'),
+      .join('\n')
+      .replace("'tideline'", JSON.stringify(join(import.meta.dirname, '../../../../definitions/language.ts'))),
   );
-  const { extend, clearIfDeleted } = await import(file);
+  const { default: recipe, clearIfDeleted } = await import(file);
   const users = collection('User', { name: string() }, { access: { read: signedIn, create: signedIn } });
-  await using site = await createTestSite({ collections: defineCollections({ users }, { extend }) });
+  await using site = await createTestSite({ collections: defineCollections({ users }, recipe[siteOptions]) });
   // The site has no port.
   vi.stubGlobal('fetch', site.anonymous.fetch);
   onTestFinished(() => void vi.unstubAllGlobals());
