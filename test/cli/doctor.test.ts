@@ -127,6 +127,7 @@ it('Doctor names what a webhook lacks, and does not advise rules for a collectio
   expect(found).toEqual([
     expect.stringMatching(/^fault: CRM_SECRET: is not set: the webhook crm needs/),
     expect.stringMatching(/^advice: Only the admin may use notes: /),
+    expect.stringMatching(/^advice: The site keeps no history/),
   ]);
 });
 
