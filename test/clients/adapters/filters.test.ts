@@ -155,8 +155,9 @@ it('X43: a removed row also leaves the stored filters that are not open', async 
   const records = async () => JSON.stringify([await database.getAll('state'), await database.getAll('rows')]);
   await expect.poll(async () => (await records()).match(/"text":"a"/g)).toHaveLength(2);
   await closeAll();
-  await asAdmin(server, `mutation { removeNote(id: "${note('a')._id}") { __typename } }`);
+  // The removal comes last, so each state without its row has the new row.
   await upsert(server, 'notes', note('ab'));
+  await asAdmin(server, `mutation { removeNote(id: "${note('a')._id}") { __typename } }`);
 
   await shows('b', ['b']);
 
