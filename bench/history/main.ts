@@ -158,4 +158,5 @@ publish('History, undo and erasure', [
   'The server uses Redis. A member writes and reads 1,000 tasks of four fields, under a rule that follows a reference, with up to',
   `16 requests in flight. The time of a mutation includes the checkpoints, and is the median of ${options.pairs} pairs of servers.`,
   'Their history is below its bounds. The admin imports, undoes and erases; import and undo are medians of three.',
+  'A ratio is the median of the ratios of the rounds, so it can differ from that of the two medians.',
 ]);
