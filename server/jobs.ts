@@ -43,7 +43,7 @@ export function openJobs(parts: JobParts, endpoints: Endpoints) {
     async start(): Promise<void> {
       await sinks.start();
       for (const schedule of schedules) jobs.run(`schedule:${schedule.name}`, (signal) => schedule.work(signal));
-      jobs.runHere((signal) => erasures.run(signal));
+      jobs.runOnFolder((signal) => erasures.run(signal));
       if (expiry.hasWork) jobs.run('expiry', (signal) => expiry.work(signal));
     },
     run: (name: string, work: Work) => jobs.run(name, work),

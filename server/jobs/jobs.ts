@@ -23,6 +23,11 @@ export class Jobs {
     void work(this.#stop.signal);
   }
 
+  /** Like `runHere`, for work that writes to the data folder: `close` waits for it. */
+  runOnFolder(work: Work): void {
+    this.#running.push(work(this.#stop.signal));
+  }
+
   /** Stops the jobs, and hands them over to the other replicas. */
   async close(): Promise<void> {
     this.#stop.abort();
