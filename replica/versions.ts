@@ -3,11 +3,10 @@ import type { DocumentName } from './crdt/delta.ts';
 import type { Write } from './crdt/written-paths.ts';
 import type { EventChange, SinkSelection } from './events.ts';
 import type { StoredDocument } from './query/stored-document.ts';
+import { dayMilliseconds } from './values/time-zones.ts';
 
 /** H1. The history is a sink of this name, which definitions cannot give. */
 export const historySink = '__history';
-
-export const dayMilliseconds = 24 * 60 * 60 * 1_000;
 
 export const historySelection = ({
   days,

@@ -1,5 +1,6 @@
 /** Adds `history` to the schema: who changed what, and when. */
-import { dayMilliseconds, type HistoryStatus } from '../../replica/versions.ts';
+import { dayMilliseconds } from '../../replica/values/time-zones.ts';
+import type { HistoryStatus } from '../../replica/versions.ts';
 import { conflicts, value } from '../../resolvers/document.ts';
 import * as history from '../../resolvers/history.ts';
 import { argumentDescriptions, collectionArgument } from '../builder/arguments.ts';

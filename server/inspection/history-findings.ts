@@ -1,5 +1,6 @@
 /** What `doctor` says about the history. */
-import { dayMilliseconds, type HistoryStatus } from '../../replica/versions.ts';
+import { dayMilliseconds } from '../../replica/values/time-zones.ts';
+import type { HistoryStatus } from '../../replica/versions.ts';
 import type { Finding } from '../../resolvers/inspection.ts';
 import { advice, counted, good } from './findings.ts';
 

@@ -2,7 +2,8 @@
 import { expect, it } from 'vitest';
 import { limits } from '../../common/limits.ts';
 import { documentJson } from '../../replica/store/documents.ts';
-import { dayMilliseconds, historySelection } from '../../replica/versions.ts';
+import { dayMilliseconds } from '../../replica/values/time-zones.ts';
+import { historySelection } from '../../replica/versions.ts';
 import { siteWith } from './sinks.ts';
 import { fresh, type SimulatedReplica, simulate, upserting } from './site.ts';
 import type { World } from './world.ts';
