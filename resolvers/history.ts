@@ -14,6 +14,7 @@ import { checkAdmin } from './admin-only.ts';
 import { checkPageSize } from './arguments.ts';
 import type { Context } from './context.ts';
 import { checkName, namedId } from './document-names.ts';
+import { checkSpelling } from './misspelt-collection.ts';
 import { openCollection } from './open-collections.ts';
 
 type Optional<Value> = Value | null | undefined;
@@ -51,7 +52,8 @@ const emptyPage: HistoryPage = { nodes: [], hasNextPage: false, endCursor: undef
 /** @throws {BadUserInputError} @throws {ForbiddenError} */
 export function history(_: unknown, args: HistoryArguments, context: Context): MaybePromise<HistoryPage> {
   const collection = openCollection(context, args.collection);
-  const versions = keptVersions(context);
+  checkHistoryIsOn(context);
+  const { versions } = context.replica;
   const id = typeof args.id === 'string' ? namedId(context.reader, checkName(context, collection, args.id)) : undefined;
   if (id === undefined) checkAdmin(context, 'history without an id');
   const first = checkPageSize(args.first, 'first') ?? limits.history.pageSize;
@@ -73,12 +75,16 @@ export function history(_: unknown, args: HistoryArguments, context: Context): M
       return seen && isWanted(seen) ? seen : undefined;
     },
   };
-  return context.turns.run(pageOf(listing, { first, perTransaction, cursor }, context));
+  function* steps(): Steps<HistoryPage> {
+    if (context.reader.isUnlimited) yield* checkSpelling(collection, context);
+    return yield* pageOf(listing, { first, perTransaction, cursor }, context);
+  }
+  return context.turns.run(steps());
 }
 
 /** @throws {BadUserInputError} */
-function keptVersions({ replica: { versions }, definitions }: Context): Versions {
-  if (definitions.history !== undefined) return versions;
+function checkHistoryIsOn({ definitions }: Context): void {
+  if (definitions.history !== undefined) return;
   throw new BadUserInputError(
     'history',
     'this site keeps no history: add history: { days: 30 } to the options of defineCollections',

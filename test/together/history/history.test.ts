@@ -289,6 +289,12 @@ it('refuses what a user may not ask, and names the argument', async () => {
     expect(await refusal(`collection: "tasks", id: "t", ${given}`)).toBe(given.split(':')[0]);
 });
 
+it('tells the admin of a misspelt collection', async () => {
+  const { errors } = await ask(await openTeam(), '{ history(collection: "taks") { nodes { kind } } }');
+
+  expect(errors[0]?.message).toContain('did you mean tasks?');
+});
+
 it('says how to turn the history on, and leaves the site in its format until then', async () => {
   const site = await openSite(defineCollections(sources));
 
