@@ -1,6 +1,6 @@
 /** What a site keeps of an erased document, so that no late write brings it back. docs/internals/erasure.md. */
 import type { Delta, DocumentName } from './crdt/delta.ts';
-import { documentExists, documentValue, listAt } from './crdt/document.ts';
+import { documentExists, documentValue, listAt, valueAt } from './crdt/document.ts';
 import type { DocumentState } from './crdt/document-node.ts';
 import { isRemnant } from './crdt/unsettled.ts';
 import type { Dot, Time, Writer } from './crdt/version.ts';
@@ -71,6 +71,12 @@ export function anyTombstoneOf(states: States, name: DocumentName): Tombstone | 
   const link = states.state(hubCollection, 'link');
   const isShared = link !== undefined && listAt(link, ['shared'])?.includes(name.collection);
   return (isShared ? tombstoneOf(states, name, hubTombstonesCollection) : undefined) ?? tombstoneOf(states, name);
+}
+
+/** Whether the document's erasure was requested, and the job has yet to write its tombstone. */
+export function awaitsErasure(states: States, name: DocumentName): boolean {
+  const record = states.state(erasuresCollection, tombstoneId(name));
+  return record !== undefined && Number(valueAt(record, ['time'])) > (tombstoneOf(states, name)?.time ?? 0);
 }
 
 export const isWhole = (state: DocumentState | undefined): boolean => documentExists(state) && !isRemnant(state);

@@ -5,7 +5,7 @@ import { limits } from '../../common/limits.ts';
 import { namedAttachments } from '../crdt/attachments.ts';
 import { millisecondsOf } from '../crdt/clock.ts';
 import type { DocumentName, DocumentOperations, Numbers } from '../crdt/delta.ts';
-import { documentExists, valueAt } from '../crdt/document.ts';
+import { documentExists } from '../crdt/document.ts';
 import { nodeAt } from '../crdt/node.ts';
 import { pause } from '../environment/timers.ts';
 import { each, type Steps } from '../environment/turns.ts';
@@ -13,12 +13,12 @@ import { assigning, type StateReader } from '../sites/records.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import type { ReplicaState } from '../state/state.ts';
 import {
+  awaitsErasure,
   erasedFilesCollection,
   erasuresCollection,
   hubTombstonesCollection,
   isWhole,
   type OwnersOf,
-  type Tombstone,
   tombstoneAt,
   tombstoneId,
   tombstoneOf,
@@ -30,6 +30,14 @@ import type { PrivateView } from './private-view.ts';
 
 type Written = readonly DocumentOperations[];
 
+/** An erased document of whose erasure the client had not heard. */
+interface UnseenErasure extends DocumentName {
+  readonly erasure: string;
+  readonly precedesWrite: boolean;
+}
+
+const notReferred =
+  'it was erased before this client heard of that: dismiss this write, or create that document anew and write again';
 const notCreated =
   'it was erased before this client heard of that: to create it anew, reconnect and write it again, or use another id';
 
@@ -56,8 +64,7 @@ export class ErasedWrites {
   *awaitErasures(written: Written): Steps<void> {
     for (const touched of written) {
       yield;
-      const record = this.#isCreated(touched) && this.#logged.state(erasuresCollection, tombstoneId(touched));
-      if (record && Number(valueAt(record, ['time'])) > (tombstoneOf(this.#logged, touched)?.time ?? 0))
+      if (this.#isCreated(touched) && awaitsErasure(this.#logged, touched))
         this.#view.postpone({ run: (timers) => pause(timers, limits.erasure.lookMilliseconds), end() {} });
     }
   }
@@ -73,12 +80,15 @@ export class ErasedWrites {
       yield;
       const { collection, id } = touched;
       const own = isSystemCollection(collection) ? undefined : this.#unseen(touched, sight);
-      if (own && this.#mayBeNew(touched, own, sight)) throw new DocumentNotFoundError(collection, id, notCreated);
-      const erasure = (own ?? (yield* this.#unseenAbove(touched, sight)))?.erasure;
-      if (erasure === undefined) {
+      const erased = own ?? (yield* this.#unseenAbove(touched, sight));
+      if (erased === undefined) {
         kept.push(touched);
         continue;
       }
+      // A creation from after the erasure may concern a stale row, or a new document. Only its user knows.
+      if (erased.precedesWrite && this.#isCreated(touched))
+        throw new DocumentNotFoundError(erased.collection, erased.id, own ? notCreated : notReferred);
+      const { erasure } = erased;
       const state = this.#view.stored(collection, id)?.state;
       for (const file of state ? namedAttachments(state) : []) files.set(file, erasure);
       if (own) continue;
@@ -120,17 +130,11 @@ export class ErasedWrites {
     );
   }
 
-  /** An upsert from after the erasure may edit a stale row, or mean a new document. Only its user knows. */
-  #mayBeNew(name: DocumentName, tombstone: Tombstone, sight: ClientSight): boolean {
-    const erasedAt = millisecondsOf((this.#requestOf(name) ?? tombstone).time);
-    return this.#isCreated(name) && millisecondsOf(sight.earlierAt(this.#view.time).time) > erasedAt;
-  }
-
   #requestOf(name: DocumentName) {
     return nodeAt(this.#logged.state(erasuresCollection, tombstoneId(name))?.root, ['time'])?.registers[0]?.stamp;
   }
 
-  #unseen(name: DocumentName, sight: ClientSight): Tombstone | undefined {
+  #unseen(name: DocumentName, sight: ClientSight): UnseenErasure | undefined {
     const { time } = sight.earlierAt(this.#view.time);
     const tombstone = tombstoneAt(this.#staged, name, time);
     if (tombstone === undefined) return undefined;
@@ -143,19 +147,19 @@ export class ErasedWrites {
       request,
       removal && { log: this.#logged.head.log, position: removal.position, origin: '-', number: 1 },
     ];
-    return dots.some((dot) => dot && sight.hasSeen(name.collection, dot, (request ?? tombstone).time))
-      ? undefined
-      : tombstone;
+    const erasedAt = (request ?? tombstone).time;
+    if (dots.some((dot) => dot && sight.hasSeen(name.collection, dot, erasedAt))) return undefined;
+    return { ...name, erasure: tombstone.erasure, precedesWrite: millisecondsOf(erasedAt) < millisecondsOf(time) };
   }
 
   /** Follows the owners of a new document, also through other new documents. */
-  *#unseenAbove(first: DocumentName, sight: ClientSight): Steps<Tombstone | undefined> {
+  *#unseenAbove(first: DocumentName, sight: ClientSight): Steps<UnseenErasure | undefined> {
     const reached = new Map([[tombstoneId(first), first]]);
     for (const [key, name] of reached) {
       const document = !this.#harmless.has(key) && this.#isCreated(name) && this.#view.stored(name.collection, name.id);
       for (const owner of document ? this.#ownersOf(document) : []) {
-        const tombstone = this.#unseen(owner, sight);
-        if (tombstone) return tombstone;
+        const erased = this.#unseen(owner, sight);
+        if (erased) return erased;
         reached.set(tombstoneId(owner), owner);
       }
       yield;

@@ -57,6 +57,28 @@ it.each(['never held', 'holds'])('X5: hands back a later upsert of a device that
   expect((await site.admin.execute(all)).data).toMatchObject({ users: { nodes: [{ name: 'King' }, {}] } });
 });
 
+it('X5: hands back what a device wrote for a user whom it made anew, unaware of the erasure', async () => {
+  await using site = await createTestSite({ collections });
+  await site.admin.execute(`mutation { ${signUp('Lovelace')} }`);
+  const device = await site.user('bob').device({ sync });
+  await device.goOffline();
+  await site.admin.execute('mutation { eraseUser(id: "ada") }').then(site.settled);
+  await site.clock.advance({ minutes: 1 });
+
+  for (const fields of [signUp('King'), post('a', 'author: "ada"'), post('b', 'parent: "a"')])
+    await device.execute(`mutation { ${fields} }`);
+  await device.goOnline();
+  await site.settled();
+
+  const { refused } = device.client.status.get();
+  expect(refused.map(({ error }) => error.code)).toEqual(['DOCUMENT_NOT_FOUND', 'DOCUMENT_NOT_FOUND']);
+  for (const write of refused) await write.retry().then(site.settled);
+  expect((await site.admin.execute(all)).data).toEqual({
+    users: { nodes: [{ name: 'King' }] },
+    messages: { nodes: [{ _id: 'a' }, { _id: 'b' }] },
+  });
+});
+
 it('X4: lets a device that is online use an id that was erased after its last change', async () => {
   await using site = await createTestSite({ collections });
   await site.admin.execute(`mutation { ${signUp('Lovelace')} }`);
