@@ -50,7 +50,7 @@ export interface Errand {
 export interface Undoing {
   /** The transaction that is taken back. */
   readonly undoes: string;
-  /** H24. For the entries of the operations that name dots. */
+  /** H24. For an older hub, which skips the originals of the operations. */
   readonly earlier: Earlier;
   /** The error that the client gets if a restored value is taken. */
   explain(error: NotUniqueError): Error;

@@ -323,7 +323,7 @@ function readFrame(
   const operations = readDocuments(reader, has & flags.documents ? reader.count(3) : 1, origin);
   const idempotency = has & flags.idempotency ? readIdempotency(reader) : undefined;
   const author = has & flags.author ? reader.hex(authorBytes) : undefined;
-  const fields = base.format === fieldsFormat ? readFields(reader, time, operations.length) : noFields;
+  const fields = base.format === fieldsFormat ? readFields(reader, time, operations) : noFields;
   const { conditions, subject, earlier, observed, refresh, undoes, asAdmin } = fields;
   if (earlier === undefined) checkOrdinary(reader, operations);
   reader.leave(outer);
@@ -332,7 +332,7 @@ function readFrame(
     number,
     context: { log: contextLog, position, numberBefore: number - gap, others },
     time,
-    operations,
+    operations: fields.operations ?? operations,
     idempotency,
     author,
     subject,

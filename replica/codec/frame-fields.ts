@@ -4,6 +4,7 @@ import type { Earlier, Time } from '../crdt/version.ts';
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
 import { readField, writeField } from './optional-fields.ts';
+import { readOriginals, writeOriginals } from './originals-codec.ts';
 import { sharedName } from './shared-names.ts';
 import { readNumbers, readRefresh, writeNumbers, writeRefresh } from './sites-codec.ts';
 import { readOrigin } from './value-codec.ts';
@@ -11,9 +12,18 @@ import { readOrigin } from './value-codec.ts';
 export type FrameFields = Pick<
   Delta,
   'conditions' | 'subject' | 'earlier' | 'observed' | 'refresh' | 'undoes' | 'asAdmin'
->;
+> & { readonly operations?: Delta['operations'] | undefined };
 
-const tags = { conditions: 1, subject: 2, earlier: 3, observed: 4, refresh: 5, undoes: 8, asAdmin: 9 } as const;
+const tags = {
+  conditions: 1,
+  subject: 2,
+  earlier: 3,
+  observed: 4,
+  refresh: 5,
+  undoes: 8,
+  asAdmin: 9,
+  originals: 10,
+} as const;
 const clientBytes = 8;
 const transactionBytes = 16;
 
@@ -32,18 +42,20 @@ export function writeFields(frames: ByteWriter, delta: Delta): void {
   if (refresh !== undefined) writeField(frames, tags.refresh, () => writeRefresh(frames, refresh));
   if (undoes !== undefined) writeField(frames, tags.undoes, () => frames.hex(undoes));
   if (asAdmin) writeField(frames, tags.asAdmin, () => {});
+  if (undoes !== undefined) writeField(frames, tags.originals, () => writeOriginals(frames, delta.operations));
 }
 
-/** @param time that of the transaction @param documents how many it names @throws {MalformedBytesError} */
-export function readFields(reader: ByteReader, time: Time, documents: number): FrameFields {
+/** @param time that of the transaction @param documents those that it names @throws {MalformedBytesError} */
+export function readFields(reader: ByteReader, time: Time, documents: Delta['operations']): FrameFields {
   const conditions = readField(reader, tags.conditions, () => reader.list(3, () => readCondition(reader)));
   const subject = readField(reader, tags.subject, () => reader.string());
   const earlier = readField(reader, tags.earlier, () => readEarlier(reader, time));
   const observed = readField(reader, tags.observed, () => readNumbers(reader));
-  const refresh = readField(reader, tags.refresh, () => readRefresh(reader, documents));
+  const refresh = readField(reader, tags.refresh, () => readRefresh(reader, documents.length));
   const undoes = readField(reader, tags.undoes, () => reader.hex(transactionBytes));
   const asAdmin = readField(reader, tags.asAdmin, () => true as const);
-  return { conditions, subject, earlier, observed, refresh, undoes, asAdmin };
+  const operations = undoes ? readField(reader, tags.originals, () => readOriginals(reader, documents)) : undefined;
+  return { conditions, subject, earlier, observed, refresh, undoes, asAdmin, operations };
 }
 
 /** Call it for a transaction that was not made earlier. @throws {MalformedBytesError} */

@@ -26,7 +26,9 @@ export function applyOperation(
   operation: WireOperation,
   edit: Edit,
 ): DocumentNode | undefined {
-  const { observed } = operation;
+  const { observed, original } = operation;
+  if (original)
+    return edit.restoring(original, () => applyOperation(root, { ...operation, original: undefined }, edit));
   if (observed === undefined) return applyEffect(root, operation, edit);
   return edit.narrowed(
     (dot) => isAmong(observed, dot),

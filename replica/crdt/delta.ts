@@ -6,6 +6,7 @@
 import type { Path } from '../values/keypath.ts';
 import type { Value, ValueObject } from '../values/value.ts';
 import type { DocumentState } from './document-node.ts';
+import type { Original } from './originals.ts';
 import type { Totals } from './totals.ts';
 import type { Context, Earlier, Origin, Time } from './version.ts';
 
@@ -29,6 +30,8 @@ export type WireOperation = Effect & {
    * Undefined for an ordinary operation.
    */
   readonly observed?: readonly DotName[] | undefined;
+  /** H24. What the entry of an undo stands for. */
+  readonly original?: Original | undefined;
 };
 
 /** `isDefault` marks default data, whose entries have time 0. */
@@ -60,7 +63,10 @@ type Effect =
 /** S50. What an operation does, without what its writer had seen: any origin can make it anew. */
 export type Intent =
   // H24. An undo names the dots that it drops.
-  | (Exclude<Effect, { kind: 'increment' }> & { readonly observed: readonly DotName[] })
+  | (Exclude<Effect, { kind: 'increment' }> & {
+      readonly observed: WireOperation['observed'];
+      readonly original?: Original;
+    })
   | Extract<Effect, { kind: 'makeMap' | 'makeCounter' }>
   | { readonly kind: 'assign'; readonly path: Path; readonly value: Value; readonly isDefault: boolean }
   | { readonly kind: 'increment'; readonly path: Path; readonly by: number }
@@ -82,6 +88,8 @@ export interface DocumentName {
   readonly collection: string;
   readonly id: string;
 }
+
+export const keyOf = ({ collection, id }: DocumentName): string => `${collection}\0${id}`;
 
 /** M26. Of all transactions with one key, the first in the log counts. */
 export interface Idempotency {

@@ -10,6 +10,7 @@ import { resetSeen } from './counter.ts';
 import type { DocumentNode, DocumentState, Liveness } from './document-node.ts';
 import { MapNode } from './map-node.ts';
 import { livenessOf, nodeOf } from './node.ts';
+import type { Original } from './originals.ts';
 import { dropStamps, makeStamp, type Stamp } from './stamp.ts';
 import { CounterNode, RegisterNode } from './tree.ts';
 import type { Writer } from './version.ts';
@@ -31,6 +32,7 @@ export class Edit {
   #stamp: Stamp | undefined;
   #defaultStamp: Stamp | undefined;
   #earlierStamp: Stamp | undefined;
+  #original: Original | undefined;
 
   constructor(writer: Writer) {
     this.writer = writer;
@@ -38,6 +40,7 @@ export class Edit {
   }
 
   stamp(isDefault: boolean): Stamp {
+    if (this.#original) return this.#make(isDefault);
     if (this.writer !== this.#transaction) {
       if (isDefault) return this.#make(true);
       this.#earlierStamp ??= this.#make(false);
@@ -49,6 +52,14 @@ export class Edit {
     }
     this.#defaultStamp ??= this.#make(true);
     return this.#defaultStamp;
+  }
+
+  /** H24. Applies an operation whose entry stands for an original. */
+  restoring<Result>(original: Original, apply: () => Result): Result {
+    this.#original = original;
+    const result = apply();
+    this.#original = undefined;
+    return result;
   }
 
   /** M29, M30. Applies an operation that covers only some dots and its own. Its entries get the earlier time. */
@@ -179,8 +190,9 @@ export class Edit {
   #make(isDefault: boolean): Stamp {
     const { log, position, origin, number, time, earlier } = this.#transaction;
     if (earlier === undefined) return makeStamp(log, position, origin, number, time, isDefault);
-    const by = { client: earlier.client, isEarlier: this.writer !== this.#transaction };
-    return makeStamp(log, position, origin, number, by.isEarlier ? earlier.time : time, isDefault, by);
+    const by = { client: this.#original?.mark ?? earlier.client, isEarlier: this.writer !== this.#transaction };
+    const earlierTime = this.#original ? Math.min(this.#original.time, time) : earlier.time;
+    return makeStamp(log, position, origin, number, by.isEarlier ? earlierTime : time, isDefault, by);
   }
 
   #ownMap(map: MapNode): MapNode {

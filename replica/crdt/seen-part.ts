@@ -12,7 +12,8 @@ import type { DocumentNode, DocumentState } from './document-node.ts';
 import { Edit } from './map.ts';
 import { isLive, nodeAt } from './node.ts';
 import { distinctDots, isAmong, naming } from './observed.ts';
-import type { Stamp } from './stamp.ts';
+import { isRestored } from './originals.ts';
+import { Stamp } from './stamp.ts';
 import { RegisterNode } from './tree.ts';
 import type { Writer } from './version.ts';
 import { NarrowWriter } from './writers.ts';
@@ -36,6 +37,8 @@ export class SeenPart {
    * M31. The dots of which the client had not seen every entry: an operation drops a dot's entries, or none of them.
    */
   readonly #unseen: readonly DotName[];
+  /** H24. An undo's entries stand for those of many dots, so each is judged alone. */
+  #hasUnseenRestored = false;
   /** Undefined while the client had seen the whole document. */
   #part: { root: DocumentNode | undefined; readonly edit: Edit } | undefined;
 
@@ -45,20 +48,22 @@ export class SeenPart {
     const unseen: DotName[] = [];
     if (state !== undefined && !sight.isWhole)
       forEachStamp(state.root, (stamp) => {
-        if (!sight.has(stamp)) unseen.push(stamp);
+        if (sight.has(stamp)) return;
+        if (isRestored(stamp)) this.#hasUnseenRestored = true;
+        else unseen.push(stamp);
       });
     this.#unseen = distinctDots(unseen);
     this.restart(state);
   }
 
   get isWhole(): boolean {
-    return this.#unseen.length === 0;
+    return this.#unseen.length === 0 && !this.#hasUnseenRestored;
   }
 
   /** Begins again with a state that the transaction had before. */
   restart(state: DocumentState | undefined): void {
     if (this.isWhole || state === undefined) return;
-    const unseen = new NarrowWriter(this.#writer, (dot) => isAmong(this.#unseen, dot));
+    const unseen = new NarrowWriter(this.#writer, (dot) => this.#isUnseen(dot));
     const root = new Edit(unseen).dropNode(state.root);
     const edit = new Edit(this.#writer);
     // R2. A document that is here is not created a second time, even if the client had seen nothing of it.
@@ -84,10 +89,37 @@ export class SeenPart {
     const operation = isReset ? { ...drafted, floors: this.#seenFloors(whole, drafted.floors) } : drafted;
     const dropped: DotName[] = [];
     const surplus = this.#surplusPresence(whole, operation);
-    const drops = (dot: DotName) => (!isAmong(this.#unseen, dot) || isAmong(surplus, dot)) && dropped.push(dot) > 0;
+    const kept = this.#keptBy(whole, operation);
+    const drops = (dot: DotName) => (!isAmong(kept, dot) || isAmong(surplus, dot)) && dropped.push(dot) > 0;
     const root = edit.narrowed(drops, () => applyEffect(whole, operation, edit));
     this.follow(operation);
     return { root, operation: naming(distinctDots(dropped), operation) };
+  }
+
+  /** H24. An operation cannot name a dot of which it must keep entries. These come first, and take the others. */
+  partsOf(whole: DocumentNode | undefined, operation: WireOperation): readonly WireOperation[] {
+    const { path } = operation;
+    const map = !this.isWhole && 'floors' in operation && nodeAt(whole, path)?.map;
+    if (!map) return [];
+    const kept = this.#keptBy(whole, operation);
+    const isHeldUp = (stamp: Stamp) => isAmong(kept, stamp) && !this.#isUnseen(stamp);
+    const parts: WireOperation[] = map.presence.some(isHeldUp) ? [{ kind: 'makeMap', path, isDefault: false }] : [];
+    for (const [key, child] of map)
+      if (stampsOf(child).some(isHeldUp)) parts.push({ kind: 'remove', path: [...path, key], floors: [] });
+    return parts;
+  }
+
+  /** H24. @throws {TransactionConflictError} an undo has made one number of seen and unseen increments */
+  checkReset(whole: DocumentNode | undefined, path: Path): void {
+    const { map, counter } = (this.#hasUnseenRestored && nodeAt(whole, path)) || {};
+    for (const key of map?.keys() ?? []) this.checkReset(whole, [...path, key]);
+    if (!counter?.bases.some(({ stamp }) => isRestored(stamp) && this.#isUnseen(stamp))) return;
+    const then = this.#sight.stateThen();
+    if (then && !nodeAt(then.root, path)?.counter) return;
+    throw new TransactionConflictError(
+      `an undo has restored ${JSON.stringify(formatKeypath(path))} with counts that this removal had not seen: base it on a newer token`,
+      { isLasting: true },
+    );
   }
 
   /** M34. @throws {TransactionConflictError} a part of the node has too many concurrent entries */
@@ -105,7 +137,7 @@ export class SeenPart {
   /** The counter at a path, if it has counted something that the client had not seen. */
   countedUnseen(whole: DocumentNode | undefined, path: Path): Counter | undefined {
     const counter = this.isWhole ? undefined : nodeAt(whole, path)?.counter;
-    const isUnseen = counter?.cells.length && counter.presence.some((stamp) => isAmong(this.#unseen, stamp));
+    const isUnseen = counter?.cells.length && counter.presence.some((stamp) => this.#isUnseen(stamp));
     return isUnseen ? counter : undefined;
   }
 
@@ -127,8 +159,20 @@ export class SeenPart {
     const node = this.isWhole || path.length === 0 ? undefined : nodeAt(whole, path);
     const part = kind === 'increment' ? node?.counter : kind === 'makeMap' ? node?.map : undefined;
     if (part === undefined || part.presence.length < limits.siblings) return [];
-    const unseen = part.presence.filter((stamp) => isAmong(this.#unseen, stamp));
+    const unseen = part.presence.filter((stamp) => this.#isUnseen(stamp));
     return distinctDots(unseen.sort(byArrival).slice(0, 1 - limits.siblings));
+  }
+
+  #isUnseen(dot: DotName): boolean {
+    if (dot instanceof Stamp && isRestored(dot)) return this.#hasUnseenRestored && !this.#sight.has(dot);
+    return isAmong(this.#unseen, dot);
+  }
+
+  /** The dots that have an unseen entry within the reach of an operation. */
+  #keptBy(whole: DocumentNode | undefined, operation: WireOperation): readonly DotName[] {
+    const node = !this.isWhole && nodeAt(whole, operation.path);
+    if (!node) return [];
+    return distinctDots(stampsOf(node, 'floors' in operation).filter((stamp) => this.#isUnseen(stamp)));
   }
 
   /** M33. A cell has the increments of all clients of its replica, so only its former totals tell them apart. */
@@ -144,7 +188,7 @@ export class SeenPart {
   #isHiddenUnseen(node: DocumentNode | undefined): boolean {
     if (node === undefined) return false;
     const hiding = [...node.registers.map(({ stamp }) => stamp), ...(node.map?.presence ?? [])];
-    return hiding.some((stamp) => isAmong(this.#unseen, stamp));
+    return hiding.some((stamp) => this.#isUnseen(stamp));
   }
 
   #cellThen(path: Path, cell: Pick<Cell, 'origin' | 'birth'>): Cell | undefined {
@@ -155,8 +199,14 @@ export class SeenPart {
 const placeOf = ({ log, position }: Stamp): number => (log === undefined ? Number.MAX_SAFE_INTEGER : position);
 const byArrival = (a: Stamp, b: Stamp): number => placeOf(a) - placeOf(b) || a.number - b.number;
 
+function stampsOf(node: DocumentNode, isDeep = true): readonly Stamp[] {
+  const stamps: Stamp[] = [];
+  forEachStamp(node, (stamp) => stamps.push(stamp), isDeep);
+  return stamps;
+}
+
 /** Visits every stamp that an operation may be asked about: those of hidden bases and of void resets, too. */
-export function forEachStamp(node: DocumentNode, visit: (stamp: Stamp) => void): void {
+export function forEachStamp(node: DocumentNode, visit: (stamp: Stamp) => void, isDeep = true): void {
   if (node instanceof RegisterNode) {
     visit(node);
     return;
@@ -164,7 +214,7 @@ export function forEachStamp(node: DocumentNode, visit: (stamp: Stamp) => void):
   const { registers, map, counter } = node;
   for (const { stamp } of registers) visit(stamp);
   map?.presence.forEach(visit);
-  for (const [, child] of map ?? []) forEachStamp(child, visit);
+  if (isDeep) for (const [, child] of map ?? []) forEachStamp(child, visit);
   if (counter === undefined) return;
   counter.presence.forEach(visit);
   for (const { stamp } of counter.bases) visit(stamp);

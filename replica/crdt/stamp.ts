@@ -17,7 +17,7 @@ const placesForSources = 1024;
 
 /** M30. What the entries of a transaction that was made earlier say about it. */
 export interface Authorship {
-  /** A hash of the client that wrote the entry, if it has named itself. */
+  /** A hash of the client that wrote the entry, if it has named itself; or the mark of an original (H24). */
   readonly client: string | undefined;
   /** Whether the entry's time comes from the client. */
   readonly isEarlier: boolean;
@@ -47,8 +47,8 @@ class Source implements Authorship {
 
   static of(log: LogId | undefined, origin: Origin, isDefault: boolean, timeAbove: number, by: Authorship): Source {
     const letters = origin.charCodeAt(origin.length - 1) * 31 + origin.charCodeAt(origin.length - 2);
-    const author =
-      by === ordinary ? 0 : Number.parseInt(by.client?.slice(0, 3) ?? '0', 16) * 4 + (by.isEarlier ? 2 : 0);
+    const digits = by.client === undefined ? 0 : by.client.charCodeAt(14) * 31 + by.client.charCodeAt(15);
+    const author = digits * 4 + (by.isEarlier ? 2 : 0);
     const place = (timeAbove * 7 + letters + author + (log === undefined ? 0 : 1)) & (placesForSources - 1);
     const known = Source.#met[place];
     if (known?.isOf(log, origin, isDefault, timeAbove, by)) return known;

@@ -33,7 +33,7 @@ export const conflictsBeside = (state: DocumentState, ignored: readonly string[]
 export const mayHaveConflicts = (state: DocumentState, other?: DocumentState): boolean =>
   isRemnant(state) || creationsOf(state).length > 0 || hasSiblings(state.root, other?.root);
 
-function hasSiblings(node: DocumentNode, shared: DocumentNode | undefined): boolean {
+export function hasSiblings(node: DocumentNode, shared?: DocumentNode): boolean {
   if (node === shared) return false;
   // A counter alone is a mixed node once two replicas have counted.
   if (node instanceof MixedNode && (node.registers.length > 0 || node.map !== undefined)) return true;

@@ -246,6 +246,7 @@ export class DocumentDraft {
 
   /** M21. Removes a value. */
   #remove(path: Path): void {
+    if (path.length > 0) this.#earlier?.checkReset(this.#root, path);
     const node = this.#nodeAt(path);
     if (node) this.#reset(path, node);
     else this.#refuseWithinRegister(path);
@@ -379,6 +380,7 @@ export class DocumentDraft {
 
   #apply(operation: WireOperation): void {
     const earlier = this.#earlier;
+    for (const part of earlier?.partsOf(this.#root, operation) ?? nothing) this.#apply(part);
     const narrowed = earlier?.apply(this.#root, operation, this.#edit);
     this.#root = narrowed ? narrowed.root : applyOperation(this.#root, operation, this.#edit);
     if (!narrowed) this.#seen?.follow(operation);

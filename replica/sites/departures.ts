@@ -4,7 +4,7 @@
  */
 import { limits } from '../../common/limits.ts';
 import { decodeDocument, encodeDocument } from '../codec/document-codec.ts';
-import type { DocumentName, DocumentOperations, WireOperation } from '../crdt/delta.ts';
+import { type DocumentName, type DocumentOperations, keyOf, type WireOperation } from '../crdt/delta.ts';
 import { documentExists, valueAt } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { Stamp } from '../crdt/stamp.ts';
@@ -13,7 +13,6 @@ import { sha1 } from '../log/sealed.ts';
 import type { HubCollections } from '../sites.ts';
 import { overlaps, type Path } from '../values/keypath.ts';
 import { assigning, type StateReader, withFields, withValuesAt } from './records.ts';
-import { keyOf } from './unsettled.ts';
 
 export const departuresCollection = '__departures';
 

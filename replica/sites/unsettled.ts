@@ -1,12 +1,10 @@
 /** S12. Finds the records of the backlog that write to a document, without reading the others. */
-import type { DocumentName } from '../crdt/delta.ts';
+import { type DocumentName, keyOf } from '../crdt/delta.ts';
 import type { Steps } from '../environment/turns.ts';
 import type { HubRecords } from './records.ts';
 
 /** A record, and the index of a document in its delta. */
 export type Touch = readonly [count: number, index: number];
-
-export const keyOf = ({ collection, id }: DocumentName): string => `${collection}\0${id}`;
 
 const nothing: readonly Touch[] = [];
 

@@ -1,10 +1,9 @@
 /** What the readers of a spoke need to know besides its documents. docs/internals/linked-sites.md, S17 and S19. */
 import { limits } from '../../common/limits.ts';
-import type { Delta } from '../crdt/delta.ts';
+import { type Delta, keyOf } from '../crdt/delta.ts';
 import { documentExists } from '../crdt/document.ts';
 import type { Origin } from '../crdt/version.ts';
 import type { HubRecords } from '../sites/records.ts';
-import { keyOf } from '../sites/unsettled.ts';
 import { type SpokePart, tokenMarkDigits } from '../token.ts';
 import type { JournaledNumbers } from './journaled-numbers.ts';
 import type { PreparedTransaction } from './prefix/prefix.ts';

@@ -3,18 +3,20 @@
  */
 import { limits } from '../../common/limits.ts';
 import { millisecondsOf, timeAt } from '../crdt/clock.ts';
-import { touchPosition } from '../crdt/document.ts';
+import { stampsInNode, touchPosition } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { nodeAt } from '../crdt/node.ts';
+import { isRestored } from '../crdt/originals.ts';
 import { forEachStamp, type Sight } from '../crdt/seen-part.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import { type Context, covers, type Dot, type Earlier, type Position, type Time } from '../crdt/version.ts';
+import { StoredVersions } from '../events/stored-versions.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import type { Formers } from '../state/prefix/recent-history.ts';
 import type { FormerState } from '../state/views.ts';
 import type { Token } from '../token.ts';
 import type { EarlierWrite } from '../transaction.ts';
-import { restoresSeen } from '../undo/restored-stamps.ts';
+import { digitsOfLog, isOfClient, markOf, seenTimes } from '../undo/restored-stamps.ts';
 import type { Path } from '../values/keypath.ts';
 import { compareStrings } from '../values/value.ts';
 
@@ -58,16 +60,15 @@ export class ClientSight {
     // W4. A token shows no evicted document.
     if (token === undefined || state === undefined || (hidden && token.evicted)) {
       const has = (stamp: Stamp) => isKnown(stamp) || (!isBased && this.#isOlder(stamp));
-      return { isWhole: false, has, stateThen: () => undefined };
+      return { isWhole: false, has: withCreation(has, state), stateThen: () => undefined };
     }
     const position = seenPosition(token, id, state);
     const context: Context = { log: token.log, position, numberBefore: 0, others: token.journaled };
-    const { ancestry } = this.#prefix;
+    const shows = this.#shownBy(context, collection, id);
     const { lastStamp } = state;
     return {
       isWhole: lastStamp.log === token.log && lastStamp.position <= position,
-      has: (stamp) =>
-        covers(context, nobody, ancestry, stamp) || isKnown(stamp) || restoresSeen(stamp, token.log, position),
+      has: withCreation((stamp) => isKnown(stamp) || shows(stamp), state),
       stateThen: () => this.#stateAt(context, collection, id),
     };
   }
@@ -87,10 +88,28 @@ export class ClientSight {
     const sights = this.#ofDependents.map((sight) => sight.of(collection, id, former));
     let isUnseen = false;
     const look = (stamp: Stamp) => {
-      isUnseen ||= !sights.some(({ has }) => has(stamp)) && !seen?.clients.includes(stamp.client ?? '');
+      isUnseen ||= !sights.some(({ has }) => has(stamp)) && !seen?.clients.some((client) => isOfClient(stamp, client));
     };
     for (const node of paths.flatMap((path) => nodeAt(former.state?.root, path) ?? [])) forEachStamp(node, look);
     return isUnseen;
+  }
+
+  /** H24. Whether a token shows an entry, or its original. */
+  #shownBy(context: Context, collection: string, id: string): Sight['has'] {
+    const prefix = this.#prefix;
+    const isCovered = (stamp: Stamp) => covers(context, nobody, prefix.ancestry, stamp);
+    let times: ReadonlySet<Time> | undefined;
+    return (stamp) => {
+      if (isCovered(stamp)) return true;
+      if (!isRestored(stamp)) return false;
+      const mark = markOf(stamp);
+      const ends = [[context.log, context.position] as const, ...(prefix.ancestry.get(context.log) ?? [])];
+      const end = ends.find(([log]) => digitsOfLog(log) === mark.log)?.[1];
+      if (end !== undefined && mark.position <= end) return true;
+      if (end !== undefined && context.others.size === 0) return false;
+      times ??= seenTimes(new StoredVersions({ prefix }), { collection, id }, isCovered);
+      return times.has(stamp.time);
+    };
   }
 
   /** The token of one collection cannot tell: it stays old while that is quiet, whatever else the user sees. */
@@ -105,7 +124,7 @@ export class ClientSight {
   /** M30. Values that the server set for the client have the time of their arrival, which says nothing of its order. */
   #isOwn(stamp: Stamp): boolean {
     const { client, isDefaultClient } = this.#write;
-    if (client === undefined || stamp.client !== client) return false;
+    if (client === undefined || !isOfClient(stamp, client)) return false;
     return !isDefaultClient || !stamp.isEarlier || this.#isOlder(stamp);
   }
 
@@ -125,6 +144,19 @@ export class ClientSight {
     const state = this.#prefix.state(collection, id);
     return state?.lastStamp.log === log && state.lastStamp.position <= position ? state : undefined;
   }
+}
+
+/** H24. A restored creation has the undo's time. Whoever had seen a value that came back with it had seen it, too. */
+function withCreation(has: Sight['has'], state: DocumentState | undefined): Sight['has'] {
+  if (!state?.root.map?.presence.some(isRestored)) return has;
+  const isSeenValue = (stamp: Stamp) => isRestored(stamp) && !stamp.isDefault && has(stamp);
+  let isSeen: boolean | undefined;
+  return (stamp) => {
+    if (has(stamp)) return true;
+    if (!isRestored(stamp) || (stamp.isEarlier && !stamp.isDefault)) return false;
+    isSeen ??= stampsInNode(state.root).some(isSeenValue);
+    return isSeen;
+  };
 }
 
 /** M38. Default data that was added to an existing document is nobody's edit, so it counts as seen. */

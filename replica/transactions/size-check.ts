@@ -4,6 +4,7 @@ import { PayloadTooLargeError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { type Size, sizeOfDocument, Tally } from '../crdt/memory.ts';
+import { isSameOriginal, type Original } from '../crdt/originals.ts';
 import type { DocumentDraft } from '../crdt/writes.ts';
 import { splitDocument } from '../values/json.ts';
 import { memoryOf } from '../values/memory-costs.ts';
@@ -39,9 +40,15 @@ export class SizeCheck {
    * @throws {PayloadTooLargeError}
    */
   add(collection: string, id: string, { operations, former, state }: Change): void {
+    let last: Original | undefined;
     for (const operation of operations) {
       this.#tally.memoryBytes += memoryOf.operation;
       if (operation.observed) this.#tally.memoryBytes += memoryOf.array + memoryOf.entry * operation.observed.length;
+      if (operation.original && !isSameOriginal(operation.original, last)) {
+        last = operation.original;
+        this.#tally.memoryBytes += memoryOf.entry;
+        this.#tally.addValue(last.mark);
+      }
       if (operation.kind === 'assign') this.#tally.addValue(operation.value);
     }
     if (state !== undefined) {

@@ -8,17 +8,27 @@ import { millisecondsOf } from '../crdt/clock.ts';
 import type { Intent } from '../crdt/delta.ts';
 import { listedConflicts, stampsInNode } from '../crdt/document.ts';
 import { isLive, nodeAt, sameNode } from '../crdt/node.ts';
+import { distinctDots, isAmong } from '../crdt/observed.ts';
+import { isRestored } from '../crdt/originals.ts';
 import { shownValue } from '../crdt/shown.ts';
-import { isRemnant, mayHaveConflicts } from '../crdt/unsettled.ts';
+import { hasSiblings, isRemnant, mayHaveConflicts } from '../crdt/unsettled.ts';
 import type { Write } from '../crdt/written-paths.ts';
 import type { Steps } from '../environment/turns.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import { isWithin, type Path } from '../values/keypath.ts';
 import { equalValues } from '../values/value.ts';
 import type { DocumentVersion } from '../versions.ts';
-import { LaterWrites, reaches } from './later-writes.ts';
+import { LaterWrites, reaches, wholeDocument } from './later-writes.ts';
 import type { Lineages } from './lineage.ts';
-import { countedBetween, type MaybeNode, mapPresence, replacement, typeOf, withdrawal } from './restoration.ts';
+import {
+  countedBetween,
+  formerPresence,
+  type MaybeNode,
+  mapPresence,
+  replacement,
+  typeOf,
+  withdrawal,
+} from './restoration.ts';
 
 export type SkipReason =
   | 'WRITTEN_SINCE'
@@ -73,18 +83,31 @@ export class DocumentUndo {
     if (isUpdate) {
       this.#decide();
       if (isAlone && this.#doubts.length === 0) return;
-      if (!isAlone && (yield* this.#isWhollyUndone(lineages))) return;
     }
-    // A sibling may be of a write that an earlier undo had not seen.
-    const mayPass = isUpdate && isAlone && this.present && !mayHaveConflicts(this.present.state);
-    this.#later = yield* LaterWrites.since(this.version, lineages, mayPass ? this.#doubts : undefined);
+    if (!isAlone && (yield* this.#isWhollyUndone(lineages))) return;
+    const asked = isUpdate ? this.#doubts : wholeDocument;
+    const mayPass = isAlone && !this.#hasNewRival();
+    this.#later = yield* LaterWrites.since(this.version, lineages, mayPass ? asked : undefined);
     this.#decide();
+  }
+
+  /** H34. Whether a conflict may be of a later write to the keypaths in doubt, which an earlier undo had not seen. */
+  #hasNewRival(): boolean {
+    const [after, present] = [this.after?.state.root, this.present?.state];
+    if (present === undefined || !mayHaveConflicts(present)) return false;
+    if (this.kind !== 'updated' || after?.map?.presence.length !== present.root.map?.presence.length) return true;
+    return [...new Set(this.#doubts.flatMap(({ path }) => path.slice(0, 1)))].some((key) => {
+      const [was, field] = [after?.map?.get(key), present.root.map?.get(key)];
+      if (field === undefined || !hasSiblings(field)) return false;
+      const known = distinctDots(was ? stampsInNode(was) : []);
+      return stampsInNode(field).some((stamp) => !isRestored(stamp) && !isAmong(known, stamp));
+    });
   }
 
   *#isWhollyUndone(lineages: Lineages): Steps<boolean> {
     const undo = yield* lineages.onlyUndoOf(this.version);
     const written = [...this.changes, ...this.skipped].map(({ path }): Write => ({ kind: 'increment', path }));
-    if (undo === undefined || !reaches(undo, written)) return false;
+    if (undo === undefined || (this.kind === 'updated' && this.present && !reaches(undo, written))) return false;
     [this.changes, this.skipped] = [[], []];
     return true;
   }
@@ -134,7 +157,14 @@ export class DocumentUndo {
     if (sameNode(before, after) || !(isLive(before) || isLive(after))) return;
     const isMap = typeOf(after) === 'MAP' && typeOf(present) === 'MAP';
     if (isMap && typeOf(before) === 'MAP' && before?.registers.length === after?.registers.length) {
+      const { length } = this.changes;
       this.#revertMembers(path, before, after, present);
+      const first = this.changes[length];
+      if (first)
+        this.changes[length] = {
+          ...first,
+          intents: [...formerPresence(path, before, after, present), ...first.intents],
+        };
       return;
     }
     if (this.#later?.isUndone(path)) return;
@@ -144,7 +174,12 @@ export class DocumentUndo {
     const isExact = Number.isInteger(by) && typeOf(before) === 'COUNTER' && Number.isInteger(valueIn(before));
     if (!isExact && this.#isIntact(path, after, present)) this.#replace(path, present, before, by);
     else if (by !== undefined && this.#stillCounts(path, after, present))
-      this.changes.push({ path, wanted: undefined, by, intents: [{ kind: 'increment', path, by }] });
+      this.changes.push({
+        path,
+        wanted: undefined,
+        by,
+        intents: [{ kind: 'increment', path, by }, ...formerPresence(path, before, after, present)],
+      });
     // Others have added to a map that the transaction made, such as a set.
     else if (isMap && (valueIn(before) ?? null) === null) this.#revertMembers(path, undefined, after, present);
     else this.#leave(path);
@@ -171,7 +206,8 @@ export class DocumentUndo {
     if (type === undefined) return;
     if (!isLive(present)) this.#replace(path, present, before);
     else if (type === 'MAP' && typeOf(present) === 'MAP') {
-      if (before?.map?.hasPresence) this.changes.push({ path, wanted: undefined, intents: [mapPresence(path)] });
+      if (before?.map?.hasPresence)
+        this.changes.push({ path, wanted: undefined, intents: [mapPresence(path, before)] });
       for (const [key, child] of before?.map ?? [])
         this.#fill([...path, key], child, after?.map?.get(key), present?.map?.get(key));
     } else if (type === 'COUNTER' && typeOf(present) === 'COUNTER' && present?.counter?.bases.length === 0) {

@@ -12,7 +12,7 @@ interface LaterWrite extends Descent, Write {
   readonly number: number;
 }
 
-const creation: readonly Write[] = [{ kind: 'assign', path: [] }];
+export const wholeDocument: readonly Write[] = [{ kind: 'assign', path: [] }];
 const versionsAtOnce = 32;
 
 export class LaterWrites {
@@ -38,8 +38,8 @@ export class LaterWrites {
     const members: Descent[] = [];
     let last = version;
     for (let [next] = lineages.versions.laterThan(last); next; [next] = lineages.versions.laterThan(last)) {
-      const undo = asked && reaches(next, asked) ? yield* lineages.onlyUndoOf(next) : undefined;
-      last = asked && undo && reaches(undo, asked) ? undo : next;
+      const undo = asked && (yield* passingUndo(next, lineages, asked));
+      last = undo ?? next;
       if (last === undo) continue;
       const descent = yield* lineages.descentOf(last);
       for (const { kind, path } of writesOf(last)) writes.#add({ kind, path, number: last.number, ...descent });
@@ -89,6 +89,17 @@ export class LaterWrites {
 const keyOf = (path: Path, depth = path.length): string => JSON.stringify(path.slice(0, depth));
 const isReplacing = ({ kind }: Write): boolean => kind === 'assign' || kind === 'remove';
 
+/** The undo of a version, if both wrote the keypaths, or the whole document. */
+function* passingUndo(
+  version: DocumentVersion,
+  lineages: Lineages,
+  asked: readonly Write[],
+): Steps<DocumentVersion | undefined> {
+  const isUpdate = version.kind === 'updated';
+  const undo = !isUpdate || reaches(version, asked) ? yield* lineages.onlyUndoOf(version) : undefined;
+  return undo && (isUpdate ? reaches(undo, asked) : undo.kind !== 'updated') ? undo : undefined;
+}
+
 /** Whether an update replaced each keypath or, where an increment is asked for, at least counted there. */
 export function reaches({ kind, writes }: DocumentVersion, asked: readonly Write[]): boolean {
   const keysOf = (some: readonly Write[]) => new Set(some.map(({ path }) => keyOf(path)));
@@ -100,7 +111,7 @@ export function reaches({ kind, writes }: DocumentVersion, asked: readonly Write
 
 /** A refresh calls each change of a counter an assignment (S30). */
 function writesOf(version: DocumentVersion): readonly Write[] {
-  if (version.kind === 'created') return creation;
+  if (version.kind === 'created') return wholeDocument;
   if (version.kind === 'removed') return [{ kind: 'remove', path: [] }];
   if (!version.isFromHub) return version.writes;
   const [before, after] = [version.before()?.state.root, version.after()?.state.root];

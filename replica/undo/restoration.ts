@@ -6,12 +6,14 @@ import { floorsOf } from '../crdt/floors.ts';
 import { Edit } from '../crdt/map.ts';
 import { livenessOf, sameNode, shownType } from '../crdt/node.ts';
 import { distinctDots, isAmong } from '../crdt/observed.ts';
+import { isSameOriginal } from '../crdt/originals.ts';
 import { forEachStamp } from '../crdt/seen-part.ts';
 import { shownValue } from '../crdt/shown.ts';
-import { sameStamp } from '../crdt/stamp.ts';
+import { type Stamp, sameStamp } from '../crdt/stamp.ts';
 import { MixedNode, RegisterNode } from '../crdt/tree.ts';
 import { DraftWriter, NarrowWriter } from '../crdt/writers.ts';
 import type { Path } from '../values/keypath.ts';
+import { originalOf } from './restored-stamps.ts';
 
 export type MaybeNode = DocumentNode | undefined;
 
@@ -46,7 +48,7 @@ export function withdrawal(path: Path, present: MaybeNode, wanted: MaybeNode): I
   return sameNode(edit.dropNode(present), wanted) ? { observed, kind: 'remove', path, floors: none } : undefined;
 }
 
-/** H24. The operations name the dots that they drop, so their entries get the undo's earlier time (M29). */
+/** H24. The operations name the dots that they drop, so their entries get the times of their originals (M29). */
 export function replacement(path: Path, present: MaybeNode, wanted: MaybeNode): readonly Intent[] {
   if (present === undefined) return built(path, wanted, []);
   const observed = dotsIn(present);
@@ -55,19 +57,50 @@ export function replacement(path: Path, present: MaybeNode, wanted: MaybeNode): 
 }
 
 /** The presence of the root is as of now, so a document that comes back is the newest by `updatedAt`. */
-export const mapPresence = (path: Path, isDefault = false): Intent =>
-  path.length === 0 ? { kind: 'makeMap', path, isDefault } : { observed: none, kind: 'makeMap', path, isDefault };
+export function mapPresence(path: Path, wanted: DocumentNode, isDefault = false): Intent {
+  const original = originalOf(shownStamps(wanted));
+  return { original, observed: path.length === 0 ? undefined : none, kind: 'makeMap', path, isDefault };
+}
+
+/** H24. Gives a map or a counter that stays the presence that it would have without the transaction and its undo. */
+export function formerPresence(path: Path, before: MaybeNode, after: MaybeNode, present: MaybeNode): readonly Intent[] {
+  const originalIn = (node: MaybeNode) => originalOf(shownStamps(node));
+  const shown = originalIn(present);
+  const original =
+    shownStamps(before).length > 0 && isSameOriginal(originalIn(after), shown) ? originalIn(before) : shown;
+  const common = { original, path, isDefault: false };
+  // The opposite increment has left only its own presence.
+  if (typeOf(present) === 'COUNTER') return [{ observed: none, kind: 'makeCounter', base: undefined, ...common }];
+  return isSameOriginal(original, shown)
+    ? none
+    : [{ observed: distinctDots(shownStamps(present)), kind: 'makeMap', ...common }];
+}
+
+function shownStamps(node: MaybeNode): readonly Stamp[] {
+  const type = typeOf(node);
+  if (type === 'REGISTER') return node?.registers.slice(0, 1).map(({ stamp }) => stamp) ?? none;
+  return (type === 'MAP' ? node?.map : node?.counter)?.presence ?? none;
+}
 
 function built(path: Path, node: MaybeNode, intents: Intent[], observed: readonly DotName[] = none): Intent[] {
   const type = typeOf(node);
   if (node === undefined || type === undefined) return intents;
   const isDefault = livenessOf(node) === 1;
+  const original = originalOf(shownStamps(node));
   if (type === 'REGISTER') {
-    intents.push({ observed, kind: 'assign', path, value: shownValue(node) ?? null, floors: none, isDefault });
+    intents.push({
+      original,
+      observed,
+      kind: 'assign',
+      path,
+      value: shownValue(node) ?? null,
+      floors: none,
+      isDefault,
+    });
   } else if (type === 'COUNTER') {
-    intents.push({ observed, kind: 'makeCounter', path, base: Number(shownValue(node)), isDefault });
+    intents.push({ original, observed, kind: 'makeCounter', path, base: Number(shownValue(node)), isDefault });
   } else {
-    if (node.map?.hasPresence) intents.push(mapPresence(path, isDefault));
+    if (node.map?.hasPresence) intents.push(mapPresence(path, node, isDefault));
     for (const [key, child] of node.map ?? none) built([...path, key], child, intents);
   }
   return intents;

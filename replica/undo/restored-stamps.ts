@@ -1,40 +1,68 @@
-/**
- * H24. Restored values are old values, so an offline edit that arrives after the undo must replace them. Their entries
- * get the oldest time of the originals. In the place of a client's hash, they name the position in the log at which
- * the last original was written: whoever has seen that position has seen these values.
- */
+/** H24. Makes and reads the marks by which restored entries stand for their originals. */
+import { limits } from '../../common/limits.ts';
+import type { DocumentName } from '../crdt/delta.ts';
 import { stampsInNode } from '../crdt/document.ts';
+import { isRestored, markSign, type Original } from '../crdt/originals.ts';
 import type { Stamp } from '../crdt/stamp.ts';
-import type { Earlier, LogId, Position, Time } from '../crdt/version.ts';
-import { each, type Steps } from '../environment/turns.ts';
+import type { LogId, Position, Time } from '../crdt/version.ts';
 import { hashedId } from '../event-id.ts';
-import type { Change } from './document-undo.ts';
+import type { Versions } from '../versions.ts';
 
-const [logDigits, positionDigits] = [6, 10];
-const changesAtOnce = 256;
-
-const clientAt = (log: LogId, position: Position): string =>
-  hashedId(log).slice(0, logDigits) + position.toString(16).padStart(positionDigits, '0');
-
-export function* earlierOf(changes: readonly Change[], now: Time): Steps<Earlier> {
-  let [time, position] = [now, 0];
-  const logs = new Set<LogId | undefined>();
-  const note = ({ wanted, by }: Change) => {
-    // The presence of an increment also stands for the increments before it, which a client may not have seen (M33).
-    if (by !== undefined) logs.add(undefined);
-    for (const stamp of wanted ? stampsInNode(wanted) : []) {
-      if (!stamp.isDefault) time = Math.min(time, stamp.time);
-      position = Math.max(position, stamp.position);
-      logs.add(stamp.log);
-    }
-  };
-  yield* each(changes, note, changesAtOnce);
-  const [log] = logs;
-  return { time, client: log !== undefined && logs.size === 1 ? clientAt(log, position) : undefined };
+/** The log and the client are the first hex digits of their hashes; zeros if there is none. */
+interface Mark {
+  readonly log: string;
+  readonly client: string;
+  readonly position: Position;
 }
 
-/** Whether an undo has restored the entry from originals that a log had up to a position. */
-export const restoresSeen = ({ client }: Stamp, log: LogId, position: Position): boolean =>
-  client !== undefined &&
-  Number.parseInt(client.slice(logDigits), 16) <= position &&
-  hashedId(log).startsWith(client.slice(0, logDigits));
+const [logDigits, clientDigits, positionDigits] = [6, 7, 9];
+const blank: Mark = { log: '0'.repeat(logDigits), client: '0'.repeat(clientDigits), position: 0 };
+
+/** Nearly all entries are of one log. */
+let hashed: { readonly log: LogId; readonly digits: string } | undefined;
+
+export function digitsOfLog(log: LogId): string {
+  if (hashed?.log !== log) hashed = { log, digits: hashedId(log).slice(0, logDigits) };
+  return hashed.digits;
+}
+
+export function markOf({ log, position, client = blank.client }: Stamp): Mark {
+  if (isRestored({ client })) {
+    const hex = Buffer.from(client.slice(1), 'base64url').toString('hex');
+    const position = Number.parseInt(hex.slice(-positionDigits), 16);
+    return { log: hex.slice(0, logDigits), client: hex.slice(logDigits, -positionDigits), position };
+  }
+  const place = log === undefined || position >= 16 ** positionDigits ? blank : { log: digitsOfLog(log), position };
+  return { ...place, client: client.slice(0, clientDigits) };
+}
+
+/** One entry may stand for several. Only a client that has seen them all has seen it. */
+export function originalOf(stamps: readonly Stamp[]): Original {
+  const marks = stamps.map(markOf);
+  const [first = blank] = marks;
+  const shared = (key: 'log' | 'client') => (marks.every((mark) => mark[key] === first[key]) ? first : blank)[key];
+  const position = Math.max(0, ...marks.map((mark) => mark.position));
+  const hex = shared('log') + shared('client') + position.toString(16).padStart(positionDigits, '0');
+  const time = Math.max(1, ...stamps.map((stamp) => stamp.time));
+  return { time, mark: markSign + Buffer.from(hex, 'hex').toString('base64url') };
+}
+
+/** Whether a client wrote an entry, or its original. */
+export const isOfClient = (stamp: Stamp, client: string): boolean =>
+  isRestored(stamp) ? client.startsWith(markOf(stamp).client) : stamp.client === client;
+
+/** The times of the former entries that a client had seen. They find an original whose mark names a foreign log. */
+export function seenTimes(versions: Versions, name: DocumentName, has: (stamp: Stamp) => boolean): ReadonlySet<Time> {
+  const [seen, unseen] = [new Set<Time>(), new Set<Time>()];
+  let left: number = limits.undo.versionsWithOriginals;
+  for (const version of versions.status() ? versions.ofDocument(name) : []) {
+    const root = version.before()?.state.root;
+    for (const stamp of root ? stampsInNode(root) : []) {
+      if (has(stamp)) seen.add(stamp.time);
+      else if (!isRestored(stamp)) unseen.add(stamp.time);
+    }
+    if (--left === 0) break;
+  }
+  for (const time of unseen) seen.delete(time);
+  return seen;
+}

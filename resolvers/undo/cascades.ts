@@ -1,12 +1,13 @@
 /** H32. Finds the transactions in which the hub completed the `onRemove` of a spoke's removal (S35). */
 import { authorOfJob } from '../../access/author.ts';
+import { cascadesJob } from '../../replica/cascades.ts';
+import { keyOf } from '../../replica/crdt/delta.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
+import { Lineages } from '../../replica/undo/lineage.ts';
 import type { DocumentVersion } from '../../replica/versions.ts';
 import type { Context } from '../context.ts';
-import { keyOf, linksIn } from './links.ts';
+import { linksIn } from './links.ts';
 import { undoneAtOnce } from './plan.ts';
-
-export const cascadesJob = 'onRemove';
 
 export const mayHaveCascaded = (collection: string, { definitions, replica }: Context): boolean =>
   !replica.isSpoke &&
@@ -30,7 +31,11 @@ export function* cascadesOf(transaction: string, context: Context): Steps<readon
     removed.add(keyOf(version));
     parents.add(version.collection);
   };
-  yield* each(versions.ofTransaction(transaction) ?? [], note, undoneAtOnce);
+  const [first] = versions.ofTransaction(transaction) ?? [];
+  const descent = first && (yield* new Lineages(versions).descentOf(first));
+  // A redo may have come before the hub had undone the cascades of the first removal.
+  const removal = descent?.isInverse === false ? versions.ofTransaction(descent.root) : undefined;
+  yield* each(removal ?? versions.ofTransaction(transaction) ?? [], note, undoneAtOnce);
   for (const parent of parents)
     for (const { collection } of definitions.get(parent)?.dependents ?? []) {
       parents.add(collection);

@@ -24,8 +24,6 @@ export interface Link extends DocumentName {
   readonly path: Path;
 }
 
-export const keyOf = ({ collection, id }: DocumentName): string => `${collection.length} ${collection}${id}`;
-
 /** @param other leaves out the links that this state of the document has too */
 export function linksIn(
   definitions: DefinedCollections,

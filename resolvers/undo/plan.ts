@@ -1,12 +1,15 @@
 /** Decides what an undo writes: for each document, and then as far as definitions and references allow. */
+
+import { authorOfJob } from '../../access/author.ts';
 import { referenceAt } from '../../access/dependents.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { expiringPaths, expiryAt } from '../../definitions/expiry.ts';
 import { refersTo } from '../../definitions/reference-paths.ts';
 import { fieldLost } from '../../definitions/required.ts';
 import { serverFieldAt } from '../../definitions/server-fields.ts';
+import { cascadesJob } from '../../replica/cascades.ts';
 import { millisecondsOf } from '../../replica/crdt/clock.ts';
-import type { DocumentName } from '../../replica/crdt/delta.ts';
+import { type DocumentName, keyOf } from '../../replica/crdt/delta.ts';
 import { stampsInNode, valueAt } from '../../replica/crdt/document.ts';
 import type { DocumentNode } from '../../replica/crdt/document-node.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
@@ -18,7 +21,7 @@ import { DocumentUndo, type SkipReason } from '../../replica/undo/document-undo.
 import { Lineages } from '../../replica/undo/lineage.ts';
 import { overlaps, type Path } from '../../replica/values/keypath.ts';
 import type { DocumentVersion, Versions } from '../../replica/versions.ts';
-import { keyOf, type Link, linksIn, parentsFirst, referencesOf } from './links.ts';
+import { type Link, linksIn, parentsFirst, referencesOf } from './links.ts';
 
 /** Documents in one step: a millisecond or two. */
 export const undoneAtOnce = 32;
@@ -43,12 +46,20 @@ export class UndoPlan {
   readonly #writer: DocumentWriter;
   readonly #definitions: Definitions;
   readonly #versions: Versions;
+  readonly #cascades: (collection: string) => boolean;
   readonly #hasErasures: boolean;
   readonly #byKey = new Map<string, PlannedUndo>();
   /** The documents that stay as they are. */
   readonly #left = new Set<PlannedUndo>();
 
-  constructor(writer: DocumentWriter, definitions: Definitions, versions: Versions) {
+  /** @param cascades H32. Whether the hub's cascade follows if the undo removes a document of a collection */
+  constructor(
+    writer: DocumentWriter,
+    definitions: Definitions,
+    versions: Versions,
+    cascades: (collection: string) => boolean,
+  ) {
+    this.#cascades = cascades;
     this.#writer = writer;
     this.#definitions = definitions;
     this.#versions = versions;
@@ -191,7 +202,14 @@ export class UndoPlan {
     if (target?.kind !== 'removed' || !isSince(referenceAt(referrer, link.reference.queried, link.id), target)) return;
     const keep = () => this.#skip(target, [], 'REFERRED_TO');
     if (own?.writes(link.path)) own.ifSkipped.push(keep);
-    else keep();
+    else if (!(link.reference.onRemove && this.#cascades(link.collection) && this.#isBackFromCascade(referrer))) keep();
+  }
+
+  /** H32. Whether the last write to a document was the undo of a cascade. */
+  #isBackFromCascade(document: DocumentName): boolean {
+    const [newest] = this.#versions.ofDocument(document);
+    const [undone] = (newest?.undoes && this.#versions.ofTransaction(newest.undoes)) || [];
+    return undone?.author === authorOfJob(cascadesJob);
   }
 
   /** H28. The later updates of a Yjs text build on the earlier updates, and would not show without them. */

@@ -14,6 +14,7 @@ import { membershipsIn } from '../../definitions/rule-reach.ts';
 import { ClaimReference, type Condition } from '../../definitions/rules.ts';
 import { serverFieldAt } from '../../definitions/server-fields.ts';
 import { uniqueKeysOf } from '../../definitions/unique-keys.ts';
+import { keyOf } from '../../replica/crdt/delta.ts';
 import { valueAt } from '../../replica/crdt/document.ts';
 import { DraftWriter } from '../../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation } from '../../replica/crdt/writes.ts';
@@ -24,7 +25,6 @@ import type { Change } from '../../replica/undo/document-undo.ts';
 import { isWithin, overlaps, type Path } from '../../replica/values/keypath.ts';
 import { equalValues } from '../../replica/values/value.ts';
 import { type Asker, isOpenTo } from '../open-collections.ts';
-import { keyOf } from './links.ts';
 import type { PlannedUndo } from './plan.ts';
 
 /** H30. The error names no document and no field. */

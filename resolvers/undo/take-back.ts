@@ -6,13 +6,14 @@ import { markAsUsed, unusedCollection } from '../../access/unused.ts';
 import { NotUniqueError, UndoUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import { clearing } from '../../definitions/sets.ts';
+import { cascadeId, cascadesCollection } from '../../replica/cascades.ts';
 import { namedAttachments } from '../../replica/crdt/attachments.ts';
 import { millisecondsOf } from '../../replica/crdt/clock.ts';
 import type { DocumentName } from '../../replica/crdt/delta.ts';
+import { stampsInNode } from '../../replica/crdt/document.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { Lineages, lastUndo, undoneRemovalsCollection } from '../../replica/undo/lineage.ts';
-import { earlierOf } from '../../replica/undo/restored-stamps.ts';
 import { overlaps } from '../../replica/values/keypath.ts';
 import type { DocumentVersion, Versions } from '../../replica/versions.ts';
 import type { Context } from '../context.ts';
@@ -55,7 +56,10 @@ export function* takeBack(
   // H25. The history lacks an undecided undo. After this read, the commit waits for it, and runs again (C10).
   writer.get(lastUndo.collection, lastUndo.id);
   writer.require(lastUndo.collection, lastUndo.id);
-  const planned = yield* new UndoPlan(writer, definitions, versions).of(first, asked.collection ?? undefined);
+  const lineages = new Lineages(versions);
+  const { isInverse: isRedo } = yield* lineages.descentOf(first);
+  const cascades = (collection: string) => isRedo && mayHaveCascaded(collection, context);
+  const planned = yield* new UndoPlan(writer, definitions, versions, cascades).of(first, asked.collection ?? undefined);
   const rules = replica.rights.isUnlimited ? undefined : new UndoRules(writer, replica.rights, context);
   const shown = new Set<PlannedUndo>();
   const admit = (undo: PlannedUndo) => {
@@ -67,10 +71,12 @@ export function* takeBack(
   const ofKind = (kind: PlannedUndo['kind']) => planned.filter((undo) => undo.kind === kind && undo.writes());
   const all = [...ofKind('created'), ...ofKind('updated'), ...ofKind('removed').reverse()];
   const written = all.slice(0, asked.first ?? undefined);
-  const earlier = yield* earlierOf(
-    written.flatMap(({ changes }) => changes),
-    writer.time,
-  );
+  const earlier = { time: writer.time, client: undefined };
+  const backdate = ({ before }: PlannedUndo) => {
+    for (const { time } of before ? stampsInNode(before.state.root) : [])
+      earlier.time = Math.min(earlier.time, time || writer.time);
+  };
+  yield* each(written, backdate, undoneAtOnce);
   const end = writer.beginUndo({ undoes, earlier, explain: (error) => explained(error, writer, rules) });
   const write = (undo: PlannedUndo) => {
     const { collection, id } = undo.version;
@@ -78,6 +84,14 @@ export function* takeBack(
     if (needsCondition(undo, written.length)) writer.require(collection, id);
     if (rules) rules.judge(undo, () => restore(writer, undo, context));
     else restore(writer, undo, context);
+    if (undo.kind === 'removed' && cascades(collection))
+      writer.upsert(
+        cascadesCollection,
+        cascadeId(undo.version),
+        { collection, id, time: writer.time },
+        'MERGE',
+        () => false,
+      );
   };
   yield* each(written, write, undoneAtOnce);
   if (rules) yield* each(written, (undo) => rules.confirm(undo), undoneAtOnce);
@@ -85,7 +99,7 @@ export function* takeBack(
   const note = (collection: string, id: string) => writer.upsert(collection, id, { undoes }, 'MERGE', () => false);
   if (written.length > 0) note(lastUndo.collection, lastUndo.id);
   if (definitions.spokes && written.some(({ changes }) => changes.some(({ by }) => by !== undefined)))
-    claim(writer, yield* new Lineages(versions).nextClaim(first));
+    claim(writer, yield* lineages.nextClaim(first));
   const back = new Set(written.flatMap(({ kind, version }) => (kind === 'created' ? version.collection : [])));
   if ([...back].some((collection) => mayHaveCascaded(collection, context))) note(undoneRemovalsCollection, undoes);
 

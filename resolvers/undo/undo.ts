@@ -3,6 +3,7 @@
 import { authorOfJob } from '../../access/author.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
+import { cascadesJob } from '../../replica/cascades.ts';
 import { converted, type MaybePromise, type Steps } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
@@ -14,7 +15,7 @@ import type { Context } from '../context.ts';
 import { value } from '../document.ts';
 import { checkSpelling } from '../misspelt-collection.ts';
 import { transactionOf } from '../write-requests.ts';
-import { cascadesJob, cascadesOf } from './cascades.ts';
+import { cascadesOf } from './cascades.ts';
 import { keptVersions, takeBack, type UndoArguments, type Undone } from './take-back.ts';
 
 export type UndoResult = ReturnType<typeof resultOf>;

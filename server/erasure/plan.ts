@@ -4,7 +4,7 @@ import { putRecord, queueFiles } from '../../access/erasure.ts';
 import type { Dependents } from '../../definitions/definitions.ts';
 import { idsIn, refersTo } from '../../definitions/reference-paths.ts';
 import { namedAttachments } from '../../replica/crdt/attachments.ts';
-import type { DocumentName } from '../../replica/crdt/delta.ts';
+import { type DocumentName, keyOf } from '../../replica/crdt/delta.ts';
 import { stampsInNode } from '../../replica/crdt/document.ts';
 import type { Time } from '../../replica/crdt/version.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
@@ -12,7 +12,6 @@ import { readAt } from '../../replica/query/members.ts';
 import { matching } from '../../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { departuresRecordOf } from '../../replica/sites/departures.ts';
-import { keyOf } from '../../replica/sites/unsettled.ts';
 import {
   hubTombstonesCollection,
   isWhole,

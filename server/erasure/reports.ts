@@ -1,9 +1,8 @@
 /** X13. Tells the admin how far erasures are, and which places they do not reach. */
 import { millisecondsOf } from '../../replica/crdt/clock.ts';
-import type { DocumentName } from '../../replica/crdt/delta.ts';
+import { type DocumentName, keyOf } from '../../replica/crdt/delta.ts';
 import { each } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
-import { keyOf } from '../../replica/sites/unsettled.ts';
 import { erasuresCollection, tombstoneId } from '../../replica/tombstones.ts';
 import type { ErasurePlace, ErasurePreview, ErasureReport, ErasureReports } from '../../resolvers/erasure-report.ts';
 import type { Finding } from '../../resolvers/inspection.ts';

@@ -2,10 +2,9 @@
 import { limits } from '../../common/limits.ts';
 import { dependenciesIn, targetsOf } from '../../definitions/owners.ts';
 import { timeAt } from '../../replica/crdt/clock.ts';
-import type { DocumentName } from '../../replica/crdt/delta.ts';
+import { type DocumentName, keyOf } from '../../replica/crdt/delta.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
-import { keyOf } from '../../replica/sites/unsettled.ts';
 import {
   hubTombstonesCollection,
   isWhole,

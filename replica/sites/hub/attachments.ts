@@ -10,7 +10,7 @@ import {
   type ReadState,
 } from '../../attachment-debts.ts';
 import { namedAttachments } from '../../crdt/attachments.ts';
-import type { Delta, DocumentName, DocumentOperations } from '../../crdt/delta.ts';
+import { type Delta, type DocumentName, type DocumentOperations, keyOf } from '../../crdt/delta.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Steps } from '../../environment/turns.ts';
 import { storedDocument } from '../../query/stored-document.ts';
@@ -20,7 +20,6 @@ import { attachmentsCollection } from '../../values/collections.ts';
 import type { Value } from '../../values/value.ts';
 import { attachmentsPutIn, fieldsOf, type PushedRecord, pushedRecord } from '../attachments.ts';
 import { assigning, withFields } from '../records.ts';
-import { keyOf } from '../unsettled.ts';
 import type { Scope } from './scope.ts';
 
 const granted: AttachmentRight = { debtor: undefined };

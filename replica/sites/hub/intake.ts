@@ -1,6 +1,7 @@
 /** S6 to S8, S20. Turns the writes of a spoke into transactions for the hub's log. */
 import { MalformedBytesError, PayloadTooLargeError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
+import { cascadeId, cascadesCollection } from '../../cascades.ts';
 import { decodeDelta } from '../../codec/delta-codec.ts';
 import { millisecondsOf, timeAt } from '../../crdt/clock.ts';
 import type { Delta, DocumentOperations } from '../../crdt/delta.ts';
@@ -12,7 +13,6 @@ import type { HubCollections } from '../../sites.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { SizeCheck } from '../../transactions/size-check.ts';
 import type { PushedRecord } from '../attachments.ts';
-import { cascadeId, cascadesCollection } from '../cascades.ts';
 import { barring, departuresOf, type Transition } from '../departures.ts';
 import type { Message } from '../messages.ts';
 import { contextAfter, spokeOf } from '../names.ts';
@@ -107,7 +107,7 @@ class Judge {
     if (isVoid) return extended(taken, files);
     if (idempotency) this.#fingerprints.set(idempotency.key, idempotency.fingerprint);
     for (const document of written) this.#drafts.keep(document, document);
-    return extended(taken, [...files, ...(yield* this.#notesOf(written, writer, delta.undoes))]);
+    return extended(taken, [...files, ...(yield* this.#notesOf(written, writer, delta))]);
   }
 
   /** @see WriteRights.asEdit */
@@ -150,18 +150,16 @@ class Judge {
   }
 
   /** S33, S35 */
-  *#notesOf(
-    written: readonly Written[],
-    writer: Writer,
-    undoes: string | undefined,
-  ): Steps<readonly DocumentOperations[]> {
+  *#notesOf(written: readonly Written[], writer: Writer, delta: Delta): Steps<readonly DocumentOperations[]> {
     const { collections, now } = this.#intake;
     if (collections === undefined) return [];
     const departures = yield* departuresOf(collections, this.#drafts, written, (document) => document, now);
-    if (undoes !== undefined) {
-      // H27. An undo starts no cascade.
+    const notes = [...this.#drafted(departures, writer)];
+    if (delta.undoes !== undefined) {
       const mayHaveCascaded = written.some(({ collection }) => collections.withDependents.has(collection));
-      return [...this.#drafted(departures, writer), ...this.#undos.notesOf(undoes, mayHaveCascaded)];
+      notes.push(...this.#undos.notesOf(delta.undoes, mayHaveCascaded));
+      // H27. The undo of a creation starts no cascade.
+      if (!(yield* this.#undos.isRedo(delta))) return notes;
     }
     const cascades = written
       .filter(({ collection, former }) => collections.withDependents.has(collection) && documentExists(former))
@@ -171,7 +169,7 @@ class Judge {
         id: cascadeId({ collection, id }),
         operations: assigning(Object.entries({ collection, id, time: writer.time })),
       }));
-    return [...this.#drafted(departures, writer), ...cascades];
+    return [...notes, ...cascades];
   }
 
   /** S34 */

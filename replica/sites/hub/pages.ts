@@ -1,6 +1,6 @@
 /** S9, S10. The documents that a spoke must get, and the pages in which they go there. */
 import { limits } from '../../../common/limits.ts';
-import type { DocumentName } from '../../crdt/delta.ts';
+import { type DocumentName, keyOf } from '../../crdt/delta.ts';
 import type { Head, Origin, Position } from '../../crdt/version.ts';
 import type { Turns } from '../../environment/turns.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
@@ -9,7 +9,6 @@ import { attachmentsCollection } from '../../values/collections.ts';
 import { Unanswered } from '../connection/unanswered.ts';
 import type { Wire } from '../connection/wire.ts';
 import type { ListedDocument } from '../messages.ts';
-import { keyOf } from '../unsettled.ts';
 import type { SpokeAttachments } from './attachments.ts';
 import type { Scope } from './scope.ts';
 import { ScopeWriters } from './scope-writers.ts';

@@ -1,7 +1,7 @@
 /** The hub's end of the connection of one spoke. */
 
 import { limits } from '../../../common/limits.ts';
-import type { DocumentName } from '../../crdt/delta.ts';
+import { type DocumentName, keyOf } from '../../crdt/delta.ts';
 import type { Head, Origin, Position } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
 import type { SiteConnection, SiteSocket, Spoke, SpokeStatus } from '../../sites.ts';
@@ -11,7 +11,6 @@ import { appendDirectly, type HubSite } from '../connection/site.ts';
 import { Lane, Wire } from '../connection/wire.ts';
 import { decodeMessage, kindOf, linkFormat, type Message } from '../messages.ts';
 import { spokeOf } from '../names.ts';
-import { keyOf } from '../unsettled.ts';
 import { Answering } from './answering.ts';
 import { SpokeAttachments } from './attachments.ts';
 import { compare } from './comparison.ts';

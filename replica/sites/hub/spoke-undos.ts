@@ -1,5 +1,5 @@
 /** H31. Holds the undo of a spoke to what the hub knows and the spoke did not. Serves the writes of one message. */
-import type { Delta, DocumentName, DocumentOperations } from '../../crdt/delta.ts';
+import { type Delta, type DocumentName, type DocumentOperations, keyOf } from '../../crdt/delta.ts';
 import { documentExists } from '../../crdt/document.ts';
 import type { Writer } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
@@ -8,7 +8,6 @@ import { StoredVersions } from '../../events/stored-versions.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { Lineages, lastUndo, undoneRemovalsCollection } from '../../undo/lineage.ts';
 import { assigning } from '../records.ts';
-import { keyOf } from '../unsettled.ts';
 import type { IntakeDrafts } from './intake-drafts.ts';
 
 export class SpokeUndos {
@@ -48,6 +47,13 @@ export class SpokeUndos {
       return { ...delta, operations };
     this.#roots.add(descent.root);
     return { ...delta, operations, conditions: [{ ...claim, seen: undefined }] };
+  }
+
+  /** H32. Whether an undo makes a transaction again. Without its history, the hub cannot tell. */
+  *isRedo(delta: Delta): Steps<boolean> {
+    const member = { transaction: eventIdOf(delta), undoes: delta.undoes };
+    const hasHistory = this.#lineages.versions.status() !== undefined;
+    return hasHistory && !(yield* this.#lineages.descentOf(member)).isInverse;
   }
 
   /** H25, H32. @param mayHaveCascaded whether the undo writes a document that may have dependents */

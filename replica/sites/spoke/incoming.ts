@@ -1,7 +1,7 @@
 /** S11, S13. Gathers the hub's pages until they make a refresh, and appends that. */
 
 import { limits } from '../../../common/limits.ts';
-import type { DocumentName, Numbers } from '../../crdt/delta.ts';
+import { type DocumentName, keyOf, type Numbers } from '../../crdt/delta.ts';
 import { showsSame } from '../../crdt/document.ts';
 import { type Head, noOthers, type Origin } from '../../crdt/version.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
@@ -11,7 +11,6 @@ import type { Wire } from '../connection/wire.ts';
 import type { ListedDocument, Message } from '../messages.ts';
 import { withAnswers } from '../questions.ts';
 import type { Settings } from '../records.ts';
-import { keyOf } from '../unsettled.ts';
 import type { Comparison } from './comparison.ts';
 import { dropsOf } from './dropping.ts';
 import { LossAudit } from './loss-audit.ts';

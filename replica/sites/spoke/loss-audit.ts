@@ -4,7 +4,7 @@
  */
 
 import { limits } from '../../../common/limits.ts';
-import type { DocumentName, DotName, Numbers } from '../../crdt/delta.ts';
+import { type DocumentName, type DotName, keyOf, type Numbers } from '../../crdt/delta.ts';
 import { documentExists, stampsInNode } from '../../crdt/document.ts';
 import type { DocumentNode, DocumentState } from '../../crdt/document-node.ts';
 import { shownType } from '../../crdt/node.ts';
@@ -19,7 +19,6 @@ import { replayed } from '../effects.ts';
 import { filtersIn } from '../filters.ts';
 import type { ListedDocument } from '../messages.ts';
 import { withValuesAt } from '../records.ts';
-import { keyOf } from '../unsettled.ts';
 import { storedPage } from './refreshes.ts';
 import { revives } from './revival.ts';
 import { hasLostNumbers, type StoredNumbers, storedNumbersOf } from './stored-numbers.ts';

@@ -1,11 +1,10 @@
 /** S11. Asks the hub for the documents that a refresh must list, as far as no page had them. */
 import { limits } from '../../../common/limits.ts';
-import type { DocumentName, Numbers } from '../../crdt/delta.ts';
+import { type DocumentName, keyOf, type Numbers } from '../../crdt/delta.ts';
 import type { Origin } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
 import type { Wire } from '../connection/wire.ts';
 import type { HubRecords } from '../records.ts';
-import { keyOf } from '../unsettled.ts';
 
 /** The hub ends a connection that asks for far more at once. */
 const pagesAtOnce = 10;

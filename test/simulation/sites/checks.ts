@@ -1,12 +1,11 @@
 /** What must hold after each transaction of each log, and for each message that reaches a spoke. */
 import assert from 'node:assert/strict';
-import type { DocumentName } from '../../../replica/crdt/delta.ts';
+import { type DocumentName, keyOf } from '../../../replica/crdt/delta.ts';
 import { documentExists, showsSame, valueAt } from '../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';
 import type { Head } from '../../../replica/crdt/version.ts';
 import { Scope } from '../../../replica/sites/hub/scope.ts';
 import type { Message } from '../../../replica/sites/messages.ts';
-import { keyOf } from '../../../replica/sites/unsettled.ts';
 import type { SharedCollection } from '../../../replica/sites.ts';
 import type { Prefix } from '../../../replica/state/prefix/prefix.ts';
 

@@ -10,7 +10,7 @@ import { startProxy } from '../../servers/proxy.ts';
 import { startRedisWithLog } from '../../servers/redis-with-log.ts';
 import { person } from '../../uploads/people.ts';
 import { edit, remove, upsert } from '../earlier/site.ts';
-import { openApp, openEmpty, system, undoOf, withPeople } from './site.ts';
+import { openApp, openEmpty, system, undoOf, update, withPeople } from './site.ts';
 
 let redis: Awaited<ReturnType<typeof startRedisWithLog>>;
 beforeAll(async () => {
@@ -74,7 +74,65 @@ it('H22, H25: counts once at two replicas, and keeps the writes that race with i
   expect(await a.ann.read('tasks', 't', token)).toMatchObject({ title: 'journaled', text: 'first', votes: 1 });
 });
 
+it('H25, H26: a concurrent removal leaves a reported remnant of an undo, as of any update', async () => {
+  const proxy = await startProxy(redis);
+  onTestFinished(async () => await proxy[Symbol.asyncDispose]());
+  const a = await openEmpty({ redisUrl: urlOf(redis) });
+  const b = await openEmpty({ environment: { ...a.environment, REPLICA_ID: 'b', REDIS_URL: urlOf(proxy) } });
+  await a.ann.did(`${sale('o')} ${tip('o', 1)}`);
+  const mistake = await a.ann.did(tip('o', 5));
+  await b.ann.read('orders', 'p', await a.ann.write(`${sale('p')} ${tip('p', 5)}`));
+  proxy.cut();
+  const { token, extensions } = await b.admin.send(`${remove('orders', 'o')} p: ${remove('orders', 'p')}`);
+
+  await a.ann.undo(mistake);
+  await a.ann.did(tip('p', -5));
+  proxy.heal();
+
+  expect(await a.admin.read('orders', 'o', token)).toEqual({ ...(await a.admin.read('orders', 'p')), _id: 'o' });
+  expect(await a.admin.unsettled('orders')).toEqual(['o', 'p']);
+  await a.admin.undo(extensions.causality.transaction);
+  expect(await a.admin.read('orders', 'o')).toMatchObject({ cents: 110, tip: 1 });
+});
+
+it.each([
+  ['hub', 'spoke'],
+  ['spoke', 'hub'],
+] as const)('H24: after an undo at the %s, an offline removal at the %s takes what it had seen', async (one, other) => {
+  const { settled, ...sites } = await openLinked();
+  const [{ ann }, { bob }] = [sites[one], sites[other]];
+  const basedOn = await bob.write(upsert('orders', '_id: "o", store: "7", cents: 1, tip: 1'));
+  await settled();
+  await ann.did(upsert('orders', '_id: "o", cents: 2'));
+  await ann.undo(await ann.did(remove('orders', 'o')));
+  // Without a later write, the sites look alike before the undo has travelled.
+  await ann.did(sale('p'));
+  await settled();
+
+  await bob.did(update('orders', 'o', '{ remove: { path: "cents" } }, { remove: { path: "tip" } }'), { basedOn });
+
+  await settled();
+  expect(await ann.read('orders', 'o')).toEqual({ _id: 'o', store: '7', cents: 2, soldBy: 'bob', conflicts: {} });
+});
+
 describe('a mistake at a spoke', () => {
+  it.each(['spoke', 'hub'] as const)("H32: is redone at the %s with the hub's cascades, and undone", async (site) => {
+    const { settled, everything, ...sites } = await openLinked();
+    const [{ hub, spoke }, { bob }] = [sites, sites[site]];
+    await hub.ann.did(sale('o'));
+    await hub.admin.did(billing('o'));
+    await settled();
+    const before = await everything();
+    let last = await spoke.bob.did(remove('orders', 'o'));
+    await expect.poll(() => hub.admin.read('letters', 'l')).toBeUndefined();
+
+    for (const wanted of [before, await everything(), before]) {
+      last = await bob.did(undoOf(last));
+      await expect.poll(everything).toEqual(wanted);
+      await settled();
+    }
+  });
+
   it('H32: is mended at the hub by the guide, with lines, tip, file and cascades, and a sink counts no sale twice', async () => {
     const { hub, spoke, settled, everything } = await openLinked();
     const receipt = await (await person(spoke, 'ann')).uploaded('paid');
@@ -205,6 +263,19 @@ describe('tideline undo', () => {
     });
     expect(await admin.all('orders', 'lines')).toEqual(before);
     expect(await ann.read()).toMatchObject({ title: 'first', text: 'later', votes: 1 });
+  });
+
+  it('H33: stops at --until, which includes its time', async () => {
+    const { url, bob, admin } = await openEmpty();
+    await bob.did(sale('o'));
+    const query = '{ history(collection: "orders", id: "o") { nodes { time } } }';
+    const [{ time }] = (await admin.post('graphql', { query })).data.history.nodes;
+    await expect.poll(() => Date.now()).toBeGreaterThan(Date.parse(time) + 1);
+    await bob.did(sale('p'));
+
+    const { code } = await runCommand(command, ...undoingSince, '--until', time, '--url', url);
+
+    expect([code, (await admin.all('orders')).orders.nodes]).toMatchObject([0, [{ value: { _id: 'p' } }]]);
   });
 
   it('brings back in parts what is too large for one transaction', async () => {
