@@ -7,11 +7,13 @@ import { valueAt } from '../replica/crdt/document.ts';
 import {
   erasedFilesCollection,
   erasuresCollection,
+  isWhole,
   statesOf,
   tombstoneAt,
   tombstoneId,
 } from '../replica/tombstones.ts';
 import type { DocumentWriter } from '../replica/transaction.ts';
+import { lastUndo } from '../replica/undo/lineage.ts';
 import type { ValueObject } from '../replica/values/value.ts';
 
 export const putRecord = (writer: DocumentWriter, collection: string, id: string, fields: ValueObject): void =>
@@ -21,6 +23,9 @@ export function requestErasure(writer: DocumentWriter, { collection, id }: Docum
   const erasure = tombstoneId({ collection, id });
   nextRound(writer, erasure, { collection, id, time: writer.time, ...(subject !== undefined && { subject }) });
   const document = writer.stored(collection, id);
+  // X14. Of this request and an undo that brings the document back, the second in the log runs again.
+  if (!isWhole(document?.state)) writer.require(collection, id);
+  putRecord(writer, lastUndo.collection, lastUndo.id, { erasure });
   queueFiles(writer, erasure, document ? namedAttachments(document.state) : []);
   writer.asOfNow(() => writer.remove(collection, id));
 }

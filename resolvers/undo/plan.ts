@@ -15,7 +15,14 @@ import type { DocumentNode } from '../../replica/crdt/document-node.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
 import { matching } from '../../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
-import { anyTombstoneOf, hubTombstonesCollection, statesOf, tombstonesCollection } from '../../replica/tombstones.ts';
+import {
+  anyTombstoneOf,
+  awaitsErasure,
+  erasuresCollection,
+  hubTombstonesCollection,
+  statesOf,
+  tombstonesCollection,
+} from '../../replica/tombstones.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { DocumentUndo, type SkipReason } from '../../replica/undo/document-undo.ts';
 import { Lineages } from '../../replica/undo/lineage.ts';
@@ -63,7 +70,9 @@ export class UndoPlan {
     this.#writer = writer;
     this.#definitions = definitions;
     this.#versions = versions;
-    this.#hasErasures = writer.count(tombstonesCollection) + writer.count(hubTombstonesCollection) > 0;
+    this.#hasErasures = [erasuresCollection, tombstonesCollection, hubTombstonesCollection].some(
+      (name) => writer.count(name) > 0,
+    );
   }
 
   /**
@@ -80,7 +89,7 @@ export class UndoPlan {
       const definition = this.#definitions.get(version.collection);
       const isStamp = (path: Path) => (definition && serverFieldAt(definition, path))?.on === 'write';
       const undo = new PlannedUndo(version, this.#writer.stored(version.collection, version.id), isStamp);
-      // The history still has a document whose erasure is staged.
+      // X14. The history has a document until its tombstone is in the log.
       if (this.#isErasedSince(version, undo)) continue;
       yield* undo.plan(lineages, undone === undefined);
       this.#holdToDefinition(undo);
@@ -167,7 +176,10 @@ export class UndoPlan {
   }
 
   #isErasedSince(document: DocumentName, { before }: PlannedUndo): boolean {
-    const erased = this.#hasErasures && anyTombstoneOf(statesOf(this.#writer), document);
+    if (!this.#hasErasures) return false;
+    const states = statesOf(this.#writer);
+    if (awaitsErasure(states, document)) return true;
+    const erased = anyTombstoneOf(states, document);
     if (!erased || before === undefined) return false;
     const [{ log, position }, touch] = [erased.arrival, before.state.lastStamp];
     return log === undefined || (log === touch.log ? position > touch.position : erased.time > touch.time);
