@@ -1,4 +1,4 @@
-/** X42. No row tells of an erasure outside the scopes, so a device asks about the files that it attached there. */
+/** X42. No row tells of an erasure outside the scopes, so a device asks about the files that it has added. */
 import type { FileCache } from './file-cache.ts';
 import type { FileRoute } from './file-route.ts';
 import type { FileEntry, FileStore } from './file-store.ts';
@@ -6,16 +6,35 @@ import type { FileEntry, FileStore } from './file-store.ts';
 /** A round ends after so many files that stay. The next round goes on from there. */
 const filesPerRound = 25;
 
+/** X46. @returns 0 if the file was never erased @throws if the server does not answer */
+export async function lastErasureAt(route: FileRoute, id: string): Promise<number> {
+  const { status, json, failure } = await route.send({ method: 'GET', path: `uploads/${id}` });
+  if (typeof json?.lastErasure === 'number') return json.lastErasure;
+  // An earlier release erases nothing.
+  if (status === 404) return 0;
+  throw failure();
+}
+
+/** X46. Spares a file that the user has added again meanwhile. @throws {StorageError} */
+export async function dropIfErased(cache: FileCache, route: FileRoute, id: string): Promise<void> {
+  const last = await lastErasureAt(route, id);
+  if (last > 0) await cache.drop(id, ({ own }) => !own || last > (own.lastErasure ?? last));
+}
+
 /** @throws if the server does not answer */
 export async function checkAttached(store: FileStore, cache: FileCache, route: FileRoute, round: AbortSignal) {
   const isLoose = ({ id, own }: FileEntry) => own?.isAttached === true && !cache.inRows.has(id) && !cache.named.has(id);
+  // Another client may have attached such a file. That the server lacks it proves nothing, as uploads expire.
+  const isOffered = ({ own }: FileEntry) => own?.lastErasure !== undefined && !own.isAttached;
   const checkedAt = ({ own }: FileEntry) => own?.checkedAt ?? 0;
   let left = filesPerRound;
-  for (const { id } of [...store.entries.values()].filter(isLoose).sort((a, b) => checkedAt(a) - checkedAt(b))) {
-    const { status } = await route.send({ method: 'HEAD', path: id });
+  const due = [...store.entries.values()].filter((entry) => isLoose(entry) || isOffered(entry));
+  for (const { id, own } of due.sort((a, b) => checkedAt(a) - checkedAt(b))) {
+    if (!own?.isAttached) await dropIfErased(cache, route, id);
+    const isGone = own?.isAttached && (await route.send({ method: 'HEAD', path: id })).status === 404;
     if (round.aborted) return;
-    if (status === 404) await cache.drop(id, (entry) => !entry.own || isLoose(entry));
-    else {
+    if (isGone) await cache.drop(id, (entry) => !entry.own || isLoose(entry));
+    else if (store.entries.has(id)) {
       await store.changeOwn(id, { checkedAt: Date.now() });
       if (--left === 0) return;
     }

@@ -15,7 +15,9 @@ export interface OwnFile {
   readonly uploaded?: { readonly at: number; readonly token: string | undefined } | undefined;
   /** The server has accepted a mutation that names the file, so the upload does not expire. */
   readonly isAttached?: boolean | undefined;
-  /** X42. When the server last had the attached file. */
+  /** X46. What the server said before the first upload. An erasure after that one is about this copy. */
+  readonly lastErasure?: number | undefined;
+  /** X42. When the device last asked about the file. */
   readonly checkedAt?: number | undefined;
   /** The file came from the server, which now lacks it or the user's right to it. Only its mutations keep it. */
   readonly isBorrowed?: boolean | undefined;

@@ -8,7 +8,9 @@ import { base64UrlOf } from '../../common/utf8.ts';
 import type { RecordFields } from '../../uploads/records/attachments.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';
 import type { Status } from '../connection/status.ts';
+import { dropIfErased, lastErasureAt } from './attached-files.ts';
 import { Backoff } from './backoff.ts';
+import type { FileCache } from './file-cache.ts';
 import { type FileAnswer, type FileRequest, type FileRoute, isRefusal } from './file-route.ts';
 import { type FileEntry, type FileStore, isOnlyHere, type OwnFile } from './file-store.ts';
 
@@ -16,6 +18,7 @@ type Upload = FileEntry & { readonly own: OwnFile };
 
 export interface UploaderOptions {
   readonly store: FileStore;
+  readonly cache: FileCache;
   readonly route: FileRoute;
   readonly status: Status;
   readonly signal: AbortSignal;
@@ -35,10 +38,13 @@ const tooLarge = ({ filename = 'a file', size }: RecordFields) =>
     ),
   );
 
-function tusMetadata({ filename, contentType, metadata }: RecordFields): string {
+function tusMetadata(
+  attachment: string,
+  { fields: { filename, contentType, metadata }, lastErasure }: OwnFile,
+): string {
   const values = { filetype: contentType, idFrom: 'filetype', metadata, ...(filename && { filename }) };
   const base64Of = (text: string) => base64UrlOf(text).replace(/-/g, '+').replace(/_/g, '/');
-  return Object.entries(values)
+  return Object.entries({ ...values, attachment, lastErasure: String(lastErasure) })
     .map(([key, value]) => `${key} ${base64Of(value)}`)
     .join();
 }
@@ -115,9 +121,10 @@ export class Uploader {
     await this.#options.store.changeOwn(id, { upload: undefined, errors });
   }
 
-  async #step({ id, size, own: { upload, fields } }: Upload): Promise<void> {
-    const { store } = this.#options;
-    if (upload === undefined) return await this.#create(id, fields);
+  async #step({ id, size, own }: Upload): Promise<void> {
+    const [{ store, route }, { upload, lastErasure }] = [this.#options, own];
+    if (lastErasure === undefined) return await store.changeOwn(id, { lastErasure: await lastErasureAt(route, id) });
+    if (upload === undefined) return await this.#create(id, own);
     const [{ name, sent }, path] = [upload, `uploads/${upload.name}`];
     let answer: FileAnswer;
     if (!this.#inStep.has(id)) answer = await this.#send(id, { method: 'HEAD', path });
@@ -140,13 +147,16 @@ export class Uploader {
     await store.changeOwn(id, { upload: { name, sent: Number(offset) } });
   }
 
-  async #create(id: string, fields: RecordFields): Promise<void> {
-    const headers = { 'upload-length': String(fields.size), 'upload-metadata': tusMetadata(fields) };
+  async #create(id: string, own: OwnFile): Promise<void> {
+    const { store, cache, route } = this.#options;
+    const headers = { 'upload-length': String(own.fields.size), 'upload-metadata': tusMetadata(id, own) };
     const answer = await this.#send(id, { method: 'POST', path: 'uploads', headers });
+    if (answer.status === 410) await dropIfErased(cache, route, id);
+    if (!store.entries.has(id)) return;
     const name = /\/([0-9a-f]{64})$/.exec(answer.headers.get('location') ?? '')?.[1];
     if (answer.status !== 201 || name === undefined) throw answer.failure();
     this.#inStep.add(id);
-    await this.#options.store.changeOwn(id, { upload: { name, sent: 0 } });
+    await store.changeOwn(id, { upload: { name, sent: 0 } });
   }
 
   async #finish(id: string, recorded: string, headers: Headers): Promise<void> {
@@ -154,7 +164,10 @@ export class Uploader {
     if (recorded !== id) throw new RequestError(finalErrors('BAD_USER_INPUT', problem));
     this.#inStep.delete(id);
     const uploaded = { at: Date.now(), token: headers.get('causality-token') ?? undefined };
-    await this.#options.store.changeOwn(id, { upload: undefined, uploaded });
+    const { store } = this.#options;
+    // X46. The user has added the file again meanwhile, so the next step asks first.
+    if (store.entries.get(id)?.own?.lastErasure === undefined) return;
+    await store.changeOwn(id, { upload: undefined, uploaded });
   }
 
   async #send(id: string, request: FileRequest): Promise<FileAnswer> {

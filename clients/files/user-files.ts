@@ -58,7 +58,7 @@ export class UserFiles {
     this.#options = options;
     [this.store, this.cache, this.#route] = [store, cache, route];
     this.reads = new FileReads({ store, cache, route, signal, token, changed });
-    this.#uploader = new Uploader({ store, route, signal, isLeader, status: options.status.part() });
+    this.#uploader = new Uploader({ store, cache, route, signal, isLeader, status: options.status.part() });
     this.prefetcher = new Prefetcher({ store, cache, signal, isLeader, changed, fetch: (id) => this.reads.fetch(id) });
     this.#tellTabs = joinTabs(`tideline files ${options.name}`, (key) => void store.refresh(key).catch(ignore), signal);
     const check = async (round: AbortSignal) => void (isLeader() && (await checkAttached(store, cache, route, round)));
@@ -146,11 +146,13 @@ export class UserFiles {
     const [{ id, fields }, { store }] = [await describe(content, options), this];
     const blank = { id, type: fields.contentType, size: fields.size, chunks: 0 };
     const write = async () => {
-      // An earlier upload of the same file may have been refused, or its document removed.
+      // An earlier upload of the same file may have been refused or erased, or its document removed.
       const own = (former: FileEntry | undefined) => ({
         ...former?.own,
         fields,
         errors: undefined,
+        uploaded: undefined,
+        lastErasure: undefined,
         isAttached: false,
         isBorrowed: false,
       });
@@ -173,8 +175,13 @@ export class UserFiles {
   /** Has the server get a file again. @returns false if the device lacks it @throws {StorageError} */
   async uploadAgain(id: string, fields: RecordFields): Promise<boolean> {
     if (utf8Length(fields.metadata) > limits.deviceFiles.metadataBytes) return false;
-    const due = (entry: FileEntry | undefined) =>
-      isWhole(entry) ? { ...entry, own: { fields, isBorrowed: !isAdded(entry) } } : entry;
+    // X46. A file that came from the server may be older than any erasure.
+    const ownOf = (entry: FileEntry) => ({
+      fields,
+      isBorrowed: !isAdded(entry),
+      lastErasure: entry.own ? entry.own.lastErasure : 0,
+    });
+    const due = (entry: FileEntry | undefined) => (isWhole(entry) ? { ...entry, own: ownOf(entry) } : entry);
     return isWhole(await this.store.change(id, due));
   }
 

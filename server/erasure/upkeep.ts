@@ -12,6 +12,7 @@ import {
   tombstonesCollection,
 } from '../../replica/tombstones.ts';
 import { refusedCollection } from '../../replica/values/collections.ts';
+import { isErasedCopy } from '../../uploads/erased.ts';
 import { attachmentsWith, recordOf } from '../../uploads/records/attachments.ts';
 import type { AttachmentService } from '../../uploads/service.ts';
 import { watch, writeEach } from '../deciders/records.ts';
@@ -104,7 +105,10 @@ export class ErasureUpkeep {
         } else this.#noteIfLate(record);
       }
     if (files.size + subjects.size > 0)
-      await attachments.eraseUploads(({ plan, result }) => subjects.has(plan.subject) || files.has(result?.attachment));
+      await attachments.eraseUploads(
+        ({ plan, result }) =>
+          subjects.has(plan.subject) || files.has(result?.attachment) || isErasedCopy(replica.watches.reader, plan),
+      );
     await this.#reportLateWrites();
   }
 

@@ -9,12 +9,13 @@ import { checkUploader } from '../../access/attachments.ts';
 import { GuardedReader } from '../../access/guarded-reader.ts';
 import type { Principal } from '../../access/principal.ts';
 import { AttachmentNotFoundError, hiddenMessage, StoreUnavailableError, TidelineError } from '../../common/errors.ts';
-import { answerError, errorAnswer } from '../../common/http/answers.ts';
+import { answerError, answerJson, errorAnswer } from '../../common/http/answers.ts';
 import { askForBody } from '../../common/http/expectation.ts';
 import { limits } from '../../common/limits.ts';
 import type { Json } from '../../replica/values/json.ts';
 import { isSha256 } from '../blobs/blobs.ts';
-import { findAttachment, resumablePath } from '../records/attachments.ts';
+import { isErasedCopy, lastErasureOf } from '../erased.ts';
+import { findAttachment, isAttachmentId, resumablePath } from '../records/attachments.ts';
 import { contentTypeOf, filenameOf } from '../records/names.ts';
 import type { ResumableUpload, UploadPlan, UploadResult } from '../resumable-uploads.ts';
 import type { UploadSession } from '../upload-session.ts';
@@ -56,6 +57,7 @@ export class ResumableHandler {
     normalise(request);
     response.setHeader('Tus-Resumable', tusVersion);
     checkUploader(rightsOf(principal), principal.subject);
+    if (request.method === 'GET' && isAttachmentId(id)) return this.#answerErasure(response, id);
     if (request.method === 'GET') return this.#answerResult(response, principal, id);
     if (refuseForeign(request, response)) return;
     await using uploads = beginUploads(request, principal);
@@ -76,6 +78,13 @@ export class ResumableHandler {
     });
     // It never settles if the client has gone before the answer.
     await Promise.race([server.handle(request, response), new Promise((closed) => response.once('close', closed))]);
+  }
+
+  /** X46. The answer is the same for an unknown attachment and for a hidden one. */
+  #answerErasure(response: ServerResponse, attachment: string): void {
+    using view = this.#options.replica.read();
+    response.setHeader('Cache-Control', 'no-store');
+    answerJson(response, 200, { lastErasure: lastErasureOf(view, attachment) });
   }
 
   async #answerResult(response: ServerResponse, principal: Principal, id: string): Promise<void> {
@@ -130,6 +139,8 @@ export class ResumableHandler {
     }
     const file = await uploads.adopt('file', bytes, filename, contentType);
     if (upload.plan.metadata.idFrom === 'filetype') file.declaredType = contentType;
+    // To collect a large file takes long enough for an erasure.
+    if (isErased(this.#options, upload.plan)) throw ERRORS.FILE_NOT_FOUND;
     const { attachment, token } = await recordUpload(this.#options, principal, uploads, file, metadata);
     const result = { attachment: attachment.id, token };
     await upload.end(result, uploads);
@@ -159,10 +170,19 @@ function hint(response: ServerResponse): string {
   return affinityHint;
 }
 
+function isErased({ replica }: AttachmentsHandlerOptions, plan: UploadPlan): boolean {
+  if (!plan.metadata.lastErasure) return false;
+  using view = replica.read();
+  return isErasedCopy(view, plan);
+}
+
 /** Undefined if this principal has no such upload. */
-async function findUpload({ attachments }: AttachmentsHandlerOptions, { subject }: Principal, id: string) {
-  const upload = isSha256(id) ? await attachments.resumable.find(id) : undefined;
-  return upload?.plan.subject === (subject ?? null) ? upload : undefined;
+async function findUpload(options: AttachmentsHandlerOptions, { subject }: Principal, id: string) {
+  const upload = isSha256(id) ? await options.attachments.resumable.find(id) : undefined;
+  if (upload?.plan.subject !== (subject ?? null)) return undefined;
+  if (!isErased(options, upload.plan)) return upload;
+  await upload.remove();
+  return undefined;
 }
 
 /** The uploads of one principal for one request, in the form that @tus/server asks for. */
@@ -192,6 +212,7 @@ class UploadStore extends DataStore {
     const plan = { size: upload.size, subject: this.#principal.subject ?? null, metadata: upload.metadata ?? {} };
     // Faults are reported now, not after the last byte.
     detailsOf(plan);
+    if (isErased(this.#options, plan)) throw ERRORS.FILE_NO_LONGER_EXISTS;
     await using uploads = this.#beginUploads();
     uploads.spend(limits.resumableUploadBytes);
     await this.#options.attachments.resumable.create(upload.id, plan);

@@ -100,6 +100,69 @@ it('X42: drops a file that a custom mutation has attached outside the scopes', a
   await expect.poll(secrets).toEqual([]);
 });
 
+/** Ann's device adds a file, and another of her clients attaches it. */
+async function attachedElsewhere(site: Awaited<ReturnType<typeof openBoard>>) {
+  const { storage, secrets } = storages.folder();
+  const ann = await site.user('ann').device({ storage });
+  const add = () => ann.client.files.add(new Blob(['secret-file']), { filename: 'secret-name' });
+  const { id } = await add();
+  await ann.synced();
+  expect((await site.user('ann').execute(setJob(`cover: "${id}"`))).errors).toBeUndefined();
+  const atServer = async () => (await site.admin.execute(`{ attachment(id: "${id}") { size } }`)).data;
+  const expire = async () => {
+    const [[key = '', entry] = []] = [...(await storage.read(''))].filter(([name]) => name.includes('file entry'));
+    const { own } = Object(entry);
+    const aged = { ...Object(entry), own: { ...own, uploaded: { ...own.uploaded, at: 0 } } };
+    await storage.update([], () => new Map([[key, aged]]));
+  };
+  return { ann, id, secrets, add, atServer, expire };
+}
+
+const newJob = (cover: string) => `mutation { upsertJob(job: { board: "b", cover: "${cover}" }) { __typename } }`;
+
+it.for(['check', 'renewal', 'mutation'])('X46: drops an erased file of another client at its next %s', async (step) => {
+  await using site = await openBoard();
+  const { ann, id, secrets, atServer, expire } = await attachedElsewhere(site);
+  if (step === 'renewal') await ann.goOffline().then(expire);
+  await site.admin.execute(erase).then(site.settled);
+
+  await (step === 'mutation' ? ann.execute(newJob(id)) : ann.restart());
+  await ann.goOnline();
+
+  expect(await atServer()).toEqual({ attachment: null });
+  await expect.poll(secrets).not.toContain('secret-file');
+});
+
+it("X46: does not upload a colleague's erased file for an unsent mutation", async () => {
+  await using site = await openBoard();
+  const { id, atServer } = await attachedElsewhere(site);
+  const { storage, secrets } = storages.folder();
+  const bob = await site.user('bob').device({ sync, storage });
+  await bob.goOffline();
+  await bob.execute(newJob(id));
+  expect(await secrets()).toContain('secret-file');
+  await site.admin.execute(erase).then(site.settled);
+
+  await bob.goOnline();
+
+  expect(await atServer()).toEqual({ attachment: null });
+  expect(bob.client.status.get().refused).toMatchObject([{ error: { code: 'ATTACHMENT_NOT_FOUND' } }]);
+  expect(await secrets()).not.toContain('secret-file');
+});
+
+it('X46: uploads and renews an erased file that the user adds again', async () => {
+  await using site = await openBoard();
+  const { ann, id, add, atServer, expire } = await attachedElsewhere(site);
+  await site.admin.execute(erase).then(site.settled);
+
+  await add();
+  await ann.synced();
+  await expire();
+  await ann.restart();
+
+  expect([await atServer(), await ann.client.files.state(id)]).toEqual([{ attachment: { size: 11 } }, 'SYNCED']);
+});
+
 it("the guide's recipe empties another device of a deleted account", async () => {
   const file = join(newFolder(), 'recipe.ts');
   writeFileSync(
