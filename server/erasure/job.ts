@@ -14,7 +14,7 @@ import { constraining } from '../../resolvers/constraints/constrained-writer.ts'
 import { Asker } from '../deciders/asker.ts';
 import { watch, writeEach } from '../deciders/records.ts';
 import { problemOf, shortened } from '../jobs/problems.ts';
-import { actorOf, type JobAccess } from '../jobs/tools.ts';
+import { erasureActor, type JobAccess } from '../jobs/tools.ts';
 import { Alarm, wait } from '../jobs/waiting.ts';
 import { SinkRecords, sinksWithRecords } from '../sinks/records.ts';
 import { hubErasuresCollection, receiptId, receiptsCollection } from '../sites/erasure-scope.ts';
@@ -39,7 +39,6 @@ export interface JobOptions extends Site {
   readonly logger: Logger;
 }
 
-const actor = actorOf('erasure');
 const watched = [erasuresCollection, hubErasuresCollection];
 
 export const isPassing = (error: unknown): boolean =>
@@ -183,7 +182,7 @@ export class ErasureJob {
     }
     this.#signal.throwIfAborted();
     try {
-      await site.access.write(actor, undefined, ({ turns }, requests) =>
+      await site.access.write(erasureActor, undefined, ({ turns }, requests) =>
         turns.run(constrained(requests).requestInSteps(request)),
       );
       return undefined;

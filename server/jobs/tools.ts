@@ -39,6 +39,8 @@ export const actorOf = (name: string, role?: string): Actor => ({
   author: authorOfJob(name),
 });
 
+export const erasureActor = actorOf('erasure');
+
 /** No client's key has this form (server/operation/idempotency.ts). */
 const keyOf = (parts: readonly unknown[]): IdempotencyKey => ({
   key: hashOf([{ job: parts }], 32),

@@ -34,6 +34,7 @@ import type { Sender } from '../traffic/clients.ts';
 import type { Dismissals } from '../traffic/dismissals.ts';
 import type { SocketBuffers } from '../traffic/socket-buffers.ts';
 import { jsonOfEvent } from './event-json.ts';
+import { erasedIn, type MarkOf, openMarks } from './marks.ts';
 import { filteredEvent } from './shown-events.ts';
 import type { Sink } from './sink.ts';
 import type { Sinks } from './sinks.ts';
@@ -47,6 +48,7 @@ export interface FeedOptions {
   readonly costs: ClientBudget;
   readonly dismissals: Dismissals;
   readonly timers: Timers;
+  readonly random: (bytes: number) => Uint8Array;
   readonly logger: Logger;
 }
 
@@ -55,6 +57,8 @@ interface Reading {
   readonly sink: Sink;
   readonly sender: Sender;
   readonly limit: number;
+  /** Undefined unless the reader asks for marks. */
+  readonly markOf: MarkOf | undefined;
   readonly response: ServerResponse;
   /** Rings when the sink has got events. */
   readonly alarm: Alarm;
@@ -101,7 +105,7 @@ export class Feed implements FeedHandler {
   }
 
   async #answer(request: IncomingMessage, response: ServerResponse, sender: Sender, buffers: SocketBuffers) {
-    const { sinks, replica, timers } = this.#options;
+    const { sinks, replica, timers, random } = this.#options;
     const sink = sinks.get(pathOf(request).slice('/events/'.length));
     // Nobody learns the names of sinks that are not for them.
     if (sink === undefined || !this.#mayRead(sink, sender.principal)) {
@@ -112,6 +116,7 @@ export class Feed implements FeedHandler {
     if (!replica.status.ready) throw new StoreUnavailableError('this replica is not ready');
     const parameters = searchOf(request);
     const limit = limitIn(parameters.get('limit'));
+    const markOf = wantsMarks(parameters.get('marks')) ? await openMarks(replica, random) : undefined;
     const resumed = request.headers['last-event-id'];
     const given = (typeof resumed === 'string' && resumed) || parameters.get('after');
     const { oldest, newest } = sink.stored;
@@ -133,7 +138,16 @@ export class Feed implements FeedHandler {
     response.once('close', close).on('drain', () => buffer.written());
     const alarm = new Alarm(timers, closed.signal);
     using _ = replica.events.watch(sink.definition.name, () => alarm.ring());
-    const reading = { sink, sender, limit, response, alarm, signal: closed.signal, written: () => buffer.written() };
+    const reading = {
+      sink,
+      sender,
+      limit,
+      markOf,
+      response,
+      alarm,
+      signal: closed.signal,
+      written: () => buffer.written(),
+    };
     const isStream = acceptedTypes(request.headers.accept)[0] === eventStream;
     await (isStream ? this.#stream(reading, after) : this.#sendPage(reading, after));
   }
@@ -199,7 +213,7 @@ export class Feed implements FeedHandler {
   /** @throws {HistoryUnavailableError} @throws {RateLimitedError} */
   async #page(reading: Reading, after: EventCursor): Promise<Page> {
     const { replica, definitions, rightsOf, costs } = this.#options;
-    const { sink, sender } = reading;
+    const { sink, sender, markOf } = reading;
     costs.spend(sender.client, 1);
     const events = await this.#read(reading, after);
     const asker = { definitions, principal: sender.principal };
@@ -210,12 +224,21 @@ export class Feed implements FeedHandler {
     const rights = rightsOf(sender.principal);
     const shown = await replica.turns.run(sink.show(open, rights.isUnlimited ? undefined : rights));
     costs.charge(sender.client, events.length + shown.reduce((sum, { changes }) => sum + changes.length, 0));
-    const lines = events.flatMap(({ cursor }, index) => {
-      const event = shown[index] && filteredEvent(shown[index], sink.definition);
+    const lines = open.flatMap((stored, index) => {
+      const [{ cursor }, event] = [stored, shown[index]];
       if (event === undefined) return [];
+      const kept = filteredEvent(event, sink.definition)?.changes ?? [];
+      const changes = markOf ? kept.map((change) => ({ ...change, mark: markOf(change) })) : kept;
+      const erased = erasedIn(stored).filter(({ collection }) => sink.definition.collections.includes(collection));
+      // Their order would tell which document owned which.
+      const erasedMarks = markOf && erased.length > 0 ? erased.map(markOf).sort() : undefined;
+      if (changes.length === 0 && erasedMarks === undefined) return [];
       // No rule says who may know the author of a write, so only the author does.
       const subject = rights.isUnlimited || event.subject === sender.principal.subject ? event.subject : null;
-      return { cursor, json: JSON.stringify({ ...jsonOfEvent(event, definitions), subject, cursor }) };
+      return {
+        cursor,
+        json: JSON.stringify({ ...jsonOfEvent({ ...event, changes }, definitions), erasedMarks, subject, cursor }),
+      };
     });
     return { lines, cursor: events.at(-1)?.cursor ?? after };
   }
@@ -234,6 +257,11 @@ export class Feed implements FeedHandler {
       await alarm.wait(until - timers.now());
     }
   }
+}
+
+function wantsMarks(text: string | null): boolean {
+  if (text === null || text === 'true' || text === 'false') return text === 'true';
+  throw new BadUserInputError('marks', 'must be true or false');
 }
 
 function limitIn(text: string | null): number {
