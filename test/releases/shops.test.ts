@@ -48,6 +48,27 @@ describe.each(releases().filter((one) => sitesOf(one).includes('shops-hub')))('t
     expect(await server.run('{ article(id: "new") { number } }')).toEqual({ article: { number: 302 } });
   });
 
+  it('X10: drop the unsent write to an order that the hub has erased, and deliver the others', async () => {
+    const spokeSite = readSite(release, 'shops-spoke');
+    await using storedHub = await openSite(release, { ...readSite(release, 'shops-hub'), madeAt: spokeSite.madeAt });
+    await using storedSpoke = await openSite(release, spokeSite);
+    await using hub = await storedHub.serve();
+    const asked = '(collection: "orders", id: "sent") { state }';
+    const reaches = (state: string) =>
+      expect.poll(() => hub.run(`{ erasure${asked} }`), { timeout: 90_000 }).toEqual({ erasure: { state } });
+    await hub.run(`mutation { erase${asked} }`);
+    await reaches('WAITING');
+
+    await using spoke = await storedSpoke.serve({ HUB_URL: hub.url, HUB_TOKEN: spokeSite.hubToken ?? '' });
+    await reaches('DONE');
+
+    const [first, second] = [{ _id: 'unsent 1' }, { _id: 'unsent 2' }];
+    expect(await hub.run(orders)).toMatchObject({
+      orders: { nodes: [{ _id: 'moved' }, first, second, { _id: 'web' }] },
+    });
+    expect(await spoke.run(orders)).toMatchObject({ orders: { nodes: [first, second] } });
+  });
+
   it('deliver their backlog once, keep their refused write, and go on selling', async () => {
     const spokeSite = readSite(release, 'shops-spoke');
     await using storedHub = await openSite(

@@ -74,6 +74,8 @@ export const slowFiles: readonly string[] = [
   'test/simulation/snapshots-site.test.ts',
   'test/together/commands.test.ts',
   'test/together/erasure/erase.test.ts',
+  'test/together/erasure/feed.test.ts',
+  'test/together/erasure/restored-hub.test.ts',
   'test/together/erasure/spokes.test.ts',
   'test/together/undo/property.test.ts',
   'test/together/undo/undo.test.ts',

@@ -7,6 +7,10 @@ import type { StateReader } from '../records.ts';
 import type { Scope } from './scope.ts';
 import { beginsLikeCreation } from './write-rights.ts';
 
+/** An upsert of nothing but the `_id` drops a dot if the spoke still had the document. */
+const isCreation = (touched: DocumentOperations, { observed }: Delta): boolean =>
+  beginsLikeCreation(touched) && (touched.operations.length > 1 || !observed?.size);
+
 export function* withoutLateWrites(prefix: Prefix, drafts: StateReader, scope: Scope, delta: Delta): Steps<Delta> {
   if (!prefix.documents.hasErasures) return delta;
   const observed = new Map(delta.observed);
@@ -15,7 +19,7 @@ export function* withoutLateWrites(prefix: Prefix, drafts: StateReader, scope: S
     const { dot, time = 0 } = tombstoneOf(prefix, touched) ?? {};
     if (dot && dot.number > (delta.observed?.get(dot.origin) ?? 0)) {
       // A released spoke gets no tombstones, so its clock has to tell a new document from the erased one.
-      const isNew = beginsLikeCreation(touched) || isWhole(drafts.state(touched.collection, touched.id));
+      const isNew = isCreation(touched, delta) || isWhole(drafts.state(touched.collection, touched.id));
       if (scope.get(hubTombstonesCollection) || !isNew || delta.time <= time) return;
       observed.set(dot.origin, Math.max(dot.number, observed.get(dot.origin) ?? 0));
     }

@@ -89,14 +89,22 @@ it('X10: serves a released spoke, names it, and tells its late writes from a new
     system,
     environment: { HUB_URL: `http://127.0.0.1:${link.port}` },
   });
+  await put(spoke, { messages: [{ _id: 'm', author: 'ada' }] });
+  await expect.poll(() => idsAt(hub, 'messages')).toEqual(['m']);
   link.freeze();
 
   await run(hub, eraseAda);
   expect((await reaches(hub, 'WAITING')).pending).toMatchObject([{ remedy: expect.stringContaining('upgrade') }]);
   await put(spoke, { users: [{ _id: 'ada', name: 'Augusta' }] });
+  // An upsert of nothing but the id begins like a creation.
+  for (const fields of [{}, { text: 'Babbage' }]) await put(spoke, { messages: [{ _id: 'm', ...fields }] });
   link.heal();
   await expect.poll(() => idsAt(spoke, 'users')).toEqual([]);
   for (const fields of [{ store: '7' }, { name: 'King' }]) await put(spoke, { users: [{ _id: 'ada', ...fields }] });
 
   await expect.poll(() => stored(hub, 'users')).toEqual({ ada: { store: '7', name: 'King' } });
+  expect(idsAt(hub, 'messages')).toEqual([]);
+  await expect.poll(() => idsAt(spoke, 'messages')).toEqual([]);
+  await put(spoke, { messages: [{ _id: 'm' }] });
+  await expect.poll(() => stored(hub, 'messages')).toEqual({ m: {} });
 });
