@@ -77,6 +77,7 @@ export const slowFiles: readonly string[] = [
   'test/together/erasure/feed.test.ts',
   'test/together/erasure/restored-hub.test.ts',
   'test/together/erasure/spokes.test.ts',
+  'test/together/undo/late-writes.test.ts',
   'test/together/undo/property.test.ts',
   'test/together/undo/undo.test.ts',
   'test/types.test.ts',
