@@ -50,7 +50,7 @@ const serverLimits = /* @__PURE__ */ computed(() => ({
     samples: 10,
     /** A page of transactions ends with the transaction that passes so many versions: some tens of milliseconds. */
     searchedVersions: 2_000,
-    /** H24. An offline write reads so many versions of a document without a pause: about a millisecond. */
+    /** H24. An offline write reads so many versions of a document without a pause. */
     versionsWithOriginals: 32,
   },
   /** What a site stores for its sinks. All replicas derive it from the log, so these belong to the site's format. */

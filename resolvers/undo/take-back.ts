@@ -1,5 +1,6 @@
 /** One run of an undo: it finds the transaction, and plans, judges and makes the writes. docs/internals/undo.md */
 import { authorOf } from '../../access/author.ts';
+import { putRecord } from '../../access/erasure.ts';
 import type { Touched } from '../../access/guarded-writer.ts';
 import { MigratedWrites } from '../../access/migrated-writes.ts';
 import { markAsUsed, unusedCollection } from '../../access/unused.ts';
@@ -85,18 +86,12 @@ export function* takeBack(
     if (rules) rules.judge(undo, () => restore(writer, undo, context));
     else restore(writer, undo, context);
     if (undo.kind === 'removed' && cascades(collection))
-      writer.upsert(
-        cascadesCollection,
-        cascadeId(undo.version),
-        { collection, id, time: writer.time },
-        'MERGE',
-        () => false,
-      );
+      putRecord(writer, cascadesCollection, cascadeId(undo.version), { collection, id, time: writer.time });
   };
   yield* each(written, write, undoneAtOnce);
   if (rules) yield* each(written, (undo) => rules.confirm(undo), undoneAtOnce);
   end();
-  const note = (collection: string, id: string) => writer.upsert(collection, id, { undoes }, 'MERGE', () => false);
+  const note = (collection: string, id: string) => putRecord(writer, collection, id, { undoes });
   if (written.length > 0) note(lastUndo.collection, lastUndo.id);
   if (definitions.spokes && written.some(({ changes }) => changes.some(({ by }) => by !== undefined)))
     claim(writer, yield* lineages.nextClaim(first));
@@ -147,7 +142,7 @@ function claim(writer: DocumentWriter, { collection, id }: DocumentName): void {
   for (const old of [first, second, third])
     if (old && old.id !== id && millisecondsOf(writer.time - old.state.lastStamp.time) > limits.undo.claimMilliseconds)
       writer.remove(collection, old.id);
-  writer.upsert(collection, id, {}, 'MERGE', () => false);
+  putRecord(writer, collection, id, {});
 }
 
 function restore(writer: DocumentWriter, undo: PlannedUndo, { definitions }: Context): void {
