@@ -1,5 +1,5 @@
 /** X10. Takes late writes to erased documents out of a spoke's transaction, so that the hub's log never has them. */
-import type { Delta, DocumentOperations } from '../../crdt/delta.ts';
+import type { Delta, DocumentName, DocumentOperations } from '../../crdt/delta.ts';
 import { each, type Steps } from '../../environment/turns.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { hubTombstonesCollection, isWhole, tombstoneOf } from '../../tombstones.ts';
@@ -7,12 +7,22 @@ import type { StateReader } from '../records.ts';
 import type { Scope } from './scope.ts';
 import { beginsLikeCreation } from './write-rights.ts';
 
-/** An upsert of nothing but the `_id` drops a dot if the spoke still had the document. */
-const isCreation = (touched: DocumentOperations, { observed }: Delta): boolean =>
-  beginsLikeCreation(touched) && (touched.operations.length > 1 || !observed?.size);
+interface Sifted {
+  readonly delta: Delta;
+  /** The dropped documents that may have been new. */
+  readonly doubtful: readonly DocumentName[];
+}
 
-export function* withoutLateWrites(prefix: Prefix, drafts: StateReader, scope: Scope, delta: Delta): Steps<Delta> {
-  if (!prefix.documents.hasErasures) return delta;
+/**
+ * An upsert of nothing but the `_id` drops a dot if the spoke still had the document. `observed` does not say which
+ * document a dot was of, so only a transaction that dropped none proves a creation.
+ */
+const isCreation = (touched: DocumentOperations, { observed }: Delta): boolean =>
+  beginsLikeCreation(touched) && !observed?.size;
+
+export function* withoutLateWrites(prefix: Prefix, drafts: StateReader, scope: Scope, delta: Delta): Steps<Sifted> {
+  const doubtful: DocumentName[] = [];
+  if (!prefix.documents.hasErasures) return { delta, doubtful };
   const observed = new Map(delta.observed);
   const operations: DocumentOperations[] = [];
   yield* each(delta.operations, (touched) => {
@@ -20,10 +30,13 @@ export function* withoutLateWrites(prefix: Prefix, drafts: StateReader, scope: S
     if (dot && dot.number > (delta.observed?.get(dot.origin) ?? 0)) {
       // A released spoke gets no tombstones, so its clock has to tell a new document from the erased one.
       const isNew = isCreation(touched, delta) || isWhole(drafts.state(touched.collection, touched.id));
-      if (scope.get(hubTombstonesCollection) || !isNew || delta.time <= time) return;
+      if (scope.get(hubTombstonesCollection) || !isNew || (delta.earlier ?? delta).time <= time) {
+        if (beginsLikeCreation(touched)) doubtful.push(touched);
+        return;
+      }
       observed.set(dot.origin, Math.max(dot.number, observed.get(dot.origin) ?? 0));
     }
     operations.push(touched);
   });
-  return { ...delta, operations, observed };
+  return { delta: { ...delta, operations, observed }, doubtful };
 }

@@ -20,7 +20,7 @@ import { assigning } from '../records.ts';
 import type { SpokeAttachments } from './attachments.ts';
 import { withoutLateWrites } from './erased.ts';
 import { IntakeDrafts } from './intake-drafts.ts';
-import { refusal } from './refusals.ts';
+import { droppedCreations, refusal } from './refusals.ts';
 import type { Scope } from './scope.ts';
 import { SpokeUndos } from './spoke-undos.ts';
 import { WriteRights } from './write-rights.ts';
@@ -88,8 +88,13 @@ class Judge {
 
   /** @returns the transaction that the log gets under the write's number */
   *verdictOn(sent: Delta, wasRefused: boolean): Steps<Delta> {
-    const { prefix, attachments, scope } = this.#intake;
-    const delta = yield* withoutLateWrites(prefix, this.#drafts, scope, sent);
+    const { prefix, scope } = this.#intake;
+    const { delta, doubtful } = yield* withoutLateWrites(prefix, this.#drafts, scope, sent);
+    return extended(yield* this.#verdictOnRest(delta, wasRefused), droppedCreations(this.#intake, delta, doubtful));
+  }
+
+  *#verdictOnRest(delta: Delta, wasRefused: boolean): Steps<Delta> {
+    const { prefix, attachments } = this.#intake;
     const { idempotency } = delta;
     const key = idempotency?.key;
     const counted = key && (this.#fingerprints.get(key) ?? prefix.idempotencyKeys.find(key)?.fingerprint);

@@ -2,7 +2,7 @@
 import { limits } from '../../../common/limits.ts';
 import type { AttachmentRight } from '../../attachment-debts.ts';
 import { millisecondsOf } from '../../crdt/clock.ts';
-import type { Delta } from '../../crdt/delta.ts';
+import type { Delta, DocumentName, DocumentOperations } from '../../crdt/delta.ts';
 import { valueAt } from '../../crdt/document.ts';
 import type { Steps } from '../../environment/turns.ts';
 import { everything } from '../../query/filters/selection.ts';
@@ -18,9 +18,11 @@ import { assigning } from '../records.ts';
 /** Of a reason or a subject, which repeat what the spoke sent. */
 const longestText = 1_000;
 
+type Refuser = Readonly<{ spoke: string; now: number }>;
+
 /** The number of the transaction, with a record of its content in place of its operations. */
 export function refusal(
-  { spoke, now }: { readonly spoke: string; readonly now: number },
+  { spoke, now }: Refuser,
   delta: Delta,
   reason: string,
   rights: ReadonlyMap<string, AttachmentRight>,
@@ -41,6 +43,19 @@ export function refusal(
     operations: assigning([['text', text]]),
   }));
   return { origin, number, context, time, operations: [record, ...rest] };
+}
+
+/** X10. A record without values. Its id is not the transaction's, whose other documents may count. */
+export function droppedCreations(
+  refuser: Refuser,
+  delta: Delta,
+  documents: readonly DocumentName[],
+): readonly DocumentOperations[] {
+  if (documents.length === 0) return [];
+  const names = documents.map(({ collection, id }) => `${collection} ${JSON.stringify(id)}`).join(', ');
+  const reason = `the hub has dropped its upserts of erased documents (${documents.length}), with their later edits and dependents. If they were meant as new documents, create them at the hub: ${names}`;
+  const { operations } = refusal(refuser, { ...delta, subject: undefined, operations: [] }, reason, new Map());
+  return operations.map((record) => ({ ...record, id: `${record.id}:erased` }));
 }
 
 const attachmentsIn = ({ operations }: Delta): string =>

@@ -1,0 +1,115 @@
+/** Programs keep working: a running site of the last release is linked with a site of this code. */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { signSpokeToken } from '../../server/identity/spoke-tokens.ts';
+import { temporaryFolder } from '../replica/replicas.ts';
+import { startProxy } from '../servers/proxy.ts';
+import { type Environment, openServer } from '../servers/tideline.ts';
+import { clientAt, update } from '../together/undo/site.ts';
+import { buildRelease } from './running.ts';
+import { refusedWrites, spokeSecret } from './shops.ts';
+
+const definitions = (options = '') => `import { collection, counter, defineCollections, string } from 'tideline';
+export default defineCollections(
+  { cards: collection('Card', { name: string(), visits: counter() }) },
+  { spokes: { shop: { cards: { write: true } } }, ${options} },
+);`;
+
+let release: Awaited<ReturnType<typeof buildRelease>>;
+beforeAll(async () => {
+  release = await buildRelease('1d97a457', definitions());
+});
+afterAll(() => release[Symbol.asyncDispose]());
+
+function closedLater<Part extends AsyncDisposable>(part: Part): Part {
+  onTestFinished(async () => await part[Symbol.asyncDispose]());
+  return part;
+}
+
+async function linked(released: 'hub' | 'spoke') {
+  const COLLECTIONS = join(closedLater(await temporaryFolder()).path, 'collections.ts');
+  await writeFile(COLLECTIONS, definitions('history: { days: 1 }'));
+  async function open(role: typeof released, settings: Environment) {
+    const opening = role === released ? release.start(settings) : openServer({ ...settings, COLLECTIONS });
+    const { url, run } = closedLater(await opening);
+    return { url, run, ...clientAt(url, {}) };
+  }
+  const hub = await open('hub', { SPOKE_SECRET: spokeSecret });
+  const link = closedLater(await startProxy({ port: Number(new URL(hub.url).port) }));
+  const HUB_TOKEN = await signSpokeToken({ name: 'store-7', kind: 'shop', claims: {} }, spokeSecret);
+  const spoke = await open('spoke', { HUB_URL: `http://127.0.0.1:${link.port}`, HUB_TOKEN });
+
+  async function bothShow(...values: readonly object[]) {
+    await expect.poll(() => spoke.run('{ replica { hub { backlog } } }')).toEqual({ replica: { hub: { backlog: 0 } } });
+    const query = '{ documents(collection: "cards") { nodes { value conflicts { path } } } }';
+    const nodes = values.map((value) => ({ value, conflicts: [] }));
+    for (const site of [hub, spoke]) await expect.poll(() => site.run(query)).toEqual({ documents: { nodes } });
+  }
+  async function eraseAda() {
+    const asked = '(collection: "cards", id: "ada") { state }';
+    await hub.did(`erase${asked}`);
+    await expect.poll(() => hub.run(`{ erasure${asked} }`)).not.toEqual({ erasure: { state: 'REMOVING' } });
+  }
+  return { hub, spoke, link, bothShow, eraseAda };
+}
+
+const card = (id: string, fields = '') =>
+  `upsert(collection: "cards", document: { _id: "${id}", ${fields} }) { __typename }`;
+const visit = update('cards', 'ada', '{ increment: { path: "visits" } }');
+const removal = 'remove(collection: "cards", id: "ada") { __typename }';
+
+it.each(['hub', 'spoke'] as const)('H24: undos reach a released %s, and both sites edit on', async (role) => {
+  const { hub, spoke, bothShow } = await linked(role);
+  const [released, present] = role === 'hub' ? [hub, spoke] : [spoke, hub];
+  let ada = { _id: 'ada', name: 'Lovelace', visits: 1 };
+  await released.did(card('ada', 'name: "Lovelace", visits: 1'));
+  await bothShow(ada);
+
+  for (const editor of [released, present])
+    for (const mistake of [card('ada', 'name: "wrong"'), visit, removal]) {
+      const transaction = await present.did(mistake);
+      const change = mistake === visit ? { visits: ada.visits + 1 } : { name: 'wrong' };
+      await bothShow(...(mistake === removal ? [] : [{ ...ada, ...change }]));
+      expect(await present.undo(transaction)).toEqual([1]);
+      await bothShow(ada);
+      ada = { ...ada, name: `${ada.name}!`, visits: ada.visits + 1 };
+      await editor.did(`${card('ada', `name: "${ada.name}"`)} ${visit}`);
+      await bothShow(ada);
+    }
+
+  expect(await hub.run(refusedWrites)).toEqual({ replica: { refusedWrites: { nodes: [] } } });
+});
+
+const notice = { reason: expect.stringContaining('cards "ada"'), writes: [] };
+const told = { replica: { refusedWrites: { nodes: [notice] } } };
+
+it('X10: a bare upsert with an edit brings no erased document back', async () => {
+  const { hub, spoke, link, bothShow, eraseAda } = await linked('spoke');
+  await hub.did(card('ada'));
+  await bothShow({ _id: 'ada' });
+  link.freeze();
+  await eraseAda();
+
+  await spoke.did(`a: ${card('ada')} b: ${card('ada', 'name: "Byron"')} c: ${card('bob')}`);
+  link.heal();
+
+  await bothShow({ _id: 'bob' });
+  expect(await hub.run(refusedWrites)).toMatchObject(told);
+});
+
+it.each(['overwrites other data', 'was written earlier'])('X10: both sites list a creation that %s', async (how) => {
+  const { hub, spoke, bothShow, eraseAda } = await linked('spoke');
+  const [bob, rewrite] = [{ _id: 'bob', name: 'Babbage' }, card('bob', 'name: "Babbage"')];
+  await hub.did(`a: ${card('ada')} ${rewrite}`);
+  await eraseAda();
+  await bothShow(bob);
+
+  if (how === 'overwrites other data') await spoke.did(`a: ${card('ada')} ${rewrite}`);
+  else await spoke.did(card('ada', 'name: "Byron"'), { writtenAt: Date.now() - 3_600_000 });
+
+  await bothShow(bob);
+  for (const site of [hub, spoke]) expect(await site.run(refusedWrites)).toMatchObject(told);
+  await spoke.did(card('ada', 'name: "King"'), { writtenAt: Date.now() });
+  await bothShow({ _id: 'ada', name: 'King' }, bob);
+});
