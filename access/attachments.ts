@@ -19,9 +19,6 @@ export interface AttachmentAccess {
   readonly isAwaited?: true;
 }
 
-/** The system collection with a document for each attachment and each subject who uploaded it. */
-export const uploadsCollection = '__attachmentUploads';
-
 export const uploadId = (attachment: string, subject: string): string => `${attachment} ${shortHash(subject)}`;
 
 /** @throws {UnauthenticatedError} for anonymous principals, because nobody could put the file into a document */

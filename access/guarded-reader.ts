@@ -1,4 +1,5 @@
 /** Reads documents at one version, as far as a principal may see them. */
+
 import { limits } from '../common/limits.ts';
 import { awaitedId, debtorOf, owedCollection } from '../replica/attachment-debts.ts';
 import { namedAttachments } from '../replica/crdt/attachments.ts';
@@ -13,10 +14,10 @@ import { readPage } from '../replica/query/pages/page.ts';
 import type { Page, PageRequest } from '../replica/query/pages/page-request.ts';
 import { asEmptyBatches, countMatches, matching } from '../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import { isSystemCollection } from '../replica/values/collections.ts';
+import { isSystemCollection, uploadsCollection } from '../replica/values/collections.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { Versions } from '../replica/versions.ts';
-import { type AttachmentAccess, uploadId, uploadsCollection } from './attachments.ts';
+import { type AttachmentAccess, uploadId } from './attachments.ts';
 import { type Masked, masked } from './masked-queries.ts';
 import { PastVerdicts } from './past-verdicts.ts';
 import type { Rights } from './rights.ts';

@@ -7,7 +7,6 @@
  * S21. Nor does a spoke whose writes have waited for the hub for long: they may name files that the hub has yet to get.
  */
 
-import { uploadsCollection } from '../access/attachments.ts';
 import { unusedCollection } from '../access/unused.ts';
 import { limits } from '../common/limits.ts';
 import type { Logger } from '../common/logger.ts';
@@ -17,7 +16,7 @@ import type { DocumentReader } from '../replica/query/indexes/document-reader.ts
 import { attachmentsOfRefused } from '../replica/refused-writes.ts';
 import type { Replica } from '../replica/replica.ts';
 import type { DocumentWriter } from '../replica/transaction.ts';
-import { attachmentsCollection, refusedCollection } from '../replica/values/collections.ts';
+import { attachmentsCollection, refusedCollection, uploadsCollection } from '../replica/values/collections.ts';
 import type { BlobStore } from './blobs/blobs.ts';
 import { attachmentsWith } from './records/attachments.ts';
 import { recordPages } from './records/record-pages.ts';

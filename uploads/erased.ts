@@ -2,10 +2,12 @@
  * X46. Tells a copy of an erased file from a file that a user has added anew. Both have the same id, so a device names
  * the last erasure that it knew of when it got the file. No clock of a device has a part in this.
  */
+import { putRecord } from '../access/erasure.ts';
 import type { Time } from '../replica/crdt/version.ts';
 import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
-import { hubTombstonesCollection, statesOf, tombstoneOf } from '../replica/tombstones.ts';
-import { attachmentsCollection } from '../replica/values/collections.ts';
+import type { Replica } from '../replica/replica.ts';
+import { erasedFilesCollection, hubTombstonesCollection, statesOf, tombstoneOf } from '../replica/tombstones.ts';
+import { attachmentsCollection, uploadsCollection } from '../replica/values/collections.ts';
 import type { UploadPlan } from './resumable-uploads.ts';
 
 /** @returns 0 if the attachment was never erased, here or at the hub */
@@ -17,3 +19,22 @@ export function lastErasureOf(reader: DocumentReader, id: string): Time {
 
 export const isErasedCopy = (reader: DocumentReader, { metadata: { attachment, lastErasure } }: UploadPlan): boolean =>
   !!attachment && !!lastErasure && lastErasureOf(reader, attachment) > Number(lastErasure);
+
+/** X6. The bytes are stored after their record, so an erasure may have come between, here or elsewhere. */
+export async function noteStoredCopy(replica: Pick<Replica, 'begin' | 'commit'>, id: string): Promise<void> {
+  const transaction = replica.begin();
+  try {
+    transaction.request((writer) => {
+      const { erasure } = tombstoneOf(statesOf(writer), { collection: attachmentsCollection, id }) ?? {};
+      if (erasure && !writer.get(attachmentsCollection, id))
+        putRecord(writer, erasedFilesCollection, id, { erasure, isLate: true });
+      // This leaves no document, but counts as a late write after a tombstone that has yet to arrive.
+      writer.redo(uploadsCollection, id, { kind: 'makeMap', path: [], isDefault: false });
+      writer.redo(uploadsCollection, id, { kind: 'remove', path: [] });
+      return [];
+    });
+    (await replica.commit(transaction)).again?.close();
+  } finally {
+    transaction.close();
+  }
+}

@@ -29,6 +29,10 @@ export class Holds {
     await this.#deletions.get(sha256);
   }
 
+  has(sha256: Sha256): boolean {
+    return this.#holdsByContent.has(sha256);
+  }
+
   /** Deletes a content unless a request relies on it. @param keptBefore see BlobStore */
   async delete(sha256: Sha256, keptBefore?: number): Promise<boolean> {
     if (this.#holdsByContent.has(sha256)) return false;

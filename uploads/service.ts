@@ -247,8 +247,13 @@ export class AttachmentService implements Attachments {
     const { blobs } = this.#options;
     await this.#transfer?.drop(sha256);
     if ((await blobs.partialSize(sha256)) !== undefined) await (await blobs.openPartial(sha256)).discard();
+    if (this.#holds.has(sha256)) throw new StoreUnavailableError('an upload of the erased file is under way');
     // Another replica may have taken a new upload of the same bytes since.
     await this.#holds.delete(sha256, blobs.isShared ? erasedAtMilliseconds : undefined);
+  }
+
+  get isShared(): boolean {
+    return this.#options.blobs.isShared;
   }
 
   /** X7. A resumable upload keeps its file's name, also after its end. */

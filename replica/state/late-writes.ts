@@ -1,4 +1,5 @@
-/** X6. Notices the transactions of the log that bring values of an erased document, or a new dependent. */
+/** X6. Notices the log's transactions that bring values of an erased document, a new dependent, or an erased file. */
+import { attachmentOfNote } from '../attachment-debts.ts';
 import { namedAttachments } from '../crdt/attachments.ts';
 import { applyOperations } from '../crdt/document.ts';
 import { DeltaWriter } from '../crdt/writers.ts';
@@ -12,9 +13,15 @@ import {
   type OwnersOf,
   type Tombstone,
   tombstoneAt,
+  tombstoneOf,
   withoutErased,
 } from '../tombstones.ts';
-import { isSystemCollection, lateWritesCollection } from '../values/collections.ts';
+import {
+  attachmentsCollection,
+  isSystemCollection,
+  lateWritesCollection,
+  uploadsCollection,
+} from '../values/collections.ts';
 import type { PreparedTransaction } from './prefix/prefix.ts';
 import type { StateWatcher } from './roles.ts';
 import type { ReplicaState } from './state.ts';
@@ -59,16 +66,24 @@ export class LateWrites implements StateWatcher, ErasureSupport {
     const isMissed = (one: Tombstone | undefined) =>
       one && !writer.covers(one.dot) && (one.arrival.log !== prefix.head.log || one.arrival.position < position);
     for (const { collection, id, operations } of withoutErased(delta.operations)) {
+      if (collection === attachmentsCollection || collection === uploadsCollection) {
+        const file = attachmentOfNote(id);
+        const erased = tombstoneOf(prefix, { collection: attachmentsCollection, id: file });
+        if (erased && isMissed(erased) && operations.some(({ kind }) => kind !== 'remove')) this.#note(erased, [file]);
+      }
       if (isSystemCollection(collection)) continue;
       const document = storedDocument(collection, id, prefix.state(collection, id));
       const above = (document ? this.#ownersOf(document) : []).map((owner) => tombstoneAt(prefix, owner, delta.time));
       const missed = [anyTombstoneOf(prefix, { collection, id }), ...above].find(isMissed);
       if (missed === undefined) continue;
       const written = applyOperations(undefined, operations, writer);
-      const files = [...(this.lateWrites.get(missed.erasure) ?? []), ...(written ? namedAttachments(written) : [])];
-      this.lateWrites.set(missed.erasure, [...new Set(files)]);
-      this.save();
-      this.onLateWrite?.();
+      this.#note(missed, written ? namedAttachments(written) : []);
     }
+  }
+
+  #note({ erasure }: Tombstone, files: readonly string[]): void {
+    this.lateWrites.set(erasure, [...new Set([...(this.lateWrites.get(erasure) ?? []), ...files])]);
+    this.save();
+    this.onLateWrite?.();
   }
 }

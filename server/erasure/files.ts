@@ -1,27 +1,34 @@
 /** X7. Erases the attachments that only erased documents have used. */
-import { uploadId, uploadsCollection } from '../../access/attachments.ts';
+
+import { uploadId } from '../../access/attachments.ts';
 import { putRecord } from '../../access/erasure.ts';
 import { unusedCollection } from '../../access/unused.ts';
 import { StoreUnavailableError } from '../../common/errors.ts';
 import { attachmentOfNote, owedCollection } from '../../replica/attachment-debts.ts';
 import type { DocumentName } from '../../replica/crdt/delta.ts';
 import { updatedAt } from '../../replica/crdt/document.ts';
+import type { DocumentState } from '../../replica/crdt/document-node.ts';
 import type { Replica } from '../../replica/replica.ts';
 import {
   erasedFilesCollection,
   hubTombstonesCollection,
   statesOf,
+  type Tombstone,
   tombstoneId,
   tombstoneOf,
   tombstonesCollection,
 } from '../../replica/tombstones.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
-import { attachmentsCollection } from '../../replica/values/collections.ts';
+import { attachmentsCollection, uploadsCollection } from '../../replica/values/collections.ts';
 import type { Finding } from '../../resolvers/inspection.ts';
 import { recordOf } from '../../uploads/records/attachments.ts';
 import { writeEach } from '../deciders/records.ts';
 import { append, documentsOf, type Erasure, fieldsOf, lockErasure, saveErasure } from './records.ts';
 import type { Survey } from './survey.ts';
+
+/** A spoke may take an upload after the erasure, and before it hears of that. */
+const precedes = (state: DocumentState, { time, arrival }: Tombstone): boolean =>
+  updatedAt(state) <= time || (state.lastStamp.log === arrival.log && state.lastStamp.position < arrival.position);
 
 export async function eraseFiles(replica: Replica, erasures: readonly Erasure[], survey: Survey): Promise<void> {
   const isSpoke = replica.hub.status !== undefined;
@@ -31,7 +38,7 @@ export async function eraseFiles(replica: Replica, erasures: readonly Erasure[],
     erasureByFile.set(queued.id, String(fieldsOf(queued).erasure));
   for await (const record of isSpoke ? documentsOf(replica, attachmentsCollection) : []) {
     const tombstone = tombstoneOf(statesOf(replica.watches.reader), record, hubTombstonesCollection);
-    if (tombstone && updatedAt(record.state) <= tombstone.time) erasureByFile.set(record.id, tombstone.erasure);
+    if (tombstone && precedes(record.state, tombstone)) erasureByFile.set(record.id, tombstone.erasure);
   }
   const byUploader = new Map(
     erasures.flatMap((one) => (one.subject === null ? [] : [[uploadId('', one.subject), one]])),
@@ -47,7 +54,8 @@ export async function eraseFiles(replica: Replica, erasures: readonly Erasure[],
   const due = [...erasureByFile].filter(([, key]) => keys.has(key));
   await writeEach(replica, due, (writer, [file, erasure]) => {
     writer.remove(erasedFilesCollection, file);
-    if (!survey.usedFiles.has(file)) eraseIfUnused(writer, file, erasure, notesByFile.get(file) ?? []);
+    if (recordOf(writer, file) && (survey.usedFiles.has(file) || isUsed(writer, file))) return;
+    eraseFile(writer, file, erasure, notesByFile.get(file) ?? []);
   });
 }
 
@@ -72,19 +80,20 @@ export async function lostFiles(replica: Replica): Promise<readonly Finding[]> {
   return found;
 }
 
-function eraseIfUnused(writer: DocumentWriter, id: string, erasure: string, notes: readonly DocumentName[]): void {
+function isUsed(writer: DocumentWriter, id: string): boolean {
   const documents = writer.documentsWith(id);
   if (documents === undefined) throw new StoreUnavailableError('the index of attachments is being built');
-  for (const _ of documents) return;
-  const record = recordOf(writer, id);
-  if (record === undefined) return;
-  saveErasure(writer, erasure, { files: lockErasure(writer, erasure).files + 1 });
+  for (const _ of documents) return true;
+  return false;
+}
+
+function eraseFile(writer: DocumentWriter, id: string, erasure: string, notes: readonly DocumentName[]): void {
   const name = { collection: attachmentsCollection, id };
-  putRecord(writer, tombstonesCollection, tombstoneId(name), {
-    ...name,
-    erasure,
-    time: writer.time,
-    sha256: record.sha256,
-  });
+  const record = recordOf(writer, id);
+  // A late upload may bring bytes without a record. A newer tombstone deletes them.
+  const { sha256 } = record ?? fieldsOf(writer.stored(tombstonesCollection, tombstoneId(name)));
+  if (sha256 === undefined) return;
+  saveErasure(writer, erasure, { files: lockErasure(writer, erasure).files + (record ? 1 : 0) });
+  putRecord(writer, tombstonesCollection, tombstoneId(name), { ...name, erasure, time: writer.time, sha256 });
   for (const note of [name, { collection: unusedCollection, id }, ...notes]) writer.remove(note.collection, note.id);
 }

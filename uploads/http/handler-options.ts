@@ -19,6 +19,7 @@ export interface AttachmentsHandlerOptions {
     | 'uploadUrl'
     | 'signedUrls'
     | 'resumable'
+    | 'isShared'
     | 'needsAffinity'
   >;
   /** Opens a session for the files of the request. */

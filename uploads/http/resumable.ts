@@ -14,7 +14,7 @@ import { askForBody } from '../../common/http/expectation.ts';
 import { limits } from '../../common/limits.ts';
 import type { Json } from '../../replica/values/json.ts';
 import { isSha256 } from '../blobs/blobs.ts';
-import { isErasedCopy, lastErasureOf } from '../erased.ts';
+import { isErasedCopy, lastErasureOf, noteStoredCopy } from '../erased.ts';
 import { findAttachment, isAttachmentId, resumablePath } from '../records/attachments.ts';
 import { contentTypeOf, filenameOf } from '../records/names.ts';
 import type { ResumableUpload, UploadPlan, UploadResult } from '../resumable-uploads.ts';
@@ -140,10 +140,16 @@ export class ResumableHandler {
     const file = await uploads.adopt('file', bytes, filename, contentType);
     if (upload.plan.metadata.idFrom === 'filetype') file.declaredType = contentType;
     // To collect a large file takes long enough for an erasure.
-    if (isErased(this.#options, upload.plan)) throw ERRORS.FILE_NOT_FOUND;
-    const { attachment, token } = await recordUpload(this.#options, principal, uploads, file, metadata);
+    const { attachment, token } = await recordUpload(this.#options, principal, uploads, file, metadata, (writer) => {
+      if (isErasedCopy(writer, upload.plan)) throw new AttachmentNotFoundError(String(upload.plan.metadata.attachment));
+      return [];
+    });
     const result = { attachment: attachment.id, token };
     await upload.end(result, uploads);
+    const { replica, attachments } = this.#options;
+    if (upload.plan.metadata.lastErasure && (attachments.isShared || isErased(this.#options, upload.plan)))
+      await noteStoredCopy(replica, attachment.id);
+    if (isErased(this.#options, upload.plan)) await upload.remove();
     return result;
   }
 

@@ -7,6 +7,7 @@ import { BadUserInputError, OutcomeUnknownError } from '../../common/errors.ts';
 import { answerJson } from '../../common/http/answers.ts';
 import { limits } from '../../common/limits.ts';
 import type { Replica } from '../../replica/replica.ts';
+import type { Request } from '../../replica/transaction.ts';
 import { type Json, jsonFromValue, valueFromJson } from '../../replica/values/json.ts';
 import { type Attachment, addUpload, type UploadedFile } from '../records/attachments.ts';
 import type { UploadSession } from '../upload-session.ts';
@@ -59,16 +60,21 @@ async function upload(
   return await recordUpload(options, principal, uploads, first.file, metadata);
 }
 
-/** Records an uploaded file as an attachment, in a transaction of its own. @param uploads has the file */
+/**
+ * Records an uploaded file as an attachment, in a transaction of its own.
+ * @param uploads has the file @param check may throw, also in the run at commit
+ */
 export async function recordUpload(
   { replica, rightsOf }: Pick<AttachmentsHandlerOptions, 'replica' | 'rightsOf'>,
   principal: Principal,
   uploads: UploadSession,
   file: UploadedFile,
   metadata: Json,
+  check?: Request<[]>,
 ): Promise<{ attachment: Attachment; token: string }> {
   const transaction = replica.begin();
   try {
+    if (check) transaction.request(check);
     const guarded = new GuardedTransaction(transaction, rightsOf(principal), principal.subject);
     const attachment = addUpload(guarded, file, metadata);
     const { token } = await replica.commit(transaction);
