@@ -44,6 +44,7 @@ export function queueFiles(writer: DocumentWriter, erasure: string, attachments:
 
 /** X5. Tells a device that its queued write is about an erased document. @throws {DocumentNotFoundError} */
 export function checkNotErased(writer: DocumentWriter, name: DocumentName): void {
+  const remedy = 'it was erased, so dismiss this write';
   if (writer.isEarlier && tombstoneAt(statesOf(writer), name, writer.time))
-    throw new DocumentNotFoundError(name.collection, name.id, 'it was erased, so dismiss this write', undefined, true);
+    throw new DocumentNotFoundError(name.collection, name.id, remedy, undefined, 'document');
 }

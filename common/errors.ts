@@ -50,17 +50,24 @@ export class BadUserInputError extends TidelineError {
 export class DocumentNotFoundError extends TidelineError {
   readonly code = 'DOCUMENT_NOT_FOUND';
   readonly #argument: string | undefined;
-  readonly #isErased: boolean;
+  readonly #erased: 'document' | 'whole write' | undefined;
   /** @param argument the reference that names the document */
-  constructor(collection: string, id: string, remedy = 'upsert it first', argument?: string, isErased = false) {
+  constructor(
+    collection: string,
+    id: string,
+    remedy = 'upsert it first',
+    argument?: string,
+    erased?: 'document' | 'whole write',
+  ) {
     super(`no document ${JSON.stringify(id)} in collection ${JSON.stringify(collection)}: ${remedy}`);
     this.#argument = argument;
-    this.#isErased = isErased;
+    this.#erased = erased;
   }
   override get details() {
     return {
       ...(this.#argument !== undefined && { argument: this.#argument }),
-      ...(this.#isErased && { erased: true }),
+      ...(this.#erased && { erased: true }),
+      ...(this.#erased === 'whole write' && { onlyErased: true }),
     };
   }
 }

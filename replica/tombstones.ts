@@ -16,6 +16,8 @@ export const tombstonesCollection = '__erased';
 export const hubTombstonesCollection = '__erasedAtHub';
 /** X7. The attachments of erased documents, until the job has looked for other uses. */
 export const erasedFilesCollection = '__erasedFiles';
+/** X5. The erased documents to which, or below which, a client has written without hearing of the drop. */
+export const droppedWritesCollection = '__erasureDrops';
 
 export const isErasureCollection = (name: string): boolean => name.startsWith('__eras');
 

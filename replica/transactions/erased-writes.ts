@@ -14,6 +14,7 @@ import type { Prefix } from '../state/prefix/prefix.ts';
 import type { ReplicaState } from '../state/state.ts';
 import {
   awaitsErasure,
+  droppedWritesCollection,
   erasedFilesCollection,
   erasuresCollection,
   hubTombstonesCollection,
@@ -71,11 +72,12 @@ export class ErasedWrites {
 
   /**
    * X5. Leaves out what a client wrote to erased documents, and below them, before it heard of the erasure.
-   * @throws {DocumentNotFoundError} without `erased`, so that the client keeps the values for its user
+   * @throws {DocumentNotFoundError} if the write may mean a new document, or nothing of it is left
    */
   *withoutLate(written: Written, sight: ClientSight): Steps<Written> {
     const kept: DocumentOperations[] = [];
     const files = new Map<string, string>();
+    const dropped = new Map<string, UnseenErasure>();
     for (const touched of written) {
       yield;
       const { collection, id } = touched;
@@ -90,12 +92,23 @@ export class ErasedWrites {
         throw new DocumentNotFoundError(erased.collection, erased.id, own ? notCreated : notReferred);
       const { erasure } = erased;
       const state = this.#view.stored(collection, id)?.state;
+      if (state) dropped.set(tombstoneId(erased), erased);
       for (const file of state ? namedAttachments(state) : []) files.set(file, erasure);
       if (own) continue;
       // The client's next writes may depend on this document.
       const operations = assigning(Object.entries({ collection, id, erasure, time: this.#view.time }));
       kept.push({ collection, id, operations: [{ kind: 'remove', path: [], floors: [] }] });
       kept.push({ collection: tombstonesCollection, id: tombstoneId(touched), operations });
+    }
+    // A slow clock makes a new document look like a late write, so somebody must hear of each drop.
+    const [first] = dropped.values();
+    if (first && files.size === 0 && kept.every(({ collection }) => isSystemCollection(collection))) {
+      const erased = first.precedesWrite ? undefined : 'whole write';
+      throw new DocumentNotFoundError(first.collection, first.id, notCreated, undefined, erased);
+    }
+    for (const [key, { collection, id }] of dropped) {
+      const operations = assigning(Object.entries({ collection, id, time: this.#view.time }));
+      kept.push({ collection: droppedWritesCollection, id: key, operations });
     }
     for (const [id, erasure] of files)
       kept.push({

@@ -1,9 +1,11 @@
 /** X13. Tells the admin how far erasures are, and which places they do not reach. */
+import { limits } from '../../common/limits.ts';
 import { millisecondsOf } from '../../replica/crdt/clock.ts';
 import { type DocumentName, keyOf } from '../../replica/crdt/delta.ts';
+import type { Timers } from '../../replica/environment/timers.ts';
 import { each } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
-import { erasuresCollection, tombstoneId } from '../../replica/tombstones.ts';
+import { droppedWritesCollection, erasuresCollection, tombstoneId } from '../../replica/tombstones.ts';
 import type { ErasurePlace, ErasurePreview, ErasureReport, ErasureReports } from '../../resolvers/erasure-report.ts';
 import type { Finding } from '../../resolvers/inspection.ts';
 import type { Links } from '../../resolvers/link-status.ts';
@@ -14,6 +16,7 @@ import { blank, documentsOf, type Erasure, erasureIn, fieldsOf, type Site } from
 import { Survey } from './survey.ts';
 
 export interface ReportsOptions extends Site {
+  readonly timers: Timers;
   readonly links: Pick<Links, 'spokes'>;
   readonly configuration: { readonly redisUrl?: string | undefined; readonly auditFile?: string | undefined };
 }
@@ -85,6 +88,13 @@ export class Reports implements ErasureReports {
       const name = collection === '' ? 'An erasure of the hub' : `The erasure of ${collection} ${JSON.stringify(id)}`;
       const left = pending.map(({ place, remedy }) => `${place} (${remedy})`).join(', ') || 'the job is at work';
       found.push({ kind: problem ? 'fault' : 'advice', text: `${name} is not finished: ${problem ?? left}.` });
+    }
+    for await (const record of documentsOf(this.#options.replica, droppedWritesCollection)) {
+      const { collection, id, time } = fieldsOf(record);
+      const droppedAt = millisecondsOf(Number(time));
+      if (this.#options.timers.now() - droppedAt > limits.expiredKeepMilliseconds) continue;
+      const text = `A client's late write to the erased ${collection} ${JSON.stringify(id)}, or below it, was dropped at ${new Date(droppedAt).toISOString()}: if it meant a new document, its user must write it again.`;
+      found.push({ kind: 'advice', text });
     }
     return [...found, ...(await lostFiles(this.#options.replica))];
   }

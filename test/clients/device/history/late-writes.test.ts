@@ -25,6 +25,8 @@ it('X5: drops what an offline device wrote to an erased user and below, and keep
   await site.settled();
 
   expect(device.client.status.get().refused).toMatchObject([{ error: { errors: [{ extensions: { erased: true } }] } }]);
+  const findings = await site.admin.execute('{ replica { inspection { documentFindings { text } } } }');
+  expect(JSON.stringify(findings)).toMatch(/late write to the erased users ..ada/);
   for (const reader of [device, site.admin])
     expect((await reader.execute(all)).data).toEqual({ users: { nodes: [] }, messages: { nodes: [{ _id: 'own' }] } });
   await device.execute(`mutation { ${signUp('King')} ${post('d', 'author: "ada"')} }`);
@@ -77,6 +79,22 @@ it('X5: hands back what a device wrote for a user whom it made anew, unaware of 
     users: { nodes: [{ name: 'King' }] },
     messages: { nodes: [{ _id: 'a' }, { _id: 'b' }] },
   });
+});
+
+it('X5: tells a device of an upsert whose time precedes the erasure, and keeps no value', async () => {
+  await using site = await createTestSite({ collections });
+  const device = await site.user('bob').device({ sync });
+  await device.goOffline();
+  await device.execute(`mutation { ${signUp('Byron')} }`);
+  await site.admin.execute(`mutation { ${signUp('Lovelace')} }`);
+  await site.admin.execute('mutation { eraseUser(id: "ada") }').then(site.settled);
+
+  await device.goOnline();
+  await site.settled();
+
+  const { refused } = device.client.status.get();
+  expect(refused).toMatchObject([{ error: { code: 'DOCUMENT_NOT_FOUND' } }]);
+  expect(JSON.stringify(refused)).not.toContain('Byron');
 });
 
 it('X4: lets a device that is online use an id that was erased after its last change', async () => {
