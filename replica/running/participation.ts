@@ -14,6 +14,7 @@ import type { ReplicaTiming, RunningOptions } from '../options.ts';
 import type { StatusWatch } from '../readers/status-watch.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import type { LogObserver } from '../sync/follower.ts';
+import { requestsIn } from '../sync/forgetting-records.ts';
 import { Rejoin, type RejoinHost } from '../sync/healing/rejoin.ts';
 import type { Heartbeat } from '../sync/heartbeat.ts';
 import type { Link } from '../sync/link.ts';
@@ -210,7 +211,10 @@ export class Participation implements PeersHost, LogObserver, RejoinHost, StartH
 
   /** The replica can neither load nor heal. It appends and applies nothing; it still journals and shows its writes. */
   stopped(reason: string): void {
-    const problem = `this replica has stopped taking part: ${reason}. Export its documents, and start it with an empty DATA_DIR`;
+    // X31. An export carries no erasure, and an import would undo one.
+    const erasing = '. After the import, repeat the erasures that only this replica or only the site had';
+    const more = this.#open && requestsIn(this.#open.parts.state.prefix) > 0 ? erasing : '';
+    const problem = `this replica has stopped taking part: ${reason}. Export its documents, and start it with an empty DATA_DIR${more}`;
     if (this.#link.dispatch({ kind: 'noWayFound', problem }))
       this.#options.options.logger.error({ problem: reason }, 'this replica has stopped taking part');
   }

@@ -37,6 +37,31 @@ it.each(cases)('X31: loses no write if Redis %s after a request, and the other r
   }
 });
 
+it('X31: a replica keeps its writes, and names the remedy, if two masters have both forgotten', async () => {
+  const { a, b, world, settle, pass } = await simulate({ seed: 1 });
+  await b.upsert('cars', { _id: 'first' });
+  await forget(world, a);
+  await settle();
+  world.split(({ name }) => name === b.machine.name);
+  await pass(15_000);
+  for (const one of [a, b]) {
+    await one.upsert('cars', { _id: one === a ? 'of a' : 'of b' });
+    await forget(world, one);
+  }
+
+  world.unite(world.server);
+  await pass(8_000);
+  await b.upsert('cars', { _id: 'later' });
+  b.crash();
+  b.start();
+  await pass(8_000);
+
+  expect(['first', 'of a'].map((id) => a.read('cars', id))).toEqual([{}, {}]);
+  expect(['first', 'of b', 'later'].map((id) => b.read('cars', id))).toEqual([{}, {}, {}]);
+  expect(a.replica.status).toMatchObject({ connected: true, problem: undefined });
+  expect(b.replica.status.problem).toMatch(/stopped taking part.*Export its documents.*repeat.*erasures/);
+});
+
 it('X33: takes a replica for retired that has missed a request for a week', async () => {
   const { a, b, world } = await simulate({ seed: 1 });
   const states = () => a.replica.forgetting.status().replicas.map(({ state }) => state);
