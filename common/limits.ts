@@ -52,6 +52,8 @@ const serverLimits = /* @__PURE__ */ computed(() => ({
     searchedVersions: 2_000,
     /** H24. An offline write reads so many versions of a document without a pause. */
     versionsWithOriginals: 32,
+    /** H35. Between two looks for removals that an undo has crossed. A look costs one search in an index. */
+    lookMilliseconds: 500,
   },
   /** What a site stores for its sinks. All replicas derive it from the log, so these belong to the site's format. */
   events: {

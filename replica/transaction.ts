@@ -48,12 +48,12 @@ export interface Errand {
 }
 
 export interface Undoing {
-  /** The transaction that is taken back. */
-  readonly undoes: string;
+  /** The transaction that is taken back. The completion of a removal has none (H35). */
+  readonly undoes?: string;
   /** H24. For an older hub, which skips the originals of the operations. */
   readonly earlier: Earlier;
   /** The error that the client gets if a restored value is taken. */
-  explain(error: NotUniqueError): Error;
+  explain?(error: NotUniqueError): Error;
 }
 
 /** Reads and writes the transaction's private view. Reads include its own writes. */

@@ -1,5 +1,6 @@
 /** The history of documents, as a site with the option `history` keeps it. docs/internals/history.md. */
-import type { DocumentName } from './crdt/delta.ts';
+import type { DocumentName, WireOperation } from './crdt/delta.ts';
+import type { Writer } from './crdt/version.ts';
 import type { Write } from './crdt/written-paths.ts';
 import type { EventChange, SinkSelection } from './events.ts';
 import type { StoredDocument } from './query/stored-document.ts';
@@ -18,6 +19,17 @@ export const historySelection = ({
   ...{ name: historySink, collections: undefined, before: true, isPulled: true },
   ...{ keptMilliseconds: Math.ceil(days * dayMilliseconds), keptBytes: bytes },
 });
+
+/** H35. The author of the transactions that complete removals. Any other author is a hash. */
+export const completionAuthor = '0000000000000001';
+
+export type Removal = Extract<WireOperation, { kind: 'remove' }>;
+
+/** H35. What a transaction had seen, and its removals in one document. Those of an undo are left out. */
+export interface VersionSight {
+  readonly writer: Writer;
+  readonly removals: readonly Removal[];
+}
 
 /** What one transaction did to one document. */
 export interface DocumentVersion extends DocumentName {
@@ -47,6 +59,10 @@ export interface DocumentVersion extends DocumentName {
   /** The document as the log had it just before the transaction, and just after. Each call decodes it. */
   before(): StoredDocument | undefined;
   after(): StoredDocument | undefined;
+  /** Whether one of its removals has left entries that the writer had not seen. */
+  readonly isOutlived: boolean;
+  /** Kept only for a removal that leaves a document, and for a spoke's undo or overwrite. */
+  sight(): VersionSight | undefined;
 }
 
 export interface HistoryStatus {
@@ -70,6 +86,10 @@ export interface Versions {
   ofDocument(document: DocumentName, below?: number): Iterable<DocumentVersion>;
   /** Like `ofDocument`, for the versions of the kind `removed`. */
   removalsOf(document: DocumentName, below?: number): Iterable<DocumentVersion>;
+  /** Like `ofDocument`, for the versions that undos have made. */
+  undosIn(document: DocumentName, below?: number): Iterable<DocumentVersion>;
+  /** Oldest first: the versions of undos, and those with `isOutlived`. @param number not within an undo */
+  undosAndOutlivedAfter(number: number): Iterable<DocumentVersion>;
   /** Newest first. */
   ofCollection(collection: string, kind?: DocumentVersion['kind'], below?: number): Iterable<DocumentVersion>;
   /** Oldest first: the later versions of the same document. */

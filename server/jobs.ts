@@ -5,6 +5,7 @@ import { ErasureUpkeep } from './erasure/upkeep.ts';
 import { Expiry } from './jobs/expiry.ts';
 import { Jobs } from './jobs/jobs.ts';
 import type { Work } from './jobs/lease.ts';
+import { startCompletingRemovals } from './jobs/removal-completion.ts';
 import { Schedule } from './jobs/schedule.ts';
 import { JobAccess } from './jobs/tools.ts';
 import { type Endpoints, Sinks } from './sinks/sinks.ts';
@@ -44,6 +45,8 @@ export function openJobs(parts: JobParts, endpoints: Endpoints) {
       await sinks.start();
       for (const schedule of schedules) jobs.run(`schedule:${schedule.name}`, (signal) => schedule.work(signal));
       jobs.runOnFolder((signal) => erasures.run(signal));
+      if (definitions.history)
+        jobs.runHere((signal) => startCompletingRemovals({ ...base, timers: system.timers, access, jobs }, signal));
       if (expiry.hasWork) jobs.run('expiry', (signal) => expiry.work(signal));
     },
     run: (name: string, work: Work) => jobs.run(name, work),

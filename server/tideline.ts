@@ -10,7 +10,7 @@ import { haveUniqueKeys } from '../definitions/unique-keys.ts';
 import type { WriteObserver } from '../replica/environment/write-observer.ts';
 import { historyFormat, orderedFormat } from '../replica/log/formats.ts';
 import type { Replica } from '../replica/replica.ts';
-import { replicaNameAt, replicaNameAtHub } from '../replica/sites/names.ts';
+import { replicaNameAt, replicaNameAtHub } from '../replica/spoke-names.ts';
 import { type Closers, openParts } from '../replica/store/closers.ts';
 import { recentDocumentBytesIn } from '../replica/store/machine.ts';
 import type { Store, StoreOptions } from '../replica/store/store.ts';

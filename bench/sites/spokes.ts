@@ -1,7 +1,7 @@
 /** Many spokes in one process. Each is a replica with its own folder and link, but without GraphQL. */
 import { join } from 'node:path';
 import { limits } from '../../common/limits.ts';
-import { replicaNameAt } from '../../replica/sites/names.ts';
+import { replicaNameAt } from '../../replica/spoke-names.ts';
 import { random, timers } from '../../replica/store/machine.ts';
 import { openStore } from '../../replica/store/store.ts';
 import { HubLink } from '../../server/sites/hub-link.ts';

@@ -24,6 +24,8 @@ export interface Sight {
   readonly isWhole: boolean;
   /** Whether the client had seen an entry, or has written it. */
   has(stamp: Stamp): boolean;
+  /** H24. Whether the original of a restored entry was not found, so that `has` may be wrong to say no. */
+  isInDoubt?(stamp: Stamp): boolean;
   /** The document as the client's token shows it; undefined if that is not known any more. */
   stateThen(): DocumentState | undefined;
 }
@@ -109,6 +111,16 @@ export class SeenPart {
     return parts;
   }
 
+  /** H24. @throws {TransactionConflictError} it is not known whether the client had seen a restored entry */
+  checkOriginals(whole: DocumentNode | undefined, path: Path): void {
+    const node = this.#hasUnseenRestored && nodeAt(whole, path);
+    if (!node || !stampsOf(node).some((stamp) => this.#isUnseen(stamp) && this.#sight.isInDoubt?.(stamp))) return;
+    throw new TransactionConflictError(
+      `an undo has restored ${nameOf(path)}, and too many writes hide what this removal had seen: base it on a newer token`,
+      { isLasting: true },
+    );
+  }
+
   /** H24. @throws {TransactionConflictError} an undo has made one number of seen and unseen increments */
   checkReset(whole: DocumentNode | undefined, path: Path): void {
     const { map, counter } = (this.#hasUnseenRestored && nodeAt(whole, path)) || {};
@@ -117,7 +129,7 @@ export class SeenPart {
     const then = this.#sight.stateThen();
     if (then && !nodeAt(then.root, path)?.counter) return;
     throw new TransactionConflictError(
-      `an undo has restored ${JSON.stringify(formatKeypath(path))} with counts that this removal had not seen: base it on a newer token`,
+      `an undo has restored ${nameOf(path)} with counts that this removal had not seen: base it on a newer token`,
       { isLasting: true },
     );
   }
@@ -127,9 +139,8 @@ export class SeenPart {
     const { registers = [], map, counter } = (!this.isWhole && nodeAt(whole, path)) || {};
     const most = Math.max(registers.length, map?.presence.length ?? 0, counter?.presence.length ?? 0);
     if (most <= limits.siblings) return;
-    const field = path.length === 0 ? 'the document' : JSON.stringify(formatKeypath(path));
     throw new TransactionConflictError(
-      `${field} has ${limits.siblings} writes that this one had not seen: base it on a newer token, and name its client`,
+      `${nameOf(path)} has ${limits.siblings} writes that this one had not seen: base it on a newer token, and name its client`,
       { isLasting: true },
     );
   }
@@ -196,6 +207,7 @@ export class SeenPart {
   }
 }
 
+const nameOf = (path: Path): string => (path.length === 0 ? 'the document' : JSON.stringify(formatKeypath(path)));
 const placeOf = ({ log, position }: Stamp): number => (log === undefined ? Number.MAX_SAFE_INTEGER : position);
 const byArrival = (a: Stamp, b: Stamp): number => placeOf(a) - placeOf(b) || a.number - b.number;
 

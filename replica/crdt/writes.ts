@@ -235,6 +235,7 @@ export class DocumentDraft {
     const node = this.#nodeAt(path);
     const isEmpty = !isLive(node) && !this.#earlier?.countedUnseen(this.#root, path);
     if (isMap && as !== 'REGISTER') {
+      this.#earlier?.checkOriginals(this.#root, path);
       if (node) this.#reset(path, node);
       this.#upsertObject(path, value, { isCounter, isDefault, keeps: 'NOTHING' });
     } else if (isNumber(value) && as === undefined && isEmpty && isCounter(path)) {
@@ -246,6 +247,7 @@ export class DocumentDraft {
 
   /** M21. Removes a value. */
   #remove(path: Path): void {
+    this.#earlier?.checkOriginals(this.#root, path);
     if (path.length > 0) this.#earlier?.checkReset(this.#root, path);
     const node = this.#nodeAt(path);
     if (node) this.#reset(path, node);

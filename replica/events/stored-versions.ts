@@ -4,6 +4,7 @@ import { decodeDocument } from '../codec/document-codec.ts';
 import type { DocumentName } from '../crdt/delta.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { reverted } from '../crdt/reverse-delta.ts';
+import type { Ancestry } from '../crdt/version.ts';
 import type { SortedIndex } from '../query/indexes/sorted-index.ts';
 import { storedDocument } from '../query/stored-document.ts';
 import { versionsCollection } from '../values/collections.ts';
@@ -16,15 +17,21 @@ import { greatest, type SinkState, storedCount } from './sink-state.ts';
 import type { StoredEvents } from './stored-events.ts';
 import { decodeVersion, type StoredVersion } from './version-codec.ts';
 import { versionKeys, versionsShape } from './version-index.ts';
+import { decodeSight } from './version-sight.ts';
 
 export interface VersionedPrefix {
   readonly events: StoredEvents;
+  readonly ancestry: Ancestry;
   readonly documents: Pick<RecordDocuments, 'peek'> & {
     readonly indexes: { get(collection: string, path: Path): SortedIndex | undefined };
   };
 }
 
 const beyondAll = Number.POSITIVE_INFINITY;
+
+function* numbersFrom(first: number, count: number): Generator<number> {
+  for (let number = first; number < first + count; number++) yield number;
+}
 
 /** Serves only while the replica has the prefix that it had at first: another history has other numbers. */
 export class StoredVersions implements Versions {
@@ -58,6 +65,19 @@ export class StoredVersions implements Versions {
     return this.#versions(this.#numbers([versionKeys.removal(document)], below));
   }
 
+  undosIn(document: DocumentName, below?: number): Iterable<DocumentVersion> {
+    return this.#versions(this.#numbers([versionKeys.undoIn(document)], below));
+  }
+
+  *undosAndOutlivedAfter(number: number): Iterable<DocumentVersion> {
+    const next = (after: number) => this.#beside(versionKeys.undoOrOutlived, after + 1, 0);
+    for (let at = next(number); at !== undefined; at = next(at)) {
+      // Only the first version of an undo has the key.
+      const { undoes, documents } = this.#stored(at);
+      yield* this.#versions(numbersFrom(at, undoes === undefined ? 1 : documents));
+    }
+  }
+
   ofCollection(collection: string, kind?: DocumentVersion['kind'], below?: number): Iterable<DocumentVersion> {
     const keys = (kind ? [kind] : kinds).map((one) => versionKeys.collection(collection, one));
     return this.#versions(this.#numbers(keys, below));
@@ -72,8 +92,8 @@ export class StoredVersions implements Versions {
   ofTransaction(transaction: string): Iterable<DocumentVersion> | undefined {
     const [first] = this.#numbers([versionKeys.transaction(transaction)]);
     if (first === undefined) return undefined;
-    const numbers = Array.from({ length: this.#stored(first).documents }, (_, index) => first + index);
-    return { [Symbol.iterator]: () => this.#versions(numbers) };
+    const { documents } = this.#stored(first);
+    return { [Symbol.iterator]: () => this.#versions(numbersFrom(first, documents)) };
   }
 
   firstNumberOf(transaction: string, time: number): number | undefined {
@@ -156,12 +176,15 @@ export class StoredVersions implements Versions {
 
   /** H6. Undefined if the document was erased since, whether or not this replica has scrubbed the record yet. */
   #version(number: number): DocumentVersion | undefined {
-    const stored = this.#stored(number);
+    const { text, keys = [] } = this.#record(number);
+    const stored = decodeVersion(text);
     if (stored.isErased || this.#next(versionKeys.erasure(stored), number) !== undefined) return undefined;
     const { collection, id } = stored;
     return Object.assign(stored, {
       number,
       firstNumber: number - stored.index,
+      isOutlived: stored.undoes === undefined && keys.includes(versionKeys.undoOrOutlived),
+      sight: () => stored.encodedSight && decodeSight(stored.encodedSight, this.#prefix.ancestry),
       before: () =>
         storedDocument(
           collection,

@@ -14,8 +14,10 @@ import type { DocumentVersion } from '../versions.ts';
 import { fromText, readFlag, readOneOf, readOptional, toText, writeOptional } from './binary-text.ts';
 import { type AppliedChange, kindOf, kinds } from './event-codec.ts';
 import { versionKeys } from './version-index.ts';
+import { encodeSight } from './version-sight.ts';
 
-export interface StoredVersion extends Omit<DocumentVersion, 'number' | 'firstNumber' | 'before' | 'after'> {
+export interface StoredVersion
+  extends Omit<DocumentVersion, 'number' | 'firstNumber' | 'before' | 'after' | 'sight' | 'isOutlived'> {
   /** Among the versions of its transaction. */
   readonly index: number;
   readonly isErased: boolean;
@@ -23,6 +25,7 @@ export interface StoredVersion extends Omit<DocumentVersion, 'number' | 'firstNu
   readonly former: Uint8Array;
   /** Whether `former` is only a reverse delta. */
   readonly isPart: boolean;
+  readonly encodedSight: Uint8Array | undefined;
 }
 
 export interface EncodedVersion {
@@ -32,6 +35,7 @@ export interface EncodedVersion {
 }
 
 const writeKinds = ['assign', 'makeMap', 'makeCounter', 'increment', 'remove'] as const;
+const sightTag = 1;
 const nothing = new Uint8Array();
 
 export function encodeVersions(delta: Delta, changes: readonly AppliedChange[]): readonly EncodedVersion[] {
@@ -46,6 +50,9 @@ export function encodeVersions(delta: Delta, changes: readonly AppliedChange[]):
     if (kind === 'removed') keys.push(versionKeys.removal(change));
     if (index === 0) keys.push(versionKeys.transaction(transaction));
     if (index === 0 && undoes !== undefined) keys.push(versionKeys.undo(undoes));
+    if (undoes !== undefined) keys.push(versionKeys.undoIn(change));
+    const sight = encodeSight(delta, change);
+    if (undoes === undefined ? sight?.isOutlived : index === 0) keys.push(versionKeys.undoOrOutlived);
     const part = partToStore(delta, change);
     const text = encodeVersion({
       transaction,
@@ -66,6 +73,7 @@ export function encodeVersions(delta: Delta, changes: readonly AppliedChange[]):
       writes: before ? change.operations : [],
       isPart: part !== undefined,
       former: before ? encodeDocument(part ?? before) : nothing,
+      encodedSight: sight?.bytes,
     });
     return { text, keys };
   });
@@ -89,6 +97,7 @@ export const erasedVersion = (version: StoredVersion, keys: readonly string[]): 
   text: encodeVersion({
     ...version,
     ...{ isErased: true, author: undefined, subject: undefined, writes: [], isPart: false, former: nothing },
+    encodedSight: undefined,
   }),
   keys: keys.filter((key) => !key.startsWith(versionKeys.attachment(''))),
 });
@@ -117,6 +126,9 @@ const encodeVersion = (version: StoredVersion): string =>
     }
     writer.byte(Number(version.isPart));
     writer.sized(version.former);
+    if (version.encodedSight === undefined) return;
+    writer.byte(sightTag);
+    writer.sized(version.encodedSight);
   });
 
 /** @throws {MalformedBytesError} @throws {UnknownFormatError} */
@@ -142,4 +154,5 @@ export const decodeVersion = (text: string): StoredVersion =>
     })),
     isPart: readFlag(reader),
     former: reader.sized(),
+    encodedSight: reader.skips(sightTag) ? reader.sized() : undefined,
   }));

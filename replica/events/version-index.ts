@@ -15,6 +15,8 @@ export const versionKeys = {
   removal: ({ collection, id }: DocumentName): string => `r${collection}\n${id}`,
   transaction: (id: string): string => `t${id}`,
   undo: (undone: string): string => `u${undone}`,
+  undoIn: ({ collection, id }: DocumentName): string => `v${collection}\n${id}`,
+  undoOrOutlived: 'x',
 };
 
 export const recordPath = ['record'];

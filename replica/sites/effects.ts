@@ -9,10 +9,10 @@ import { type Place, restamp, withoutPlaces } from '../crdt/restamp.ts';
 import type { Dot, Origin } from '../crdt/version.ts';
 import { DeltaWriter } from '../crdt/writers.ts';
 import type { Steps } from '../environment/turns.ts';
+import { contextAfter, spokeOf } from '../spoke-names.ts';
 import { withoutErased } from '../tombstones.ts';
 import { hubCollection } from '../values/collections.ts';
 import type { Value } from '../values/value.ts';
-import { contextAfter, spokeOf } from './names.ts';
 import {
   type BacklogRecord,
   backlogDocument,

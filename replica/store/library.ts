@@ -23,9 +23,9 @@ export type { Page, PageRequest } from '../query/pages/page-request.ts';
 export type { StoredDocument } from '../query/stored-document.ts';
 export type { Committed, LiveEvent, OpenLiveQuery, Replica } from '../replica.ts';
 export { openReplica } from '../running/running-replica.ts';
-// For a connection of one's own between sites.
-export { replicaNameAt } from '../sites/names.ts';
 export type { Bridge, Hub, HubStatus, SharedCollection, SiteConnection, SiteSocket, Spoke, Spokes } from '../sites.ts';
+// For a connection of one's own between sites.
+export { replicaNameAt } from '../spoke-names.ts';
 export { memoryTables } from '../table/memory.ts';
 export type { Tables } from '../table/table.ts';
 export type { DocumentWriter, Transaction } from '../transaction.ts';

@@ -16,7 +16,7 @@ import type { Formers } from '../state/prefix/recent-history.ts';
 import type { FormerState } from '../state/views.ts';
 import type { Token } from '../token.ts';
 import type { EarlierWrite } from '../transaction.ts';
-import { digitsOfLog, isOfClient, markOf, seenTimes } from '../undo/restored-stamps.ts';
+import { digitsOfLog, isOfClient, markOf, type SeenTimes, seenTimes } from '../undo/restored-stamps.ts';
 import type { Path } from '../values/keypath.ts';
 import { compareStrings } from '../values/value.ts';
 
@@ -68,7 +68,8 @@ export class ClientSight {
     const { lastStamp } = state;
     return {
       isWhole: lastStamp.log === token.log && lastStamp.position <= position,
-      has: withCreation((stamp) => isKnown(stamp) || shows(stamp), state),
+      has: withCreation((stamp) => isKnown(stamp) || shows(stamp) === true, state),
+      isInDoubt: (stamp) => shows(stamp) === undefined,
       stateThen: () => this.#stateAt(context, collection, id),
     };
   }
@@ -94,11 +95,11 @@ export class ClientSight {
     return isUnseen;
   }
 
-  /** H24. Whether a token shows an entry, or its original. */
-  #shownBy(context: Context, collection: string, id: string): Sight['has'] {
+  /** H24. Whether a token shows an entry, or its original. Undefined if that is not known. */
+  #shownBy(context: Context, collection: string, id: string): (stamp: Stamp) => boolean | undefined {
     const prefix = this.#prefix;
     const isCovered = (stamp: Stamp) => covers(context, nobody, prefix.ancestry, stamp);
-    let times: ReadonlySet<Time> | undefined;
+    let times: SeenTimes | undefined;
     return (stamp) => {
       if (isCovered(stamp)) return true;
       if (!isRestored(stamp)) return false;
@@ -108,7 +109,7 @@ export class ClientSight {
       if (end !== undefined && mark.position <= end) return true;
       if (end !== undefined && context.others.size === 0) return false;
       times ??= seenTimes(new StoredVersions({ prefix }), { collection, id }, isCovered);
-      return times.has(stamp.time);
+      return times(stamp.time);
     };
   }
 

@@ -47,6 +47,13 @@ export interface Change {
   readonly intents: readonly Intent[];
 }
 
+/** H21. Puts the undo of a write that changed no value into the history. That write would hold up other undos. */
+const emptyChange: Change = {
+  path: ['_id'],
+  wanted: undefined,
+  intents: [{ observed: [], kind: 'remove', path: ['_id'], floors: [] }],
+};
+
 const valueIn = (node: MaybeNode) => node && shownValue(node);
 /** A remnant is between a missing document and a whole document. */
 const rankOf = (document: StoredDocument | undefined): number => (document ? (isRemnant(document.state) ? 1 : 2) : 0);
@@ -82,6 +89,7 @@ export class DocumentUndo {
     const isUpdate = this.kind === 'updated';
     if (isUpdate) {
       this.#decide();
+      if (isAlone && this.changes.length + this.skipped.length === 0) this.changes.push(emptyChange);
       if (isAlone && this.#doubts.length === 0) return;
     }
     if (!isAlone && (yield* this.#isWhollyUndone(lineages))) return;

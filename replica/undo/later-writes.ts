@@ -4,7 +4,7 @@ import { nodeAt } from '../crdt/node.ts';
 import type { Write } from '../crdt/written-paths.ts';
 import type { Steps } from '../environment/turns.ts';
 import type { Path } from '../values/keypath.ts';
-import type { DocumentVersion } from '../versions.ts';
+import { completionAuthor, type DocumentVersion } from '../versions.ts';
 import { type Descent, type Lineages, rootsInEffect } from './lineage.ts';
 import { countedBetween } from './restoration.ts';
 
@@ -40,7 +40,8 @@ export class LaterWrites {
     for (let [next] = lineages.versions.laterThan(last); next; [next] = lineages.versions.laterThan(last)) {
       const undo = asked && (yield* passingUndo(next, lineages, asked));
       last = undo ?? next;
-      if (last === undo) continue;
+      // H35. A completion is a part of its removal.
+      if (last === undo || last.author === completionAuthor) continue;
       const descent = yield* lineages.descentOf(last);
       for (const { kind, path } of writesOf(last)) writes.#add({ kind, path, number: last.number, ...descent });
       writes.hasRefreshes ||= last.isFromHub;

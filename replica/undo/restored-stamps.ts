@@ -51,8 +51,11 @@ export function originalOf(stamps: readonly Stamp[]): Original {
 export const isOfClient = (stamp: Stamp, client: string): boolean =>
   isRestored(stamp) ? client.startsWith(markOf(stamp).client) : stamp.client === client;
 
-/** The times of the former entries that a client had seen. They find an original whose mark names a foreign log. */
-export function seenTimes(versions: Versions, name: DocumentName, has: (stamp: Stamp) => boolean): ReadonlySet<Time> {
+/** Whether a client had seen the original with a time. Undefined if that is too many versions back. */
+export type SeenTimes = (time: Time) => boolean | undefined;
+
+/** Finds an original whose mark names a foreign log among the former entries of its document. */
+export function seenTimes(versions: Versions, name: DocumentName, has: (stamp: Stamp) => boolean): SeenTimes {
   const [seen, unseen] = [new Set<Time>(), new Set<Time>()];
   let left: number = limits.undo.versionsWithOriginals;
   for (const version of versions.status() ? versions.ofDocument(name) : []) {
@@ -63,6 +66,5 @@ export function seenTimes(versions: Versions, name: DocumentName, has: (stamp: S
     }
     if (--left === 0) break;
   }
-  for (const time of unseen) seen.delete(time);
-  return seen;
+  return (time) => !unseen.has(time) && (seen.has(time) || (left === 0 ? undefined : false));
 }

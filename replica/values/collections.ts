@@ -11,9 +11,9 @@ export const eventsCollection = '__events';
 export const versionsCollection = '__versions';
 export const hubCollection = '__hub';
 export const marksCollection = '__marks';
-/** X6. One replica's own note, which no snapshot has. */
 /** A document for each attachment and each subject who uploaded it. */
 export const uploadsCollection = '__attachmentUploads';
+/** X6. One replica's own note, which no snapshot has. */
 export const lateWritesCollection = '__lateWrites';
 export const logAheadCollection = '__logAhead';
 /** S7. Each spoke gets its own refused writes as documents, together with the refresh that takes them back. */

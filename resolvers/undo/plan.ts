@@ -24,6 +24,7 @@ import {
   tombstonesCollection,
 } from '../../replica/tombstones.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
+import { ConcurrentRemovals } from '../../replica/undo/concurrent-removals.ts';
 import { DocumentUndo, type SkipReason } from '../../replica/undo/document-undo.ts';
 import { Lineages } from '../../replica/undo/lineage.ts';
 import { overlaps, type Path } from '../../replica/values/keypath.ts';
@@ -85,7 +86,9 @@ export class UndoPlan {
     // Two passes, as each reads its own part of the history's index, which remembers only its last leaf.
     const versions: DocumentVersion[] = [];
     yield* each(this.#versions.ofTransaction(first.transaction) ?? [], (one) => versions.push(one), undoneAtOnce);
-    for (const version of versions) {
+    const concurrent = new ConcurrentRemovals(this.#versions);
+    for (const logged of versions) {
+      const version = yield* concurrent.completed(logged);
       const definition = this.#definitions.get(version.collection);
       const isStamp = (path: Path) => (definition && serverFieldAt(definition, path))?.on === 'write';
       const undo = new PlannedUndo(version, this.#writer.stored(version.collection, version.id), isStamp);

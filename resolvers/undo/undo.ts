@@ -9,7 +9,7 @@ import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { Lineages } from '../../replica/undo/lineage.ts';
 import { formatKeypath } from '../../replica/values/keypath.ts';
-import type { DocumentVersion } from '../../replica/versions.ts';
+import { completionAuthor, type DocumentVersion } from '../../replica/versions.ts';
 import { checkAdmin } from '../admin-only.ts';
 import type { Context } from '../context.ts';
 import { value } from '../document.ts';
@@ -114,8 +114,8 @@ function* listed({ subject, collection, after, ...search }: Search, context: Con
       break;
     }
     hasRefreshes ||= version.isFromHub;
-    // The hub's cascades come back after their parent (H32).
-    const isListed = !version.isFromHub && version.author !== ofCascades;
+    // The hub's cascades come back after their parent (H32), and a completion with its removal (H35).
+    const isListed = !version.isFromHub && version.author !== ofCascades && version.author !== completionAuthor;
     if (transaction !== last?.transaction && isListed && isWanted(version)) {
       const undone = firstOf(version.undoes);
       if (!undone || !isWanted(undone))

@@ -3,7 +3,7 @@
 import { endedAtMilliseconds, endedAtSpokeCollection } from '../../access/ended-sessions.ts';
 import { limits } from '../../common/limits.ts';
 import type { LiveEvent, Replica } from '../../replica/replica.ts';
-import { spokeOf } from '../../replica/sites/names.ts';
+import { spokeOf } from '../../replica/spoke-names.ts';
 import { endedSessionsCollection } from '../../replica/values/collections.ts';
 import type { Identity } from './identity.ts';
 

@@ -29,6 +29,7 @@ const soaks = {
   },
   query: { times: 20, tests: ['test/replica/query'] },
   sites: { times: 100, tests: ['test/simulation/sites/schedules.test.ts', 'test/simulation/sites/nonsense.test.ts'] },
+  undo: { times: 15, tests: ['test/together/undo/property.test.ts', 'test/together/undo/concurrent-removals.test.ts'] },
   crdt: { times: 250, tests: ['test/replica/crdt/convergence.test.ts'] },
 };
 

@@ -7,12 +7,12 @@ import { valueAt } from '../../crdt/document.ts';
 import type { Steps } from '../../environment/turns.ts';
 import { everything } from '../../query/filters/selection.ts';
 import { partCharacters, partId, refusedPartsCollection, storedContent, storedRights } from '../../refused-writes.ts';
+import { refusalId } from '../../spoke-names.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { refusedCollection } from '../../values/collections.ts';
 import type { Value } from '../../values/value.ts';
 import { attachmentsPutIn } from '../attachments.ts';
 import { matchesIn } from '../connection/site.ts';
-import { refusalId } from '../names.ts';
 import { assigning } from '../records.ts';
 
 /** Of a reason or a subject, which repeat what the spoke sent. */

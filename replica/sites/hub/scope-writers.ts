@@ -3,9 +3,9 @@ import type { Numbers } from '../../crdt/delta.ts';
 import { stampsInNode } from '../../crdt/document.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Origin } from '../../crdt/version.ts';
+import { spokeOf } from '../../spoke-names.ts';
 import { isMissedIfLost } from '../../values/collections.ts';
 import { aliasOf, type CursorNumbers } from '../cursor-numbers.ts';
-import { spokeOf } from '../names.ts';
 
 export class ScopeWriters {
   readonly #spoke: string;

@@ -22,7 +22,7 @@ export class SpokeUndos {
     this.#drafts = drafts;
   }
 
-  /** Leaves out what would count twice, and the removal of a document that others have edited. */
+  /** Leaves out what would count twice, and the undo of a creation if others have edited the document. */
   *narrowed(delta: Delta, writer: Writer): Steps<Delta> {
     const { undoes } = delta;
     if (undoes === undefined) return delta;
@@ -30,11 +30,12 @@ export class SpokeUndos {
     const descent = hasHistory && (yield* this.#lineages.descentOf({ transaction: eventIdOf(delta), undoes }));
     // The hub's own undo may enter the log between this verdict and its append.
     const claim = descent && (yield* this.#lineages.nextClaim({ transaction: descent.root, undoes: undefined }));
+    const isRedo = descent && !descent.isInverse;
     const operations: DocumentOperations[] = [];
     for (const touched of delta.operations) {
       yield;
       const isRemoval = touched.operations.every(({ kind, path }) => kind === 'remove' && path.length === 0);
-      if (isRemoval && documentExists(this.#drafts.transitionBy(touched, writer).state)) continue;
+      if (isRemoval && !isRedo && documentExists(this.#drafts.transitionBy(touched, writer).state)) continue;
       if (descent) {
         const key = `${descent.root} ${keyOf(touched)}`;
         const isInverse = this.#taken.get(key) ?? (yield* this.#isUndone(descent.root, touched));

@@ -7,9 +7,9 @@ import { isRemnant } from '../../crdt/unsettled.ts';
 import type { LogId } from '../../crdt/version.ts';
 import { DraftWriter } from '../../crdt/writers.ts';
 import type { HubCollections } from '../../sites.ts';
+import { spokeOf } from '../../spoke-names.ts';
 import { overlaps } from '../../values/keypath.ts';
 import { formerFieldsIn, isBarOf, notesOn, type Transition } from '../departures.ts';
-import { spokeOf } from '../names.ts';
 import type { StateReader } from '../records.ts';
 import type { Scope } from './scope.ts';
 

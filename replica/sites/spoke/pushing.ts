@@ -2,12 +2,12 @@
 import { limits } from '../../../common/limits.ts';
 import type { Delta, Numbers } from '../../crdt/delta.ts';
 import type { Steps, Turns } from '../../environment/turns.ts';
+import { refusalId } from '../../spoke-names.ts';
 import { attachmentsCollection, refusedCollection } from '../../values/collections.ts';
 import { attachmentsPutIn, type PushedRecord, pushedRecord } from '../attachments.ts';
 import { Unanswered } from '../connection/unanswered.ts';
 import type { Wire } from '../connection/wire.ts';
 import type { Message } from '../messages.ts';
-import { refusalId } from '../names.ts';
 import type { HubRecords, StateReader } from '../records.ts';
 
 export interface PushingParts {

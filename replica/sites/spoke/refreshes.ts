@@ -5,12 +5,12 @@ import { stampsInNode } from '../../crdt/document.ts';
 import type { Origin } from '../../crdt/version.ts';
 import { noOthers } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
+import { contextAfter, spokeOf } from '../../spoke-names.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { isMissedIfLost } from '../../values/collections.ts';
 import { appendDirectly, type OwnSite } from '../connection/site.ts';
 import type { CursorNumbers } from '../cursor-numbers.ts';
 import { decodeMessage, encodeMessage, type ListedDocument, type Message } from '../messages.ts';
-import { contextAfter, spokeOf } from '../names.ts';
 import { incomingKey, recordDocument, recordIn, type Settings } from '../records.ts';
 import { changedShards } from './stored-numbers.ts';
 

@@ -1,6 +1,6 @@
 /** X30. Names the replicas that have belonged to the site, and do not run now. */
 import type { Origin } from '../../crdt/version.ts';
-import { spokeOf } from '../../sites/names.ts';
+import { spokeOf } from '../../spoke-names.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { recordIn } from '../forgetting-records.ts';
 import type { Heartbeat } from '../heartbeat.ts';

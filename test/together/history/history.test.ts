@@ -15,6 +15,7 @@ import {
   signedIn,
   string,
 } from '../../../definitions/language.ts';
+import { EventRecords } from '../../../replica/events/event-records.ts';
 import { StoredEvents } from '../../../replica/events/stored-events.ts';
 import { copyStore } from '../../../replica/lmdb/copy.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';
@@ -207,6 +208,23 @@ describe('the history of a document', () => {
     expect(await pulled()).not.toContain('Pump');
     expect(await pulled()).toContain('"founder":"ann"');
     expect(await kindsOf(site, 'teams/red', bob)).toEqual(['CREATED']);
+  });
+
+  it('H6: scrubs the keypaths that a version keeps of a removal', async () => {
+    const site = await openTeam();
+    const stored = vi.spyOn(EventRecords.prototype, 'setEvent');
+    onTestFinished(() => stored.mockRestore());
+    const records = () =>
+      [...new Map(stored.mock.calls.map(([, count, record]) => [count, atob(record?.text ?? '')])).values()].join();
+    await site.run('mutation { upsert(collection: "others", document: { _id: "o", Zelda: 1 }) { __typename } }');
+    await site.run(
+      'mutation { update(collection: "others", id: "o", operations: [{ remove: { path: "Zelda" } }]) { __typename } }',
+    );
+    expect(records()).toContain('Zelda');
+
+    await site.run('mutation { erase(collection: "others", id: "o") { state } }');
+
+    await expect.poll(records).not.toContain('Zelda');
   });
 
   it('H3: reads as many records for a page among ten times the versions', async () => {

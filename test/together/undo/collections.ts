@@ -85,7 +85,14 @@ export default defineCollections(
     ),
     orders: collection(
       'Order',
-      { store: string(), cents: int(), tip: counter(), receipt: attachment(), soldBy: id({ onCreate: claim('sub') }) },
+      {
+        store: string(),
+        cents: int(),
+        tip: counter(),
+        tags: setOf(string()),
+        receipt: attachment(),
+        soldBy: id({ onCreate: claim('sub') }),
+      },
       { access: all(signedIn) },
     ),
     lines: collection('Line', { order: reference('orders', parent), item: string() }, { access: all(signedIn) }),

@@ -4,9 +4,11 @@ import { expect, it } from 'vitest';
 import type { DocumentNode } from '../../../replica/crdt/document-node.ts';
 import { shownType } from '../../../replica/crdt/node.ts';
 import { shownValue } from '../../../replica/crdt/shown.ts';
+import { atOnce } from '../../../replica/environment/turns.ts';
+import { ConcurrentRemovals } from '../../../replica/undo/concurrent-removals.ts';
 import { scaled, seed } from '../../seed.ts';
 import { remove, upsert } from '../earlier/site.ts';
-import { openEmpty, undoOf, update } from './site.ts';
+import { openEmpty, system, undoOf, update, withPeople } from './site.ts';
 
 const write = fc.record({
   id: fc.constantFrom('x', 'x', 'y'),
@@ -54,8 +56,9 @@ function shownIn(node: DocumentNode | undefined, path: string): Shown {
   );
 }
 
-async function openWorlds() {
-  const { admin, tideline } = await openEmpty();
+async function openWorlds(isSpoke = false) {
+  const hub = await openEmpty();
+  const { admin, tideline } = isSpoke ? await withPeople(await hub.openSpoke('store-7', { system })) : hub;
   let worlds = 0;
   return async (given: readonly (readonly Write[])[]) => {
     const collection = `world${worlds++}`;
@@ -75,7 +78,15 @@ async function openWorlds() {
       const id: string | undefined = extensions?.causality?.transaction;
       if (id) made.push({ id, writes, before, after: shown() });
     }
-    return { made, shown, undo: (id: string) => admin.did(undoOf(id)) };
+    const completions = (id: string) => {
+      const { versions } = tideline.replica;
+      const all = [...versions.ofDocument({ collection, id })];
+      const numbers = new Set(all.map(({ number }) => number));
+      return atOnce(new ConcurrentRemovals(versions).completionsOf({ collection, id }, numbers)).flatMap(
+        ({ leftovers }) => [...leftovers.operationsOn(all[0]?.after()?.state.root)],
+      );
+    };
+    return { made, shown, completions, undo: (id: string) => admin.did(undoOf(id)) };
   };
 }
 
@@ -136,4 +147,23 @@ it(
     await fc.assert(property, { seed, numRuns: scaled(60) });
   },
   scaled(60_000),
+);
+
+it.for(['hub', 'spoke'])(
+  'H35: at a %s, writes that have seen each other need no completion, in whichever order they are undone and redone',
+  { timeout: scaled(60_000) },
+  async (site) => {
+    const play = await openWorlds(site === 'spoke');
+    const property = fc.asyncProperty(transactions, fc.array(fc.nat(4), { minLength: 6 }), async (given, picks) => {
+      const { made, completions, undo } = await play(given);
+      const ids = made.map(({ id }) => id);
+      for (const pick of picks) {
+        const picked = ids.at(-1 - pick);
+        const id = picked && (await undo(picked));
+        if (id) ids.push(id);
+        expect(['x', 'y'].flatMap(completions)).toEqual([]);
+      }
+    });
+    await fc.assert(property, { seed, numRuns: scaled(40) });
+  },
 );

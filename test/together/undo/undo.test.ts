@@ -306,3 +306,14 @@ it('tells a sink of an erasure, whatever its role and its filter', async () => {
     .poll(() => events.at(-1)?.changes)
     .toMatchObject([{ id: 'n', kind: 'removed', erased: true, after: null }]);
 });
+
+it('H21: an undone write that changed no value does not hold up the undo of a creation', async () => {
+  const { ann } = await openApp();
+  const creation = await ann.did(upsert('orders', '_id: "o", cents: 1'));
+  const idle = await ann.did(
+    update('orders', 'o', '{ set: { path: "store", value: "7" } }, { remove: { path: "store" } }'),
+  );
+
+  expect([await ann.undo(idle), await ann.undo(idle), await ann.undo(creation)]).toEqual([[1], [0], [1]]);
+  expect(await ann.read('orders', 'o')).toBeUndefined();
+});

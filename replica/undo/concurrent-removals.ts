@@ -1,0 +1,146 @@
+/** H35. Finds the removals and the undos of a document that had not seen each other. */
+import type { DocumentName } from '../crdt/delta.ts';
+import { applyOperations } from '../crdt/document.ts';
+import { isAmong } from '../crdt/observed.ts';
+import { isRestored } from '../crdt/originals.ts';
+import type { Stamp } from '../crdt/stamp.ts';
+import type { Writer } from '../crdt/version.ts';
+import { DraftWriter } from '../crdt/writers.ts';
+import { each, type Steps } from '../environment/turns.ts';
+import { storedDocument } from '../query/stored-document.ts';
+import { spokeOf } from '../spoke-names.ts';
+import { overlaps, type Path } from '../values/keypath.ts';
+import { completionAuthor, type DocumentVersion, type VersionSight, type Versions } from '../versions.ts';
+import { Leftovers } from './leftovers.ts';
+
+export interface Completion {
+  readonly leftovers: Leftovers;
+  /** Of the removal. Undefined if that had entered the log before the mistake. */
+  readonly writer: Writer | undefined;
+}
+
+interface Pair {
+  readonly undo: DocumentVersion;
+  readonly undone: DocumentVersion;
+}
+
+const removesDocument = ({ writes }: DocumentVersion): boolean =>
+  writes.some(({ kind, path }) => kind === 'remove' && path.length === 0);
+
+/** The removal of a document leaves a remnant of an undone update, which is reported (H25). */
+const concerns = ({ undo, undone }: Pair, path: Path): boolean =>
+  removesDocument(undone) || (path.length > 0 && undo.writes.some((write) => overlaps(write.path, path)));
+
+export class ConcurrentRemovals {
+  readonly #versions: Versions;
+  /** By transaction: the number after its last version. */
+  readonly #ends = new Map<string, number>();
+
+  constructor(versions: Versions) {
+    this.#versions = versions;
+  }
+
+  /** @param arrived the numbers of new versions: undos, and removals that have left something */
+  *completionsOf(document: DocumentName, arrived: ReadonlySet<number>): Steps<readonly Completion[]> {
+    const versions = this.#versions;
+    const pairs = yield* this.#pairsOf(document);
+    if (pairs.length === 0) return [];
+    const fresh = pairs.filter(({ undo }) => arrived.has(undo.number));
+    // A new undo may restore what an earlier undo had left over.
+    const numbers = [...arrived, ...(fresh.length > 0 ? pairs : []).map(({ undone }) => undone.number + 1)].sort(
+      (a, b) => a - b,
+    );
+    const completions: Completion[] = [];
+    for (const version of versions.ofDocument(document, (numbers.at(-1) ?? 0) + 1)) {
+      yield;
+      if (version.number < (numbers[0] ?? 0)) break;
+      const sight = version.sight();
+      if (!sight?.removals.length) continue;
+      // The removal's own undo and redo have decided about its keypaths.
+      const [ownUndo] = versions.undosOf(version.transaction);
+      if (ownUndo !== undefined) continue;
+      const met = version.isOutlived ? pairs : pairs.filter(({ undo }) => undo.number > version.number);
+      for (const completion of yield* this.#completions(version, sight, met)) completions.push(completion);
+    }
+    if (fresh.some(isOfSpoke)) completions.push(yield* withoutOriginals(pairs.filter(isOfSpoke)));
+    return completions.filter(({ leftovers }) => !leftovers.isEmpty);
+  }
+
+  /** A removal's version together with its completion, so that an undo takes back both. */
+  *completed(version: DocumentVersion): Steps<DocumentVersion> {
+    const sight = version.isOutlived && version.sight();
+    if (!sight) return version;
+    let state = version.after()?.state;
+    for (const { leftovers } of yield* this.#completions(
+      version,
+      sight,
+      yield* this.#pairsOf(version, version.number),
+    )) {
+      const operations = [...leftovers.operationsOn(state?.root)];
+      if (operations.length > 0) state = applyOperations(state, operations, completionWriter(sight.writer));
+    }
+    return { ...version, after: () => storedDocument(version.collection, version.id, state) };
+  }
+
+  *#completions(version: DocumentVersion, sight: VersionSight, all: readonly Pair[]): Steps<readonly Completion[]> {
+    const { writer, removals } = sight;
+    const completions: Completion[] = [];
+    let writers: readonly Writer[] | undefined;
+    for (const { path, floors, observed } of removals) {
+      const pairs = all.filter((pair) => concerns(pair, path));
+      yield;
+      if (!pairs.some(({ undone }) => undone.number < version.number)) continue;
+      writers ??= yield* this.#writersUpTo(version, writer, all);
+      // H24. A client may have seen only some entries of an undo.
+      const covers = (stamp: Stamp) =>
+        observed ? isAmong(observed, stamp) && !isRestored(stamp) : !!writers?.some((one) => one.covers(stamp));
+      const leftovers = new Leftovers({ path, floors, covers });
+      yield* each(pairs, ({ undo, undone }) => leftovers.add(undo, undone));
+      completions.push({ leftovers, writer });
+    }
+    return completions;
+  }
+
+  /** S3. A spoke's write names only the dots that it drops. Its former writes tell what else it had seen. */
+  *#writersUpTo(removal: DocumentVersion, writer: Writer, pairs: readonly Pair[]): Steps<readonly Writer[]> {
+    const writers = [writer];
+    if (spokeOf(writer.origin) === undefined) return writers;
+    const oldest = pairs.reduce((least, { undone }) => Math.min(least, undone.number), removal.number);
+    for (const version of this.#versions.ofDocument(removal, removal.number)) {
+      if (version.number <= oldest) break;
+      const former = version.sight()?.writer;
+      if (former && writer.covers(former)) writers.push(former);
+      yield;
+    }
+    return writers;
+  }
+
+  /** @returns oldest first */
+  *#pairsOf(document: DocumentName, below?: number): Steps<readonly Pair[]> {
+    const versions = this.#versions;
+    const pairs: Pair[] = [];
+    for (const undo of versions.undosIn(document, below)) {
+      const { undoes = '' } = undo;
+      if (!this.#ends.has(undoes)) {
+        const [first] = versions.ofTransaction(undoes) ?? [];
+        this.#ends.set(undoes, first ? first.firstNumber + first.documents : 0);
+      }
+      const [undone] = versions.ofDocument(document, this.#ends.get(undoes));
+      if (undone?.transaction === undoes && undone.author !== completionAuthor) pairs.push({ undo, undone });
+      yield;
+    }
+    return pairs.reverse();
+  }
+}
+
+/** A dot that no entry has, because each operation drops the entries of its own. */
+const completionWriter = ({ time }: Writer): Writer => new DraftWriter('', 0, time, { time, client: undefined });
+
+const isOfSpoke = ({ undo }: Pair): boolean => undo.sight() !== undefined;
+
+/** What a spoke has restored though the hub had removed it before the mistake arrived. */
+function* withoutOriginals(pairs: readonly Pair[]): Steps<Completion> {
+  const leftovers = new Leftovers({ path: [], floors: [], covers: () => false });
+  yield* each(pairs, ({ undo, undone }) => leftovers.add(undo, undone));
+  return { leftovers, writer: undefined };
+}

@@ -1,0 +1,112 @@
+/** H35. The job that takes out of documents what only a concurrent undo has saved from a removal. */
+import { putRecord } from '../../access/erasure.ts';
+import { OutcomeUnknownError, StoreUnavailableError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
+import type { Logger } from '../../common/logger.ts';
+import { cascadeId, cascadesCollection } from '../../replica/cascades.ts';
+import { type DocumentName, keyOf } from '../../replica/crdt/delta.ts';
+import type { Timers } from '../../replica/environment/timers.ts';
+import type { Steps } from '../../replica/environment/turns.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { spokeOf } from '../../replica/spoke-names.ts';
+import type { DocumentWriter } from '../../replica/transaction.ts';
+import { type Completion, ConcurrentRemovals } from '../../replica/undo/concurrent-removals.ts';
+import { completionAuthor, type DocumentVersion, type Versions } from '../../replica/versions.ts';
+import type { Context } from '../../resolvers/context.ts';
+import { mayHaveCascaded } from '../../resolvers/undo/cascades.ts';
+import type { Jobs } from './jobs.ts';
+import { actorOf, type JobAccess } from './tools.ts';
+import { wait } from './waiting.ts';
+
+export interface RemovalCompletionOptions {
+  readonly replica: Pick<Replica, 'versions' | 'turns'>;
+  readonly jobs: Pick<Jobs, 'run'>;
+  readonly access: JobAccess;
+  readonly timers: Timers;
+  readonly logger: Logger;
+}
+
+type Arrivals = DocumentName & { readonly numbers: Set<number> };
+
+const actor = { ...actorOf('undo'), author: completionAuthor };
+const refused =
+  'an undo has restored what a concurrent write removed, and the site may not remove it again: check the document';
+
+/** A site takes the lease only once its history has something to look at. Never rejects. */
+export async function startCompletingRemovals(options: RemovalCompletionOptions, signal: AbortSignal): Promise<void> {
+  const { replica, timers, jobs } = options;
+  while (await wait(timers, limits.undo.lookMilliseconds, signal))
+    if (mayHaveWork(replica)) return jobs.run('undo', (held) => completeRemovals(options, held));
+}
+
+function mayHaveWork(replica: RemovalCompletionOptions['replica']): boolean {
+  try {
+    const [oldest] = replica.versions.undosAndOutlivedAfter(0);
+    return oldest !== undefined;
+  } catch (error) {
+    // The holder of the lease meets any other error again, and reports it.
+    return !(error instanceof StoreUnavailableError);
+  }
+}
+
+/** A completion can be repeated, so each holder begins with the oldest version, and nobody stores a cursor. */
+async function completeRemovals(options: RemovalCompletionOptions, signal: AbortSignal): Promise<void> {
+  const { replica, access, timers, logger } = options;
+  const { versions, turns } = replica;
+  let done = 0;
+  do {
+    const { documents, last } = await turns.inBackground(arrivalsAfter(versions, done));
+    const removals = new ConcurrentRemovals(versions);
+    for (const { numbers, ...document } of documents) {
+      if (signal.aborted) return;
+      const completions = await turns.inBackground(removals.completionsOf(document, numbers));
+      if (completions.length === 0) continue;
+      try {
+        await access.write(actor, undefined, (context, transaction) =>
+          turns.run(transaction.requestInSteps((writer) => complete(writer, document, completions, context))),
+        );
+      } catch (err) {
+        if (err instanceof StoreUnavailableError || err instanceof OutcomeUnknownError) throw err;
+        logger.error({ err, ...document }, refused);
+      }
+    }
+    done = last;
+  } while (await wait(timers, limits.undo.lookMilliseconds, signal));
+}
+
+/** Takes whole transactions, until it has `limits.undo.searchedVersions` documents. */
+function* arrivalsAfter(versions: Versions, done: number): Steps<{ documents: Iterable<Arrivals>; last: number }> {
+  const documents = new Map<string, Arrivals>();
+  let last = done;
+  const note = ({ collection, id, number }: DocumentVersion) => {
+    const arrivals = documents.get(keyOf({ collection, id })) ?? { collection, id, numbers: new Set<number>() };
+    arrivals.numbers.add(number);
+    documents.set(keyOf(arrivals), arrivals);
+    last = number;
+  };
+  for (const version of versions.undosAndOutlivedAfter(done)) {
+    if (documents.size >= limits.undo.searchedVersions && version.firstNumber > last) break;
+    note(version);
+    yield;
+  }
+  return { documents: documents.values(), last };
+}
+
+function* complete(
+  writer: DocumentWriter,
+  { collection, id }: DocumentName,
+  completions: readonly Completion[],
+  context: Context,
+): Steps<readonly string[]> {
+  writer.beginUndo({ earlier: { time: writer.time, client: undefined } });
+  for (const { leftovers, writer: remover } of completions) {
+    yield;
+    const operations = [...leftovers.operationsOn(writer.stored(collection, id)?.state.root)];
+    if (operations.length > 0) writer.restore(collection, id, operations);
+    const isRemoved = operations.some(({ path }) => path.length === 0);
+    // S35. The cascade of the spoke's removal has found the document whole.
+    if (isRemoved && remover && spokeOf(remover.origin) && mayHaveCascaded(collection, context))
+      putRecord(writer, cascadesCollection, cascadeId({ collection, id }), { collection, id, time: remover.time });
+  }
+  return [];
+}
