@@ -7,7 +7,7 @@ import type { Stamp } from '../crdt/stamp.ts';
 import type { Writer } from '../crdt/version.ts';
 import { DraftWriter } from '../crdt/writers.ts';
 import { each, type Steps } from '../environment/turns.ts';
-import { storedDocument } from '../query/stored-document.ts';
+import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
 import { spokeOf } from '../spoke-names.ts';
 import { overlaps, type Path } from '../values/keypath.ts';
 import { completionAuthor, type DocumentVersion, type VersionSight, type Versions } from '../versions.ts';
@@ -15,8 +15,8 @@ import { Leftovers } from './leftovers.ts';
 
 export interface Completion {
   readonly leftovers: Leftovers;
-  /** Of the removal. Undefined if that had entered the log before the mistake. */
-  readonly writer: Writer | undefined;
+  /** Undefined if the removal had entered the log before the mistake. */
+  readonly removal: { readonly transaction: string; readonly writer: Writer } | undefined;
 }
 
 interface Pair {
@@ -24,12 +24,8 @@ interface Pair {
   readonly undone: DocumentVersion;
 }
 
-const removesDocument = ({ writes }: DocumentVersion): boolean =>
-  writes.some(({ kind, path }) => kind === 'remove' && path.length === 0);
-
-/** The removal of a document leaves a remnant of an undone update, which is reported (H25). */
-const concerns = ({ undo, undone }: Pair, path: Path): boolean =>
-  removesDocument(undone) || (path.length > 0 && undo.writes.some((write) => overlaps(write.path, path)));
+const concerns = ({ undo }: Pair, path: Path): boolean =>
+  undo.kind === 'created' || undo.writes.some((write) => overlaps(write.path, path));
 
 export class ConcurrentRemovals {
   readonly #versions: Versions;
@@ -66,8 +62,8 @@ export class ConcurrentRemovals {
     return completions.filter(({ leftovers }) => !leftovers.isEmpty);
   }
 
-  /** A removal's version together with its completion, so that an undo takes back both. */
-  *completed(version: DocumentVersion): Steps<DocumentVersion> {
+  /** A removal's version together with its completion, if it has got that, so that an undo takes back both. */
+  *completed(version: DocumentVersion, present: StoredDocument | undefined): Steps<DocumentVersion> {
     const sight = version.isOutlived && version.sight();
     if (!sight) return version;
     let state = version.after()?.state;
@@ -76,6 +72,7 @@ export class ConcurrentRemovals {
       sight,
       yield* this.#pairsOf(version, version.number),
     )) {
+      if (!leftovers.operationsOn(present?.state.root).next().done) return version;
       const operations = [...leftovers.operationsOn(state?.root)];
       if (operations.length > 0) state = applyOperations(state, operations, completionWriter(sight.writer));
     }
@@ -96,7 +93,7 @@ export class ConcurrentRemovals {
         observed ? isAmong(observed, stamp) && !isRestored(stamp) : !!writers?.some((one) => one.covers(stamp));
       const leftovers = new Leftovers({ path, floors, covers });
       yield* each(pairs, ({ undo, undone }) => leftovers.add(undo, undone));
-      completions.push({ leftovers, writer });
+      completions.push({ leftovers, removal: { transaction: version.transaction, writer } });
     }
     return completions;
   }
@@ -142,5 +139,5 @@ const isOfSpoke = ({ undo }: Pair): boolean => undo.sight() !== undefined;
 function* withoutOriginals(pairs: readonly Pair[]): Steps<Completion> {
   const leftovers = new Leftovers({ path: [], floors: [], covers: () => false });
   yield* each(pairs, ({ undo, undone }) => leftovers.add(undo, undone));
-  return { leftovers, writer: undefined };
+  return { leftovers, removal: undefined };
 }

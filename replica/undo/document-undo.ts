@@ -89,7 +89,11 @@ export class DocumentUndo {
     const isUpdate = this.kind === 'updated';
     if (isUpdate) {
       this.#decide();
-      if (isAlone && this.changes.length + this.skipped.length === 0) this.changes.push(emptyChange);
+      if (this.changes.length + this.skipped.length === 0) {
+        const [undo] = lineages.versions.undosOf(this.version.transaction);
+        if (undo === undefined) this.changes.push(emptyChange);
+        return;
+      }
       if (isAlone && this.#doubts.length === 0) return;
     }
     if (!isAlone && (yield* this.#isWhollyUndone(lineages))) return;

@@ -88,10 +88,11 @@ export class UndoPlan {
     yield* each(this.#versions.ofTransaction(first.transaction) ?? [], (one) => versions.push(one), undoneAtOnce);
     const concurrent = new ConcurrentRemovals(this.#versions);
     for (const logged of versions) {
-      const version = yield* concurrent.completed(logged);
+      const present = this.#writer.stored(logged.collection, logged.id);
+      const version = yield* concurrent.completed(logged, present);
       const definition = this.#definitions.get(version.collection);
       const isStamp = (path: Path) => (definition && serverFieldAt(definition, path))?.on === 'write';
-      const undo = new PlannedUndo(version, this.#writer.stored(version.collection, version.id), isStamp);
+      const undo = new PlannedUndo(version, present, isStamp);
       // X14. The history has a document until its tombstone is in the log.
       if (this.#isErasedSince(version, undo)) continue;
       yield* undo.plan(lineages, undone === undefined);

@@ -1,6 +1,5 @@
 /** The work of the lease `erasure`. All its progress is in the log, so any replica continues after a kill. */
 import { nextRound, putRecord } from '../../access/erasure.ts';
-import { OutcomeUnknownError, StoreUnavailableError, TransactionConflictError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
 import { millisecondsOf } from '../../replica/crdt/clock.ts';
@@ -14,7 +13,7 @@ import { constraining } from '../../resolvers/constraints/constrained-writer.ts'
 import { Asker } from '../deciders/asker.ts';
 import { watch, writeEach } from '../deciders/records.ts';
 import { problemOf, shortened } from '../jobs/problems.ts';
-import { erasureActor, type JobAccess } from '../jobs/tools.ts';
+import { erasureActor, isPassing, type JobAccess } from '../jobs/tools.ts';
 import { Alarm, wait } from '../jobs/waiting.ts';
 import { SinkRecords, sinksWithRecords } from '../sinks/records.ts';
 import { hubErasuresCollection, receiptId, receiptsCollection } from '../sites/erasure-scope.ts';
@@ -40,9 +39,6 @@ export interface JobOptions extends Site {
 }
 
 const watched = [erasuresCollection, hubErasuresCollection];
-
-export const isPassing = (error: unknown): boolean =>
-  [StoreUnavailableError, OutcomeUnknownError, TransactionConflictError].some((kind) => error instanceof kind);
 
 export class ErasureJob {
   readonly #options: JobOptions;

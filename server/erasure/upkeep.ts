@@ -17,10 +17,11 @@ import { attachmentsWith, recordOf } from '../../uploads/records/attachments.ts'
 import type { AttachmentService } from '../../uploads/service.ts';
 import { watch, writeEach } from '../deciders/records.ts';
 import type { Jobs } from '../jobs/jobs.ts';
+import { isPassing } from '../jobs/tools.ts';
 import { Alarm, wait } from '../jobs/waiting.ts';
 import { hubErasuresCollection } from '../sites/erasure-scope.ts';
 import { refusedCopy } from './copies.ts';
-import { ErasureJob, isPassing, type JobOptions } from './job.ts';
+import { ErasureJob, type JobOptions } from './job.ts';
 import { documentsOf, erasureIn, fieldsOf } from './records.ts';
 
 export interface UpkeepOptions extends JobOptions {

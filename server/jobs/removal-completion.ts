@@ -1,6 +1,6 @@
 /** H35. The job that takes out of documents what only a concurrent undo has saved from a removal. */
 import { putRecord } from '../../access/erasure.ts';
-import { OutcomeUnknownError, StoreUnavailableError } from '../../common/errors.ts';
+import { StoreUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
 import { cascadeId, cascadesCollection } from '../../replica/cascades.ts';
@@ -11,11 +11,12 @@ import type { Replica } from '../../replica/replica.ts';
 import { spokeOf } from '../../replica/spoke-names.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { type Completion, ConcurrentRemovals } from '../../replica/undo/concurrent-removals.ts';
+import { lastUndo } from '../../replica/undo/lineage.ts';
 import { completionAuthor, type DocumentVersion, type Versions } from '../../replica/versions.ts';
 import type { Context } from '../../resolvers/context.ts';
 import { mayHaveCascaded } from '../../resolvers/undo/cascades.ts';
 import type { Jobs } from './jobs.ts';
-import { actorOf, type JobAccess } from './tools.ts';
+import { actorOf, isPassing, type JobAccess } from './tools.ts';
 import { wait } from './waiting.ts';
 
 export interface RemovalCompletionOptions {
@@ -66,7 +67,7 @@ async function completeRemovals(options: RemovalCompletionOptions, signal: Abort
           turns.run(transaction.requestInSteps((writer) => complete(writer, document, completions, context))),
         );
       } catch (err) {
-        if (err instanceof StoreUnavailableError || err instanceof OutcomeUnknownError) throw err;
+        if (isPassing(err)) throw err;
         logger.error({ err, ...document }, refused);
       }
     }
@@ -98,9 +99,15 @@ function* complete(
   completions: readonly Completion[],
   context: Context,
 ): Steps<readonly string[]> {
+  // H25. The removal may be undone meanwhile.
+  writer.get(lastUndo.collection, lastUndo.id);
+  writer.require(lastUndo.collection, lastUndo.id);
   writer.beginUndo({ earlier: { time: writer.time, client: undefined } });
-  for (const { leftovers, writer: remover } of completions) {
+  for (const { leftovers, removal } of completions) {
     yield;
+    const [undo] = removal ? context.replica.versions.undosOf(removal.transaction) : [];
+    if (undo !== undefined) continue;
+    const remover = removal?.writer;
     const operations = [...leftovers.operationsOn(writer.stored(collection, id)?.state.root)];
     if (operations.length > 0) writer.restore(collection, id, operations);
     const isRemoved = operations.some(({ path }) => path.length === 0);

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { authorOfJob } from '../../access/author.ts';
 import { anonymous, type Principal } from '../../access/principal.ts';
+import { OutcomeUnknownError, StoreUnavailableError, TransactionConflictError } from '../../common/errors.ts';
 import { handled } from '../../common/handled.ts';
 import { invariant } from '../../common/invariant.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
@@ -40,6 +41,10 @@ export const actorOf = (name: string, role?: string): Actor => ({
 });
 
 export const erasureActor = actorOf('erasure');
+
+/** Whether a job's write may count if it is tried again. */
+export const isPassing = (error: unknown): boolean =>
+  [StoreUnavailableError, OutcomeUnknownError, TransactionConflictError].some((kind) => error instanceof kind);
 
 /** No client's key has this form (server/operation/idempotency.ts). */
 const keyOf = (parts: readonly unknown[]): IdempotencyKey => ({

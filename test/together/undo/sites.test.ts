@@ -74,26 +74,29 @@ it('H22, H25: counts once at two replicas, and keeps the writes that race with i
   expect(await a.ann.read('tasks', 't', token)).toMatchObject({ title: 'journaled', text: 'first', votes: 1 });
 });
 
-it('H25, H26: a concurrent removal leaves a reported remnant of an undo, as of any update', async () => {
-  const proxy = await startProxy(redis);
-  onTestFinished(async () => await proxy[Symbol.asyncDispose]());
-  const a = await openEmpty({ redisUrl: urlOf(redis) });
-  const b = await openEmpty({ environment: { ...a.environment, REPLICA_ID: 'b', REDIS_URL: urlOf(proxy) } });
-  await a.ann.did(`${sale('o')} ${tip('o', 1)}`);
-  const mistake = await a.ann.did(tip('o', 5));
-  await b.ann.read('orders', 'p', await a.ann.write(`${sale('p')} ${tip('p', 5)}`));
-  proxy.cut();
-  const { token, extensions } = await b.admin.send(`${remove('orders', 'o')} p: ${remove('orders', 'p')}`);
+it.each(['at once', 'after its completion'])(
+  'H26, H35: a removal that had not seen an undo is undone %s',
+  async (when) => {
+    const proxy = await startProxy(redis);
+    onTestFinished(async () => await proxy[Symbol.asyncDispose]());
+    const a = await openEmpty({ redisUrl: urlOf(redis) });
+    const b = await openEmpty({ environment: { ...a.environment, REPLICA_ID: 'b', REDIS_URL: urlOf(proxy) } });
+    await a.ann.did(`${sale('o')} ${tip('o', 1)}`);
+    const mistake = await a.ann.did(tip('o', 5));
+    await b.ann.read('orders', 'p', await a.ann.write(`${sale('p')} ${tip('p', 5)}`));
+    proxy.cut();
+    const { token, extensions } = await b.admin.send(`${remove('orders', 'o')} p: ${remove('orders', 'p')}`);
 
-  await a.ann.undo(mistake);
-  await a.ann.did(tip('p', -5));
-  proxy.heal();
+    await a.ann.undo(mistake);
+    await a.ann.did(tip('p', -5));
+    proxy.heal();
 
-  expect(await a.admin.read('orders', 'o', token)).toEqual({ ...(await a.admin.read('orders', 'p')), _id: 'o' });
-  expect(await a.admin.unsettled('orders')).toEqual(['o', 'p']);
-  await a.admin.undo(extensions.causality.transaction);
-  expect(await a.admin.read('orders', 'o')).toMatchObject({ cents: 110, tip: 1 });
-});
+    expect(await a.admin.read('orders', 'p', token)).toMatchObject({ tip: -5 });
+    if (when !== 'at once') await expect.poll(() => a.admin.unsettled('orders')).toEqual(['p']);
+    await a.admin.undo(extensions.causality.transaction);
+    expect(await a.admin.read('orders', 'o')).toMatchObject({ cents: 110, tip: 1 });
+  },
+);
 
 it.each([
   ['hub', 'spoke'],
