@@ -86,6 +86,8 @@ export interface Versions {
   ofDocument(document: DocumentName, below?: number): Iterable<DocumentVersion>;
   /** Like `ofDocument`, for the versions of the kind `removed`. */
   removalsOf(document: DocumentName, below?: number): Iterable<DocumentVersion>;
+  /** Like `ofDocument`, for the versions that have a `sight`. */
+  withSight(document: DocumentName, below?: number): Iterable<DocumentVersion>;
   /** Like `ofDocument`, for the versions that undos have made. */
   undosIn(document: DocumentName, below?: number): Iterable<DocumentVersion>;
   /** Oldest first: the versions of undos, and those with `isOutlived`. @param number not within an undo */

@@ -65,6 +65,10 @@ export class StoredVersions implements Versions {
     return this.#versions(this.#numbers([versionKeys.removal(document)], below));
   }
 
+  withSight(document: DocumentName, below?: number): Iterable<DocumentVersion> {
+    return this.#versions(this.#numbers([versionKeys.sight(document)], below));
+  }
+
   undosIn(document: DocumentName, below?: number): Iterable<DocumentVersion> {
     return this.#versions(this.#numbers([versionKeys.undoIn(document)], below));
   }

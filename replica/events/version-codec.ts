@@ -48,10 +48,11 @@ export function encodeVersions(delta: Delta, changes: readonly AppliedChange[]):
     keys.push(versionKeys.collection(collection, kind), versionKeys.document(change));
     if (isErased) keys.push(versionKeys.erasure(change));
     if (kind === 'removed') keys.push(versionKeys.removal(change));
+    const sight = encodeSight(delta, change);
+    if (sight) keys.push(versionKeys.sight(change));
     if (index === 0) keys.push(versionKeys.transaction(transaction));
     if (index === 0 && undoes !== undefined) keys.push(versionKeys.undo(undoes));
     if (undoes !== undefined) keys.push(versionKeys.undoIn(change));
-    const sight = encodeSight(delta, change);
     if (undoes === undefined ? sight?.isOutlived : index === 0) keys.push(versionKeys.undoOrOutlived);
     const part = partToStore(delta, change);
     const text = encodeVersion({

@@ -13,6 +13,7 @@ export const versionKeys = {
   document: ({ collection, id }: DocumentName): string => `d${collection}\n${id}`,
   erasure: ({ collection, id }: DocumentName): string => `e${collection}\n${id}`,
   removal: ({ collection, id }: DocumentName): string => `r${collection}\n${id}`,
+  sight: ({ collection, id }: DocumentName): string => `s${collection}\n${id}`,
   transaction: (id: string): string => `t${id}`,
   undo: (undone: string): string => `u${undone}`,
   undoIn: ({ collection, id }: DocumentName): string => `v${collection}\n${id}`,

@@ -39,7 +39,8 @@ export class ConcurrentRemovals {
   /** @param arrived the numbers of new versions: undos, and removals that have left something */
   *completionsOf(document: DocumentName, arrived: ReadonlySet<number>): Steps<readonly Completion[]> {
     const versions = this.#versions;
-    const pairs = yield* this.#pairsOf(document);
+    const [sighted] = versions.withSight(document);
+    const pairs = sighted ? yield* this.#pairsOf(document) : [];
     if (pairs.length === 0) return [];
     const fresh = pairs.filter(({ undo }) => arrived.has(undo.number));
     // A new undo may restore what an earlier undo had left over.
@@ -47,7 +48,7 @@ export class ConcurrentRemovals {
       (a, b) => a - b,
     );
     const completions: Completion[] = [];
-    for (const version of versions.ofDocument(document, (numbers.at(-1) ?? 0) + 1)) {
+    for (const version of versions.withSight(document, (numbers.at(-1) ?? 0) + 1)) {
       yield;
       if (version.number < (numbers[0] ?? 0)) break;
       const sight = version.sight();
@@ -103,7 +104,7 @@ export class ConcurrentRemovals {
     const writers = [writer];
     if (spokeOf(writer.origin) === undefined) return writers;
     const oldest = pairs.reduce((least, { undone }) => Math.min(least, undone.number), removal.number);
-    for (const version of this.#versions.ofDocument(removal, removal.number)) {
+    for (const version of this.#versions.withSight(removal, removal.number)) {
       if (version.number <= oldest) break;
       const former = version.sight()?.writer;
       if (former && writer.covers(former)) writers.push(former);
