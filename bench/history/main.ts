@@ -49,12 +49,20 @@ async function run(side: Side, query: string): Promise<string> {
   return text;
 }
 
-/** The server's processor time in milliseconds, up to the checkpoint that follows. */
+/** Waits until the server has finished its checkpoints and jobs. @returns its processor time in microseconds */
+async function cpuAtRest(side: Side): Promise<number> {
+  for (;;) {
+    const before = await side.server.askNumber('cpu');
+    await sleep(1_500);
+    if ((await side.server.askNumber('cpu')) - before < 100_000) return before;
+  }
+}
+
+/** The server's processor time in milliseconds, with the background work that follows. */
 async function cpuOf(side: Side, work: () => Promise<unknown>): Promise<number> {
   const before = await side.server.askNumber('cpu');
   await work();
-  await sleep(1_500);
-  return ((await side.server.askNumber('cpu')) - before) / 1_000;
+  return ((await cpuAtRest(side)) - before) / 1_000;
 }
 
 async function measureWrites(): Promise<readonly string[]> {
@@ -89,6 +97,7 @@ async function measurePages(large: Side): Promise<readonly string[]> {
   for (let points = 1; points < 250; points += 1)
     for (const side of points < 25 ? [large, small] : [large])
       await run(side, `mutation { updateTasks(where: {}, all: true, set: { points: ${points} }) { __typename } }`);
+  await Promise.all([large, small].map(cpuAtRest));
   return rowOf(work, await timesOf(work, large, small, rounds));
 }
 
@@ -157,6 +166,6 @@ publish('History, undo and erasure', [
   '',
   'The server uses Redis. A member writes and reads 1,000 tasks of four fields, under a rule that follows a reference, with up to',
   `16 requests in flight. The time of a mutation includes the checkpoints, and is the median of ${options.pairs} pairs of servers.`,
-  'Their history is below its bounds. The admin imports, undoes and erases; import and undo are medians of three.',
+  'Their history is below its bounds. The admin imports, undoes and erases; import and undo are medians of three, with their background work.',
   'A ratio is the median of the ratios of the rounds, so it can differ from that of the two medians.',
 ]);
