@@ -68,14 +68,11 @@ export class ConcurrentRemovals {
     const sight = version.isOutlived && version.sight();
     if (!sight) return version;
     let state = version.after()?.state;
-    for (const { leftovers } of yield* this.#completions(
-      version,
-      sight,
-      yield* this.#pairsOf(version, version.number),
-    )) {
+    const completions = yield* this.#completions(version, sight, yield* this.#pairsOf(version, version.number));
+    for (const [index, { leftovers }] of completions.entries()) {
       if (!leftovers.operationsOn(present?.state.root).next().done) return version;
       const operations = [...leftovers.operationsOn(state?.root)];
-      if (operations.length > 0) state = applyOperations(state, operations, completionWriter(sight.writer));
+      if (operations.length > 0) state = applyOperations(state, operations, completionWriter(sight.writer, index));
     }
     return { ...version, after: () => storedDocument(version.collection, version.id, state) };
   }
@@ -132,8 +129,10 @@ export class ConcurrentRemovals {
 }
 
 /** A dot that no entry has, because each operation drops the entries of its own. */
-const completionWriter = ({ time }: Writer): Writer => new DraftWriter('', 0, time, { time, client: undefined });
+const completionWriter = ({ time }: Writer, number: number): Writer =>
+  new DraftWriter('', number, time, { time, client: undefined });
 
+/** Of all undos, only those of spokes have a sight. */
 const isOfSpoke = ({ undo }: Pair): boolean => undo.sight() !== undefined;
 
 /** What a spoke has restored though the hub had removed it before the mistake arrived. */

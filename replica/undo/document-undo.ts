@@ -55,6 +55,11 @@ const emptyChange: Change = {
 };
 
 const valueIn = (node: MaybeNode) => node && shownValue(node);
+/** H35. A completion leaves the increments that its removal had not seen as a restored base. */
+const isOnlyCounted = (after: MaybeNode, present: MaybeNode): boolean =>
+  (present?.counter?.bases ?? []).every(
+    ({ stamp, value }) => isRestored(stamp) && value === after?.counter?.bases[0]?.value,
+  );
 /** A remnant is between a missing document and a whole document. */
 const rankOf = (document: StoredDocument | undefined): number => (document ? (isRemnant(document.state) ? 1 : 2) : 0);
 
@@ -222,13 +227,13 @@ export class DocumentUndo {
         this.changes.push({ path, wanted: undefined, intents: [mapPresence(path, before)] });
       for (const [key, child] of before?.map ?? [])
         this.#fill([...path, key], child, after?.map?.get(key), present?.map?.get(key));
-    } else if (type === 'COUNTER' && typeOf(present) === 'COUNTER' && present?.counter?.bases.length === 0) {
-      const base = Number(valueIn(before)) - (typeOf(after) === 'COUNTER' ? Number(valueIn(after)) : 0);
+    } else if (type === 'COUNTER' && typeOf(present) === 'COUNTER' && isOnlyCounted(after, present)) {
+      const by = Number(valueIn(before)) - (typeOf(after) === 'COUNTER' ? Number(valueIn(after)) : 0);
       this.changes.push({
         path,
         wanted: undefined,
-        by: base,
-        intents: [{ kind: 'makeCounter', path, base, isDefault: false }],
+        by,
+        intents: [{ kind: 'makeCounter', path, base: by + (present?.counter?.bases[0]?.value ?? 0), isDefault: false }],
       });
     } else if (!equalValues(valueIn(before), valueIn(present))) this.#leave(path);
   }

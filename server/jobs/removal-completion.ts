@@ -12,7 +12,7 @@ import { spokeOf } from '../../replica/spoke-names.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { type Completion, ConcurrentRemovals } from '../../replica/undo/concurrent-removals.ts';
 import { lastUndo } from '../../replica/undo/lineage.ts';
-import { completionAuthor, type DocumentVersion, type Versions } from '../../replica/versions.ts';
+import { completionAuthor, type Versions } from '../../replica/versions.ts';
 import type { Context } from '../../resolvers/context.ts';
 import { mayHaveCascaded } from '../../resolvers/undo/cascades.ts';
 import type { Jobs } from './jobs.ts';
@@ -60,16 +60,16 @@ async function completeRemovals(options: RemovalCompletionOptions, signal: Abort
     const removals = new ConcurrentRemovals(versions);
     for (const { numbers, ...document } of documents) {
       if (signal.aborted) return;
-      const completions = await turns.inBackground(removals.completionsOf(document, numbers));
-      if (completions.length === 0) continue;
-      try {
-        await access.write(actor, undefined, (context, transaction) =>
-          turns.run(transaction.requestInSteps((writer) => complete(writer, document, completions, context))),
-        );
-      } catch (err) {
-        if (isPassing(err)) throw err;
-        logger.error({ err, ...document }, refused);
-      }
+      // M29. In a shared transaction, a completion would drop what the completion before it wrote.
+      for (const completion of await turns.inBackground(removals.completionsOf(document, numbers)))
+        try {
+          await access.write(actor, undefined, (context, transaction) =>
+            transaction.request((writer) => complete(writer, document, completion, context)),
+          );
+        } catch (err) {
+          if (isPassing(err)) throw err;
+          logger.error({ err, ...document }, refused);
+        }
     }
     done = last;
   } while (await wait(timers, limits.undo.lookMilliseconds, signal));
@@ -79,41 +79,34 @@ async function completeRemovals(options: RemovalCompletionOptions, signal: Abort
 function* arrivalsAfter(versions: Versions, done: number): Steps<{ documents: Iterable<Arrivals>; last: number }> {
   const documents = new Map<string, Arrivals>();
   let last = done;
-  const note = ({ collection, id, number }: DocumentVersion) => {
+  for (const { collection, id, number, firstNumber } of versions.undosAndOutlivedAfter(done)) {
+    if (documents.size >= limits.undo.searchedVersions && firstNumber > last) break;
     const arrivals = documents.get(keyOf({ collection, id })) ?? { collection, id, numbers: new Set<number>() };
     arrivals.numbers.add(number);
     documents.set(keyOf(arrivals), arrivals);
     last = number;
-  };
-  for (const version of versions.undosAndOutlivedAfter(done)) {
-    if (documents.size >= limits.undo.searchedVersions && version.firstNumber > last) break;
-    note(version);
     yield;
   }
   return { documents: documents.values(), last };
 }
 
-function* complete(
+function complete(
   writer: DocumentWriter,
   { collection, id }: DocumentName,
-  completions: readonly Completion[],
+  { leftovers, removal }: Completion,
   context: Context,
-): Steps<readonly string[]> {
+): readonly string[] {
   // H25. The removal may be undone meanwhile.
   writer.get(lastUndo.collection, lastUndo.id);
   writer.require(lastUndo.collection, lastUndo.id);
+  const [undo] = removal ? context.replica.versions.undosOf(removal.transaction) : [];
+  const operations = [...leftovers.operationsOn(writer.stored(collection, id)?.state.root)];
+  if (undo !== undefined || operations.length === 0) return [];
   writer.beginUndo({ earlier: { time: writer.time, client: undefined } });
-  for (const { leftovers, removal } of completions) {
-    yield;
-    const [undo] = removal ? context.replica.versions.undosOf(removal.transaction) : [];
-    if (undo !== undefined) continue;
-    const remover = removal?.writer;
-    const operations = [...leftovers.operationsOn(writer.stored(collection, id)?.state.root)];
-    if (operations.length > 0) writer.restore(collection, id, operations);
-    const isRemoved = operations.some(({ path }) => path.length === 0);
-    // S35. The cascade of the spoke's removal has found the document whole.
-    if (isRemoved && remover && spokeOf(remover.origin) && mayHaveCascaded(collection, context))
-      putRecord(writer, cascadesCollection, cascadeId({ collection, id }), { collection, id, time: remover.time });
-  }
+  writer.restore(collection, id, operations);
+  const isRemoved = operations.some(({ path }) => path.length === 0);
+  // S35. The cascade of the spoke's removal has found the document whole.
+  if (isRemoved && removal && spokeOf(removal.writer.origin) && mayHaveCascaded(collection, context))
+    putRecord(writer, cascadesCollection, cascadeId({ collection, id }), { collection, id, time: removal.writer.time });
   return [];
 }

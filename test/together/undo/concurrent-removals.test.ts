@@ -224,3 +224,20 @@ it('H35: the next holder of the lease repeats no completion, and leaves a value 
   await completed('p');
   expect([await versions(), await far.bob.read('orders', 'o')]).toMatchObject([before, { cents: 1, tip: -3 }]);
 });
+
+it("H35: a member's two removals in one transaction keep an unseen increment, and their undo restores the rest", async () => {
+  const { near, far, link } = await openReplicas();
+  await near.bob.did(edit('increment: { votes: 1 }'));
+  await reach(near, far);
+  link.cut();
+  await near.ann.did(edit('increment: { votes: 20 }'));
+  await near.ann.undo(await near.ann.did(remove('tasks', 't')));
+  const both = await far.bob.did(`${update('tasks', 't', '{ remove: { path: "votes" } }')} ${remove('tasks', 't')}`);
+
+  link.heal();
+
+  await expect.poll(async () => (await near.admin.read('tasks', 't'))?.title).toBeUndefined();
+  expect(await near.admin.read('tasks', 't')).toMatchObject({ votes: 20 });
+  await near.admin.undo(both);
+  expect(await near.bob.read()).toMatchObject({ title: 'first', votes: 21 });
+});
