@@ -55,8 +55,9 @@ async function undo(transaction: string | undefined, options: Options): Promise<
   const listed = search && (await listTransactions(server, search));
   const transactions = listed?.map((one) => one.transaction) ?? [String(transaction)];
   const [only, second] = transactions;
+  const previewed = new Set<string>();
   // With several transactions, each outcome depends on the undos before it.
-  if (only === undefined || (second === undefined && !(await preview(server, only, collection))))
+  if (only === undefined || (second === undefined && !(await preview(server, only, collection, previewed))))
     return console.log('There is nothing to undo.');
   const question = second ? `Undo these ${count(transactions.length)} transactions?` : 'Undo it?';
   if (options.dryRun || !(options.yes || (await isConfirmed(question)))) return;
@@ -65,7 +66,7 @@ async function undo(transaction: string | undefined, options: Options): Promise<
     .join('');
   if (search)
     console.log(`If this run ends early, repeat it with --since ${since} --until ${newestOf(listed ?? [])}${filters}`);
-  await undoAll(server, transactions, collection);
+  await undoAll(server, transactions, collection, previewed);
 }
 
 const newestOf = (listed: readonly { readonly time: string }[]): string =>
@@ -96,8 +97,13 @@ async function listTransactions(server: Server, search: Search) {
   return nodes;
 }
 
-/** @returns whether the undo has anything to write */
-async function preview(server: Server, transaction: string, collection: string | undefined): Promise<boolean> {
+/** @param previewed takes the skips that it prints @returns whether the undo has anything to write */
+async function preview(
+  server: Server,
+  transaction: string,
+  collection: string | undefined,
+  previewed: Set<string>,
+): Promise<boolean> {
   const { value: report } = await undoInParts(server, { transaction, collection }, true).next();
   if (report === undefined) return false;
   const { restored, counts, samples, cascades, isWhole } = report;
@@ -107,7 +113,7 @@ async function preview(server: Server, transaction: string, collection: string |
     );
   printTable(samples.flatMap(rowsOf));
   if (restored > samples.length) console.log(`  and ${count(restored - samples.length)} more`);
-  printSkips(report);
+  for (const printed of printSkips(report, previewed)) previewed.add(printed);
   if (cascades.length > 0)
     console.log(`It also undoes what the hub did for onRemove, in ${count(cascades.length)} of its transactions.`);
   return restored + cascades.length > 0;
@@ -130,15 +136,28 @@ function inWords(counts: Counts, words: readonly [string, string, string]): stri
   return printable(counts.map(ofOne).join('; '));
 }
 
-function printSkips({ skipped, skippedCount }: Report): void {
-  printTable(
-    skipped.map(({ collection, id, path, reason }) => ['skipped', collection, id, path ?? '(document)', reason]),
-  );
-  if (skippedCount > skipped.length) console.log(`and ${count(skippedCount - skipped.length)} more skipped`);
+/** A write after the preview may add skips, so the undo prints those that are new. @returns a key for each line */
+function printSkips({ skipped, skippedCount }: Report, previewed: ReadonlySet<string>): readonly string[] {
+  const rows = skipped.map(({ collection, id, path, reason }) => [
+    'skipped',
+    collection,
+    id,
+    path ?? '(document)',
+    reason,
+  ]);
+  printTable(rows.filter((row) => !previewed.has(JSON.stringify(row))));
+  const rest = `and ${count(skippedCount - skipped.length)} more skipped`;
+  if (skippedCount > skipped.length && !previewed.has(rest)) console.log(rest);
+  return [...rows.map((row) => JSON.stringify(row)), rest];
 }
 
 /** A refused transaction stays in effect, so the undos after it skip its fields. */
-async function undoAll(server: Server, transactions: readonly string[], collection: string | undefined): Promise<void> {
+async function undoAll(
+  server: Server,
+  transactions: readonly string[],
+  collection: string | undefined,
+  previewed: ReadonlySet<string>,
+): Promise<void> {
   const stopped = stopOnInterrupt();
   let [restored, skipped] = [0, 0];
   const left = transactions.map((transaction) => ({ transaction, collection })).reverse();
@@ -148,7 +167,7 @@ async function undoAll(server: Server, transactions: readonly string[], collecti
         restored += report.restored;
         if (!report.isWhole) continue;
         skipped += report.skippedCount;
-        printSkips(report);
+        printSkips(report, previewed);
         left.push(...report.cascades.map((transaction) => ({ transaction, collection: undefined })).reverse());
       }
     } catch (error) {
