@@ -5,16 +5,20 @@
  * U6. A replica decides nothing while it is cut off from its site, while documents are evicted on it, or while the
  *      index of attachments is not whole: it cannot know then what documents contain.
  * S21. Nor does a spoke whose writes have waited for the hub for long: they may name files that the hub has yet to get.
+ * X15. The bytes of an erased file wait only until no record of a new upload can be on its way.
  */
 
 import { unusedCollection } from '../access/unused.ts';
 import { limits } from '../common/limits.ts';
 import type { Logger } from '../common/logger.ts';
 import { awaitedCollection, owedCollection } from '../replica/attachment-debts.ts';
+import { valueAt } from '../replica/crdt/document.ts';
 import type { Timers } from '../replica/environment/timers.ts';
 import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import { attachmentsOfRefused } from '../replica/refused-writes.ts';
 import type { Replica } from '../replica/replica.ts';
+import type { PeerStatus } from '../replica/status.ts';
+import { tombstonesCollection } from '../replica/tombstones.ts';
 import type { DocumentWriter } from '../replica/transaction.ts';
 import { attachmentsCollection, refusedCollection, uploadsCollection } from '../replica/values/collections.ts';
 import type { BlobStore } from './blobs/blobs.ts';
@@ -33,7 +37,7 @@ export interface CollectorCounters {
 }
 
 export interface CollectorOptions {
-  readonly replica: Pick<Replica, 'read' | 'begin' | 'commit' | 'status' | 'turns' | 'hub' | 'versions'>;
+  readonly replica: Pick<Replica, 'read' | 'begin' | 'commit' | 'status' | 'turns' | 'hub' | 'versions' | 'forgetting'>;
   readonly blobs: BlobStore;
   readonly attachments: Pick<AttachmentService, 'deleteBlob'>;
   readonly timers: Timers;
@@ -47,6 +51,8 @@ export class Collector implements AsyncDisposable {
     blobsDeleted: 0,
     bytesDeleted: 0,
   };
+  /** X15. The erased files whose bytes the last look had to leave. */
+  erasedBlobsLeft = 0;
   readonly #options: CollectorOptions;
   #next: Disposable | undefined;
   #running: Promise<void> | undefined;
@@ -145,15 +151,45 @@ export class Collector implements AsyncDisposable {
 
   async #deleteBytes(): Promise<void> {
     const { replica, blobs, attachments, timers } = this.#options;
-    const keptBefore = timers.now() - limits.expiredKeepMilliseconds;
+    const erased = await erasedContents(replica);
+    let left = 0;
     for await (const { sha256, size, keptAt } of blobs.list()) {
       if (this.#isOver) return;
-      if (keptAt >= keptBefore || isRecorded(replica, sha256)) continue;
-      if (!(await attachments.deleteBlob(sha256, keptBefore))) continue;
-      this.counters.blobsDeleted += 1;
-      this.counters.bytesDeleted += size;
+      const isErased = erased.has(sha256);
+      const keptBefore = timers.now() - (isErased ? this.#erasedKeepMilliseconds : limits.expiredKeepMilliseconds);
+      if ((keptAt >= keptBefore && !isErased) || isRecorded(replica, sha256)) continue;
+      if (await attachments.deleteBlob(sha256, keptBefore)) {
+        this.counters.blobsDeleted += 1;
+        this.counters.bytesDeleted += size;
+      } else if (isErased) left += 1;
     }
+    this.erasedBlobsLeft = left;
   }
+
+  /** X15. Holds protect this replica's uploads. Those of another one have their records once its requests are over. */
+  get #erasedKeepMilliseconds(): number {
+    const { replica, blobs } = this.#options;
+    if (!blobs.isShared) return 0;
+    return hasHeardAll(replica) ? limits.requestMilliseconds : limits.expiredKeepMilliseconds;
+  }
+}
+
+async function erasedContents(replica: CollectorOptions['replica']): Promise<ReadonlySet<unknown>> {
+  const contents = new Set<unknown>();
+  for await (const { ids, view } of recordPages(replica, tombstonesCollection))
+    for (const { state } of ids.flatMap((id) => view.get(tombstonesCollection, id) ?? []))
+      contents.add(valueAt(state, ['sha256']));
+  return contents;
+}
+
+/** Whether all replicas run, and this one has what they had written at their last heartbeats. */
+function hasHeardAll({ status, forgetting }: CollectorOptions['replica']): boolean {
+  const [own] = status.version;
+  const isHeard = ({ unsent, version: [head] }: PeerStatus) =>
+    unsent === 0 && own && head?.log === own.log && head.position <= own.position;
+  // No replica has done this request, so each that does not run is away.
+  const { replicas } = forgetting.status(Number.POSITIVE_INFINITY);
+  return status.connected && status.peers.every(isHeard) && replicas.every(({ state }) => state !== 'AWAY');
 }
 
 /** Whether an attachment has this content. */

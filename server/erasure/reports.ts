@@ -17,6 +17,7 @@ import { Survey } from './survey.ts';
 
 export interface ReportsOptions extends Site {
   readonly timers: Timers;
+  readonly collector: { readonly erasedBlobsLeft: number };
   readonly links: Pick<Links, 'spokes'>;
   readonly configuration: { readonly redisUrl?: string | undefined; readonly auditFile?: string | undefined };
 }
@@ -96,6 +97,9 @@ export class Reports implements ErasureReports {
       const text = `A client's late write to the erased ${collection} ${JSON.stringify(id)}, or below it, was dropped at ${new Date(droppedAt).toISOString()}: if it meant a new document, its user must write it again.`;
       found.push({ kind: 'advice', text });
     }
+    const { erasedBlobsLeft } = this.#options.collector;
+    const text = `The daily cleanup has left the bytes of erased files (${erasedBlobsLeft}), as a user may have added them anew: keep all replicas connected for the next one.`;
+    if (erasedBlobsLeft > 0) found.push({ kind: 'advice', text });
     return [...found, ...(await lostFiles(this.#options.replica))];
   }
 
@@ -107,7 +111,7 @@ export class Reports implements ErasureReports {
       if (receipt.spoke === name && receipt.follows === removedAt)
         return receipt.obstacle ? left(String(receipt.obstacle)) : [];
       if (reader.get(outdatedSpokesCollection, name))
-        return left('its release removes the documents, but keeps their bytes: upgrade it');
+        return left('its release keeps the bytes, and may pass an old edit to a new document of the id: upgrade it');
       if (state === 'OFFLINE')
         return left('it finishes on its return; if it is gone for good, delete its data, and send forgetSpoke');
       return left(state === 'PAUSED' ? 'its link is paused: run `tideline doctor` there' : atWork);

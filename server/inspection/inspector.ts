@@ -15,7 +15,7 @@ import type { PeerStatus } from '../../replica/status.ts';
 import type { Finding, Inspection, NamedIndex, ScheduleReport, SiteMember } from '../../resolvers/inspection.ts';
 import type { Links } from '../../resolvers/link-status.ts';
 import type { Environment } from '../config/kinds.ts';
-import { Reports } from '../erasure/reports.ts';
+import { Reports, type ReportsOptions } from '../erasure/reports.ts';
 import type { Execution } from '../execution/execution.ts';
 import { examplesOf } from '../graphiql/collection-examples.ts';
 import type { Sinks } from '../sinks/sinks.ts';
@@ -42,6 +42,7 @@ export interface InspectorOptions extends SiteFailuresOptions {
   readonly deprecations: Deprecations;
   readonly sinks: Sinks;
   readonly links: Links;
+  readonly collector: ReportsOptions['collector'];
   readonly schedules: () => readonly ScheduleReport[];
 }
 

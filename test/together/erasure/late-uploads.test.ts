@@ -7,7 +7,8 @@ import { startRedis } from '../../servers/redis.ts';
 import { openHub } from '../../servers/sites.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 import { tracesOf } from '../../servers/traces.ts';
-import { admin, environment, eraseAda, idsAt, reaches, run, system } from './site.ts';
+import { addPhoto, upload } from './photo.ts';
+import { environment, eraseAda, idsAt, reaches, run, system } from './site.ts';
 
 let bucket: BucketServer;
 beforeAll(async () => {
@@ -18,21 +19,6 @@ afterAll(async () => {
   vi.unstubAllEnvs();
   await bucket?.[Symbol.asyncDispose]();
 });
-
-function upload({ url }: EmbeddedServer, attachment?: string) {
-  const headers = {
-    ...{ ...admin, 'tus-resumable': '1.0.0', 'content-type': 'application/offset+octet-stream', 'upload-length': '8' },
-    ...(attachment && { 'upload-metadata': `attachment ${btoa(attachment)},lastErasure ${btoa('0')}` }),
-  };
-  return fetch(`${url}/attachments/uploads`, { method: 'POST', headers, body: 'Lovelace' });
-}
-
-async function addPhoto(site: EmbeddedServer) {
-  await upload(site);
-  const [photo] = idsAt(site, '__attachments');
-  await run(site, `mutation { upsertUser(user: { _id: "ada", photo: "${photo}" }) { __typename } }`);
-  return photo;
-}
 
 async function expectGone(...sites: readonly EmbeddedServer[]) {
   await expect.poll(() => sites.flatMap((site) => idsAt(site, '__attachments'))).toEqual([]);
