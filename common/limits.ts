@@ -956,6 +956,8 @@ const serverLimits = /* @__PURE__ */ computed(() => ({
     /** S19. The questions of one connection that wait at the hub, and the answers that a spoke keeps. */
     openQuestions: 1_000,
     answers: 128,
+    /** X16. Of one spoke. An erasure or a connection adds some, and they end with the backlog that they are about. */
+    horizons: 100,
     /** S17. The documents of which a replica remembers that they left the scope, and were not removed. */
     departures: 20_000,
     /** S33. How long a hub knows that a document was in a scope, beyond the lag of its slowest spoke. */

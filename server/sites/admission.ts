@@ -10,7 +10,7 @@ import { scopeWithKeys, writtenKeys } from '../deciders/key-scope.ts';
 import type { Identity } from '../identity/identity.ts';
 import { type SpokeToken, verifySpokeToken } from '../identity/spoke-tokens.ts';
 import { attachmentChecks } from './attachment-receipts.ts';
-import { enrolForErasures } from './erasure-scope.ts';
+import { enrolForErasures, horizonsOf } from './erasure-scope.ts';
 
 export interface AdmissionOptions {
   readonly definitions: Definitions;
@@ -73,7 +73,8 @@ export class Admission {
     const { definitions, replica } = this.#options;
     await (decides ? enrol(replica, spoke.name, writtenKeys(definitions, spoke.scope)) : dismiss(replica, spoke.name));
     const scope = decides ? scopeWithKeys(definitions, spoke) : spoke.scope;
-    return { ...spoke, scope: [...scope, ...(await enrolForErasures(replica, spoke.name, erases))] };
+    const gained = await enrolForErasures(replica, spoke.name, erases);
+    return { ...spoke, scope: [...scope, ...gained], ...(!erases && { horizons: horizonsOf(replica, spoke.name) }) };
   }
 
   /** Calls back when the token expires or is revoked. Disposing the handle stops that. */

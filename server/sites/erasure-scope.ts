@@ -2,7 +2,7 @@
 import { putRecord } from '../../access/erasure.ts';
 import { documentValue } from '../../replica/crdt/document.ts';
 import type { Replica } from '../../replica/replica.ts';
-import type { Shadows, SharedCollection, Spoke } from '../../replica/sites.ts';
+import type { HorizonStore, Shadows, SharedCollection, Spoke } from '../../replica/sites.ts';
 import { erasuresCollection, hubTombstonesCollection, tombstonesCollection } from '../../replica/tombstones.ts';
 import { writeEach } from '../deciders/records.ts';
 
@@ -27,6 +27,18 @@ const fromHub = [
     return removedAt ? [['removedAt', removedAt]] : [];
   }),
 ];
+
+/** X16 */
+export const horizonsOf = (replica: Replica, spoke: string): HorizonStore => ({
+  read() {
+    const record = replica.watches.reader.get(outdatedSpokesCollection, spoke);
+    return JSON.parse(String((record && documentValue(record.state).horizons) ?? '[]'));
+  },
+  write: (horizons) =>
+    writeEach(replica, [spoke], (writer) =>
+      putRecord(writer, outdatedSpokesCollection, spoke, { horizons: JSON.stringify(horizons) }),
+    ),
+});
 
 /** Notes whether a spoke's release knows erasures. @returns what its scope gains @throws {StoreUnavailableError} */
 export async function enrolForErasures(replica: Replica, spoke: string, erases: boolean): Promise<Spoke['scope']> {

@@ -113,3 +113,35 @@ it.each(['overwrites other data', 'was written earlier'])('X10: both sites list 
   await spoke.did(card('ada', 'name: "King"'), { writtenAt: Date.now() });
   await bothShow({ _id: 'ada', name: 'King' }, bob);
 });
+
+it.each(['freeze', 'cut'] as const)('X16: after a %s, only edits of the new document reach it', async (fault) => {
+  const { hub, spoke, link, bothShow, eraseAda } = await linked('spoke');
+  await hub.did(card('ada', 'name: "Lovelace"'));
+  await bothShow({ _id: 'ada', name: 'Lovelace' });
+  link[fault]();
+  await eraseAda();
+  await hub.did(card('ada'));
+
+  for (const edit of [card('ada', 'name: "Byron"'), visit, card('bob')]) await spoke.did(edit);
+  link.heal();
+  await bothShow({ _id: 'ada' }, { _id: 'bob' });
+  expect(await hub.run(refusedWrites)).toMatchObject({ replica: { refusedWrites: { nodes: [notice, notice] } } });
+
+  // These drop no dot of the hub, so nothing in them says which document they mean.
+  link[fault]();
+  for (const edit of [card('ada', 'name: "King"'), visit]) await spoke.did(edit);
+  link.heal();
+  await bothShow({ _id: 'ada', name: 'King', visits: 1 }, { _id: 'bob' });
+});
+
+it('X16: a spoke that never had the erased document creates and edits a new one while it is cut off', async () => {
+  const { hub, spoke, link, bothShow, eraseAda } = await linked('spoke');
+  link.cut();
+  await hub.did(card('ada', 'name: "Lovelace"'));
+  await eraseAda();
+
+  for (const write of [card('ada', 'name: "King"'), visit]) await spoke.did(write);
+  link.heal();
+
+  await bothShow({ _id: 'ada', name: 'King', visits: 1 });
+});

@@ -19,6 +19,7 @@ import type { Message } from '../messages.ts';
 import { assigning } from '../records.ts';
 import type { SpokeAttachments } from './attachments.ts';
 import { withoutLateWrites } from './erased.ts';
+import type { Horizons } from './horizons.ts';
 import { IntakeDrafts } from './intake-drafts.ts';
 import { droppedCreations, refusal } from './refusals.ts';
 import type { Scope } from './scope.ts';
@@ -31,6 +32,7 @@ export interface Intake {
   readonly scope: Scope;
   readonly attachments: SpokeAttachments;
   readonly collections: HubCollections | undefined;
+  readonly horizons?: Horizons | undefined;
   readonly now: number;
 }
 
@@ -88,8 +90,7 @@ class Judge {
 
   /** @returns the transaction that the log gets under the write's number */
   *verdictOn(sent: Delta, wasRefused: boolean): Steps<Delta> {
-    const { prefix, scope } = this.#intake;
-    const { delta, doubtful } = yield* withoutLateWrites(prefix, this.#drafts, scope, sent);
+    const { delta, doubtful } = yield* withoutLateWrites(this.#intake, this.#drafts, sent);
     return extended(yield* this.#verdictOnRest(delta, wasRefused), droppedCreations(this.#intake, delta, doubtful));
   }
 

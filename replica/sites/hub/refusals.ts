@@ -53,7 +53,7 @@ export function droppedCreations(
 ): readonly DocumentOperations[] {
   if (documents.length === 0) return [];
   const names = documents.map(({ collection, id }) => `${collection} ${JSON.stringify(id)}`).join(', ');
-  const reason = `the hub has dropped its upserts of erased documents (${documents.length}), with their later edits and dependents. If they were meant as new documents, create them at the hub: ${names}`;
+  const reason = `the hub has dropped its writes to erased documents (${documents.length}), with their later edits and dependents. If they were meant for new documents, repeat them at the hub: ${names}`;
   const { operations } = refusal(refuser, { ...delta, subject: undefined, operations: [] }, reason, new Map());
   return operations.map((record) => ({ ...record, id: `${record.id}:erased` }));
 }

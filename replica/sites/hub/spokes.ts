@@ -10,6 +10,7 @@ import { isSpokeName, spokeOf } from '../../spoke-names.ts';
 import type { Prefix, PreparedTransaction } from '../../state/prefix/prefix.ts';
 import type { StateWatcher } from '../../state/roles.ts';
 import type { LinkWatcher } from '../../sync/link.ts';
+import { erasedBy } from '../../tombstones.ts';
 import { recallsCollection } from '../../values/collections.ts';
 import type { HubSite } from '../connection/site.ts';
 import { SpokeAttachments } from './attachments.ts';
@@ -90,10 +91,11 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
     return session;
   }
 
-  applied({ delta, after }: PreparedTransaction): void {
+  applied({ delta, after, position }: PreparedTransaction): void {
     if (this.#byName.size === 0) return;
     for (const { pages } of this.#byName.get(spokeOf(delta.origin) ?? '') ?? [])
       pages.confirm(delta.origin, delta.number);
+    if (erasedBy(delta.operations)) for (const session of this.#sessions) session.erased(position);
     // S38. The spoke hears of a recall when it connects again.
     for (const { collection, id } of after)
       if (collection === recallsCollection) for (const session of this.#byName.get(id) ?? []) session.end();

@@ -2,7 +2,8 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { pipeline } from 'node:stream';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { Pushing } from '../../../replica/sites/spoke/pushing.ts';
 import { erasesHeader } from '../../../server/sites/hub-settings.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { openHub } from '../../servers/sites.ts';
@@ -72,9 +73,8 @@ it('X10, X13: names a spoke that is away, drops its late writes, and lets it use
   await expect.poll(() => [stored(hub, 'users').ada, idsAt(hub, 'messages')]).toEqual([{ store: '7' }, ['new', 'own']]);
 });
 
-it('X10: serves a released spoke, names it, and tells its late writes from a new user', async () => {
-  await using hub = await openHub({ environment, system });
-  await put(hub, { users: [ada] });
+/** A spoke behind it looks like a released one. */
+async function linkWithoutHeader(hub: { readonly url: string }) {
   const door = createServer((socket) =>
     socket.once('data', (request) => {
       const onward = connect(Number(new URL(hub.url).port), '127.0.0.1');
@@ -84,7 +84,36 @@ it('X10: serves a released spoke, names it, and tells its late writes from a new
   );
   onTestFinished(() => void door.close());
   await once(door.listen(0, '127.0.0.1'), 'listening');
-  await using link = await startProxy({ port: (door.address() as AddressInfo).port });
+  return startProxy({ port: (door.address() as AddressInfo).port });
+}
+
+it('X16: drops an old edit that comes by a later connection than the new user', async () => {
+  await using hub = await openHub({ environment, system });
+  await put(hub, { users: [ada] });
+  await using link = await linkWithoutHeader(hub);
+  const HUB_URL = `http://127.0.0.1:${link.port}`;
+  await using spoke = await hub.openSpoke('store-7', { system, environment: { HUB_URL } });
+  link.cut();
+  await run(hub, eraseAda);
+  await reaches(hub, 'WAITING');
+  await put(hub, { users: [{ _id: 'ada', store: '7' }], messages: [{ _id: 'hub' }] });
+  await put(spoke, { users: [{ _id: 'ada', name: 'Augusta' }], messages: [{ _id: 'spoke' }] });
+
+  const stalled = vi.spyOn(Pushing.prototype, 'run').mockResolvedValue();
+  link.heal();
+  await expect.poll(() => idsAt(spoke, 'messages')).toEqual(['hub', 'spoke']);
+  link.cut();
+  stalled.mockRestore();
+  link.heal();
+
+  await expect.poll(() => idsAt(hub, 'messages')).toEqual(['hub', 'spoke']);
+  expect(stored(hub, 'users')).toEqual({ ada: { store: '7' } });
+});
+
+it('X10: serves a released spoke, names it, and tells its late writes from a new user', async () => {
+  await using hub = await openHub({ environment, system });
+  await put(hub, { users: [ada] });
+  await using link = await linkWithoutHeader(hub);
   await using spoke = await hub.openSpoke('store-7', {
     system,
     environment: { HUB_URL: `http://127.0.0.1:${link.port}` },
