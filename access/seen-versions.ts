@@ -33,7 +33,7 @@ export function versionJudge(sight: Sight, document: DocumentName): VersionJudge
   const { rights, reader, versions } = sight;
   const present = reader.get(document.collection, document.id);
   // The last version is no removal while this replica has the removal only in its journal, or has evicted the document.
-  const [last] = present ? [] : versions.ofDocument(document);
+  const last = present ? undefined : firstChange(versions.ofDocument(document));
   const verdictsAt = (version: DocumentVersion, { state }: StoredDocument) =>
     new VersionVerdicts(sight, version, { time: version.time, stamp: state.lastStamp }, last?.transaction);
   const judged = present ?? last?.after() ?? last?.before();
@@ -48,6 +48,11 @@ export function versionJudge(sight: Sight, document: DocumentName): VersionJudge
     );
     return seen && { ...seen, hidden: [...rights.hidden(document.collection), ...masked] };
   };
+}
+
+function firstChange(versions: Iterable<DocumentVersion>): DocumentVersion | undefined {
+  for (const version of versions) if (!version.isIdle) return version;
+  return undefined;
 }
 
 export function wholeVersion(version: DocumentVersion): SeenVersion {
@@ -88,7 +93,7 @@ class VersionVerdicts extends PastVerdicts {
     let earliest: DocumentVersion | undefined;
     for (const removal of this.#versions.removalsOf(document, below)) {
       if (removal.number < this.#version.firstNumber) break;
-      const [next] = this.#versions.laterThan(removal);
+      const next = firstChange(this.#versions.laterThan(removal));
       if (next?.undoes === undefined) return false;
       earliest = removal;
     }

@@ -28,7 +28,8 @@ export type Removal = Extract<WireOperation, { kind: 'remove' }>;
 /** H35. What a transaction had seen, and its removals in one document. Those of an undo are left out. */
 export interface VersionSight {
   readonly writer: Writer;
-  readonly removals: readonly Removal[];
+  /** H37. `replaced` has the dots that a client had seen, and that were gone when its removal arrived. */
+  readonly removals: readonly (Removal & { readonly replaced?: Removal['observed'] })[];
 }
 
 /** What one transaction did to one document. */
@@ -59,9 +60,11 @@ export interface DocumentVersion extends DocumentName {
   /** The document as the log had it just before the transaction, and just after. Each call decodes it. */
   before(): StoredDocument | undefined;
   after(): StoredDocument | undefined;
-  /** Whether one of its removals has left entries that the writer had not seen. */
+  /** H36. The document was gone before and after. Only undos read such a version. */
+  readonly isIdle: boolean;
+  /** Whether one of its removals has left entries that the writer had not seen, or has found nothing. */
   readonly isOutlived: boolean;
-  /** Kept only for a removal that leaves a document, and for a spoke's undo or overwrite. */
+  /** Kept only for a removal that has not taken a whole document, and for a spoke's undo or overwrite. */
   sight(): VersionSight | undefined;
 }
 
@@ -84,7 +87,7 @@ export interface Versions {
   status(): HistoryStatus | undefined;
   /** Newest first. @param below only versions with a lower number */
   ofDocument(document: DocumentName, below?: number): Iterable<DocumentVersion>;
-  /** Like `ofDocument`, for the versions of the kind `removed`. */
+  /** Like `ofDocument`, for the versions that have removed the document. */
   removalsOf(document: DocumentName, below?: number): Iterable<DocumentVersion>;
   /** Like `ofDocument`, for the versions that have a `sight`. */
   withSight(document: DocumentName, below?: number): Iterable<DocumentVersion>;

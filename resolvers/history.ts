@@ -71,7 +71,7 @@ export function history(_: unknown, args: HistoryArguments, context: Context): M
         ? versions.ofCollection(collection, kind, number)
         : versions.ofDocument({ collection, id }, number),
     judge(version) {
-      const seen = judge(version);
+      const seen = !version.isIdle && judge(version);
       return seen && isWanted(seen) ? seen : undefined;
     },
   };

@@ -4,7 +4,7 @@ import type { Earlier, Time } from '../crdt/version.ts';
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
 import { readField, writeField } from './optional-fields.ts';
-import { readOriginals, writeOriginals } from './originals-codec.ts';
+import { hasOriginals, readOriginals, writeOriginals } from './originals-codec.ts';
 import { sharedName } from './shared-names.ts';
 import { readNumbers, readRefresh, writeNumbers, writeRefresh } from './sites-codec.ts';
 import { readOrigin } from './value-codec.ts';
@@ -42,7 +42,8 @@ export function writeFields(frames: ByteWriter, delta: Delta): void {
   if (refresh !== undefined) writeField(frames, tags.refresh, () => writeRefresh(frames, refresh));
   if (undoes !== undefined) writeField(frames, tags.undoes, () => frames.hex(undoes));
   if (asAdmin) writeField(frames, tags.asAdmin, () => {});
-  if (undoes !== undefined) writeField(frames, tags.originals, () => writeOriginals(frames, delta.operations));
+  if (earlier !== undefined && delta.operations.some(hasOriginals))
+    writeField(frames, tags.originals, () => writeOriginals(frames, delta.operations));
 }
 
 /** @param time that of the transaction @param documents those that it names @throws {MalformedBytesError} */
@@ -54,7 +55,7 @@ export function readFields(reader: ByteReader, time: Time, documents: Delta['ope
   const refresh = readField(reader, tags.refresh, () => readRefresh(reader, documents.length));
   const undoes = readField(reader, tags.undoes, () => reader.hex(transactionBytes));
   const asAdmin = readField(reader, tags.asAdmin, () => true as const);
-  const operations = undoes ? readField(reader, tags.originals, () => readOriginals(reader, documents)) : undefined;
+  const operations = earlier ? readField(reader, tags.originals, () => readOriginals(reader, documents)) : undefined;
   return { conditions, subject, earlier, observed, refresh, undoes, asAdmin, operations };
 }
 

@@ -1,4 +1,4 @@
-/** H24. The originals of an undo's operations. They are a field of its frame, which an older hub skips. */
+/** H24. The originals of an undo or a completion. They are a field of its frame, which an older hub skips. */
 import type { DocumentOperations, WireOperation } from '../crdt/delta.ts';
 import { isMark, isSameOriginal, type Original } from '../crdt/originals.ts';
 import { memoryOf } from '../values/memory-costs.ts';
@@ -6,6 +6,8 @@ import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
 
 const tags = { none: 0, same: 1, other: 2 } as const;
+
+export const hasOriginals = ({ operations }: DocumentOperations): boolean => operations.some((one) => one.original);
 
 export function writeOriginals(writer: ByteWriter, documents: readonly DocumentOperations[]): void {
   let last: Original | undefined;

@@ -9,8 +9,9 @@ import { applyEffect } from './apply.ts';
 import { type Cell, type Counter, compareCells, counterValue } from './counter.ts';
 import type { DotName, Floor, WireOperation } from './delta.ts';
 import type { DocumentNode, DocumentState } from './document-node.ts';
+import { floorsOf } from './floors.ts';
 import { Edit } from './map.ts';
-import { isLive, nodeAt } from './node.ts';
+import { isLive, nodeAt, sameNode } from './node.ts';
 import { distinctDots, isAmong, naming } from './observed.ts';
 import { isRestored } from './originals.ts';
 import { Stamp } from './stamp.ts';
@@ -28,6 +29,8 @@ export interface Sight {
   isInDoubt?(stamp: Stamp): boolean;
   /** The document as the client's token shows it; undefined if that is not known any more. */
   stateThen(): DocumentState | undefined;
+  /** H37. The newest version in the history that is not after the client's token or, without a token, its time. */
+  seenVersion?(): DocumentState | undefined;
 }
 
 const presentRoot: WireOperation = { kind: 'makeMap', path: [], isDefault: false };
@@ -109,6 +112,16 @@ export class SeenPart {
     for (const [key, child] of map)
       if (stampsOf(child).some(isHeldUp)) parts.push({ kind: 'remove', path: [...path, key], floors: [] });
     return parts;
+  }
+
+  /** H37. Names what the client had seen at a path that others have written since. An undo may restore that. */
+  removalOfReplaced(whole: DocumentNode | undefined, path: Path): WireOperation | undefined {
+    const then = !this.#sight.isWhole && nodeAt(this.#sight.seenVersion?.()?.root, path);
+    if (!then || sameNode(then, nodeAt(whole, path))) return undefined;
+    const [stamps, kept] = [stampsOf(then), this.#keptBy(whole, { kind: 'remove', path, floors: [] })];
+    const seen = stamps.filter((stamp) => this.#sight.has(stamp) && !isAmong(kept, stamp));
+    const floors = seen.length === stamps.length ? floorsOf(then, path, true) : [];
+    return { observed: distinctDots(seen), kind: 'remove', path, floors };
   }
 
   /** H24. @throws {TransactionConflictError} it is not known whether the client had seen a restored entry */

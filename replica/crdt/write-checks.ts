@@ -2,7 +2,10 @@
 import { BadUserInputError, IdImmutableError, TypeMismatchError } from '../../common/errors.ts';
 import { limits } from '../../common/shared-limits.ts';
 import { formatKeypath, type Path } from '../values/keypath.ts';
-import type { FieldType } from './document-node.ts';
+import { isValueObject } from '../values/value.ts';
+import type { DocumentNode, FieldType } from './document-node.ts';
+import { nodeAt, shownType } from './node.ts';
+import { shownValue } from './shown.ts';
 
 /** M22. Checks the path of a write. */
 export function checkPath(kind: string, path: Path, levelsBelow: number): void {
@@ -16,6 +19,17 @@ export function checkPath(kind: string, path: Path, levelsBelow: number): void {
 export function checkLevels(path: Path, levelsBelow: number, argument: string): void {
   if (path.length + levelsBelow > limits.documentDepth) {
     throw new BadUserInputError(argument, `a document may have at most ${limits.documentDepth} levels`);
+  }
+}
+
+/** An object stored whole has no nodes for its members, so a member cannot be removed alone. */
+export function checkNotWithinRegister(root: DocumentNode | undefined, path: Path): void {
+  for (let depth = 1; depth < path.length; depth++) {
+    const ancestor = path.slice(0, depth);
+    const node = nodeAt(root, ancestor);
+    if (node && shownType(node) === 'REGISTER' && isValueObject(shownValue(node))) {
+      throw mismatch(ancestor, 'is an object stored whole: use set to replace it');
+    }
   }
 }
 

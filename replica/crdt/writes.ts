@@ -11,14 +11,14 @@ import type { Intent, WireOperation } from './delta.ts';
 import type { DocumentNode, DocumentState } from './document-node.ts';
 import { floorsOf } from './floors.ts';
 import { Edit } from './map.ts';
-import { counterIsLive, isLive, mapIsLive, nodeAt, shownType } from './node.ts';
+import { counterIsLive, emptyNode, isLive, mapIsLive, nodeAt, shownType } from './node.ts';
 import { SeenPart, type Sight } from './seen-part.ts';
 import { shownValue } from './shown.ts';
 import type { Totals } from './totals.ts';
 import { CounterNode, RegisterNode } from './tree.ts';
 import { type IsCounter, isKept, type UpsertOptions } from './upsert-options.ts';
 import type { Writer } from './version.ts';
-import { checkLevels, checkPath, mismatch, nameOf } from './write-checks.ts';
+import { checkLevels, checkNotWithinRegister, checkPath, mismatch, nameOf } from './write-checks.ts';
 
 export type WriteStrategy = 'MERGE' | 'INSERT_IF_ABSENT' | 'INSERT_DEFAULT_IF_ABSENT' | 'UPDATE_DIFFERENT';
 
@@ -55,6 +55,8 @@ export class DocumentDraft {
   #won: { readonly state: DocumentState | undefined; readonly operations: number } | undefined;
   /** W4. While this is set, the writes of a transaction that was made earlier are ordinary ones. */
   isAsOfNow = false;
+  /** H37. While this is set, the removal of a missing field is an operation, which an undo can find. */
+  keepsHistory = false;
 
   /**
    * @param writer covers everything, as a transaction has seen all that its staging sees
@@ -177,6 +179,8 @@ export class DocumentDraft {
 
   /** S50. Makes an operation of another transaction anew. Like merging, it refuses no type. */
   redo(intent: Intent): void {
+    // M22. No other replica could decode the operation.
+    if (intent.path.length > 0) checkPath(intent.kind, intent.path, 0);
     const node = this.#nodeAt(intent.path);
     if ('observed' in intent) this.#apply(intent);
     else if (intent.kind === 'assign') this.#assign(intent.path, node, intent.value, intent.isDefault);
@@ -236,7 +240,7 @@ export class DocumentDraft {
     const isEmpty = !isLive(node) && !this.#earlier?.countedUnseen(this.#root, path);
     if (isMap && as !== 'REGISTER') {
       this.#earlier?.checkOriginals(this.#root, path);
-      if (node) this.#reset(path, node);
+      this.#clear(path, node, false);
       this.#upsertObject(path, value, { isCounter, isDefault, keeps: 'NOTHING' });
     } else if (isNumber(value) && as === undefined && isEmpty && isCounter(path)) {
       this.#makeCounter(path, value, isDefault);
@@ -250,8 +254,14 @@ export class DocumentDraft {
     this.#earlier?.checkOriginals(this.#root, path);
     if (path.length > 0) this.#earlier?.checkReset(this.#root, path);
     const node = this.#nodeAt(path);
-    if (node) this.#reset(path, node);
-    else this.#refuseWithinRegister(path);
+    if (!node) checkNotWithinRegister(this.#seenRoot, path);
+    this.#clear(path, node, this.keepsHistory);
+  }
+
+  #clear(path: Path, node: DocumentNode | undefined, evenIfMissing: boolean): void {
+    const replaced = this.keepsHistory && this.#earlier?.removalOfReplaced(this.#root, path);
+    if (node || replaced || evenIfMissing) this.#reset(path, node ?? emptyNode);
+    if (replaced) this.#apply(replaced);
   }
 
   /** M21. Turns a number into a counter, or brings back a hidden one. */
@@ -365,23 +375,12 @@ export class DocumentDraft {
     this.#apply({ kind: 'remove', path, floors: floorsOf(node, path, true) });
   }
 
-  /** An object stored whole has no nodes for its members, so a member cannot be removed alone. */
-  #refuseWithinRegister(path: Path): void {
-    for (let depth = 1; depth < path.length; depth++) {
-      const ancestor = path.slice(0, depth);
-      const node = this.#nodeAt(ancestor);
-      if (node && shownType(node) === 'REGISTER' && isValueObject(shownValue(node))) {
-        throw mismatch(ancestor, 'is an object stored whole: use set to replace it');
-      }
-    }
-  }
-
   #nodeAt(path: Path): DocumentNode | undefined {
     return nodeAt(this.#seenRoot, path);
   }
 
   #apply(operation: WireOperation): void {
-    const earlier = this.#earlier;
+    const earlier = operation.observed ? undefined : this.#earlier;
     for (const part of earlier?.partsOf(this.#root, operation) ?? nothing) this.#apply(part);
     const narrowed = earlier?.apply(this.#root, operation, this.#edit);
     this.#root = narrowed ? narrowed.root : applyOperation(this.#root, operation, this.#edit);

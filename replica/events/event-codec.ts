@@ -11,7 +11,7 @@ import { eventIdOf, idDigits } from '../event-id.ts';
 import type { ChangeEvent, EventChange } from '../events.ts';
 import { fromText, readOneOf, readOptional, toText, writeOptional } from './binary-text.ts';
 
-/** A document that exists before a transaction that writes to it, or after it. An erased one has neither. */
+/** A document before a transaction that writes to it, and after it. An erased document has neither state. */
 export interface AppliedChange extends DocumentName {
   readonly operations: readonly Write[];
   readonly before: DocumentState | undefined;
@@ -33,6 +33,9 @@ export const kinds = ['created', 'updated', 'removed'] as const;
 const contents = ['values', 'tooLarge', 'erased'] as const;
 const undoesTag = 1;
 const noDocument = new Uint8Array();
+
+/** H36. Whether a removal has found its document gone. Only the history takes such a change. */
+export const isIdle = ({ before, after, isErased }: AppliedChange): boolean => !before && !after && !isErased;
 
 export const kindOf = ({ before, after }: AppliedChange): EventChange['kind'] =>
   after === undefined ? 'removed' : before === undefined ? 'created' : 'updated';

@@ -17,7 +17,7 @@ import { nameOf } from '../event-id.ts';
 import type { DocumentRecord } from '../log/log.ts';
 import { isSystemCollection } from '../values/collections.ts';
 import { commandsIn } from './commands.ts';
-import { type AppliedChange, encodeEvent, eventOf } from './event-codec.ts';
+import { type AppliedChange, encodeEvent, eventOf, isIdle } from './event-codec.ts';
 import { bytesOf, type EventRecord, EventRecords, type RecordDocuments } from './event-records.ts';
 import { type Place, placeAfter } from './place.ts';
 import { Scrubber } from './scrubber.ts';
@@ -45,6 +45,7 @@ interface Applied {
     readonly before: DocumentState | undefined;
     readonly state: DocumentState | undefined;
     readonly isErased?: boolean;
+    readonly isLate?: boolean;
   }[];
 }
 
@@ -100,7 +101,8 @@ export class StoredEvents {
     const all = changesOf(transaction);
     for (const [name, sink] of this.#sinks) {
       // H2 needs every change. H6 needs every erasure: the sink may have selected the collection earlier.
-      const changes = isHistory(sink) ? all : all.filter((one) => one.isErased || selects(sink, one.collection));
+      const isSelected = (one: AppliedChange) => one.isErased || (!isIdle(one) && selects(sink, one.collection));
+      const changes = isHistory(sink) ? all : all.filter(isSelected);
       if (changes.length === 0) continue;
       const grown = isHistory(sink) ? this.#withVersions(sink, delta, changes) : this.#appended(sink, delta, changes);
       this.#set(name, grown, delta);
@@ -221,7 +223,8 @@ function changesOf({ delta, after: records }: Applied): readonly AppliedChange[]
     // One refresh may bring both an erasure and a new document with the same id.
     const [before, after] = [isErased ? undefined : existing(record?.before), existing(record?.state)];
     if (isErased) changes.push({ collection, id, operations: [], before: undefined, after: undefined, isErased });
-    if (before === after) return;
+    // H36. The keypaths of a late write may hold erased values.
+    if (before === after && (before || isErased || record?.isLate || delta.refresh || operations.length === 0)) return;
     const writes = delta.refresh ? writesBetween(before, after) : operations;
     if (writes.length > 0 || !delta.refresh)
       changes.push({ collection, id, operations: writes, before, after, isErased: false });

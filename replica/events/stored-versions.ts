@@ -187,6 +187,7 @@ export class StoredVersions implements Versions {
     return Object.assign(stored, {
       number,
       firstNumber: number - stored.index,
+      isIdle: stored.kind !== 'created' && stored.former.length === 0,
       isOutlived: stored.undoes === undefined && keys.includes(versionKeys.undoOrOutlived),
       sight: () => stored.encodedSight && decodeSight(stored.encodedSight, this.#prefix.ancestry),
       before: () =>

@@ -12,12 +12,12 @@ import { eventIdOf, hashedId, idDigits, nameOf } from '../event-id.ts';
 import { sortStrings } from '../values/value.ts';
 import type { DocumentVersion } from '../versions.ts';
 import { fromText, readFlag, readOneOf, readOptional, toText, writeOptional } from './binary-text.ts';
-import { type AppliedChange, kindOf, kinds } from './event-codec.ts';
+import { type AppliedChange, isIdle, kindOf, kinds } from './event-codec.ts';
 import { versionKeys } from './version-index.ts';
 import { encodeSight } from './version-sight.ts';
 
 export interface StoredVersion
-  extends Omit<DocumentVersion, 'number' | 'firstNumber' | 'before' | 'after' | 'sight' | 'isOutlived'> {
+  extends Omit<DocumentVersion, 'number' | 'firstNumber' | 'before' | 'after' | 'sight' | 'isOutlived' | 'isIdle'> {
   /** Among the versions of its transaction. */
   readonly index: number;
   readonly isErased: boolean;
@@ -43,11 +43,12 @@ export function encodeVersions(delta: Delta, changes: readonly AppliedChange[]):
   const transaction = eventIdOf(delta);
   return changes.map((change, index) => {
     const { collection, id, before, isErased } = change;
-    const kind = kindOf(change);
+    const kind = isIdle(change) && change.operations.every(({ path }) => path.length > 0) ? 'updated' : kindOf(change);
     const keys = attachmentsTakenBy(change).map(versionKeys.attachment);
-    keys.push(versionKeys.collection(collection, kind), versionKeys.document(change));
+    if (!isIdle(change)) keys.push(versionKeys.collection(collection, kind));
+    keys.push(versionKeys.document(change));
     if (isErased) keys.push(versionKeys.erasure(change));
-    if (kind === 'removed') keys.push(versionKeys.removal(change));
+    if (kind === 'removed' && !isIdle(change)) keys.push(versionKeys.removal(change));
     const sight = encodeSight(delta, change);
     if (sight) keys.push(versionKeys.sight(change));
     if (index === 0) keys.push(versionKeys.transaction(transaction));
@@ -71,7 +72,7 @@ export function encodeVersions(delta: Delta, changes: readonly AppliedChange[]):
       collection,
       id,
       kind,
-      writes: before ? change.operations : [],
+      writes: kind === 'created' ? [] : change.operations,
       isPart: part !== undefined,
       former: before ? encodeDocument(part ?? before) : nothing,
       encodedSight: sight?.bytes,

@@ -8,6 +8,7 @@ import { DeltaWriter } from '../crdt/writers.ts';
 import type { Write } from '../crdt/written-paths.ts';
 import { atOnce } from '../environment/turns.ts';
 import { spokeOf } from '../spoke-names.ts';
+import { equalValues } from '../values/value.ts';
 import { completionAuthor, type Removal, type VersionSight } from '../versions.ts';
 import type { AppliedChange } from './event-codec.ts';
 
@@ -21,15 +22,16 @@ export interface EncodedSight {
 
 /** @see DocumentVersion.sight */
 export function encodeSight(delta: Delta, change: AppliedChange): EncodedSight | undefined {
-  const { origin, number, context, time, observed, undoes } = delta;
-  const { collection, id, after } = change;
-  if (!after || delta.refresh || delta.author === completionAuthor) return undefined;
+  const { origin, number, context, time, observed, earlier, undoes } = delta;
+  const { collection, id, before, after } = change;
+  const isRemoved = before && !after && change.operations.some(({ path }) => path.length === 0);
+  if (isRemoved || change.isErased || delta.refresh || delta.author === completionAuthor) return undefined;
   const removals = undoes === undefined ? change.operations.filter(isRemoval) : [];
   if (removals.length === 0 && !(undoes === undefined ? observed?.size : spokeOf(origin))) return undefined;
   const operations = removals.length > 0 ? [{ collection, id, operations: removals }] : [];
-  const earlier = delta.earlier && { time, client: undefined };
   const isOutlived = removals.some(({ path }) => {
-    const node = nodeAt(after.root, path);
+    if (before && !nodeAt(before.root, path)) return true;
+    const node = nodeAt(after?.root, path);
     return node && stampsInNode(node).some((stamp) => stamp.origin !== origin || stamp.number !== number);
   });
   return { bytes: atOnce(encodeDelta({ origin, number, context, time, observed, earlier, operations })), isOutlived };
@@ -38,6 +40,13 @@ export function encodeSight(delta: Delta, change: AppliedChange): EncodedSight |
 /** @throws {MalformedBytesError} @throws {UnknownFormatError} */
 export function decodeSight(bytes: Uint8Array, ancestry: Ancestry): VersionSight {
   const delta = decodeDelta(bytes);
-  const removals = delta.operations.flatMap(({ operations }) => operations.filter(isRemoval));
+  const removals: VersionSight['removals'][number][] = [];
+  for (const removal of delta.operations.flatMap(({ operations }) => operations.filter(isRemoval))) {
+    const first = removals.at(-1);
+    // H37. The first removal of a keypath has dropped all that the client had seen there.
+    if (first?.observed && !first.replaced && removal.observed && equalValues(first.path, removal.path))
+      removals.splice(-1, 1, { ...first, replaced: removal.observed, floors: [...removal.floors, ...first.floors] });
+    else removals.push(removal);
+  }
   return { writer: new DeltaWriter(delta, ancestry, undefined), removals };
 }

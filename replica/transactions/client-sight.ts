@@ -3,13 +3,15 @@
  */
 import { limits } from '../../common/limits.ts';
 import { millisecondsOf, timeAt } from '../crdt/clock.ts';
+import type { DocumentName } from '../crdt/delta.ts';
 import { stampsInNode, touchPosition } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { nodeAt } from '../crdt/node.ts';
 import { isRestored } from '../crdt/originals.ts';
 import { forEachStamp, type Sight } from '../crdt/seen-part.ts';
 import type { Stamp } from '../crdt/stamp.ts';
-import { type Context, covers, type Dot, type Earlier, type Position, type Time } from '../crdt/version.ts';
+import { type Context, covers, type Dot, type Earlier, noOthers, type Position, type Time } from '../crdt/version.ts';
+import { newestSeenState } from '../events/seen-state.ts';
 import { StoredVersions } from '../events/stored-versions.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import type { Formers } from '../state/prefix/recent-history.ts';
@@ -60,7 +62,8 @@ export class ClientSight {
     // W4. A token shows no evicted document.
     if (token === undefined || state === undefined || (hidden && token.evicted)) {
       const has = (stamp: Stamp) => isKnown(stamp) || (!isBased && this.#isOlder(stamp));
-      return { isWhole: false, has: withCreation(has, state), stateThen: () => undefined };
+      const seenVersion = this.#versionBy({ collection, id }, isBased ? undefined : (stamp) => this.#isOlder(stamp));
+      return { isWhole: false, has: withCreation(has, state), stateThen: () => undefined, seenVersion };
     }
     const position = seenPosition(token, id, state);
     const context: Context = { log: token.log, position, numberBefore: 0, others: token.journaled };
@@ -71,6 +74,9 @@ export class ClientSight {
       has: withCreation((stamp) => isKnown(stamp) || shows(stamp) === true, state),
       isInDoubt: (stamp) => shows(stamp) === undefined,
       stateThen: () => this.#stateAt(context, collection, id),
+      seenVersion: this.#versionBy({ collection, id }, (stamp) =>
+        covers({ ...context, others: noOthers }, nobody, this.#prefix.ancestry, stamp),
+      ),
     };
   }
 
@@ -110,6 +116,15 @@ export class ClientSight {
       if (end !== undefined && context.others.size === 0) return false;
       times ??= seenTimes(new StoredVersions({ prefix }), { collection, id }, isCovered);
       return times(stamp.time);
+    };
+  }
+
+  /** Searches the history at most once, however many fields a write removes. */
+  #versionBy(name: DocumentName, isSeen: Sight['has'] | undefined): () => DocumentState | undefined {
+    let found: { readonly state: DocumentState | undefined } | undefined;
+    return () => {
+      found ??= { state: isSeen && newestSeenState(this.#prefix, name, isSeen) };
+      return found.state;
     };
   }
 

@@ -13,12 +13,17 @@ import type { ReplicaState } from '../state/state.ts';
 import type { Token } from '../token.ts';
 import type { Path } from '../values/keypath.ts';
 import { equalValues } from '../values/value.ts';
+import { historySink } from '../versions.ts';
 
 export class LoggedState {
   readonly #state: Pick<ReplicaState, 'prefix'>;
 
   constructor(state: Pick<ReplicaState, 'prefix'>) {
     this.#state = state;
+  }
+
+  get keepsHistory(): boolean {
+    return this.#state.prefix.events.sinks.has(historySink);
   }
 
   /** Undefined if the index is not whole. */

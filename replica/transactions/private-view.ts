@@ -319,6 +319,7 @@ export class PrivateView extends RunNotes implements DocumentWriter {
       upserted: false,
       removed: false,
     };
+    made.draft.keepsHistory = !!this.#logged?.keepsHistory && !isSystemCollection(collection);
     this.#drafts.set(collection, id, made);
     return made;
   }

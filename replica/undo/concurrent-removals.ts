@@ -1,7 +1,7 @@
 /** H35. Finds the removals and the undos of a document that had not seen each other. */
 import type { DocumentName } from '../crdt/delta.ts';
 import { applyOperations } from '../crdt/document.ts';
-import { isAmong } from '../crdt/observed.ts';
+import { compareDots, isAmong } from '../crdt/observed.ts';
 import { isRestored } from '../crdt/originals.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import type { Writer } from '../crdt/version.ts';
@@ -9,9 +9,11 @@ import { DraftWriter } from '../crdt/writers.ts';
 import { each, type Steps } from '../environment/turns.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
 import { spokeOf } from '../spoke-names.ts';
+import { isWhole } from '../tombstones.ts';
 import { overlaps, type Path } from '../values/keypath.ts';
 import { completionAuthor, type DocumentVersion, type VersionSight, type Versions } from '../versions.ts';
 import { Leftovers } from './leftovers.ts';
+import { isOfClient } from './restored-stamps.ts';
 
 export interface Completion {
   readonly leftovers: Leftovers;
@@ -26,6 +28,9 @@ interface Pair {
 
 const concerns = ({ undo }: Pair, path: Path): boolean =>
   undo.kind === 'created' || undo.writes.some((write) => overlaps(write.path, path));
+
+const encloses = ({ undo, undone }: Pair, { number }: DocumentVersion): boolean =>
+  undone.number < number && number < undo.number;
 
 export class ConcurrentRemovals {
   readonly #versions: Versions;
@@ -56,10 +61,10 @@ export class ConcurrentRemovals {
       // The removal's own undo and redo have decided about its keypaths.
       const [ownUndo] = versions.undosOf(version.transaction);
       if (ownUndo !== undefined) continue;
-      const met = version.isOutlived ? pairs : pairs.filter(({ undo }) => undo.number > version.number);
+      const met = version.isOutlived || pairs.some((pair) => encloses(pair, version)) ? pairs : [];
       for (const completion of yield* this.#completions(version, sight, met)) completions.push(completion);
     }
-    if (fresh.some(isOfSpoke)) completions.push(yield* withoutOriginals(pairs.filter(isOfSpoke)));
+    if (fresh.some(isOfSpoke)) completions.push(yield* withoutOriginals(pairs));
     return completions.filter(({ leftovers }) => !leftovers.isEmpty);
   }
 
@@ -70,27 +75,40 @@ export class ConcurrentRemovals {
     let state = version.after()?.state;
     const completions = yield* this.#completions(version, sight, yield* this.#pairsOf(version, version.number));
     for (const [index, { leftovers }] of completions.entries()) {
-      if (!leftovers.operationsOn(present?.state.root).next().done) return version;
+      if (leftovers.areIn(present)) return version;
       const operations = [...leftovers.operationsOn(state?.root)];
       if (operations.length > 0) state = applyOperations(state, operations, completionWriter(sight.writer, index));
     }
     return { ...version, after: () => storedDocument(version.collection, version.id, state) };
   }
 
+  /** The keypaths that a removal has emptied only after a later undo, so that its own version lacks their values. */
+  *completedLater(version: DocumentVersion, present: StoredDocument | undefined): Steps<readonly Path[]> {
+    const sight = (version.isOutlived || version.isIdle) && version.sight();
+    const pairs = sight ? yield* this.#pairsOf(version) : [];
+    const later = pairs.filter((pair) => encloses(pair, version)).map(({ undo }) => undo.after());
+    if (!sight || later.length === 0) return [];
+    return (yield* this.#completions(version, sight, pairs))
+      .filter(({ leftovers }) => later.some((restored) => leftovers.areIn(restored)) && !leftovers.areIn(present))
+      .map(({ leftovers }) => leftovers.path);
+  }
+
   *#completions(version: DocumentVersion, sight: VersionSight, all: readonly Pair[]): Steps<readonly Completion[]> {
     const { writer, removals } = sight;
     const completions: Completion[] = [];
     let writers: readonly Writer[] | undefined;
-    for (const { path, floors, observed } of removals) {
+    for (const removal of removals) {
+      const { path, floors, observed } = removal;
       const pairs = all.filter((pair) => concerns(pair, path));
       yield;
       if (!pairs.some(({ undone }) => undone.number < version.number)) continue;
       writers ??= yield* this.#writersUpTo(version, writer, all);
-      // H24. A client may have seen only some entries of an undo.
+      // What the transaction wrote after its removal stays.
       const covers = (stamp: Stamp) =>
-        observed ? isAmong(observed, stamp) && !isRestored(stamp) : !!writers?.some((one) => one.covers(stamp));
+        compareDots(stamp, writer) !== 0 &&
+        (observed ? isSeenByClient(removal, writer, stamp) : !!writers?.some((one) => one.covers(stamp)));
       const leftovers = new Leftovers({ path, floors, covers });
-      yield* each(pairs, ({ undo, undone }) => leftovers.add(undo, undone));
+      yield* each(pairs, (pair) => isSecondRemoval(pair) || leftovers.add(pair.undo, pair.undone));
       completions.push({ leftovers, removal: { transaction: version.transaction, writer } });
     }
     return completions;
@@ -128,6 +146,21 @@ export class ConcurrentRemovals {
   }
 }
 
+function isSeenByClient(
+  { observed = [], replaced = [] }: VersionSight['removals'][number],
+  writer: Writer,
+  stamp: Stamp,
+): boolean {
+  if (isAmong(replaced, stamp)) return true;
+  // H24. A client may have seen only some entries of an undo.
+  if (isRestored(stamp)) return false;
+  const { client, time = 0 } = writer.earlier ?? {};
+  // W1. A client has seen its own former writes.
+  return (
+    isAmong(observed, stamp) || (!!client && isOfClient(stamp, client) && stamp.time <= time && writer.covers(stamp))
+  );
+}
+
 /** A dot that no entry has, because each operation drops the entries of its own. */
 const completionWriter = ({ time }: Writer, number: number): Writer =>
   new DraftWriter('', number, time, { time, client: undefined });
@@ -135,9 +168,16 @@ const completionWriter = ({ time }: Writer, number: number): Writer =>
 /** Of all undos, only those of spokes have a sight. */
 const isOfSpoke = ({ undo }: Pair): boolean => undo.sight() !== undefined;
 
+const isGone = (version: DocumentVersion): boolean => !isWhole(version.before()?.state);
+
+const isSecondRemoval = ({ undo, undone }: Pair): boolean => isGone(undone) && isWhole(undo.after()?.state);
+
 /** What a spoke has restored though the hub had removed it before the mistake arrived. */
 function* withoutOriginals(pairs: readonly Pair[]): Steps<Completion> {
   const leftovers = new Leftovers({ path: [], floors: [], covers: () => false });
-  yield* each(pairs, ({ undo, undone }) => leftovers.add(undo, undone));
+  // H36. If two sites have removed a document, it comes back once both have undone that.
+  const isReleased = (second: DocumentVersion) =>
+    isGone(second) && pairs.some((first) => encloses(first, second) && !isGone(first.undone));
+  yield* each(pairs.filter(isOfSpoke), ({ undo, undone }) => isReleased(undone) || leftovers.add(undo, undone));
   return { leftovers, removal: undefined };
 }

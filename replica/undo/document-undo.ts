@@ -49,9 +49,9 @@ export interface Change {
 
 /** H21. Puts the undo of a write that changed no value into the history. That write would hold up other undos. */
 const emptyChange: Change = {
-  path: ['_id'],
+  path: ['__undo'],
   wanted: undefined,
-  intents: [{ observed: [], kind: 'remove', path: ['_id'], floors: [] }],
+  intents: [{ observed: [], kind: 'remove', path: ['__undo'], floors: [] }],
 };
 
 const valueIn = (node: MaybeNode) => node && shownValue(node);
@@ -94,7 +94,7 @@ export class DocumentUndo {
     const isUpdate = this.kind === 'updated';
     if (isUpdate) {
       this.#decide();
-      if (this.changes.length + this.skipped.length === 0) {
+      if (this.version.isIdle || this.changes.length + this.skipped.length === 0) {
         const [undo] = lineages.versions.undosOf(this.version.transaction);
         if (undo === undefined) this.changes.push(emptyChange);
         return;

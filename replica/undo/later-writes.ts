@@ -113,7 +113,8 @@ export function reaches({ kind, writes }: DocumentVersion, asked: readonly Write
 /** A refresh calls each change of a counter an assignment (S30). */
 function writesOf(version: DocumentVersion): readonly Write[] {
   if (version.kind === 'created') return wholeDocument;
-  if (version.kind === 'removed') return [{ kind: 'remove', path: [] }];
+  // The removal of a remnant's last field is no removal of the document, so a version's own writes decide.
+  if (version.kind === 'removed' && version.isFromHub) return [{ kind: 'remove', path: [] }];
   if (!version.isFromHub) return version.writes;
   const [before, after] = [version.before()?.state.root, version.after()?.state.root];
   const isCount = (path: Path) => countedBetween(nodeAt(before, path), nodeAt(after, path)) !== undefined;

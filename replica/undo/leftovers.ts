@@ -7,8 +7,8 @@ import { distinctDots } from '../crdt/observed.ts';
 import { isRestored, type Original } from '../crdt/originals.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import type { Totals } from '../crdt/totals.ts';
-import { isRemnant } from '../crdt/unsettled.ts';
 import { nameOf } from '../event-id.ts';
+import type { StoredDocument } from '../query/stored-document.ts';
 import { isWithin, type Path } from '../values/keypath.ts';
 import type { DocumentVersion } from '../versions.ts';
 import type { MaybeNode } from './restoration.ts';
@@ -51,11 +51,18 @@ export class Leftovers {
     return this.#entries.size === 0;
   }
 
+  get path(): Path {
+    return this.#removal.path;
+  }
+
+  areIn(document: StoredDocument | undefined): boolean {
+    return !this.operationsOn(document?.state.root).next().done;
+  }
+
   /** Takes the undos of a document oldest first. */
   add(undo: DocumentVersion, undone: DocumentVersion): void {
     const [before, mistaken, restored] = [undone.before()?.state, undone.after()?.state, undo.after()?.state];
-    // If two sites have removed a document, the undo of the second brings it back.
-    if (!restored || ((!before || isRemnant(before)) && !isRemnant(restored))) return;
+    if (!restored) return;
     const [dot, mistake] = [restored.lastStamp, mistaken?.lastStamp];
     const hasSeenMistake = !!mistake && (this.#removal.covers(mistake) || this.#seenDots.has(nameOf(mistake)));
     const visit = (path: Path, node: MaybeNode): void => {

@@ -96,6 +96,8 @@ export class UndoPlan {
       // X14. The history has a document until its tombstone is in the log.
       if (this.#isErasedSince(version, undo)) continue;
       yield* undo.plan(lineages, undone === undefined);
+      for (const path of yield* concurrent.completedLater(logged, present))
+        undo.skipped.push({ path, reason: 'WRITTEN_SINCE' });
       this.#holdToDefinition(undo);
       if (this.#byKey.set(keyOf(version), undo).size % undoneAtOnce === 0) yield;
     }
@@ -175,7 +177,7 @@ export class UndoPlan {
   #isGone(target: Link, undo: PlannedUndo): boolean {
     if (this.#isErasedSince(target, undo)) return true;
     if (this.#writer.stored(target.collection, target.id)) return false;
-    const [newest] = this.#versions.ofDocument(target);
+    const [newest] = this.#versions.removalsOf(target);
     return newest !== undefined && newest.number >= undo.version.firstNumber;
   }
 

@@ -72,7 +72,8 @@ export class UndoRules {
     const { kind, present, before, after } = undo;
     const paths = [...undo.changes, ...undo.skipped].map(({ path }) => path).filter((path) => this.#isOwn(undo, path));
     this.#met.set(keyOf(undo.version), undo);
-    if (paths.length === 0) return;
+    // H36. The undo of an idle version writes no value, and has no document to judge.
+    if (paths.length === 0 || !(present ?? after ?? before)) return;
     this.#judged.add(undo);
     if (kind === 'created' && undo.writes()) return;
     // Skipped fields count too. Otherwise the answer would tell whether somebody has written what the user cannot see.

@@ -18,6 +18,8 @@ export interface ChangedRecord extends DocumentRecord {
   readonly hasLeft?: boolean;
   /** H6. Whether the transaction erases the document, which may have been removed before. */
   readonly isErased?: boolean;
+  /** X3. Whether the write does not count, because it had not seen the document's erasure. */
+  readonly isLate?: boolean;
 }
 
 /** The effects of a transaction besides its documents. */

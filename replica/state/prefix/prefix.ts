@@ -269,17 +269,19 @@ export class Prefix implements Touched {
     const earlier = inEntry.states.get(collection, id);
     const before = earlier ? earlier.state : this.state(collection, id);
     const isErased = transaction.erases?.(touched) ?? false;
+    const isLate = inEntry.isLate(touched, writer);
     let state: DocumentState | undefined;
     if (!operations) state = spoke?.backlog?.state ?? withVoid(before, this.#head.log, position, writer);
     // X9. Only refreshes change what a spoke shares.
     else if (isErased) state = new HubRecords(inEntry).settings.shared.includes(collection) ? before : undefined;
     else if (spoke?.replacing?.has(collection)) state = spoke.replacing.stateOf(index, before);
-    else if (inEntry.isLate(touched, writer)) state = before;
+    else if (isLate) state = before;
     else state = (isVoid ? applyVoid : applyOperations)(before, operations, writer);
     if (isVoid && state === before) return undefined;
     const removedAt = documentExists(state) ? undefined : this.#removedAt(transaction, touched, before, earlier);
     const hasLeft = delta.refresh?.listed[index] === 'LEFT';
-    const record = { collection, id, before, state, removedAt, bytes: retainedBytes(before, state), hasLeft, isErased };
+    const bytes = retainedBytes(before, state);
+    const record = { collection, id, before, state, removedAt, bytes, hasLeft, isErased, isLate };
     inEntry.states.set(collection, id, record);
     after.push(record);
     return record;

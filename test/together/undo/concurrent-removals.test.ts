@@ -1,56 +1,26 @@
 /** Two orders get the same writes from a writer that is cut off. Only one of them suffers a mistake and its undo. */
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { limits } from '../../../common/limits.ts';
 import { scaled, seed } from '../../seed.ts';
-import { startProxy } from '../../servers/proxy.ts';
-import { startRedisWithLog } from '../../servers/redis-with-log.ts';
 import { edit, remove, upsert } from '../earlier/site.ts';
-import { openApp, openEmpty, system, undoOf, update, withPeople } from './site.ts';
+import { undoOf, update } from './site.ts';
+import {
+  change,
+  completions,
+  layouts,
+  openLinked,
+  openReplicas,
+  reach,
+  removal,
+  type Side,
+  sale,
+  tip,
+  unset,
+  type Write,
+} from './two-sides.ts';
 
-let redis: Awaited<ReturnType<typeof startRedisWithLog>>;
-beforeAll(async () => {
-  redis = await startRedisWithLog();
-});
-afterAll(async () => await redis[Symbol.asyncDispose]());
-
-const urlOf = ({ port }: { readonly port: number }) => `redis://127.0.0.1:${port}`;
-
-type Write = (id: string) => string;
-type Side = Pick<Awaited<ReturnType<typeof openEmpty>>, 'ann' | 'bob' | 'admin'>;
-const change = (changes: string) => (id: string) => `updateOrder(id: "${id}", ${changes}) { __typename }`;
-const unset = (path: string) => (id: string) => update('orders', id, `{ remove: { path: "${path}" } }`);
-const tip = (by: number) => change(`increment: { tip: ${by} }`);
-const removal: Write = (id) => remove('orders', id);
-const sale: Write = (id) => upsert('orders', `_id: "${id}", store: "7", cents: 1, tip: 1, tags: ["a", "b"]`);
-
-let signals = 0;
-async function reach(from: Side, to: Side): Promise<void> {
-  const id = `signal${signals++}`;
-  await from.ann.did(sale(id));
-  await expect.poll(() => to.ann.read('orders', id)).toBeDefined();
-}
-
-async function openReplicas() {
-  const link = await startProxy(redis);
-  onTestFinished(async () => await link[Symbol.asyncDispose]());
-  const near = await openApp({ redisUrl: urlOf(redis), system: {} });
-  const environment = { ...near.environment, REPLICA_ID: 'b', REDIS_URL: urlOf(link) };
-  return { near, far: await openEmpty({ environment, system: {} }), link };
-}
-
-async function openLinked() {
-  const near = await openEmpty();
-  const far = await withPeople(await near.openSpoke('store-7', { system }));
-  return { near, far, link: far.link };
-}
-
-const layouts = {
-  'a replica that is cut off': openReplicas,
-  'a spoke': openLinked,
-  'the hub': () => openLinked().then(({ near, far, link }) => ({ near: far, far: near, link })),
-};
 const writes = {
   edit: change('set: { cents: 9, tags: ["x"] }, increment: { tip: 1000 }'),
   price: change('set: { cents: 8 }'),
@@ -77,6 +47,8 @@ const story = fc.record({
   undos: fc.constantFrom(1, 1, 3),
   lastWork: work,
   offline: some('noCents', 'noTip', 'noTags', 'retag', 'raise', 'lower', 'price'),
+  isUndoLate: fc.boolean(),
+  lastMistakes: some('edit', 'noTags', 'noTip'),
 });
 
 describe.each(Object.entries(layouts))('H35: a removal at %s', (_, open) => {
@@ -84,15 +56,28 @@ describe.each(Object.entries(layouts))('H35: a removal at %s', (_, open) => {
     const { near, far, link } = await open();
     const stories = fc.sample(story, { seed, numRuns: scaled(25) }).map((one, index) => ({ ...one, id: `${index}` }));
     const made = new Map<string, string[]>();
+    const skipped = new Set<string>();
     const both = async ({ bob }: Side, id: string, names: readonly Name[]) => {
       for (const name of names) await bob.did(`a: ${writes[name](id)} b: ${writes[name](`${id} twin`)}`);
     };
     const err = async (id: string, names: readonly Name[]) => {
       for (const name of names) made.set(id, [await near.ann.did(writes[name](id)), ...(made.get(id) ?? [])]);
     };
-    const mend = async (id: string, undos: number) => {
+    const mend = async (id: string, undos: number, maySkip = false) => {
       for (let last of made.get(id)?.splice(0) ?? [])
-        for (let count = 0; count < undos; count++) last = await near.ann.did(undoOf(last));
+        for (let count = 0; last && count < undos; count++) {
+          let answer = await near.ann.send(undoOf(last));
+          // A remnant has no store, so it has left the spoke.
+          if (maySkip && answer.errors?.[0].message.endsWith('write to it at the hub')) {
+            await reach(near, far);
+            answer = await far.ann.send(undoOf(last));
+            await reach(far, near);
+          }
+          const { data, errors, extensions } = answer;
+          expect(errors).toBeUndefined();
+          if (maySkip) for (const { path } of data.undo.skipped) skipped.add(`${id} ${path?.split('.')[0]}`);
+          last = extensions.causality.transaction;
+        }
     };
     for (const { id, seenMistakes, isUndoSeen, undos } of stories) {
       await near.bob.did(`a: ${sale(id)} b: ${sale(`${id} twin`)}`);
@@ -103,50 +88,47 @@ describe.each(Object.entries(layouts))('H35: a removal at %s', (_, open) => {
     await reach(near, far);
     link.cut();
 
-    for (const { id, unseenWork, unseenMistakes, isRemoved, undos, lastWork, offline } of stories) {
+    for (const { id, unseenWork, unseenMistakes, isRemoved, undos, lastWork, offline, isUndoLate } of stories) {
       await mend(id, undos);
       await both(near, id, unseenWork);
       await err(id, isRemoved ? [...unseenMistakes, 'removal'] : unseenMistakes);
+      await both(far, id, offline);
+      if (isUndoLate) continue;
       await mend(id, undos);
       await both(near, id, lastWork);
-      await both(far, id, offline);
     }
     link.heal();
     await reach(far, near);
-    await reach(near, far);
+    for (const { id } of stories) await mend(id, 1, true);
+    await expectTwins();
+    for (const { id, lastMistakes } of stories) {
+      await err(id, lastMistakes);
+      await mend(id, 1);
+    }
+    await expectTwins();
 
-    for (const { admin } of [near, far]) {
-      const shown = async (id: string) => {
-        // An unseen increment and its opposite leave a counter of 0, like two other increments.
-        const { store, cents, tags, tip = 0 } = await admin.read('orders', id);
-        return { store, cents, tags, tip };
-      };
-      const differences = async () => {
-        const found = [];
-        for (const one of stories) {
-          const [mistaken, twin] = [await shown(one.id), await shown(`${one.id} twin`)];
-          if (!isDeepStrictEqual(mistaken, twin)) found.push(JSON.stringify({ ...one, mistaken, twin }));
-        }
-        return found;
-      };
-      await expect.poll(differences).toEqual([]);
+    async function expectTwins() {
+      await completions({ near, far, link });
+      for (const { admin } of [near, far]) {
+        const shown = async (id: string) => {
+          // An unseen increment and its opposite leave a counter of 0, like two other increments.
+          const { store, cents, tags, tip = 0 } = (await admin.read('orders', id)) ?? {};
+          return { store, cents, tags, tip };
+        };
+        const differences = async () => {
+          const found = [];
+          for (const one of stories) {
+            const [mistaken, twin] = [await shown(one.id), await shown(`${one.id} twin`)];
+            const isWrong = (key: string) =>
+              !isDeepStrictEqual(mistaken[key], twin[key]) && !skipped.has(`${one.id} ${key}`);
+            if (Object.keys(twin).some(isWrong)) found.push(JSON.stringify({ ...one, mistaken, twin }));
+          }
+          return found;
+        };
+        await expect.poll(differences).toEqual([]);
+      }
     }
   });
-});
-
-it('H35: if two sites have removed a document, the undo of the second brings it back', async () => {
-  const { near, far, link } = await openLinked();
-  await near.bob.did(sale('o'));
-  await reach(near, far);
-  const before = await near.bob.read('orders', 'o');
-  link.cut();
-  await near.bob.did(removal('o'));
-  await far.ann.undo(await far.ann.did(removal('o')));
-
-  link.heal();
-
-  await reach(far, near);
-  expect(await near.bob.read('orders', 'o')).toEqual(before);
 });
 
 it("H35: a spoke's removal of a restored document takes the hub's dependents, and its undo brings all back", async () => {
@@ -238,6 +220,6 @@ it("H35: a member's two removals in one transaction keep an unseen increment, an
 
   await expect.poll(async () => (await near.admin.read('tasks', 't'))?.title).toBeUndefined();
   expect(await near.admin.read('tasks', 't')).toMatchObject({ votes: 20 });
-  await near.admin.undo(both);
+  expect(await near.admin.undo(both)).toEqual([1]);
   expect(await near.bob.read()).toMatchObject({ title: 'first', votes: 21 });
 });

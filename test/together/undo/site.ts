@@ -1,6 +1,8 @@
 /** The sites of that app, and people who make mistakes there. */
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished } from 'vitest';
+import { decodeDelta, encodeDelta } from '../../../replica/codec/delta-codec.ts';
+import { atOnce } from '../../../replica/environment/turns.ts';
 import { adminSecret, jwtSecret } from '../../server/identity/tokens.ts';
 import { admin, user } from '../../server/sinks/site.ts';
 import { openHub, type Site, type SiteOptions } from '../../servers/sites.ts';
@@ -51,9 +53,26 @@ export function clientAt(url: string, headers: Environment) {
   };
 }
 
+/** A replica applies its own transactions without decoding them, so only its peers would meet a fault of the codec. */
+function checkEncodings({ replicas }: Site): void {
+  const made = [];
+  for (const { replica } of replicas.map(({ tideline }) => tideline)) {
+    const commit = replica.commit.bind(replica);
+    replica.commit = async (...given) => {
+      const committed = await commit(...given);
+      if (committed.made?.earlier) made.push(committed.made);
+      return committed;
+    };
+  }
+  onTestFinished(() => {
+    for (const delta of made) expect(decodeDelta(atOnce(encodeDelta(delta))).operations).toEqual(delta.operations);
+  });
+}
+
 /** The site ends with the test. */
 export async function withPeople<One extends Site>(site: One) {
   onTestFinished(async () => await site[Symbol.asyncDispose]());
+  checkEncodings(site);
   const as = async (name: string) => clientAt(site.url, await user(name));
   return { ...site, ann: await as('ann'), bob: await as('bob'), admin: clientAt(site.url, admin) };
 }
