@@ -8,6 +8,7 @@ import { DeltaWriter } from '../crdt/writers.ts';
 import type { Write } from '../crdt/written-paths.ts';
 import { atOnce } from '../environment/turns.ts';
 import { spokeOf } from '../spoke-names.ts';
+import { isWhole } from '../tombstones.ts';
 import { equalValues } from '../values/value.ts';
 import { completionAuthor, type Removal, type VersionSight } from '../versions.ts';
 import type { AppliedChange } from './event-codec.ts';
@@ -24,7 +25,7 @@ export interface EncodedSight {
 export function encodeSight(delta: Delta, change: AppliedChange): EncodedSight | undefined {
   const { origin, number, context, time, observed, earlier, undoes } = delta;
   const { collection, id, before, after } = change;
-  const isRemoved = before && !after && change.operations.some(({ path }) => path.length === 0);
+  const isRemoved = !after && isWhole(before) && change.operations.some(({ path }) => path.length === 0);
   if (isRemoved || change.isErased || delta.refresh || delta.author === completionAuthor) return undefined;
   const removals = undoes === undefined ? change.operations.filter(isRemoval) : [];
   if (removals.length === 0 && !(undoes === undefined ? observed?.size : spokeOf(origin))) return undefined;

@@ -3,6 +3,7 @@ import type { DocumentNode } from '../crdt/document-node.ts';
 import { nodeAt } from '../crdt/node.ts';
 import type { Write } from '../crdt/written-paths.ts';
 import type { Steps } from '../environment/turns.ts';
+import { isWhole } from '../tombstones.ts';
 import type { Path } from '../values/keypath.ts';
 import { completionAuthor, type DocumentVersion } from '../versions.ts';
 import { type Descent, type Lineages, rootsInEffect } from './lineage.ts';
@@ -113,9 +114,9 @@ export function reaches({ kind, writes }: DocumentVersion, asked: readonly Write
 /** A refresh calls each change of a counter an assignment (S30). */
 function writesOf(version: DocumentVersion): readonly Write[] {
   if (version.kind === 'created') return wholeDocument;
-  // The removal of a remnant's last field is no removal of the document, so a version's own writes decide.
-  if (version.kind === 'removed' && version.isFromHub) return [{ kind: 'remove', path: [] }];
   if (!version.isFromHub) return version.writes;
+  // A remnant leaves a spoke's scope, though nobody has removed it.
+  if (version.kind === 'removed') return isWhole(version.before()?.state) ? [{ kind: 'remove', path: [] }] : [];
   const [before, after] = [version.before()?.state.root, version.after()?.state.root];
   const isCount = (path: Path) => countedBetween(nodeAt(before, path), nodeAt(after, path)) !== undefined;
   return version.writes.map(({ kind, path }) => ({ kind: isCount(path) ? 'increment' : kind, path }));

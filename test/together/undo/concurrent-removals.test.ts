@@ -121,7 +121,8 @@ describe.each(Object.entries(layouts))('H35: a removal at %s', (_, open) => {
             const [mistaken, twin] = [await shown(one.id), await shown(`${one.id} twin`)];
             const isWrong = (key: string) =>
               !isDeepStrictEqual(mistaken[key], twin[key]) && !skipped.has(`${one.id} ${key}`);
-            if (Object.keys(twin).some(isWrong)) found.push(JSON.stringify({ ...one, mistaken, twin }));
+            if (Object.keys(twin).some(isWrong))
+              found.push(JSON.stringify({ ...one, mistaken, twin, isSkipped: skipped.has(`${one.id} undefined`) }));
           }
           return found;
         };
