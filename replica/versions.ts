@@ -62,7 +62,7 @@ export interface DocumentVersion extends DocumentName {
   after(): StoredDocument | undefined;
   /** H36. The document was gone before and after. Only undos read such a version. */
   readonly isIdle: boolean;
-  /** Whether one of its removals has left entries that the writer had not seen, or has found nothing. */
+  /** Whether one of its removals has left entries that the writer had not seen. */
   readonly isOutlived: boolean;
   /** Kept only for a removal that has not taken a whole document, and for a spoke's undo or overwrite. */
   sight(): VersionSight | undefined;

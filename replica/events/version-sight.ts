@@ -31,7 +31,6 @@ export function encodeSight(delta: Delta, change: AppliedChange): EncodedSight |
   if (removals.length === 0 && !(undoes === undefined ? observed?.size : spokeOf(origin))) return undefined;
   const operations = removals.length > 0 ? [{ collection, id, operations: removals }] : [];
   const isOutlived = removals.some(({ path }) => {
-    if (before && !nodeAt(before.root, path)) return true;
     const node = nodeAt(after?.root, path);
     return node && stampsInNode(node).some((stamp) => stamp.origin !== origin || stamp.number !== number);
   });

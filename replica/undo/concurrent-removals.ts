@@ -1,10 +1,11 @@
 /** H35. Finds the removals and the undos of a document that had not seen each other. */
 import type { DocumentName } from '../crdt/delta.ts';
-import { applyOperations } from '../crdt/document.ts';
+import { applyOperations, stampsInNode } from '../crdt/document.ts';
+import { nodeAt } from '../crdt/node.ts';
 import { compareDots, isAmong } from '../crdt/observed.ts';
 import { isRestored } from '../crdt/originals.ts';
 import type { Stamp } from '../crdt/stamp.ts';
-import type { Writer } from '../crdt/version.ts';
+import type { Time, Writer } from '../crdt/version.ts';
 import { DraftWriter } from '../crdt/writers.ts';
 import { each, type Steps } from '../environment/turns.ts';
 import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
@@ -12,7 +13,7 @@ import { spokeOf } from '../spoke-names.ts';
 import { isWhole } from '../tombstones.ts';
 import { overlaps, type Path } from '../values/keypath.ts';
 import { completionAuthor, type DocumentVersion, type VersionSight, type Versions } from '../versions.ts';
-import { Leftovers } from './leftovers.ts';
+import { type HadOriginal, Leftovers } from './leftovers.ts';
 import { isOfClient } from './restored-stamps.ts';
 
 export interface Completion {
@@ -64,7 +65,10 @@ export class ConcurrentRemovals {
       const met = version.isOutlived || pairs.some((pair) => encloses(pair, version)) ? pairs : [];
       for (const completion of yield* this.#completions(version, sight, met)) completions.push(completion);
     }
-    if (fresh.some(isOfSpoke)) completions.push(yield* withoutOriginals(pairs));
+    if (fresh.some(isOfSpoke)) {
+      const isLacking = !(yield* withoutOriginals(pairs)).leftovers.isEmpty;
+      if (isLacking) completions.push(yield* withoutOriginals(pairs, yield* this.#hadOriginals(document)));
+    }
     return completions.filter(({ leftovers }) => !leftovers.isEmpty);
   }
 
@@ -84,8 +88,10 @@ export class ConcurrentRemovals {
 
   /** The keypaths that a removal has emptied only after a later undo, so that its own version lacks their values. */
   *completedLater(version: DocumentVersion, present: StoredDocument | undefined): Steps<readonly Path[]> {
-    const sight = (version.isOutlived || version.isIdle) && version.sight();
-    const pairs = sight ? yield* this.#pairsOf(version) : [];
+    const sight = version.sight();
+    const before = sight?.removals.length ? version.before()?.state.root : undefined;
+    const hasMissed = version.isOutlived || sight?.removals.some(({ path }) => !nodeAt(before, path));
+    const pairs = hasMissed ? yield* this.#pairsOf(version) : [];
     const later = pairs.filter((pair) => encloses(pair, version)).map(({ undo }) => undo.after());
     if (!sight || later.length === 0) return [];
     return (yield* this.#completions(version, sight, pairs))
@@ -126,6 +132,17 @@ export class ConcurrentRemovals {
       yield;
     }
     return writers;
+  }
+
+  /** A hub that was restored from a backup lacks entries that nobody has removed. Its history lacks their times too. */
+  *#hadOriginals(document: DocumentName): Steps<HadOriginal> {
+    const times = new Set<Time>();
+    yield* each(this.#versions.ofDocument(document), (version) => {
+      const root = version.before()?.state.root;
+      for (const stamp of root ? stampsInNode(root) : [])
+        if (!isRestored(stamp) || spokeOf(stamp.origin) === undefined) times.add(stamp.time);
+    });
+    return ({ time }) => times.has(time);
   }
 
   /** @returns oldest first */
@@ -173,8 +190,8 @@ const isGone = (version: DocumentVersion): boolean => !isWhole(version.before()?
 const isSecondRemoval = ({ undo, undone }: Pair): boolean => isGone(undone) && isWhole(undo.after()?.state);
 
 /** What a spoke has restored though the hub had removed it before the mistake arrived. */
-function* withoutOriginals(pairs: readonly Pair[]): Steps<Completion> {
-  const leftovers = new Leftovers({ path: [], floors: [], covers: () => false });
+function* withoutOriginals(pairs: readonly Pair[], hadOriginal?: HadOriginal): Steps<Completion> {
+  const leftovers = new Leftovers({ path: [], floors: [], covers: () => false, hadOriginal });
   // H36. If two sites have removed a document, it comes back once both have undone that.
   const isReleased = (second: DocumentVersion) =>
     isGone(second) && pairs.some((first) => encloses(first, second) && !isGone(first.undone));

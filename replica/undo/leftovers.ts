@@ -1,6 +1,7 @@
 /** H35. What undos have written to a document in the place of entries and increments that a removal had seen. */
 import { type Cell, type Counter, compareCells, counterValue, emptyCounter, raiseFloors } from '../crdt/counter.ts';
 import type { DotName, Floor, WireOperation } from '../crdt/delta.ts';
+import { stampsInNode } from '../crdt/document.ts';
 import type { DocumentNode } from '../crdt/document-node.ts';
 import { nodeAt } from '../crdt/node.ts';
 import { distinctDots } from '../crdt/observed.ts';
@@ -14,10 +15,14 @@ import type { DocumentVersion } from '../versions.ts';
 import type { MaybeNode } from './restoration.ts';
 import { originalOf } from './restored-stamps.ts';
 
+export type HadOriginal = (restored: Stamp) => boolean;
+
 export interface SeenByRemoval {
   readonly path: Path;
   readonly floors: readonly Floor[];
   covers(stamp: Stamp): boolean;
+  /** Decides about a restored entry whose original was gone before the mistake. Without it, the entry goes. */
+  readonly hadOriginal?: HadOriginal | undefined;
 }
 
 export type CompletingOperation = Exclude<WireOperation, { kind: 'increment' }> & {
@@ -135,6 +140,9 @@ export class Leftovers {
     // A hub lacks the originals of a spoke's undo if it had removed them before the mistake arrived.
     const originals = stampsAt(before).filter((stamp) => !hasDot(restored, stamp));
     if (originals.length === 0 && undone.isRedo && !base) return;
+    const { hadOriginal } = this.#removal;
+    // The root's presence has the undo's time, so the entries below it answer for it.
+    if (originals.length === 0 && hadOriginal && !stampsInNode(restored).filter(isOwn).some(hadOriginal)) return;
     const isSeen = (stamp: Stamp) => this.#removal.covers(stamp) || (undone.hasSeenMistake && !hasDot(mistaken, stamp));
     for (const stamp of originals) if (!isRestored(stamp) && isSeen(stamp)) this.#seenDots.add(nameOf(stamp));
     const unseen = originals.filter((stamp) => !isSeen(stamp));
