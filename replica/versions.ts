@@ -23,6 +23,9 @@ export const historySelection = ({
 /** H35. The author of the transactions that complete removals. Any other author is a hash. */
 export const completionAuthor = '0000000000000001';
 
+/** H21. An undo that has no value to restore removes nothing at this key, which no version or event lists. */
+export const emptyUndoKey = '__undo';
+
 export type Removal = Extract<WireOperation, { kind: 'remove' }>;
 
 /** H35. What a transaction had seen, and its removals in one document. Those of an undo are left out. */
@@ -93,6 +96,8 @@ export interface Versions {
   withSight(document: DocumentName, below?: number): Iterable<DocumentVersion>;
   /** Like `ofDocument`, for the versions that undos have made. */
   undosIn(document: DocumentName, below?: number): Iterable<DocumentVersion>;
+  /** H35. Whether a later version of the same document is a completion. */
+  hasCompletionAfter(version: DocumentVersion): boolean;
   /** Oldest first: the versions of undos, and those with `isOutlived`. @param number not within an undo */
   undosAndOutlivedAfter(number: number): Iterable<DocumentVersion>;
   /** Newest first. */

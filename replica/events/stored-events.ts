@@ -7,7 +7,7 @@ import { isUndecodable } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { ChunkRecord } from '../codec/chunk-codec.ts';
 import { millisecondsOf } from '../crdt/clock.ts';
-import type { Delta } from '../crdt/delta.ts';
+import type { Delta, WireOperation } from '../crdt/delta.ts';
 import { documentExists } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { Position } from '../crdt/version.ts';
@@ -16,6 +16,7 @@ import type { Steps } from '../environment/turns.ts';
 import { nameOf } from '../event-id.ts';
 import type { DocumentRecord } from '../log/log.ts';
 import { isSystemCollection } from '../values/collections.ts';
+import { emptyUndoKey } from '../versions.ts';
 import { commandsIn } from './commands.ts';
 import { type AppliedChange, encodeEvent, eventOf, isIdle } from './event-codec.ts';
 import { bytesOf, type EventRecord, EventRecords, type RecordDocuments } from './event-records.ts';
@@ -225,11 +226,18 @@ function changesOf({ delta, after: records }: Applied): readonly AppliedChange[]
     if (isErased) changes.push({ collection, id, operations: [], before: undefined, after: undefined, isErased });
     // H36. The keypaths of a late write may hold erased values.
     if (before === after && (before || isErased || record?.isLate || delta.refresh || operations.length === 0)) return;
-    const writes = delta.refresh ? writesBetween(before, after) : operations;
+    const writes = delta.refresh
+      ? writesBetween(before, after)
+      : delta.undoes && operations.every(isEmptyUndo)
+        ? []
+        : operations;
     if (writes.length > 0 || !delta.refresh)
       changes.push({ collection, id, operations: writes, before, after, isErased: false });
   });
   return changes;
 }
+
+const isEmptyUndo = ({ kind, path, observed }: WireOperation): boolean =>
+  kind === 'remove' && path[0] === emptyUndoKey && observed?.length === 0;
 
 const existing = (state: DocumentState | undefined) => (documentExists(state) ? state : undefined);

@@ -73,6 +73,10 @@ export class StoredVersions implements Versions {
     return this.#versions(this.#numbers([versionKeys.undoIn(document)], below));
   }
 
+  hasCompletionAfter(version: DocumentVersion): boolean {
+    return this.#next(versionKeys.completion(version), version.number) !== undefined;
+  }
+
   *undosAndOutlivedAfter(number: number): Iterable<DocumentVersion> {
     const next = (after: number) => this.#beside(versionKeys.undoOrOutlived, after + 1, 0);
     for (let at = next(number); at !== undefined; at = next(at)) {

@@ -10,7 +10,7 @@ import { sizeOfDocument } from '../crdt/memory.ts';
 import { reverseDelta } from '../crdt/reverse-delta.ts';
 import { eventIdOf, hashedId, idDigits, nameOf } from '../event-id.ts';
 import { sortStrings } from '../values/value.ts';
-import type { DocumentVersion } from '../versions.ts';
+import { completionAuthor, type DocumentVersion } from '../versions.ts';
 import { fromText, readFlag, readOneOf, readOptional, toText, writeOptional } from './binary-text.ts';
 import { type AppliedChange, isIdle, kindOf, kinds } from './event-codec.ts';
 import { versionKeys } from './version-index.ts';
@@ -54,6 +54,7 @@ export function encodeVersions(delta: Delta, changes: readonly AppliedChange[]):
     if (index === 0) keys.push(versionKeys.transaction(transaction));
     if (index === 0 && undoes !== undefined) keys.push(versionKeys.undo(undoes));
     if (undoes !== undefined) keys.push(versionKeys.undoIn(change));
+    if (author === completionAuthor) keys.push(versionKeys.completion(change));
     if (undoes === undefined ? sight?.isOutlived : index === 0) keys.push(versionKeys.undoOrOutlived);
     const part = partToStore(delta, change);
     const text = encodeVersion({

@@ -17,6 +17,7 @@ export const versionKeys = {
   transaction: (id: string): string => `t${id}`,
   undo: (undone: string): string => `u${undone}`,
   undoIn: ({ collection, id }: DocumentName): string => `v${collection}\n${id}`,
+  completion: ({ collection, id }: DocumentName): string => `w${collection}\n${id}`,
   undoOrOutlived: 'x',
 };
 

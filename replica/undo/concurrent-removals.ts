@@ -1,19 +1,19 @@
 /** H35. Finds the removals and the undos of a document that had not seen each other. */
 import type { DocumentName } from '../crdt/delta.ts';
-import { applyOperations, stampsInNode } from '../crdt/document.ts';
+import { stampsInNode } from '../crdt/document.ts';
 import { nodeAt } from '../crdt/node.ts';
 import { compareDots, isAmong } from '../crdt/observed.ts';
 import { isRestored } from '../crdt/originals.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import type { Time, Writer } from '../crdt/version.ts';
-import { DraftWriter } from '../crdt/writers.ts';
 import { each, type Steps } from '../environment/turns.ts';
-import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
+import type { StoredDocument } from '../query/stored-document.ts';
 import { spokeOf } from '../spoke-names.ts';
 import { isWhole } from '../tombstones.ts';
 import { overlaps, type Path } from '../values/keypath.ts';
 import { completionAuthor, type DocumentVersion, type VersionSight, type Versions } from '../versions.ts';
 import { type HadOriginal, Leftovers } from './leftovers.ts';
+import { type ReorderedVersion, reordered } from './reordered-removal.ts';
 import { isOfClient } from './restored-stamps.ts';
 
 export interface Completion {
@@ -73,30 +73,27 @@ export class ConcurrentRemovals {
   }
 
   /** A removal's version together with its completion, if it has got that, so that an undo takes back both. */
-  *completed(version: DocumentVersion, present: StoredDocument | undefined): Steps<DocumentVersion> {
-    const sight = version.isOutlived && version.sight();
-    if (!sight) return version;
-    let state = version.after()?.state;
-    const completions = yield* this.#completions(version, sight, yield* this.#pairsOf(version, version.number));
-    for (const [index, { leftovers }] of completions.entries()) {
-      if (leftovers.areIn(present)) return version;
-      const operations = [...leftovers.operationsOn(state?.root)];
-      if (operations.length > 0) state = applyOperations(state, operations, completionWriter(sight.writer, index));
-    }
-    return { ...version, after: () => storedDocument(version.collection, version.id, state) };
-  }
-
-  /** The keypaths that a removal has emptied only after a later undo, so that its own version lacks their values. */
-  *completedLater(version: DocumentVersion, present: StoredDocument | undefined): Steps<readonly Path[]> {
+  *completed(version: DocumentVersion, present: StoredDocument | undefined): Steps<ReorderedVersion> {
     const sight = version.sight();
-    const before = sight?.removals.length ? version.before()?.state.root : undefined;
-    const hasMissed = version.isOutlived || sight?.removals.some(({ path }) => !nodeAt(before, path));
-    const pairs = hasMissed ? yield* this.#pairsOf(version) : [];
-    const later = pairs.filter((pair) => encloses(pair, version)).map(({ undo }) => undo.after());
-    if (!sight || later.length === 0) return [];
-    return (yield* this.#completions(version, sight, pairs))
-      .filter(({ leftovers }) => later.some((restored) => leftovers.areIn(restored)) && !leftovers.areIn(present))
-      .map(({ leftovers }) => leftovers.path);
+    if (!sight?.removals.length) return version;
+    const before = version.before()?.state;
+    const hasMissed =
+      version.isOutlived ||
+      this.#versions.hasCompletionAfter(version) ||
+      sight.removals.some(({ path, replaced }) => replaced || !nodeAt(before?.root, path));
+    // The undo of a remnant's write gives up once the document is back.
+    const mayReorder = version.isIdle || isWhole(before);
+    const all = hasMissed ? yield* this.#pairsOf(version, mayReorder ? undefined : version.number) : [];
+    const pairs = all.filter(({ undone }) => undone.number < version.number);
+    if (pairs.length === 0) return version;
+    const due = (yield* this.#completions(version, sight, pairs)).map(({ leftovers }) => leftovers);
+    const undos = pairs.filter((pair) => encloses(pair, version)).map(({ undo }) => undo);
+    return reordered(
+      version,
+      sight,
+      due.filter((leftovers) => !leftovers.areIn(present)),
+      undos,
+    );
   }
 
   *#completions(version: DocumentVersion, sight: VersionSight, all: readonly Pair[]): Steps<readonly Completion[]> {
@@ -177,10 +174,6 @@ function isSeenByClient(
     isAmong(observed, stamp) || (!!client && isOfClient(stamp, client) && stamp.time <= time && writer.covers(stamp))
   );
 }
-
-/** A dot that no entry has, because each operation drops the entries of its own. */
-const completionWriter = ({ time }: Writer, number: number): Writer =>
-  new DraftWriter('', number, time, { time, client: undefined });
 
 /** Of all undos, only those of spokes have a sight. */
 const isOfSpoke = ({ undo }: Pair): boolean => undo.sight() !== undefined;

@@ -17,12 +17,14 @@ import type { Steps } from '../environment/turns.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import { isWithin, type Path } from '../values/keypath.ts';
 import { equalValues } from '../values/value.ts';
-import type { DocumentVersion } from '../versions.ts';
+import { type DocumentVersion, emptyUndoKey } from '../versions.ts';
 import { LaterWrites, reaches, wholeDocument } from './later-writes.ts';
 import type { Lineages } from './lineage.ts';
+import type { ReorderedVersion } from './reordered-removal.ts';
 import {
   countedBetween,
   formerPresence,
+  isUnreset,
   type MaybeNode,
   mapPresence,
   replacement,
@@ -49,9 +51,9 @@ export interface Change {
 
 /** H21. Puts the undo of a write that changed no value into the history. That write would hold up other undos. */
 const emptyChange: Change = {
-  path: ['__undo'],
+  path: [emptyUndoKey],
   wanted: undefined,
-  intents: [{ observed: [], kind: 'remove', path: ['__undo'], floors: [] }],
+  intents: [{ observed: [], kind: 'remove', path: [emptyUndoKey], floors: [] }],
 };
 
 const valueIn = (node: MaybeNode) => node && shownValue(node);
@@ -64,7 +66,7 @@ const isOnlyCounted = (after: MaybeNode, present: MaybeNode): boolean =>
 const rankOf = (document: StoredDocument | undefined): number => (document ? (isRemnant(document.state) ? 1 : 2) : 0);
 
 export class DocumentUndo {
-  readonly version: DocumentVersion;
+  readonly version: ReorderedVersion;
   readonly before: StoredDocument | undefined;
   readonly after: StoredDocument | undefined;
   readonly present: StoredDocument | undefined;
@@ -78,7 +80,7 @@ export class DocumentUndo {
   readonly #isStamp: (path: Path) => boolean;
 
   /** @param isStamp whether each write sets a keypath, so that its later value is nothing to report */
-  constructor(version: DocumentVersion, present: StoredDocument | undefined, isStamp: (path: Path) => boolean) {
+  constructor(version: ReorderedVersion, present: StoredDocument | undefined, isStamp: (path: Path) => boolean) {
     this.#isStamp = isStamp;
     this.version = version;
     this.before = version.before();
@@ -184,13 +186,17 @@ export class DocumentUndo {
         };
       return;
     }
+    if (typeOf(before) === 'MAP' && !isLive(after) && this.#isDivided(path, present)) {
+      this.#revertMembers(path, before, after, present);
+      return;
+    }
     if (this.#later?.isUndone(path)) return;
     const counted = countedBetween(before, after);
     const by = counted ? -counted : undefined;
     // The opposite of a fraction may miss the former value by a rounding error.
     const isExact = Number.isInteger(by) && typeOf(before) === 'COUNTER' && Number.isInteger(valueIn(before));
     if (!isExact && this.#isIntact(path, after, present)) this.#replace(path, present, before, by);
-    else if (by !== undefined && this.#stillCounts(path, after, present))
+    else if (by !== undefined && (isUnreset(before, after, present) || this.#stillCounts(path, after, present)))
       this.changes.push({
         path,
         wanted: undefined,
@@ -200,6 +206,13 @@ export class DocumentUndo {
     // Others have added to a map that the transaction made, such as a set.
     else if (isMap && (valueIn(before) ?? null) === null) this.#revertMembers(path, undefined, after, present);
     else this.#leave(path);
+  }
+
+  /** H37. A removed map comes back member by member if others have only removed some of its members since. */
+  #isDivided(path: Path, present: MaybeNode): boolean {
+    const later = this.#later;
+    if (later === undefined || later.isReplaced(path)) return false;
+    return later.isUndone(path) ? !present?.map?.hasPresence : !isLive(present) && later.isWritten(path);
   }
 
   #isIntact(path: Path, after: MaybeNode, present: MaybeNode): boolean {

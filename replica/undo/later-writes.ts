@@ -1,12 +1,15 @@
 /** What the log has written to a document since one of its versions, by keypath. */
+import { stampsInNode } from '../crdt/document.ts';
 import type { DocumentNode } from '../crdt/document-node.ts';
 import { nodeAt } from '../crdt/node.ts';
+import { compareDots } from '../crdt/observed.ts';
 import type { Write } from '../crdt/written-paths.ts';
 import type { Steps } from '../environment/turns.ts';
 import { isWhole } from '../tombstones.ts';
 import type { Path } from '../values/keypath.ts';
 import { completionAuthor, type DocumentVersion } from '../versions.ts';
 import { type Descent, type Lineages, rootsInEffect } from './lineage.ts';
+import type { ReorderedVersion } from './reordered-removal.ts';
 import { countedBetween } from './restoration.ts';
 
 interface LaterWrite extends Descent, Write {
@@ -34,7 +37,7 @@ export class LaterWrites {
    * H34. An undo that restored a keypath had found no write to it in effect since its transaction.
    * @param asked if only these keypaths matter, the versions between such a pair are not read
    */
-  static *since(version: DocumentVersion, lineages: Lineages, asked?: readonly Write[]): Steps<LaterWrites> {
+  static *since(version: ReorderedVersion, lineages: Lineages, asked?: readonly Write[]): Steps<LaterWrites> {
     const writes = new LaterWrites(yield* lineages.descentOf(version));
     const members: Descent[] = [];
     let last = version;
@@ -42,9 +45,10 @@ export class LaterWrites {
       const undo = asked && (yield* passingUndo(next, lineages, asked));
       last = undo ?? next;
       // H35. A completion is a part of its removal.
-      if (last === undo || last.author === completionAuthor) continue;
+      if (last === undo || last.author === completionAuthor || version.includes?.has(last.number)) continue;
       const descent = yield* lineages.descentOf(last);
-      for (const { kind, path } of writesOf(last)) writes.#add({ kind, path, number: last.number, ...descent });
+      for (const { kind, path } of last.isOutlived ? withoutMissed(last, version) : writesOf(last))
+        writes.#add({ kind, path, number: last.number, ...descent });
       writes.hasRefreshes ||= last.isFromHub;
       if (members.push(descent) % versionsAtOnce === 0) yield;
     }
@@ -109,6 +113,15 @@ export function reaches({ kind, writes }: DocumentVersion, asked: readonly Write
   const isReached = ({ kind, path }: Write) =>
     (kind === 'increment' && written.has(keyOf(path))) || path.some((_, depth) => replaced.has(keyOf(path, depth + 1)));
   return kind === 'updated' && asked.every(isReached);
+}
+
+/** H38. A removal that has left a version's entries had not seen it. Its completion takes what the undo restores. */
+function withoutMissed(later: DocumentVersion, version: DocumentVersion): readonly Write[] {
+  const [dot, left] = [version.after()?.state.lastStamp, later.after()?.state.root];
+  return writesOf(later).filter(({ kind, path }) => {
+    const node = kind === 'remove' && nodeAt(left, path);
+    return !(node && dot && stampsInNode(node).some((stamp) => compareDots(stamp, dot) === 0));
+  });
 }
 
 /** A refresh calls each change of a counter an assignment (S30). */

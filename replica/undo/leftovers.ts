@@ -1,5 +1,5 @@
 /** H35. What undos have written to a document in the place of entries and increments that a removal had seen. */
-import { type Cell, type Counter, compareCells, counterValue, emptyCounter, raiseFloors } from '../crdt/counter.ts';
+import { type Cell, type Counter, counterValue, emptyCounter, raiseFloors } from '../crdt/counter.ts';
 import type { DotName, Floor, WireOperation } from '../crdt/delta.ts';
 import { stampsInNode } from '../crdt/document.ts';
 import type { DocumentNode } from '../crdt/document-node.ts';
@@ -12,7 +12,7 @@ import { nameOf } from '../event-id.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import { isWithin, type Path } from '../values/keypath.ts';
 import type { DocumentVersion } from '../versions.ts';
-import type { MaybeNode } from './restoration.ts';
+import { cellIn, type Growth, growth, type MaybeNode } from './restoration.ts';
 import { originalOf } from './restored-stamps.ts';
 
 export type HadOriginal = (restored: Stamp) => boolean;
@@ -54,10 +54,6 @@ export class Leftovers {
 
   get isEmpty(): boolean {
     return this.#entries.size === 0;
-  }
-
-  get path(): Path {
-    return this.#removal.path;
   }
 
   areIn(document: StoredDocument | undefined): boolean {
@@ -203,23 +199,9 @@ const hasDot = (node: MaybeNode, dot: DotName): boolean => stampsAt(node).some((
 
 const above = (cell: Cell, floor: Totals): readonly Cell[] => raiseFloors([cell], cell.origin, cell.birth, floor);
 
-const cellIn = (counter: Counter | undefined, cell: Cell): Cell | undefined =>
-  counter?.cells.find((one) => compareCells(one, cell) === 0);
-
 /** The parts of former cells that still count in a later counter. */
 const keptIn = (later: Counter | undefined, cells: readonly Cell[]): readonly Cell[] =>
   cells.flatMap((cell) => {
     const kept = cellIn(later, cell);
     return kept ? above(cell, { up: kept.upFloor, down: kept.downFloor }) : [];
   });
-
-type Growth = Totals & { readonly cell: Cell };
-
-/** What one transaction has added to the cell of its origin. */
-function growth(before: MaybeNode, after: MaybeNode): Growth | undefined {
-  for (const cell of after?.counter?.cells ?? []) {
-    const { up = cell.upFloor, down = cell.downFloor } = cellIn(before?.counter, cell) ?? {};
-    if (cell.up > up || cell.down > down) return { cell, up: cell.up - up, down: cell.down - down };
-  }
-  return undefined;
-}

@@ -1,5 +1,5 @@
 /** The operations that give a node of a document its former content. */
-import { compareCells, counterValue, emptyCounter } from '../crdt/counter.ts';
+import { type Cell, type Counter, compareCells, counterValue, emptyCounter } from '../crdt/counter.ts';
 import type { DotName, Intent } from '../crdt/delta.ts';
 import type { DocumentNode, FieldType } from '../crdt/document-node.ts';
 import { floorsOf } from '../crdt/floors.ts';
@@ -10,6 +10,7 @@ import { isSameOriginal } from '../crdt/originals.ts';
 import { forEachStamp } from '../crdt/seen-part.ts';
 import { shownValue } from '../crdt/shown.ts';
 import { type Stamp, sameStamp } from '../crdt/stamp.ts';
+import type { Totals } from '../crdt/totals.ts';
 import { MixedNode, RegisterNode } from '../crdt/tree.ts';
 import { DraftWriter, NarrowWriter } from '../crdt/writers.ts';
 import type { Path } from '../values/keypath.ts';
@@ -37,6 +38,28 @@ export function countedBetween(before: MaybeNode, after: MaybeNode): number | un
     );
   });
   return isKept ? counterValue({ ...emptyCounter, cells }) - counterValue({ ...former, bases: none }) : undefined;
+}
+
+export const cellIn = (counter: Counter | undefined, cell: Cell): Cell | undefined =>
+  counter?.cells.find((one) => compareCells(one, cell) === 0);
+
+export type Growth = Totals & { readonly cell: Cell };
+
+/** What one transaction has added to the cell of its origin. */
+export function growth(before: MaybeNode, after: MaybeNode): Growth | undefined {
+  for (const cell of after?.counter?.cells ?? []) {
+    const { up = cell.upFloor, down = cell.downFloor } = cellIn(before?.counter, cell) ?? {};
+    if (cell.up > up || cell.down > down) return { cell, up: cell.up - up, down: cell.down - down };
+  }
+  return undefined;
+}
+
+/** H23. Whether no reset has raised a floor over what one transaction has counted. */
+export function isUnreset(before: MaybeNode, after: MaybeNode, present: MaybeNode): boolean {
+  const grown = typeOf(present) === 'COUNTER' ? growth(before, after) : undefined;
+  const now = grown && cellIn(present?.counter, grown.cell);
+  if (!grown || !now) return false;
+  return now.upFloor + grown.up <= grown.cell.up && now.downFloor + grown.down <= grown.cell.down;
 }
 
 /** The removal of the entries that a conflict has gained; undefined unless that leaves exactly the wanted node. */

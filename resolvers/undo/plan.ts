@@ -96,8 +96,6 @@ export class UndoPlan {
       // X14. The history has a document until its tombstone is in the log.
       if (this.#isErasedSince(version, undo)) continue;
       yield* undo.plan(lineages, undone === undefined);
-      for (const path of yield* concurrent.completedLater(logged, present))
-        undo.skipped.push({ path, reason: 'WRITTEN_SINCE' });
       this.#holdToDefinition(undo);
       if (this.#byKey.set(keyOf(version), undo).size % undoneAtOnce === 0) yield;
     }

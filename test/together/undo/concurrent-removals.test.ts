@@ -51,14 +51,18 @@ const story = fc.record({
   lastMistakes: some('edit', 'noTags', 'noTip'),
 });
 
-describe.each(Object.entries(layouts))('H35: a removal at %s', (_, open) => {
+describe.each(Object.entries(layouts))('H35: a removal at %s', (at, open) => {
   it('takes what it would have taken without the mistakes and their undos', { timeout: scaled(120_000) }, async () => {
     const { near, far, link } = await open();
     const stories = fc.sample(story, { seed, numRuns: scaled(25) }).map((one, index) => ({ ...one, id: `${index}` }));
     const made = new Map<string, string[]>();
+    const madeOffline: string[] = [];
     const skipped = new Set<string>();
     const both = async ({ bob }: Side, id: string, names: readonly Name[]) => {
-      for (const name of names) await bob.did(`a: ${writes[name](id)} b: ${writes[name](`${id} twin`)}`);
+      const newestFirst = [];
+      for (const name of names)
+        newestFirst.unshift(await bob.did(`a: ${writes[name](id)} b: ${writes[name](`${id} twin`)}`));
+      return newestFirst;
     };
     const err = async (id: string, names: readonly Name[]) => {
       for (const name of names) made.set(id, [await near.ann.did(writes[name](id)), ...(made.get(id) ?? [])]);
@@ -92,7 +96,7 @@ describe.each(Object.entries(layouts))('H35: a removal at %s', (_, open) => {
       await mend(id, undos);
       await both(near, id, unseenWork);
       await err(id, isRemoved ? [...unseenMistakes, 'removal'] : unseenMistakes);
-      await both(far, id, offline);
+      madeOffline.push(...(await both(far, id, offline)));
       if (isUndoLate) continue;
       await mend(id, undos);
       await both(near, id, lastWork);
@@ -104,6 +108,14 @@ describe.each(Object.entries(layouts))('H35: a removal at %s', (_, open) => {
     for (const { id, lastMistakes } of stories) {
       await err(id, lastMistakes);
       await mend(id, 1);
+    }
+    await expectTwins();
+    // H38
+    for (const transaction of madeOffline) {
+      const { data } = await (at === 'the hub' ? far : near).admin.send(undoOf(transaction));
+      for (const { id, path } of data.undo.skipped)
+        for (const key of path?.split('.', 1) ?? ['cents', 'tags', 'tip'])
+          skipped.add(`${Number.parseInt(id, 10)} ${key}`);
     }
     await expectTwins();
 
@@ -121,8 +133,7 @@ describe.each(Object.entries(layouts))('H35: a removal at %s', (_, open) => {
             const [mistaken, twin] = [await shown(one.id), await shown(`${one.id} twin`)];
             const isWrong = (key: string) =>
               !isDeepStrictEqual(mistaken[key], twin[key]) && !skipped.has(`${one.id} ${key}`);
-            if (Object.keys(twin).some(isWrong))
-              found.push(JSON.stringify({ ...one, mistaken, twin, isSkipped: skipped.has(`${one.id} undefined`) }));
+            if (Object.keys(twin).some(isWrong)) found.push(JSON.stringify({ ...one, mistaken, twin }));
           }
           return found;
         };

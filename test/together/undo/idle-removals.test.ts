@@ -41,6 +41,8 @@ describe.each(Object.entries(layouts))('H36: a removal at %s', (at, open) => {
     await shown();
 
     expect(await far.bob.undo(idle)).toEqual([1]);
+    const query = '{ history(collection: "orders", id: "o", first: 1) { nodes { paths } } }';
+    expect((await far.bob.post('graphql', { query })).data.history.nodes).toEqual([{ paths: ['receipt'] }]);
 
     expect(await shown()).toEqual(whole);
   });
@@ -48,12 +50,14 @@ describe.each(Object.entries(layouts))('H36: a removal at %s', (at, open) => {
   it('takes its field out of a document that comes back', async () => {
     const { near, far, shown, whole } = await openCut();
     const mistake = await near.ann.did(removal('o'));
-    await far.bob.did(unset('cents')('o'));
+    const idle = await far.bob.did(unset('cents')('o'));
     await shown();
 
     await near.ann.undo(mistake);
 
     expect(await shown()).toEqual([{ ...whole[0], cents: undefined }, whole[1]]);
+    await (at === 'the hub' ? far : near).bob.did(undoOf(idle));
+    expect(await shown()).toEqual(whole);
   });
 
   it.each(['before', 'after'])(
@@ -165,26 +169,26 @@ it.each(['token', 'time'])("H37: a member's offline removal takes the replaced v
   await completions(sides);
   const { title, text } = await far.bob.read();
   expect({ title, text }).toEqual({ title: 'first', text: undefined });
-  expect(await far.bob.undo(late)).toContain('t text WRITTEN_SINCE');
-  const query = '{ history(collection: "tasks", id: "t") { nodes { transaction subject } } }';
-  const { nodes } = (await far.admin.post('graphql', { query })).data.history;
-  await far.admin.undo(nodes.find(({ subject }) => subject === null).transaction);
+  expect(await far.bob.undo(late)).toEqual([1]);
   await completions(sides);
   expect(await far.bob.read()).toMatchObject({ text: 'first' });
 });
 
-it("H37: a member's removal of a value that is gone is a later write", async () => {
-  const { ann, bob } = await openApp();
-  const mistake = await ann.did(edit('discard: { labels: ["a", "b"] }'));
-  const idle = await bob.did(edit('discard: { labels: ["a"] }'));
+it.each(['discard: { labels: ["a", "b"] }', 'remove: [labels]'])(
+  "H37: a member's removal is a later write after %s",
+  async (changes) => {
+    const { ann, bob } = await openApp();
+    const mistake = await ann.did(edit(changes));
+    const idle = await bob.did(edit('discard: { labels: ["a"] }'));
 
-  expect(await ann.undo(mistake)).toEqual([1, 't labels.:a WRITTEN_SINCE']);
+    expect(await ann.undo(mistake)).toEqual([1, 't labels.:a WRITTEN_SINCE']);
 
-  expect((await bob.read()).labels).toEqual({ ':b': true });
-  await bob.undo(idle);
-  await ann.undo(mistake);
-  expect((await bob.read()).labels).toEqual({ ':a': true, ':b': true });
-});
+    expect((await bob.read()).labels).toEqual({ ':b': true });
+    await bob.undo(idle);
+    await ann.undo(mistake);
+    expect((await bob.read()).labels).toEqual({ ':a': true, ':b': true });
+  },
+);
 
 it("H36: a member's second removal holds up the undo of the first, and shows in no page of history", async () => {
   const { near, far, link } = await openReplicas();
