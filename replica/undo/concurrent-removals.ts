@@ -13,18 +13,13 @@ import { isWhole } from '../tombstones.ts';
 import { overlaps, type Path } from '../values/keypath.ts';
 import { completionAuthor, type DocumentVersion, type VersionSight, type Versions } from '../versions.ts';
 import { type HadOriginal, Leftovers } from './leftovers.ts';
-import { type ReorderedVersion, reordered } from './reordered-removal.ts';
+import { type Pair, type ReorderedVersion, reordered } from './reordered-removal.ts';
 import { isOfClient } from './restored-stamps.ts';
 
 export interface Completion {
   readonly leftovers: Leftovers;
   /** Undefined if the removal had entered the log before the mistake. */
   readonly removal: { readonly transaction: string; readonly writer: Writer } | undefined;
-}
-
-interface Pair {
-  readonly undo: DocumentVersion;
-  readonly undone: DocumentVersion;
 }
 
 const concerns = ({ undo }: Pair, path: Path): boolean =>
@@ -87,12 +82,11 @@ export class ConcurrentRemovals {
     const pairs = all.filter(({ undone }) => undone.number < version.number);
     if (pairs.length === 0) return version;
     const due = (yield* this.#completions(version, sight, pairs)).map(({ leftovers }) => leftovers);
-    const undos = pairs.filter((pair) => encloses(pair, version)).map(({ undo }) => undo);
     return reordered(
       version,
       sight,
       due.filter((leftovers) => !leftovers.areIn(present)),
-      undos,
+      pairs.filter((pair) => encloses(pair, version)),
     );
   }
 

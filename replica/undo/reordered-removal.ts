@@ -1,5 +1,5 @@
 /** H38. Gives a removal the states that it would have had if it had come after the undos that enclose it. */
-import { applyOperations, stampsInNode } from '../crdt/document.ts';
+import { applyOperations, stampsInNode, valueAt } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { Edit } from '../crdt/map.ts';
 import { nodeAt } from '../crdt/node.ts';
@@ -10,21 +10,26 @@ import { storedDocument } from '../query/stored-document.ts';
 import { isWithin, type Path } from '../values/keypath.ts';
 import type { DocumentVersion, VersionSight } from '../versions.ts';
 import type { Leftovers } from './leftovers.ts';
-import { countedBetween, replacement } from './restoration.ts';
+import { replacement, typeOf } from './restoration.ts';
 
 export interface ReorderedVersion extends DocumentVersion {
   /** The numbers of the later undos that its states include. */
   readonly includes?: ReadonlySet<number>;
 }
 
+export interface Pair {
+  readonly undo: DocumentVersion;
+  readonly undone: DocumentVersion;
+}
+
 type State = DocumentState | undefined;
 
-/** @param done the completions that the document has got @param undos oldest first */
+/** @param done the completions that the document has got @param pairs oldest first */
 export function reordered(
   removal: DocumentVersion,
   { writer: { time }, removals }: VersionSight,
   done: readonly Leftovers[],
-  undos: readonly DocumentVersion[],
+  pairs: readonly Pair[],
 ): ReorderedVersion {
   // Dots that no entry has, because each operation drops the entries of its own.
   const writerOf = (number: number) => new DraftWriter('', number, time, { time, client: undefined });
@@ -35,9 +40,9 @@ export function reordered(
       return operations.length > 0 ? applyOperations(at, operations, writerOf(index)) : at;
     }, state);
   let [before, after] = [removal.before()?.state, completed(removal.after()?.state)];
-  for (const undo of undos) {
-    const [mistaken, whole] = [undo.before()?.state, undo.after()?.state];
-    const restored = withoutRivals(whole, removal);
+  for (const { undo, undone } of pairs) {
+    const [original, mistaken] = [undone.before()?.state, undone.after()?.state];
+    const restored = withoutRivals(undo.after()?.state, removal);
     const left = completed(restored);
     if (!before && !after) {
       [before, after] = [restored, left];
@@ -47,9 +52,11 @@ export function reordered(
       new DocumentDraft(before, writerOf(done.length)),
       new DocumentDraft(after, writerOf(done.length)),
     ];
-    for (const [path, isCounted] of restoredPaths(undo, removed)) {
-      const by = isCounted && countedBetween(nodeAt(mistaken?.root, path), nodeAt(whole?.root, path));
-      if (by) early.redo({ kind: 'increment', path, by });
+    for (const path of restoredPaths(undo, removed)) {
+      // The undo may not have seen the other increments that the removal has reset.
+      const by = countAt(original, path) - countAt(mistaken, path);
+      if (typeOf(nodeAt(before?.root, path)) === 'COUNTER' && !Number.isNaN(by))
+        early.redo({ kind: 'increment', path, by });
       else copy(restored, early, path);
       copy(left, late, path);
     }
@@ -61,7 +68,7 @@ export function reordered(
   return {
     ...removal,
     isIdle: !before && !after,
-    includes: new Set(undos.map(({ number }) => number)),
+    includes: new Set(pairs.map(({ undo }) => undo.number)),
     before: () => storedDocument(removal.collection, removal.id, before),
     after: () => storedDocument(removal.collection, removal.id, after),
   };
@@ -76,15 +83,18 @@ function withoutRivals(restored: State, removal: DocumentVersion): State {
   return edit.end(edit.dropNode(restored.root), restored.lastStamp);
 }
 
-/** The removed keypaths whose values an undo wrote, each with whether it incremented there. */
-function restoredPaths({ writes }: DocumentVersion, removed: readonly Path[]): Iterable<readonly [Path, boolean]> {
-  const found = new Map<string, readonly [Path, boolean]>();
-  for (const { kind, path } of writes) {
-    const key = JSON.stringify(path);
-    if (kind !== 'makeMap' && !found.has(key) && removed.some((above) => isWithin(path, above)))
-      found.set(key, [path, kind === 'increment']);
-  }
-  return found.values();
+/** The removed keypaths whose values an undo wrote, each once. */
+function restoredPaths({ writes }: DocumentVersion, removed: readonly Path[]): Iterable<Path> {
+  const within = writes.filter(
+    ({ kind, path }) => kind !== 'makeMap' && removed.some((above) => isWithin(path, above)),
+  );
+  return new Map(within.map(({ path }) => [JSON.stringify(path), path])).values();
+}
+
+/** NaN if the keypath has a value that is no number. */
+function countAt(state: State, path: Path): number {
+  const value = (state && valueAt(state, path)) ?? 0;
+  return typeof value === 'number' ? value : Number.NaN;
 }
 
 function copy(source: State, target: DocumentDraft, path: Path): void {
