@@ -1,4 +1,5 @@
 /** Times lists of 100 out of many documents, with and without an index. */
+import { setTimeout as sleep } from 'node:timers/promises';
 
 const documentsAtOnce = 2_000;
 const repetitions = 40;
@@ -29,6 +30,8 @@ export async function writeItems(port: number, documents: number): Promise<void>
       'mutation ($all: [JSON!]!) { upsertMany(collection: "items", documents: $all) { documents { _id } } }';
     await ask(port, query, { all });
   }
+  // A large import defers the index, and queries scan until the index is complete.
+  while (!(await ask(port, '{ replica { unindexedCount } }')).includes('"unindexedCount":0')) await sleep(50);
 }
 
 /**
