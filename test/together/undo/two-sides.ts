@@ -1,15 +1,9 @@
 /** Two servers with a link that can be cut, and writes of orders. */
-import { afterAll, beforeAll, expect, onTestFinished } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import { startProxy } from '../../servers/proxy.ts';
 import { startRedisWithLog } from '../../servers/redis-with-log.ts';
 import { remove, upsert } from '../earlier/site.ts';
 import { openApp, openEmpty, system, update, withPeople } from './site.ts';
-
-let redis: Awaited<ReturnType<typeof startRedisWithLog>>;
-beforeAll(async () => {
-  redis = await startRedisWithLog();
-});
-afterAll(async () => await redis[Symbol.asyncDispose]());
 
 const urlOf = ({ port }: { readonly port: number }) => `redis://127.0.0.1:${port}`;
 
@@ -29,6 +23,8 @@ export async function reach(from: Side, to: Side): Promise<void> {
 }
 
 export async function openReplicas() {
+  const redis = await startRedisWithLog();
+  onTestFinished(async () => await redis[Symbol.asyncDispose]());
   const link = await startProxy(redis);
   onTestFinished(async () => await link[Symbol.asyncDispose]());
   const near = await openApp({ redisUrl: urlOf(redis), system: {} });
