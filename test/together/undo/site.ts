@@ -2,6 +2,7 @@
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished } from 'vitest';
 import { decodeDelta, encodeDelta } from '../../../replica/codec/delta-codec.ts';
+import type { Delta } from '../../../replica/crdt/delta.ts';
 import { atOnce } from '../../../replica/environment/turns.ts';
 import { adminSecret, jwtSecret } from '../../server/identity/tokens.ts';
 import { admin, user } from '../../server/sinks/site.ts';
@@ -55,12 +56,13 @@ export function clientAt(url: string, headers: Environment) {
 
 /** A replica applies its own transactions without decoding them, so only its peers would meet a fault of the codec. */
 function checkEncodings({ replicas }: Site): void {
-  const made = [];
+  const made: Delta[] = [];
   for (const { replica } of replicas.map(({ tideline }) => tideline)) {
     const commit = replica.commit.bind(replica);
     replica.commit = async (...given) => {
       const committed = await commit(...given);
-      if (committed.made?.earlier) made.push(committed.made);
+      const delta = committed.made as Delta | undefined;
+      if (delta?.earlier) made.push(delta);
       return committed;
     };
   }
