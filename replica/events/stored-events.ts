@@ -226,11 +226,8 @@ function changesOf({ delta, after: records }: Applied): readonly AppliedChange[]
     if (isErased) changes.push({ collection, id, operations: [], before: undefined, after: undefined, isErased });
     // H36. The keypaths of a late write may hold erased values.
     if (before === after && (before || isErased || record?.isLate || delta.refresh || operations.length === 0)) return;
-    const writes = delta.refresh
-      ? writesBetween(before, after)
-      : delta.undoes && operations.every(isEmptyUndo)
-        ? []
-        : operations;
+    const listed = delta.undoes && operations.every(isEmptyUndo) ? [] : operations;
+    const writes = delta.refresh ? writesBetween(before, after) : listed;
     if (writes.length > 0 || !delta.refresh)
       changes.push({ collection, id, operations: writes, before, after, isErased: false });
   });

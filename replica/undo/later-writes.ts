@@ -45,7 +45,7 @@ export class LaterWrites {
       const undo = asked && (yield* passingUndo(next, lineages, asked));
       last = undo ?? next;
       // H35. A completion is a part of its removal.
-      if (last === undo || last.author === completionAuthor || version.includes?.has(last.number)) continue;
+      if (last === undo || last.author === completionAuthor || version.includedUndos?.has(last.number)) continue;
       const descent = yield* lineages.descentOf(last);
       for (const { kind, path } of last.isOutlived ? withoutMissed(last, version) : writesOf(last))
         writes.#add({ kind, path, number: last.number, ...descent });

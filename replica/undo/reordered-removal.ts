@@ -14,7 +14,7 @@ import { replacement, typeOf } from './restoration.ts';
 
 export interface ReorderedVersion extends DocumentVersion {
   /** The numbers of the later undos that its states include. */
-  readonly includes?: ReadonlySet<number>;
+  readonly includedUndos?: ReadonlySet<number>;
 }
 
 export interface Pair {
@@ -68,7 +68,7 @@ export function reordered(
   return {
     ...removal,
     isIdle: !before && !after,
-    includes: new Set(pairs.map(({ undo }) => undo.number)),
+    includedUndos: new Set(pairs.map(({ undo }) => undo.number)),
     before: () => storedDocument(removal.collection, removal.id, before),
     after: () => storedDocument(removal.collection, removal.id, after),
   };
