@@ -36,6 +36,7 @@ const tools = new Set([
   '@gql.tada/internal',
   '@graphql-codegen/core',
   '@envelop/core',
+  '@sentry/node',
   '@pothos/core',
   'graphql-yoga',
   '@graphql-mesh/transport-http',
