@@ -5,6 +5,13 @@ import type { ValueObject } from '../replica/values/value.ts';
 import type { FieldDefinition } from './definitions.ts';
 import type { FieldConditions, ValuesByKind } from './rule-language.ts';
 
+declare module 'graphql' {
+  interface GraphQLFieldExtensions<_TSource, _TContext, _TArgs> {
+    /** True if one result of this custom field may serve several users. Otherwise it runs for each token. */
+    shared?: boolean | undefined;
+  }
+}
+
 /** Keeps apart the documents and filters of several collections; no value has it. */
 declare const typeOf: unique symbol;
 

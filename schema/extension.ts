@@ -93,6 +93,10 @@ export const isCustomField = ({
   readonly extensions?: Readonly<Record<string, unknown>> | null | undefined;
 }): boolean => extensions?.[customMark] === true;
 
+/** A36. Only the app knows whether a result may serve several users: it may be a one-time code. */
+export const isPersonalField = (field: GraphQLField<unknown, unknown>): boolean =>
+  isCustomField(field) && field.extensions.shared !== true;
+
 /** What a custom resolver gets for a document, or for an event of a live query. */
 function own(source: unknown, context: Context, info: GraphQLResolveInfo): unknown {
   if (isTypedDocument(source, context)) return resolverDocument(source);

@@ -9,6 +9,7 @@ import {
   type GraphQLField,
   type GraphQLSchema,
   getOperationAST,
+  isInterfaceType,
   Kind,
   NoSchemaIntrospectionCustomRule,
   type OperationDefinitionNode,
@@ -24,7 +25,7 @@ import { LRUCache } from 'lru-cache';
 import { withoutStack } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import { withBuiltInNames } from '../../schema/built-in-names.ts';
-import { isCustomField } from '../../schema/extension.ts';
+import { isCustomField, isPersonalField } from '../../schema/extension.ts';
 import { isWrappedField } from '../../schema/plugin-context.ts';
 import { fragmentsOf } from './fragments.ts';
 import { clientError, requestError } from './graphql-errors.ts';
@@ -46,6 +47,8 @@ export interface Operation {
   readonly readsSchema: boolean;
   /** True if its document selects fields of custom resolvers or plugins: these may answer each caller differently. */
   readonly runsCustomResolvers: boolean;
+  /** A36. True if its document selects a custom field that is not marked as shared. */
+  readonly runsForEachToken: boolean;
   readonly cost: OperationCost;
   /** Executes the operation by a plan once it is repeated. */
   readonly repetition: Repetition;
@@ -56,6 +59,7 @@ interface KnownDocument {
   readonly document: DocumentNode;
   readonly readsSchema: boolean;
   readonly runsCustomResolvers: boolean;
+  readonly runsForEachToken: boolean;
   readonly operations: Map<OperationDefinitionNode, Operation>;
 }
 
@@ -99,7 +103,7 @@ export class Operations {
 
   #operation(
     definition: OperationDefinitionNode,
-    { document, readsSchema, runsCustomResolvers }: KnownDocument,
+    { document, readsSchema, runsCustomResolvers, runsForEachToken }: KnownDocument,
     characters: number,
   ): Operation {
     // Where a plan fails, the operation starts over: what a custom resolver does elsewhere would happen twice.
@@ -112,6 +116,7 @@ export class Operations {
       isIntrospection: readsSchemaOnly,
       readsSchema,
       runsCustomResolvers,
+      runsForEachToken,
       cost: new OperationCost(this.#schema, document, definition),
       repetition: new Repetition(this.#schema, document, definition, room, readsSchemaOnly),
     };
@@ -126,10 +131,16 @@ export class Operations {
         validate(this.#schema, document, [NoSchemaIntrospectionCustomRule]).length > 0) ||
       (query.includes('_service') &&
         selects(this.#schema, document, ({ extensions }) => extensions.readsSchema === true));
+    const runsCustomResolvers = selects(
+      this.#schema,
+      document,
+      (field) => isCustomField(field) || isWrappedField(field),
+    );
     const known = {
       document,
       readsSchema,
-      runsCustomResolvers: selects(this.#schema, document, (field) => isCustomField(field) || isWrappedField(field)),
+      runsCustomResolvers,
+      runsForEachToken: runsCustomResolvers && selects(this.#schema, document, isPersonalField),
       operations: new Map(),
     };
     this.#documentsByQuery.set(query, known);
@@ -146,7 +157,13 @@ function selects(
   let isFound = false;
   const look = () => {
     const field = types.getFieldDef();
-    isFound = field != null && isWanted(field);
+    if (field == null) return undefined;
+    const parent = types.getParentType();
+    // The field of an interface runs the resolvers of the types that implement it.
+    const fields = isInterfaceType(parent)
+      ? schema.getPossibleTypes(parent).flatMap((type) => type.getFields()[field.name] ?? [])
+      : [field];
+    isFound = fields.some(isWanted);
     return isFound ? BREAK : undefined;
   };
   visit(document, visitWithTypeInfo(types, { Field: look }));

@@ -47,9 +47,9 @@ const hiddenBy = memoized((rights: Rights) =>
   shortHash(JSON.stringify(rights.defined.map((name) => rights.hidden(name)))),
 );
 
-/** A36. Equal for subscriptions that may share the execution of an event; undefined if a topic suffices. */
+/** A36. Equal for subscriptions that may share the execution of an event; undefined if only a topic shares it. */
 export const executionKey = (operation: Operation, request: OperationRequest, rights: Rights): string | undefined =>
-  rights.isUnlimited || request.principal.viewed || readsPlugins(operation, request)
+  rights.isUnlimited || request.principal.viewed || operation.runsForEachToken || readsPlugins(operation, request)
     ? undefined
     : shortHash(keyOf(hiddenBy(rights), operation, request, rights));
 

@@ -32,7 +32,9 @@ export default defineCollections(
   },
   {
     extend(builder) {
-      builder.objectField('Song', 'counted', (t) => t.boolean({ resolve: ({ _id }) => executed.push(_id) > 0 }));
+      builder.objectField('Song', 'counted', (t) =>
+        t.boolean({ extensions: { shared: true }, resolve: ({ _id }) => executed.push(_id) > 0 }),
+      );
     },
   },
 );

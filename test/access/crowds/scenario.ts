@@ -80,12 +80,16 @@ export function clubs(random?: Random) {
       {
         extend(builder, { reader, asAdmin }) {
           builder.objectFields('Boat', (t) => ({
-            isMine: t.boolean({ resolve: (boat, _, { principal }) => boat.skipper === principal.subject }),
+            isMine: t.boolean({
+              extensions: { shared: true },
+              resolve: (boat, _, { principal }) => boat.skipper === principal.subject,
+            }),
             ...Object.fromEntries(
               Object.entries({ seen: (context) => context, told: asAdmin }).map(([name, as]) => [
                 name,
                 t.string({
                   nullable: true,
+                  extensions: { shared: true },
                   resolve: (boat, _, context) => reader(as(context)).get('sailors', boat.skipper ?? 'none')?.secret,
                 }),
               ]),

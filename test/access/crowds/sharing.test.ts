@@ -75,7 +75,7 @@ it('A33: a selected mask parts its owner from the others, and only for the event
   expect([parted.executions, united.executions]).toEqual([2, 1]);
 });
 
-it('A36: a custom field that does not read the principal runs once for all', async () => {
+it('A36: a shared custom field that does not read the principal runs once for all', async () => {
   executed.length = 0;
   const all = await subscribe(board('counted'));
   await put('songs', { _id: 'hymn', title: 'Evening' });
