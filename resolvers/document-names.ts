@@ -36,15 +36,19 @@ export const hasIn =
     reader.get(collection, id) !== undefined;
 
 /** The `_id` of the named document, which need not exist. */
-export const namedId = (reader: SharedReader, name: DocumentName): string => idOf(name, hasIn(reader));
+export const namedId = (reader: SharedReader, { collection, id, globalId }: DocumentName): string =>
+  globalId === undefined ? id : idNamedBy(collection, id, hasIn(reader));
 
-const idOf = ({ collection, id, globalId }: DocumentName, has: HasDocument): string =>
-  globalId?.collection === collection && !has(collection, id) ? globalId.id : id;
+/** The `_id` that a text stands for. The global id of another collection is an ordinary `_id`. */
+export function idNamedBy(collection: string, text: string, has: HasDocument): string {
+  const globalId = decodeGlobalId(text);
+  if (globalId?.collection !== collection) return text;
+  return utf8Length(text) <= limits.idBytes && has(collection, text) ? text : globalId.id;
+}
 
 /** The value of a field, with the `_id` in each reference that has a global id. */
 export function withNamedIds(field: FieldDefinition | undefined, value: Value, has: HasDocument): Value {
-  if (field?.kind === 'reference' && typeof value === 'string')
-    return idOf({ collection: field.to, id: value, globalId: decodeGlobalId(value) }, has);
+  if (field?.kind === 'reference' && typeof value === 'string') return idNamedBy(field.to, value, has);
   if (field?.kind === 'setOf' && field.of.kind === 'reference' && isValueObject(value))
     return storedSet((membersOf(value) ?? []).map((member) => withNamedIds(field.of, member, has)));
   return field?.kind === 'map' && isValueObject(value) ? membersWithNamedIds(field.fields, value, has) : value;

@@ -6,6 +6,7 @@ import type { CollectionDefinition, Definitions } from '../../definitions/defini
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { CommitCheck, DocumentChange } from '../../replica/transaction.ts';
+import { idNamedBy } from '../document-names.ts';
 import { isTypedInput } from './filters.ts';
 import { resolverDocument } from './resolver-documents.ts';
 
@@ -18,12 +19,13 @@ export function commitCheck(definitions: Definitions, principal: Principal): Com
     const definition = definitions.get(collection);
     if (definition?.beforeCommit === undefined) return;
     const own = (document: StoredDocument | undefined) => document && resolverDocument({ definition, document });
+    const has = (name: string, id: string) => read(name, id) !== undefined;
     // D9. No rule limits it: what a check demands must not depend on who writes.
     const get = (name: string, id: string | null | undefined) => {
       const other = definitions.get(name);
       if (other === undefined)
         throw new Error(`beforeCommit of ${collection} names the collection ${name}, which is not defined`);
-      const document = typeof id === 'string' ? read(name, id) : undefined;
+      const document = typeof id === 'string' ? read(name, idNamedBy(name, id, has)) : undefined;
       return document && resolverDocument({ definition: other, document });
     };
     const refusal = definition.beforeCommit({ before: own(before), after: own(after), principal, get });

@@ -15,16 +15,18 @@ import { referenceShownBy, storedKey } from '../../definitions/names.ts';
 import { idsIn } from '../../definitions/reference-paths.ts';
 import { fieldAt, hasItems } from '../../definitions/values.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
-import { fieldReader } from '../../replica/query/filters/fields.ts';
+import { fieldReader, idPath, isIdPath } from '../../replica/query/filters/fields.ts';
 import type { Comparison, Filter } from '../../replica/query/filters/filter.ts';
 import type { OrderField } from '../../replica/query/filters/order.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { valueFromJson } from '../../replica/values/json.ts';
 import { formatKeypath, type Path, parseKeypath } from '../../replica/values/keypath.ts';
+import type { Value } from '../../replica/values/value.ts';
 import { onlyComplete } from '../complete.ts';
 import { inAnySpelling } from '../defined-comparisons.ts';
-import type { HasDocument } from '../document-names.ts';
+import { type HasDocument, idNamedBy } from '../document-names.ts';
 import { allOf, checkOrderLength, FilterBudget, filled, present } from '../filters.ts';
+import { decodeGlobalId } from '../global-ids.ts';
 import type { SharedDefinitions } from '../shared-context.ts';
 
 /** An input object that GraphQL has validated against its type. */
@@ -58,7 +60,7 @@ interface Place {
   readonly sight: Sight;
 }
 
-/** Undefined if all documents match. It pauses only while it follows a reference. @throws {BadUserInputError} */
+/** Undefined if all documents match. It pauses only while it reads documents. @throws {BadUserInputError} */
 export function* typedFilter(
   definition: CollectionDefinition,
   input: TypedInput | null | undefined,
@@ -120,6 +122,7 @@ function* fieldFilter(
   conditions: TypedInput,
   place: Place,
 ): Steps<Filter[]> {
+  if (isIdPath(place.path)) return yield* idFilter(definition.name, conditions, place);
   const field = fieldAt(fields, storedKey(fields, name));
   if (field?.kind === 'map') return yield* fieldsFilter(definition, field.fields, conditions, place);
   if (field?.kind === 'reference') return yield* referenceFilter(field, conditions, place);
@@ -149,6 +152,29 @@ const hasInSight =
   ({ reader }: Sight): HasDocument =>
   (collection, value) =>
     [...reader.matching(collection, { kind: 'eq', path: ['_id'], value })].some(({ length }) => length > 0);
+
+/** Compares `_id` with `_id`s or global ids. */
+function* idFilter(collection: string, conditions: TypedInput, place: Place): Steps<Filter[]> {
+  const filters = comparisons(undefined, conditions, place);
+  const values = Object.values(conditions)
+    .flat()
+    .filter(
+      (operand): operand is string => typeof operand === 'string' && decodeGlobalId(operand)?.collection === collection,
+    );
+  if (values.length === 0) return filters;
+  // One search finds the documents that have such a text as their `_id`.
+  const taken = new Set<string>();
+  for (const documents of place.sight.reader.matching(collection, { kind: 'in', path: idPath, values })) {
+    for (const { id } of documents) taken.add(id);
+    yield;
+  }
+  const named = (value: Value) =>
+    typeof value === 'string' ? idNamedBy(collection, value, (_, id) => taken.has(id)) : value;
+  return filters.map((filter) => {
+    if (filter.kind === 'in') return { ...filter, values: filter.values.map(named) };
+    return filter.kind === 'eq' || filter.kind === 'ne' ? { ...filter, value: named(filter.value) } : filter;
+  });
+}
 
 /** What holds for the value at one key of a map with any keys. */
 function memberComparisons(member: FieldDefinition, { key, ...conditions }: TypedInput, place: Place): Filter[] {

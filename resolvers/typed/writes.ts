@@ -13,7 +13,7 @@ import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
 import { isComplete } from '../complete.ts';
 import type { Upserting } from '../defined-writer.ts';
-import { checkName, hasIn } from '../document-names.ts';
+import { checkName, hasIn, idNamedBy } from '../document-names.ts';
 import type { TypedDocument } from '../nodes.ts';
 import type { PreconditionArguments } from '../preconditions.ts';
 import type { SharedContext } from '../shared-context.ts';
@@ -122,7 +122,8 @@ export function checkUpsert(
   strategy: Upserting,
   context: SharedContext,
 ): Write {
-  const { json, attachments } = typedJson(fields, input);
+  const _id = typeof input._id === 'string' ? idNamedBy(collection, input._id, hasIn(context.reader)) : input._id;
+  const { json, attachments } = typedJson(fields, _id === input._id ? input : { ...input, _id });
   return upsertOf(context, collection, json, argument, strategy, attachments);
 }
 

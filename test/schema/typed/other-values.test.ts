@@ -92,7 +92,7 @@ describe('a generic filter', () => {
   });
 
   it('takes a text as the _id of a document that has it, before it takes it as a global id', async () => {
-    await api.run('mutation ($_id: ID) { upsertShop(shop: { _id: $_id }) { __typename } }', { _id: globalId('2') });
+    await api.run(`mutation { upsert(collection: "shops", document: { _id: "${globalId('2')}" }) { __typename } }`);
     expect(await found({ path: 'shop', eq: globalId('2') })).toBe('c');
     const typed = 'query ($id: ID) { visits(where: { shopId: { eq: $id } }) { nodes { _id } } }';
     expect(idsAt(await api.run(typed, { id: globalId('2') }), 'visits.nodes')).toBe('c');
