@@ -3,7 +3,6 @@
  * fills one page of its table after the other, and adds to its indexes at few places.
  * Q82. Each batch says where to continue after it. An import from there leaves out nothing that was not written.
  */
-import { randomUUID } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { limits } from '../../common/limits.ts';
 import type { DocumentFile } from '../client/reading.ts';
@@ -11,6 +10,7 @@ import { messageOf, type Server } from '../client/server.ts';
 import { type Batch, Batcher, type BatcherOptions, outgoingOf, ownIdOf } from './batcher.ts';
 import { DocumentSorter } from './document-sorter.ts';
 import { FormerAttachments } from './former-attachments.ts';
+import { ascendingIds } from './new-ids.ts';
 
 export interface Batching extends DocumentFile, BatcherOptions {
   readonly server: Server;
@@ -30,6 +30,7 @@ export async function* batchesOf(work: Batching): AsyncGenerator<Batch, void> {
   const { server, items, idField, sortBytes, fromId, stopped, warn, onProgress } = work;
   const attachments = new FormerAttachments(server, warn);
   const batcher = new Batcher(work);
+  const newId = ascendingIds();
   await using sorter = new DocumentSorter(sortBytes ?? 0);
   let isSorted = sortBytes !== undefined;
   /** The first item that waits in the sorter. Documents without an `_id` need not wait unless it comes before them. */
@@ -52,7 +53,7 @@ export async function* batchesOf(work: Batching): AsyncGenerator<Batch, void> {
 
   for await (const item of items) {
     if (stopped.aborted) return;
-    let one = outgoingOf(item, idField, randomUUID);
+    let one = outgoingOf(item, idField, newId);
     if ('json' in one) {
       const id = ownIdOf(one);
       if (id !== undefined && fromId !== undefined && id < fromId) continue;

@@ -3,8 +3,8 @@ import type { Document, DocumentFile } from '../../../cli/client/reading.ts';
 import { Server } from '../../../cli/client/server.ts';
 import { type Batch, Batcher, type BatcherOptions, outgoingOf, type Rejection } from '../../../cli/import/batcher.ts';
 import { importDocuments, type Progress } from '../../../cli/import/import-documents.ts';
+import { ascendingIds } from '../../../cli/import/new-ids.ts';
 import { readDocuments } from '../../../cli/import/read-documents.ts';
-import { newKey } from '../../../clients/connection/connection.ts';
 import { limits } from '../../../common/limits.ts';
 import type { Api } from '../api/client.ts';
 import { serverUrl } from '../api/served.ts';
@@ -107,6 +107,7 @@ export async function importFile(
 /** In the order of the file: the command's sort needs a temporary file. */
 async function* batchesOf(work: DocumentFile & BatcherOptions): AsyncGenerator<Batch, void> {
   const batcher = new Batcher(work);
+  const newId = ascendingIds();
   for await (const item of work.items) {
     const one = outgoingOf(item, work.idField, newId);
     if (batcher.isFullBefore(one)) yield batcher.take({ number: one.number, id: undefined }, 1);
@@ -114,6 +115,3 @@ async function* batchesOf(work: DocumentFile & BatcherOptions): AsyncGenerator<B
   }
   yield batcher.take(undefined, 1);
 }
-
-/** A UUID of version 4. `crypto.randomUUID` exists only on pages that came over HTTPS. */
-const newId = () => newKey().replace(/^(.{8})(.{4}).(.{3}).(.{3})/, '$1-$2-4$3-8$4-');
