@@ -9,6 +9,8 @@ export type DateOrder = (typeof dateOrders)[number];
 
 export const epochUnits = ['seconds', 'milliseconds'] as const;
 
+export const percentReadings = ['fraction', 'number'] as const;
+
 /** A member that a flag sets is named after it. */
 export interface Notation {
   readonly decimal?: DecimalMark | undefined;
@@ -17,6 +19,10 @@ export interface Notation {
   readonly timeZone?: string | undefined;
   /** What a number counts since 1970, where an instant is expected. */
   readonly epoch?: (typeof epochUnits)[number] | undefined;
+  /** Whether `9%` is 0.09 or 9. */
+  readonly percent?: (typeof percentReadings)[number] | undefined;
+  /** More cells that stand for a missing value, like `n/a`. */
+  readonly null?: readonly string[] | undefined;
   /** What stands between the items of a list in one cell. */
   readonly items?: string | undefined;
   /** For `tideline infer`: a number without a definition comes as `{"$number": "1.50"}` if its spelling matters. */

@@ -1,7 +1,7 @@
 /** What the readers of files are told, and what they give. */
 import { type Path, parseKeypath } from '../../replica/values/keypath.ts';
 import type { Field } from './fields.ts';
-import type { Notation } from './notation.ts';
+import type { Doubt, Notation } from './notation.ts';
 
 export type Document = Readonly<Record<string, unknown>>;
 
@@ -48,6 +48,24 @@ export interface Reading extends FileOptions, Notation {
   /** The number of the first item to give. */
   readonly from: number;
   readonly stopped: AbortSignal;
+  /** For `tideline infer`: a column such as `PM2.5` is one key, as it will be with the proposed definition. */
+  readonly keepsDottedNames?: boolean | undefined;
+}
+
+export interface FileColumn {
+  readonly path: Path;
+  readonly isJson: boolean;
+  /** Whether the user says that the column holds text. */
+  readonly holdsText: boolean;
+  /** Whether an import without a definition gives the column another path. */
+  readonly needsDefinition?: boolean;
+}
+
+/** A cell that cannot be read without a flag. */
+export interface Question {
+  readonly line: number;
+  readonly column: { readonly name: string; readonly path: Path };
+  readonly doubt: Doubt;
 }
 
 export interface DocumentFile {
@@ -57,7 +75,9 @@ export interface DocumentFile {
   readonly idField: string | undefined;
   readonly items: AsyncIterable<Item>;
   /** Of a table. */
-  readonly headings?: readonly { readonly path: Path; readonly isJson: boolean }[];
+  readonly headings?: readonly FileColumn[];
+  /** Reads a table again, to find what an import with this definition would ask about its cells. */
+  readonly questionsWith?: (definition: Field) => Promise<readonly Question[]>;
   /** The kinds and marks by which a table is read, as lines for the user. */
   readonly choices?: readonly string[];
   /** The share of the bytes read so far whose items were given; all, if undefined. A workbook is read at once. */

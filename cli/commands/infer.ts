@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import { Command } from 'commander';
 import { printable } from '../../common/printable.ts';
 import { bearerIn, urlOption } from '../client/command-line.ts';
-import { quoted } from '../client/notation.ts';
+import { listed, quoted, shown } from '../client/notation.ts';
 import type { FileOptions } from '../client/reading.ts';
 import { Server } from '../client/server.ts';
 import { pageReaderOf } from '../export/export-collection.ts';
@@ -50,7 +50,12 @@ async function ofStored({ collection, url }: Options): Promise<string> {
 async function ofFile(path: string, options: Options): Promise<string> {
   const { collection = collectionFor(basename(path)), id } = options;
   await using source = await openSource(path);
-  const { fields, idField } = await proposalOfFile(source, { ...options, idField: id, stopped, warn });
+  const proposal = await proposalOfFile(source, { ...options, idField: id, stopped, warn });
+  const { fields, idField, offeredId, convertedKeys } = proposal;
+  if (convertedKeys.length > 0) {
+    const remedy = `if the file is imported already, run npx tideline infer --collection ${quoted(collection)}`;
+    warn('converted', `add the definition before the import, which converts ${listed(convertedKeys)}: ${remedy}`);
+  }
   // The same flags give the same values.
   const typed = process.argv.slice(process.argv.indexOf('infer') + 1);
   const isOwn = (word: string, at: number) => /^--collection(?:=|$)/.test(word) || typed[at - 1] === '--collection';
@@ -59,5 +64,7 @@ async function ofFile(path: string, options: Options): Promise<string> {
   const next = `npx tideline import ${words.map(quoted).join(' ')}`;
   const definitions = definitionsSource(collection, fields, [`Import the data with: ${next}`]);
   if (!process.stdout.isTTY) console.error(`Start a server with these definitions, then run\n  ${next}`);
+  if (idField === undefined && offeredId !== undefined)
+    console.error(`Each row has another ${shown(offeredId)}: with --id ${quoted(offeredId)} an import can be repeated`);
   return definitions;
 }

@@ -103,9 +103,13 @@ const columnsOf = ({ members }: Shape, above: Path): readonly Column[] =>
 
 function nameOf({ path, isJson }: Column, definition: Field | undefined): string {
   const keypath = formatKeypath(path);
-  const read = headingOf(keypath, definition);
-  const isPlain = formatKeypath(read.path) === keypath && !isFormula(keypath) && !/\p{Cc}/u.test(keypath);
-  return `${isPlain ? keypath : path.map((key) => `[${JSON.stringify(key)}]`).join('')}${isJson ? jsonEnding : ''}`;
+  const ending = isJson ? jsonEnding : '';
+  // The collection that imports the file may have no definition.
+  const readsBack = (name: string) =>
+    [definition, undefined].every((each) => formatKeypath(headingOf(name, each).path) === keypath);
+  const isPlain = (name: string) => name !== '' && !isFormula(name) && !/\p{Cc}/u.test(name) && readsBack(name);
+  const name = [path.join('.'), keypath].find(isPlain) ?? path.map((key) => `[${JSON.stringify(key)}]`).join('');
+  return `${name}${ending}`;
 }
 
 function cellOf(document: unknown, { path, field, isJson }: Column): string {

@@ -49,6 +49,17 @@ export function numberIn(text: string, { decimal }: Notation, isInteger: boolean
   return new Doubt('--decimal', `${shown(text)} may be ${choices}: say which`);
 }
 
+export const withoutPercent = (text: string): string => text.replace(/\s?%$/, '');
+
+export const percentChoices = 'say whether 9% is 0.09 (--percent fraction) or 9 (--percent number)';
+
+/** Like `numberIn`, for a text that ends in a percent sign. */
+export function percentageIn(text: string, notation: Notation): string | Doubt | undefined {
+  if (notation.percent === undefined) return undefined;
+  const decimal = numberIn(withoutPercent(text), notation, false);
+  return typeof decimal === 'string' && notation.percent === 'fraction' ? decimalFrom(`${decimal}e-2`) : decimal;
+}
+
 /** Postal codes and phone numbers, part numbers such as 12E3, and IP addresses. */
 const codes = /^-?0\d|^\+|-$|^\d+e\d+$|^\d{3} \d{3} \d{3}$|^\d+(?:\.\d{3}){3}$|[\p{Sc}(]/iu;
 

@@ -4,7 +4,7 @@
  */
 import { type Field, looseName } from '../client/fields.ts';
 import type { Notation } from '../client/notation.ts';
-import { numberIn } from './spelled-numbers.ts';
+import { numberIn, percentageIn } from './spelled-numbers.ts';
 import { dayIn, instantIn } from './spelled-times.ts';
 
 /** Those of spreadsheets in some languages, of databases, and of Airtable's checkboxes. */
@@ -41,7 +41,7 @@ export function valueOfText(field: Field, text: string, notation: Notation): unk
 }
 
 function numberOfText({ kind }: Field, text: string, notation: Notation): unknown {
-  const decimal = numberIn(text, notation, kind.includes('int'));
+  const decimal = text.endsWith('%') ? percentageIn(text, notation) : numberIn(text, notation, kind.includes('int'));
   if (typeof decimal !== 'string' || kind === 'decimal') return decimal;
   // A spreadsheet shows a long integer as 1.23457E+18, and saves what it shows.
   if (kind.endsWith('int64')) return /e/i.test(text) ? undefined : decimal.replace(/\.0+$/, '');

@@ -1,7 +1,7 @@
 /** The flags that say how to read a file, which `tideline import` and `tideline infer` share. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { wholeNumber } from '../client/command-line.ts';
-import { dateOrders, decimalMarks, epochUnits } from '../client/notation.ts';
+import { dateOrders, decimalMarks, epochUnits, percentReadings } from '../client/notation.ts';
 import { characterOf, listPathOf } from '../client/reading.ts';
 import { isEncoding } from '../formats/decoding.ts';
 import { isTimeZone } from '../formats/spelled-times.ts';
@@ -33,6 +33,7 @@ export const withReadingOptions = (command: Command): Command =>
       checked(isTimeZone, 'UTC, a zone such as Europe/Berlin, or an offset such as +02:00'),
     )
     .addOption(new Option('--epoch <unit>', 'what a number counts since 1970 in a dateTime field').choices(epochUnits))
+    .addOption(new Option('--percent <reading>', 'whether 9% is 0.09 or 9 in a number field').choices(percentReadings))
     .option(
       '--list <keypath>',
       'JSON: where the documents are in the object that wraps them; . for its own members',
@@ -43,6 +44,7 @@ export const withReadingOptions = (command: Command): Command =>
     .option('--header <line>', 'tables: the line with the names of the columns', line)
     .option('--columns <names>', 'tables: the names of the columns, such as a,b,c, if no line has them', names)
     .option('--text <names>', 'tables: the columns without a definition that hold text, such as a,b', names)
+    .option('--null <cells>', 'tables: what stands for a missing number, date or boolean, such as -,?', names)
     .option('--sheet <name>', '.xlsx: the sheet to read, instead of the first')
     .option('--items <character>', 'tables: what stands between the items of a list in one cell', separator)
     .addOption(

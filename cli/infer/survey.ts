@@ -5,13 +5,14 @@
 import { limits } from '../../common/limits.ts';
 import { isFieldKey } from '../../definitions/names.ts';
 import { decimalFrom, decimalKey, isDecimal } from '../../replica/values/decimal.ts';
+import type { Path } from '../../replica/values/keypath.ts';
 import { dayFrom, instantFrom } from '../../replica/values/times.ts';
 import { digitsOf } from '../client/exact-json.ts';
-import { looseName } from '../client/fields.ts';
-import { shown } from '../client/notation.ts';
-import type { Document, DocumentFile } from '../client/reading.ts';
+import { type Notation, shown } from '../client/notation.ts';
+import type { Document, FileColumn } from '../client/reading.ts';
 import { isRecord } from '../client/server.ts';
-import { utf8Length } from '../formats/bytes.ts';
+import { type IdCandidate, idCandidates } from './id-candidates.ts';
+import { Spellings } from './spellings.ts';
 
 export const plainKinds = [
   ...(['boolean', 'int', 'int64', 'uint64', 'float', 'decimal'] as const),
@@ -32,6 +33,21 @@ export interface Proposal {
   readonly fields: ProposedFields;
   /** The key whose values can be the `_id`s: each document has another one. */
   readonly idField: string | undefined;
+  /** Without `idField`: a key whose values name the rows of this file, such as countries or days. The user decides. */
+  readonly offeredId: string | undefined;
+  /** The keys whose values fit their fields only if the definition is there before the import. */
+  readonly convertedKeys: readonly string[];
+}
+
+export type Warn = NonNullable<Notation['warn']>;
+
+/** A field of a file whose values are all texts. */
+export interface TextField {
+  readonly path: Path;
+  readonly spellings: Spellings;
+  readonly staysText: boolean;
+  /** Whether its kind does not read the texts as they are. */
+  readonly isConverted: boolean;
 }
 
 /** `digits` is a decimal that is stored as a text. It is another kind than the decimal of numbers, which are not. */
@@ -58,16 +74,13 @@ function kindsOfNumber(text: string, isCell: boolean): readonly Kind[] {
   return plainKinds.filter((kind) => Reflect.get(fits, kind));
 }
 
-/** An instant with an offset stays text, because the API would show it in UTC. */
-const utcInstant = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,3})?Z$/;
 export const enumerationValue = /^(?!(?:true|false|null)$)[A-Za-z]\w{0,39}$/;
 
 function kindsOfText(text: string): readonly Kind[] {
   if (enumerationValue.test(text)) return ['enumeration', 'string'];
   if (isDecimal(text)) return ['digits', 'string'];
   if (text.length === 10 && dayFrom(text) === text) return ['date', 'string'];
-  const isInstant = utcInstant.test(text) && instantFrom(text)?.startsWith(text.slice(0, -1));
-  return isInstant ? ['dateTime', 'string'] : ['string'];
+  return instantFrom(text) === undefined ? ['string'] : ['dateTime', 'string'];
 }
 
 /** The kinds that read a value back, the best first. `json` reads any. */
@@ -90,6 +103,7 @@ function kindsOf(value: unknown, isCell: boolean): readonly Kind[] {
 class Shape {
   readonly members = new Map<string, Shape>();
   isCell = false;
+  holdsText = false;
   /** Of the values other than null. */
   count = 0;
   /** Undefined until there is a value. */
@@ -99,41 +113,48 @@ class Shape {
   #items: Shape | undefined;
   /** The members that the whole collection may still get. */
   readonly #room: { left: number };
+  readonly #notation: Notation | undefined;
+  #spellings: Spellings | undefined;
 
-  constructor(room: { left: number }) {
+  constructor(room: { left: number }, notation: Notation | undefined) {
     this.#room = room;
+    this.#notation = notation;
   }
 
   /** Undefined if there is no room for another. */
   member(key: string): Shape | undefined {
     if (!this.members.has(key) && this.#room.left > 0) {
       this.#room.left -= 1;
-      this.members.set(key, new Shape(this.#room));
+      this.members.set(key, new Shape(this.#room, this.#notation));
     }
     return this.members.get(key);
   }
 
-  see(value: unknown): void {
+  see(value: unknown, place: string): void {
     // An empty cell in quotes is a value only in a column of texts.
     if (value === null || (value === '' && this.isCell)) return;
     this.count += 1;
     if (this.#kinds?.length === 0) return;
     const own = kindsOf(value, this.isCell);
     this.#kinds = this.#kinds?.filter((kind) => own.includes(kind)) ?? own;
+    if (typeof value === 'string' && this.#notation !== undefined && !this.holdsText) {
+      this.#spellings ??= new Spellings(this.#notation, this.isCell);
+      this.#spellings.see(value, place);
+    }
     const [best] = this.#kinds;
     if (best === 'enumeration' && this.#texts.add(String(value)).size > limits.infer.enumerationValues)
       this.#kinds = ['string'];
     else if (best === 'digits') this.#hasLongFraction ||= String(value).includes('.') && isLostInDouble(String(value));
     else if (best === 'list' && Array.isArray(value)) {
-      this.#items ??= new Shape(this.#room);
-      for (const item of value) this.#items.see(item);
-    } else if (best === 'map' && isRecord(value)) this.#seeMembers(value);
+      this.#items ??= new Shape(this.#room, this.#notation);
+      for (const item of value) this.#items.see(item, place);
+    } else if (best === 'map' && isRecord(value)) this.#seeMembers(value, place);
   }
 
-  #seeMembers(object: Document): void {
+  #seeMembers(object: Document, place: string): void {
     for (const [key, value] of Object.entries(object)) {
       const member = this.member(key);
-      if (member !== undefined && this.members.size <= limits.infer.mapFields) member.see(value);
+      if (member !== undefined && this.members.size <= limits.infer.mapFields) member.see(value, place);
       else {
         // Its keys are data.
         this.#room.left += this.members.size;
@@ -148,6 +169,16 @@ class Shape {
     return [...this.members].map(([key, member]) => [key, member.#field()]);
   }
 
+  /** This field, or those within it. */
+  *textFields(path: Path): Generator<TextField> {
+    const [best = 'json'] = this.#kinds ?? ['map'];
+    if (best === 'map') for (const [key, member] of this.members) yield* member.textFields([...path, key]);
+    if (best === 'list' && this.#items !== undefined) yield* this.#items.textFields(path);
+    if (this.#spellings === undefined || (best !== 'string' && best !== 'dateTime')) return;
+    const { kind } = this.#field();
+    yield { path, spellings: this.#spellings, staysText: kind === 'string', isConverted: kind !== best };
+  }
+
   #field(): ProposedField {
     const [kind = 'json'] = this.#kinds ?? [this.members.size > 0 ? 'map' : this.isCell ? 'string' : 'json'];
     switch (kind) {
@@ -156,10 +187,15 @@ class Shape {
         const isChoice = size > 1 && this.count >= size * limits.infer.enumerationRepeats;
         return isChoice ? { kind, values: [...this.#texts].sort() } : { kind: 'string' };
       }
+      case 'string':
+        return { kind: this.#spellings?.kind ?? kind };
+      case 'date':
+      case 'dateTime':
+        return { kind: this.holdsText ? 'string' : kind };
       case 'digits':
         return { kind: this.#hasLongFraction ? 'decimal' : 'string' };
       case 'list':
-        return { kind, of: (this.#items ?? new Shape(this.#room)).#field() };
+        return { kind, of: (this.#items ?? new Shape(this.#room, this.#notation)).#field() };
       case 'map':
         return this.members.size > 0 ? { kind, fields: this.fields() } : { kind: 'json' };
       default:
@@ -168,72 +204,65 @@ class Shape {
   }
 }
 
-/** A column that may identify its rows, until two rows prove that it does not. */
-class IdCandidate {
-  readonly key: string;
-  readonly #ids = new Set<string>();
-  /** Whether its name says so. Otherwise it is the first column, and must have codes such as `JFK`. */
-  readonly #isNamed: boolean;
-
-  constructor(key: string, isNamed: boolean) {
-    this.key = key;
-    this.#isNamed = isNamed;
-  }
-
-  get isLikely(): boolean {
-    return this.#isNamed || this.#ids.size >= limits.infer.unnamedIds;
-  }
-
-  /** @returns whether it still may */
-  see(value: unknown): boolean {
-    const isCode = typeof value === 'string' && /^\S+$/.test(value) && !/^\d{4}-\d\d/.test(value);
-    const id = isCode ? value : Number.isSafeInteger(value) ? String(value) : digitsOf(value);
-    if (id === undefined || !(isCode || this.#isNamed) || utf8Length(id) > limits.idBytes) return false;
-    return this.#ids.size < limits.importIdsKept && !this.#ids.has(id) && this.#ids.add(id).has(id);
-  }
-}
-
-function idCandidates(keys: readonly string[]): readonly IdCandidate[] {
-  // Any shell and any table takes these after --id.
-  const isTypable = (key: string) => /^[\p{L}\p{N}][\p{L}\p{M}\p{N}_ -]*$/u.test(key);
-  const [first = ''] = keys;
-  const named = keys.find((key) => /^(?:id|uuid|guid)$/.test(looseName(key)));
-  const isFirstNamed = /(?:^|[\s_-])(?:id|key|code|sku)$/i.test(first) || /[a-z](?:Id|ID)$/.test(first);
-  return [
-    ...(named === undefined ? [] : [new IdCandidate(named, true)]),
-    ...(first === named ? [] : [new IdCandidate(first, isFirstNamed)]),
-  ].filter(({ key }) => isTypable(key) && !keys.includes('_id'));
-}
-
 export class Survey {
-  readonly #root = new Shape({ left: limits.infer.fields });
-  readonly #warn: (topic: string, message: string) => void;
+  readonly #root: Shape;
+  readonly #warn: Warn;
+  readonly #columns: readonly FileColumn[];
   /** Undefined until the first document. */
   #ids: readonly IdCandidate[] | undefined;
 
-  /** @param columns of a table, which become fields in their order, also if they are empty */
-  constructor(warn: (topic: string, message: string) => void, columns: DocumentFile['headings'] = []) {
+  /**
+   * @param notation of a file; undefined for stored documents, whose texts no import converts
+   * @param columns of a table, which become fields in their order, also if they are empty
+   */
+  constructor(warn: Warn, notation?: Notation, columns: readonly FileColumn[] = []) {
+    this.#root = new Shape({ left: limits.infer.fields }, notation);
     this.#warn = warn;
-    for (const { path, isJson } of columns) {
+    this.#columns = columns;
+    for (const { path, isJson, holdsText } of columns) {
       const [key = '', ...below] = path;
       const shape = below.reduce((above, inner) => above?.member(inner), this.#field(key));
-      if (shape !== undefined) shape.isCell = !isJson;
+      if (shape === undefined) continue;
+      shape.isCell = !isJson;
+      shape.holdsText = holdsText;
     }
   }
 
-  /** @throws {Error} the documents have too many keys */
-  see(document: Document): void {
+  /** @param place in the file, such as `line 7` @throws {Error} the documents have too many keys */
+  see(document: Document, place = ''): void {
     this.#root.count += 1;
-    for (const [key, value] of Object.entries(document)) this.#field(key)?.see(value);
+    for (const [key, value] of Object.entries(document)) this.#field(key)?.see(value, place);
     this.#ids ??= idCandidates([...this.#root.members.keys()]);
     this.#ids = '_id' in document ? [] : this.#ids.filter((id) => id.see(document[id.key]));
   }
 
-  /** @throws {Error} there is no field */
+  fields(): ProposedFields {
+    return this.#root.fields();
+  }
+
+  /** The fields whose texts an import must convert. */
+  conversions(): readonly TextField[] {
+    return [...this.#root.textFields([])].filter(({ isConverted }) => isConverted);
+  }
+
+  /** Also warns of what keeps a field text, and of what its kind drops. @throws {Error} there is no field */
   proposal(): Proposal {
-    const fields = this.#root.fields();
+    const fields = this.fields();
     if (fields.length === 0) throw new Error('there is no document with a field, so there is nothing to define');
-    return { fields, idField: this.#ids?.find(({ isLikely }) => isLikely)?.key };
+    for (const { path, spellings, staysText } of this.#root.textFields([])) {
+      const name = path.join('.');
+      const messages = staysText
+        ? spellings.obstacles.map((obstacle) => `${name} stays text: ${obstacle}`)
+        : spellings.losses.map((loss) => `${name}: ${loss}`);
+      for (const message of messages) this.#warn(message, message);
+    }
+    const converted = [...this.conversions(), ...this.#columns.filter(({ needsDefinition }) => needsDefinition)];
+    const convertedKeys = [...new Set(converted.map(({ path }) => path.join('.')))];
+    const idField = this.#ids?.find(({ key, isLikely }) => isLikely && !convertedKeys.includes(key))?.key;
+    // Two spellings may be one instant or one amount.
+    const names = new Set(fields.flatMap(([key, { kind }]) => (kind === 'string' || kind === 'date' ? key : [])));
+    const offeredId = idField === undefined ? this.#ids?.find(({ key }) => names.has(key))?.key : undefined;
+    return { fields, idField, offeredId, convertedKeys };
   }
 
   #field(key: string): Shape | undefined {

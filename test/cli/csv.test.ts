@@ -221,7 +221,7 @@ it.each<[string | Buffer, RegExp, Options?]>([
   ],
   ['a,b\nx,1\ny,2\nTotal,3', /^line 4 looks like a total: leave it out with --to 3,/],
   ['INSERT INTO t VALUES (1,2);', /^line 1: .*--format csv/],
-  ['a,b,a.c\n1,2,3', /^line 1: the columns "a" and "a.c" are the same field/],
+  ['a:json,b,a.c\n1,2,3', /^line 1: the columns "a:json" and "a.c" are the same field/],
   ['a,b\n1,2', /^line 1: --id names no column/, { idField: 'code' }],
   ['a,b\n1,2,3\n4,5,6', /^line 2: "3" is in column 3, which has no name, and most rows are like it.*--header/],
   ['a,b\n1,2\n3,"x\n4,y\n', /^line 3: .*quote that is not closed.*--escapes none/],
@@ -253,6 +253,12 @@ describe('an export', () => {
     ];
     expect(await exported(documents, mapOf({ price: 'decimal' }))).toBe(
       `_id,price,note,size.width,tags:json\n1,-9.50,'=1+1,2,"[""a""]"\n2,NULL,',,\n`,
+    );
+  });
+
+  it('has brackets only around a name that an import would take apart', async () => {
+    expect(await exported([{ _id: '1', 'Ext. Beleg-Nr': 1, 'kg [net]': 2, 'a.b': 3 }])).toBe(
+      '_id,Ext. Beleg-Nr,kg [net],"[""a.b""]"\n1,1,2,3\n',
     );
   });
 

@@ -128,7 +128,8 @@ const hasMissingMark = (rows: readonly Row[]) =>
   Object.keys(rows[0] ?? {}).some((key) => {
     const others = rows.map((row) => row[key]).filter((cell) => cell !== undefined && cell !== 'NA');
     return (
-      rows.some((row) => row[key] === 'NA') && others.every((cell) => /^(?:[-\d.e]+|true|false)$/i.test(String(cell)))
+      rows.some((row) => row[key] === 'NA') &&
+      others.every((cell) => /^(?:[-\d.e]+|[-\d]+T[\d:.+Z]+|true|false)$/i.test(String(cell)))
     );
   });
 

@@ -54,6 +54,7 @@ function meaningOf(
     return [...names.map(([name, member]) => meaningOf(member, members.get(name), nameOf)), ...lost];
   }
   if (/^(?:u?int|float|decimal)/.test(field.kind)) return exactNumber(value);
+  if (field.kind === 'date') return new Date(`${String(value)} UTC`).toISOString();
   if (field.kind === 'dateTime') return new Date(String(value)).toISOString();
   return field.kind === 'boolean' ? String(value).toLowerCase() : withSortedKeys(value);
 }

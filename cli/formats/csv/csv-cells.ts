@@ -14,10 +14,12 @@ export const guessed = { text: { kind: 'string' }, number: { kind: 'number' }, b
 export const nullCell = 'NULL';
 
 /** What programs write for a missing value counts only where it cannot be a value. */
-export function isNull(cell: string, field: Field | undefined): boolean {
+export function isNull(cell: string, field: Field | undefined, notation: Notation = {}): boolean {
   if (cell === nullCell || cell === '\\N') return true;
   const mayBeText = field === undefined || isText(field) || field.kind === 'enumeration';
-  return !mayBeText && /^\s*(?:null|\\N|#?N\/A|NA|NaN)\s*$/i.test(cell);
+  if (mayBeText) return false;
+  const text = textOfCell(cell).trim();
+  return /^(?:null|\\N|#?N\/A|NA|NaN)$/i.test(cell.trim()) || (notation.null?.includes(text) ?? false);
 }
 
 export const isTruthValue = (cell: string): boolean => /^\s*(?:true|false)\s*$/i.test(cell);

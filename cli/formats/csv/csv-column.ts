@@ -3,7 +3,8 @@
 import { JsonProblem } from '../../client/exact-json.ts';
 import type { Field } from '../../client/fields.ts';
 import { type DateOrder, type DecimalMark, Doubt, type Notation, shown } from '../../client/notation.ts';
-import { isPlainNumber, numberReadings } from '../spelled-numbers.ts';
+import type { FileColumn, Question } from '../../client/reading.ts';
+import { isPlainNumber, numberReadings, withoutPercent } from '../spelled-numbers.ts';
 import { timeReadings } from '../spelled-times.ts';
 import { isNumeric, isText, isTime, takesEmptyText } from '../spelled-values.ts';
 import { guessed, isNull, isTruthValue, jsonOfCell, valueOfCell, valueOfNumber } from './csv-cells.ts';
@@ -15,7 +16,11 @@ import type { CellKind } from './csv-rows.ts';
 export interface Evidence {
   readonly shownMarks: ReadonlySet<DecimalMark>;
   readonly provenMarks: ReadonlySet<DecimalMark>;
+  /** Whether any column shows a decimal comma, even a column that stays text. */
+  readonly hasComma: boolean;
   readonly orders: ReadonlySet<DateOrder>;
+  /** Of the dates with dots, which begin with the day whatever the order of those with slashes is. */
+  readonly dottedOrders: ReadonlySet<DateOrder>;
 }
 
 interface Example {
@@ -31,15 +36,10 @@ interface ColumnOptions {
   readonly usualMarks: readonly DecimalMark[];
 }
 
-export interface Question {
-  readonly line: number;
-  readonly column: string;
-  readonly doubt: Doubt;
-}
-
 export class Column {
   readonly heading: Heading;
   readonly orders = new Set<DateOrder>();
+  hasOnlyDottedDates = true;
   readonly #marks: Marks;
   readonly #versions = new Versions();
   readonly #given: Notation;
@@ -81,6 +81,14 @@ export class Column {
     return this.field === guessed.text ? undefined : this.#marks;
   }
 
+  get showsComma(): boolean {
+    return this.#marks.shown.has('comma');
+  }
+
+  get description(): FileColumn {
+    return { ...this.heading, holdsText: this.#options.holdsText };
+  }
+
   /** How the cells are read, in words; undefined if the definition leaves no choice. */
   get choice(): string | undefined {
     const { decimal, dates } = this.#notation;
@@ -98,7 +106,7 @@ export class Column {
   /** @param cell is not blank */
   see(cell: string, line: number, kind: CellKind | undefined): void {
     const { field, isJson } = this.heading;
-    if (isJson || isNull(cell, field)) return;
+    if (isJson || isNull(cell, field, this.#given)) return;
     const text = cell.trim();
     this.#hasOnlyFloatIds &&= /^\d+\.0$/.test(cell);
     if (field?.kind === 'reference' && text !== cell)
@@ -107,12 +115,14 @@ export class Column {
     if (field === undefined) this.#seeUndefined(text, line, kind);
     else if (isNumeric(field) && kind !== 'number') {
       this.#seeCurrency(text, line);
-      const readings = numberReadings(text);
+      const digits = this.#given.percent === undefined ? text : withoutPercent(text);
+      const readings = numberReadings(digits);
       // A fraction in a column of integers is a fault, and shows nothing.
       const isFault =
         field.kind.includes('int') && Object.values(readings).every((each) => !Number.isInteger(Number(each)));
-      if (!isFault) this.#marks.see(text, readings);
+      if (!isFault) this.#marks.see(digits, readings);
     } else if (isTime(field)) {
+      this.hasOnlyDottedDates &&= /^\d+\./.test(text);
       const { dmy, mdy } = timeReadings(text);
       if ((dmy === undefined) !== (mdy === undefined)) this.orders.add(dmy === undefined ? 'mdy' : 'dmy');
     }
@@ -121,8 +131,8 @@ export class Column {
   }
 
   #seeUndefined(cell: string, line: number, kind: CellKind | undefined): void {
-    if (!this.#options.isId && isNull(cell, guessed.number)) {
-      this.#missing ??= { line, cell };
+    if (!this.#options.isId && isNull(cell, guessed.number, this.#given)) {
+      if (!this.#given.null?.includes(cell)) this.#missing ??= { line, cell };
       return;
     }
     this.#hasOnlyTruthValues &&= kind === undefined && isTruthValue(cell);
@@ -182,12 +192,18 @@ export class Column {
     return version && why(version, 'a version', 'point');
   }
 
-  #markBy({ shownMarks, provenMarks }: Evidence): DecimalMark | undefined {
+  #markBy({ shownMarks, provenMarks, hasComma }: Evidence): DecimalMark | undefined {
     const own = this.marks;
     if (own === undefined || own.hasWeakComma(provenMarks)) return undefined;
     if (own.shown.size > 0) return only(own.shown);
     const isPointLikely = this.#options.usualMarks.includes('point') || shownMarks.has('point');
     if (own.hasPoint && isPointLikely && !shownMarks.has('comma')) return 'point';
+    const example = this.#doubtful.get('--decimal');
+    if (example !== undefined && own.areCounts && !hasComma && provenMarks.size === 0) {
+      const problem = `the comma of ${shown(example.cell)} is read as a mark between thousands`;
+      this.#warn('counts', example.line, `${problem}: give --decimal comma if that is wrong`);
+      return 'point';
+    }
     return shownMarks.size === 1 ? only(provenMarks) : undefined;
   }
 
@@ -205,8 +221,9 @@ export class Column {
    * @returns what remains open
    */
   settle(file: Evidence): readonly Question[] {
-    const { decimal = this.#markBy(file), dates = only(this.orders.size > 0 ? this.orders : file.orders) } =
-      this.#given;
+    const otherOrders = this.hasOnlyDottedDates ? file.dottedOrders : file.orders;
+    const dates = this.#given.dates ?? only(this.orders.size > 0 ? this.orders : otherOrders);
+    const decimal = this.#given.decimal ?? this.#markBy(file);
     this.#notation = { ...this.#given, decimal, dates };
     if (decimal !== undefined) this.#warnIfBorrowed(decimal);
     if (this.field === guessed.number && this.#marks.matter && this.#marks.mayBeLists) {
@@ -219,7 +236,7 @@ export class Column {
     return [...this.#doubtful.values()].flatMap(({ line, cell }) =>
       [quiet, { ...quiet, dates: dates ?? 'dmy' }].flatMap((notation) => {
         const doubt = this.#doubtIn(cell, notation);
-        return doubt === undefined ? [] : [{ line, column: this.heading.name, doubt }];
+        return doubt === undefined ? [] : [{ line, column: this.heading, doubt }];
       }),
     );
   }
@@ -232,7 +249,7 @@ export class Column {
   /** @returns a Doubt if the cell has several meanings; undefined if it has none @throws {JsonProblem} */
   read(cell: string, kind: CellKind | undefined, notation = this.#notation): unknown {
     const { field, isJson } = this.heading;
-    if (isNull(cell, isJson ? field : this.field)) return null;
+    if (isNull(cell, isJson ? field : this.field, notation)) return null;
     if (kind === 'number') return valueOfNumber(this.field, cell, notation);
     if (this.#hasOnlyFloatIds && !isJson) {
       const id = cell.slice(0, -'.0'.length);

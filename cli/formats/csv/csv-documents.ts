@@ -1,14 +1,15 @@
 /** Reads a table twice, to learn how it spells values and then for documents, so an open question stores nothing. */
-import { limits } from '../../../common/limits.ts';
 import { formatKeypath, type Path } from '../../../replica/values/keypath.ts';
 import { JsonProblem } from '../../client/exact-json.ts';
 import { type Field, looseName } from '../../client/fields.ts';
-import { Doubt, listed, shown } from '../../client/notation.ts';
+import { Doubt, listed, quoted, shown } from '../../client/notation.ts';
 import type { DocumentFile, Item, Reading } from '../../client/reading.ts';
 import { isRecord } from '../../client/server.ts';
+import { percentChoices } from '../spelled-numbers.ts';
 import { isNumeric, isTime } from '../spelled-values.ts';
 import { Column } from './csv-column.ts';
-import { type Heading, headingOf } from './csv-header.ts';
+import { headingOf } from './csv-header.ts';
+import { headingsOf } from './csv-headings.ts';
 import { hasEscapes, isBlank, type Row } from './csv-rows.ts';
 import { type ColumnTable, misfitOf, surveyed } from './csv-survey.ts';
 import { type Table, valueRows } from './csv-table.ts';
@@ -16,7 +17,8 @@ import { type Table, valueRows } from './csv-table.ts';
 /** @throws {Error} the file leaves open how to read it */
 export async function tableDocuments(found: Table, reading: Reading): Promise<DocumentFile> {
   const table = await surveyed(withColumns(found, reading), reading);
-  const { columns, id, shareGiven } = table;
+  const { columns, id, shareGiven, problems } = table;
+  if (problems.length > 0) throw new Error(problems.join('\n'));
   const others = columns.flatMap((column) =>
     column && column !== id && !column.heading.field ? column.heading.name : [],
   );
@@ -26,7 +28,12 @@ export async function tableDocuments(found: Table, reading: Reading): Promise<Do
     unit: 'line',
     idField: id?.heading.path[0],
     items: itemsOf(table, reading),
-    headings: columns.flatMap((column) => column?.heading ?? []),
+    headings: columns.flatMap((column) => column?.description ?? []),
+    async questionsWith(definition) {
+      const trial = { ...reading, definition, warn: undefined };
+      const { questions } = await surveyed(withColumns(found, trial), trial);
+      return questions;
+    },
     choices: choicesOf(table),
     shareGiven,
   };
@@ -67,31 +74,6 @@ function choicesOf({ description, columns, isNumbered }: ColumnTable): readonly 
     ...[...namesByChoice].map(([choice, names]) => `${choice}: ${listed(names)}`),
     ...(isNumbered ? ['left out: the first column, which numbers the rows'] : []),
   ];
-}
-
-function headingsOf({ line, cells, width }: Row, { definition, columns }: Reading): readonly (Heading | undefined)[] {
-  if (width > limits.csvColumns) throw new Error(`line ${line}: a table may have ${limits.csvColumns} columns`);
-  const taken = new Set(cells.map((cell) => cell.trim()));
-  const freeName = (name: string): string => (taken.has(name) ? freeName(`${name}_`) : name);
-  const headings = Array.from({ length: width }, (_, at) => {
-    const cell = cells[at] ?? '';
-    if (!isBlank(cell)) return headingOf(cell, definition);
-    return columns === undefined ? headingOf(freeName(`column${at + 1}`), definition) : undefined;
-  });
-  const [values, objects] = [new Map<string, Heading>(), new Map<string, Heading>()];
-  for (const heading of headings) {
-    if (heading === undefined) continue;
-    const own = formatKeypath(heading.path);
-    const above = heading.path.map((_, length) => formatKeypath(heading.path.slice(0, length)));
-    const other = objects.get(own) ?? [own, ...above].map((keypath) => values.get(keypath)).find(Boolean);
-    if (other !== undefined) {
-      const problem = `the columns ${shown(other.name)} and ${shown(heading.name)} are the same field`;
-      throw new Error(`line ${line}: ${problem}: rename one, or name all with --header ${line} and --columns a,b,c`);
-    }
-    values.set(own, heading);
-    for (const keypath of above) objects.set(keypath, heading);
-  }
-  return headings;
 }
 
 const escapedCharacters: Readonly<Record<string, string>> = {
@@ -143,6 +125,9 @@ function faultOf({ heading, field }: Column, cell: string): string {
 function remedyFor(field: Field, text: string): string {
   if (isNumeric(field) && /^[\d.,]+e\+\d+$/i.test(text))
     return ': the spreadsheet has cut its digits: get them again, and format the column as text';
+  if (isNumeric(field) && /\d\s?%$/.test(text)) return `: ${percentChoices}`;
+  if (/^(?:[-–—?.]+|#[A-Z/0]+[!?])$/.test(text))
+    return `: give --null ${quoted(text)} if it stands for a missing value`;
   if (field.kind === 'boolean') return ': write true or false';
   if (!isTime(field)) return '';
   // A spreadsheet counts days, and saves that number if the cell has no format.

@@ -9,14 +9,19 @@ export interface Heading {
   readonly path: Path;
   readonly field: Field | undefined;
   readonly isJson: boolean;
+  /** Whether an import without a definition gives the column another path. */
+  readonly needsDefinition?: boolean;
 }
 
 export const jsonEnding = ':json';
 
+export const textOfName = (name: string): string =>
+  name.endsWith(jsonEnding) ? name.slice(0, -jsonEnding.length) : name;
+
 export function headingOf(cell: string, definition: Field | undefined): Heading {
   const name = cell.trim();
   const isJson = name.endsWith(jsonEnding);
-  const text = isJson ? name.slice(0, -jsonEnding.length) : name;
+  const text = textOfName(name);
   if (text.toLowerCase() === '_id') return { name, path: ['_id'], field: idDefinition, isJson };
   let field = definition;
   const path = keysOf(text).map((written) => {
@@ -25,7 +30,11 @@ export function headingOf(cell: string, definition: Field | undefined): Heading 
     field = memberOf(field, key);
     return key;
   });
-  return { name, path, field, isJson };
+  if (field !== undefined || path.length === 1 || text.includes('["')) return { name, path, field, isJson };
+  // A definition may have a key with dots, such as `PM2.5`.
+  const key = definedKey(definition, text.normalize());
+  const whole = memberOf(definition, key);
+  return { name, path: whole === undefined ? path : [key], field: whole, isJson };
 }
 
 /** A name such as `No.` or `Price incl. VAT` is one key. */

@@ -167,24 +167,35 @@ function headerIn(all: readonly Row[], knownIn: (row: Row) => number): Row | und
   return naming.find((row) => !isTitle(row)) ?? naming[0] ?? first.find((row) => !isTitle(row)) ?? rows[0];
 }
 
-/** Whether a cell is a number or a date. */
-export function isValue(cell: string): boolean {
-  const text = cell.trim();
-  const { point, comma } = numberReadings(text);
-  const { dmy, mdy } = timeReadings(text);
-  return (point ?? comma ?? dmy ?? mdy) !== undefined;
+export function isDate(cell: string): boolean {
+  const { dmy, mdy } = timeReadings(cell.trim());
+  return (dmy ?? mdy) !== undefined;
 }
+
+function isNumber(cell: string): boolean {
+  const { point, comma } = numberReadings(cell.trim());
+  return (point ?? comma) !== undefined;
+}
+
+export const isValue = (cell: string): boolean => isNumber(cell) || isDate(cell);
 
 const isAddress = (cell: string): boolean => /^(?:[^\s@]+@[^\s@]+\.[a-z]+|https?:\/\/\S+)$/i.test(cell.trim());
 
-function checkHeader({ header: { line, cells }, known, titles }: Match, { definition, warn }: Reading): void {
-  // Columns may be named after years.
-  const value =
-    known > 0
-      ? undefined
-      : cells.find(
-          (cell, index) => isAddress(cell) || (isValue(cell) && (index === 0 || !/^\s*(?:19|20)\d\d\s*$/.test(cell))),
-        );
+/** Columns after the first may be named after years, or after dates if other values stand below these. */
+function valueInHeader({ header: { cells }, below }: Layout): string | undefined {
+  const isSpelledDate = (cell: string) => !isNumber(cell) && isDate(cell);
+  const dated = new Set(cells.flatMap((cell, at) => (isSpelledDate(cell) ? at : [])));
+  const underDates = below.flatMap((row) => row.cells.filter((cell, at) => dated.has(at) && !isBlank(cell)));
+  const hasOtherValues = dated.size > 1 ? underDates.length > 0 : underDates.some(isNumber);
+  const areDatesNames = hasOtherValues && !underDates.some(isSpelledDate);
+  const isPeriod = (cell: string, at: number) => (dated.has(at) ? areDatesNames : /^\s*(?:19|20)\d\d\s*$/.test(cell));
+  return cells.find((cell, at) => isAddress(cell) || (isValue(cell) && (at === 0 || !isPeriod(cell, at))));
+}
+
+function checkHeader(match: Match, { definition, warn }: Reading): void {
+  const { known, titles } = match;
+  const { line } = match.header;
+  const value = known > 0 ? undefined : valueInHeader(match);
   const remedy = `name the columns with --columns a,b,c if the file has no header, or give its line with --header ${line}`;
   if (value !== undefined)
     throw new Error(`line ${line}: ${shown(value)} looks like a value, not like the name of a column: ${remedy}`);

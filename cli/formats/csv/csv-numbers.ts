@@ -31,6 +31,9 @@ export class Marks {
   mayBeLists = true;
   /** Of the cells that show a comma: how many there are, are like pairs, and end in a common fraction. */
   readonly #commas = { all: 0, pairs: 0, common: 0 };
+  /** Whether cells are like `776`, and whether any is like `1500` or `1 500`, which has no comma between thousands. */
+  #hasSmallCount = false;
+  #hasOtherThousands = false;
   readonly #usual: readonly DecimalMark[];
   readonly #isDefined: boolean;
 
@@ -41,7 +44,11 @@ export class Marks {
   }
 
   see(text: string, { point, comma }: NumberReadings): void {
-    if (point === comma) return;
+    if (point === comma) {
+      this.#hasSmallCount ||= /^-?\d{2,3}$/.test(point ?? '');
+      this.#hasOtherThousands ||= /\d{4}/.test(point ?? '');
+      return;
+    }
     this.matter = true;
     this.mayBeLists &&= /^[1-9]\d\d(?:,[1-9]\d\d)+$/.test(text);
     if (point !== undefined && comma !== undefined) {
@@ -56,6 +63,12 @@ export class Marks {
       else if (commonFraction.test(text)) this.#commas.common += 1;
     }
     if (!this.proven.has(mark) && this.#proves(text, mark)) this.proven.add(mark);
+  }
+
+  /** Whether the cells are like `"6,718"` and `776`, between commas. */
+  get areCounts(): boolean {
+    const isPointUsual = this.#usual.includes('point') && !this.#usual.includes('comma');
+    return isPointUsual && this.#hasSmallCount && !this.#hasOtherThousands && !this.hasPoint && this.shown.size === 0;
   }
 
   #proves(text: string, mark: DecimalMark): boolean {

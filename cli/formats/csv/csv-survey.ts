@@ -1,9 +1,9 @@
 /** The first reading of a table: it shows each column its cells, and finds what the file leaves open. */
 import { printable } from '../../../common/printable.ts';
 import { listed, shown } from '../../client/notation.ts';
-import type { Reading } from '../../client/reading.ts';
+import type { Question, Reading } from '../../client/reading.ts';
 import { isTotal } from './csv-cells.ts';
-import type { Column, Question } from './csv-column.ts';
+import type { Column } from './csv-column.ts';
 import { endOfJoinedRows, isShort } from './csv-damage.ts';
 import { isValue } from './csv-layout.ts';
 import { endsInEscape, isBlank, type Row } from './csv-rows.ts';
@@ -28,8 +28,15 @@ export function misfitOf({ cells, width, damage }: Row, { header, width: usual }
     : undefined;
 }
 
-/** @throws {Error} the file leaves open how to read it */
-export async function surveyed(table: ColumnTable, reading: Reading): Promise<ColumnTable> {
+export interface SurveyedTable extends ColumnTable {
+  /** What the cells leave open. */
+  readonly questions: readonly Question[];
+  /** A line for each flag without which the table cannot be read. */
+  readonly problems: readonly string[];
+}
+
+/** @throws {Error} the rows cannot be told apart, or do not fit the header */
+export async function surveyed(table: ColumnTable, reading: Reading): Promise<SurveyedTable> {
   const escapes = new Escapes(table, reading);
   const unnamed = new UnnamedColumns(table);
   let [fitting, misfits, short] = [0, 0, 0];
@@ -69,8 +76,9 @@ export async function surveyed(table: ColumnTable, reading: Reading): Promise<Co
   }
   const { columns, isNumbered } = unnamed.settle(reading);
   const open = new Map<string, string>();
-  for (const { line, column, doubt } of settle(columns.filter((each) => each !== undefined))) {
-    if (!open.has(doubt.flag)) open.set(doubt.flag, `line ${line}: ${printable(column)}: ${doubt.message}`);
+  const questions = settle(columns.filter((each) => each !== undefined));
+  for (const { line, column, doubt } of questions) {
+    if (!open.has(doubt.flag)) open.set(doubt.flag, `line ${line}: ${printable(column.name)}: ${doubt.message}`);
   }
   const { dialect, question } = escapes.settle();
   if (question !== undefined) open.set('--escapes', question);
@@ -80,8 +88,7 @@ export async function surveyed(table: ColumnTable, reading: Reading): Promise<Co
       `line ${last.line} looks like a total: leave it out with --to ${last.line - 1}, or import it with --to ${last.line}`,
     );
   }
-  if (open.size > 0) throw new Error([...open.values()].join('\n'));
-  return { ...table, dialect, columns, isNumbered };
+  return { ...table, dialect, columns, isNumbered, questions, problems: [...open.values()] };
 }
 
 /** The kinds come first: a column that stays text is no evidence for the others. */
@@ -89,8 +96,14 @@ function settle(columns: readonly Column[]): readonly Question[] {
   const marksIn = (which: 'shown' | 'proven') => new Set(columns.flatMap(({ marks }) => [...(marks?.[which] ?? [])]));
   const proven = marksIn('proven');
   for (const column of columns) column.settleKind(proven);
-  const orders = new Set(columns.flatMap((column) => [...column.orders]));
-  const file = { shownMarks: marksIn('shown'), provenMarks: marksIn('proven'), orders };
+  const ordersIn = (some: readonly Column[]) => new Set(some.flatMap(({ orders }) => [...orders]));
+  const file = {
+    shownMarks: marksIn('shown'),
+    provenMarks: marksIn('proven'),
+    hasComma: columns.some(({ showsComma }) => showsComma),
+    orders: ordersIn(columns),
+    dottedOrders: ordersIn(columns.filter(({ hasOnlyDottedDates }) => hasOnlyDottedDates)),
+  };
   return columns.flatMap((column) => column.settle(file));
 }
 

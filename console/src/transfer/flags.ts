@@ -1,5 +1,5 @@
 /** The flags of `tideline import` as the fields of a form. */
-import { dateOrders, decimalMarks, epochUnits } from '../../../cli/client/notation.ts';
+import { dateOrders, decimalMarks, epochUnits, percentReadings } from '../../../cli/client/notation.ts';
 import { characterOf, listPathOf, type Reading } from '../../../cli/client/reading.ts';
 import { isEncoding } from '../../../cli/formats/decoding.ts';
 import { isTimeZone } from '../../../cli/formats/spelled-times.ts';
@@ -37,6 +37,8 @@ export const flags: readonly Flag[] = [
   { name: '--decimal', label: 'Decimal mark', ...choice(decimalMarks, (decimal) => ({ decimal })) },
   { name: '--time-zone', label: 'Time zone', ...text('Europe/Berlin', isTimeZone, (timeZone) => ({ timeZone })) },
   { name: '--epoch', label: 'Time since 1970', ...choice(epochUnits, (epoch) => ({ epoch })) },
+  { name: '--percent', label: 'Percentages', ...choice(percentReadings, (percent) => ({ percent })) },
+  { name: '--null', label: 'Missing values', ...text('-,?', always, (cells) => ({ null: cells.split(',') })) },
   { name: '--encoding', label: 'Encoding', ...text('windows-1251', isEncoding, (encoding) => ({ encoding })) },
   { name: '--format', label: 'Format', ...choice(['csv', 'json'], (format) => ({ format })) },
   {
@@ -71,7 +73,8 @@ export const withControls = (message: string): string =>
     if (flag === undefined) return all;
     const control = `${give ? 'set ' : ''}“${flag.label}”`;
     if (word === undefined || word === 'a,b,c') return control;
-    const isValue = flag.choices?.includes(word) ?? (name === '--list' || /^(?:\d+|'.*'|newline)$/.test(word));
+    const isValue =
+      flag.choices?.includes(word) ?? (name === '--list' || name === '--null' || /^(?:\d+|'.*'|newline)$/.test(word));
     return isValue ? `${control} ${give ? 'to' : 'set to'} ${word}` : `${control} ${word}`;
   });
 
