@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
+import type { WithAdded } from '../common/added-members.ts';
 import { ConfigurationError, FolderInUseError } from '../common/errors.ts';
 import { answerError } from '../common/http/answers.ts';
 import type { Logger } from '../common/logger.ts';
@@ -20,7 +21,9 @@ export interface TidelineOptions extends SettingOptions {
   readonly logger?: Logger | undefined;
 }
 
-export interface EmbeddedTideline {
+export interface EmbeddedTideline extends WithAdded<OpenedTideline, 'drain'> {}
+
+interface OpenedTideline {
   /** Answers requests of node:http, and of what is built on it. Nothing may have read their bodies. */
   readonly handler: (request: IncomingMessage, response: ServerResponse) => void;
   /** Opens WebSockets: a listener for the event `upgrade` of the server. */
@@ -47,7 +50,7 @@ export async function createTideline({
   collections = {},
   logger,
   ...options
-}: TidelineOptions): Promise<EmbeddedTideline> {
+}: TidelineOptions): Promise<Required<EmbeddedTideline>> {
   try {
     const configuration = readOptions(options, process.cwd(), existsSync);
     const machine = openSystem(configuration.logLevel);
