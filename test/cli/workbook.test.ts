@@ -173,3 +173,32 @@ it.each([
 ])('says what to do with %s', async (_, content, message) => {
   await expect(read(content)).rejects.toThrow(message);
 });
+
+it.each(['hidden', 'veryHidden'])('reads a sheet that is %s only if it is asked for', async (state) => {
+  const sheets = workbookOf({ Options: [['a'], [1]], Data: [['a'], [2]] });
+  const file = edited(sheets, (text) => text.replace('name="Options"', `$& state="${state}"`));
+
+  expect(await documentsIn(file)).toEqual([{ a: 2 }]);
+  expect(await documentsIn(file, { sheet: 'Options' })).toEqual([{ a: 1 }]);
+});
+
+it('reads the line ends of XML as line feeds, and keeps an escaped carriage return', async () => {
+  const file = workbookOf({ A: [[...'abc'], ['x\r\ny\rz', 'x_x000D_\r\ny', 'x&#13;\ny']] });
+
+  expect(await documentsIn(file)).toEqual([{ a: 'x\ny\nz', b: 'x\r\ny', c: 'x\r\ny' }]);
+});
+
+it.each<[string, (text: string) => string]>([
+  ['gaps', (text) => text.replace(/<row r="\d+"><\/row>/g, '')],
+  ['unnumbered rows', (text) => text.replace(/<row r="\d+"/g, '<row').replaceAll('<row></row>', '<row/>')],
+  ['prefixes', (text) => text.replace(/<(\/?)(?=\w)/g, '<$1x:')],
+])('reads a long sheet with %s, however slow the machine is', async (_, edit) => {
+  const rows = Array.from({ length: 6_000 }, (_, at) => (at % 7 === 6 ? [] : [at]));
+  const file = edited(workbookOf({ A: [['a'], [1]], B: [['a', 'b'], ...rows] }), edit);
+  let seconds = Date.UTC(2026, 0) / 1000;
+  using _clock = vi.spyOn(Date, 'now').mockImplementation(() => 1000 * seconds++);
+
+  const { items } = await read(file, { sheet: 'B' });
+
+  expect(items).toEqual(rows.flat().map((a) => ({ number: a + 2, document: { a } })));
+});

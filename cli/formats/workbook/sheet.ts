@@ -6,6 +6,7 @@ export type Cell = CellValue<{ readonly digits: string }> | null;
 
 export interface Sheet {
   readonly name: string;
+  readonly isHidden: boolean;
   /** Whether the workbook counts days from 1904, as old Excel for Mac did. */
   readonly is1904: boolean;
   /** The ranges of merged cells that span rows, such as `A2:A5`. */

@@ -40,8 +40,9 @@ export function workbookTable(sheets: readonly Sheet[], reading: Reading): Table
 
 function chosenOf(sheets: readonly Sheet[], { sheet: wanted, warn }: Reading): Sheet | undefined {
   const names = sheets.map(({ name }) => name);
-  const [first, ...others] = names;
+  const first = sheets.find(({ isHidden }) => !isHidden)?.name ?? names[0];
   if (first === undefined) return undefined;
+  const others = names.filter((name) => name !== first);
   if (wanted === undefined && others.length > 0)
     warn?.(
       'sheets',

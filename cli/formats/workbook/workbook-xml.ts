@@ -8,6 +8,13 @@ export const tagsOf = (xml: string, name: string): readonly string[] =>
 export const attributeOf = (tag: string, name: string): string | undefined =>
   new RegExp(`[\\s:]${name}=(["'])(.*?)\\1`).exec(tag)?.[2];
 
+/** The library keeps line ends as they are written, against XML 1.0, section 2.11. */
+export const withLineFeeds = (xml: string): string => xml.replace(/\r\n?/g, '\n');
+
+/** @param name of an element that has a closing tag */
+export const withChildren = (xml: string, name: string, children: readonly string[]): string =>
+  xml.replace(new RegExp(`</(?:\\w+:)?${name}\\s*>`), (end) => `${children.join('')}${end}`);
+
 /** The library drops the text of CDATA sections. */
 export const withoutCdata = (xml: string): string =>
   xml.replace(/<!\[CDATA\[(.*?)(?:\]\]>|$)/gs, (_, text: string) =>
