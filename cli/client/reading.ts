@@ -12,6 +12,8 @@ export interface Item {
   readonly content: { readonly document: Document } | { readonly problem: string; readonly flag?: string | undefined };
 }
 
+export const emptyReadings = ['text', 'skip'] as const;
+
 /** What the flags of `tideline import` say about a file. What they leave open is taken from the file. */
 export interface FileOptions extends Omit<Notation, 'warn' | 'marksNumbers'> {
   readonly format?: 'json' | 'csv' | undefined;
@@ -27,6 +29,8 @@ export interface FileOptions extends Omit<Notation, 'warn' | 'marksNumbers'> {
   readonly columns?: readonly string[] | undefined;
   /** The columns without a definition that hold text, whatever their cells look like. */
   readonly text?: readonly string[] | undefined;
+  /** Whether a cell `""` writes an empty text, or nothing. */
+  readonly empty?: (typeof emptyReadings)[number] | undefined;
   /** The name of a workbook's sheet. */
   readonly sheet?: string | undefined;
   /** The number of the last item to give. */
@@ -40,6 +44,15 @@ export const characterOf = (text: string): string =>
 
 export const listPathOf = (text: string): Path => (text === '.' ? [] : parseKeypath(text, '--list'));
 
+/** What the collection of an import holds already. Null and the empty text count as no value. */
+export interface StoredValues {
+  isEmpty(): Promise<boolean>;
+  /** The first values of a field; none if the server refuses to tell. */
+  sampleAt(path: Path): Promise<readonly unknown[]>;
+  /** One of these documents that has a value in the field; any of them if the server refuses to tell. */
+  idWithValueAt(path: Path, ids: readonly string[]): Promise<string | undefined>;
+}
+
 export interface Reading extends FileOptions, Notation {
   /** The collection's fields, as those of a map. */
   readonly definition: Field | undefined;
@@ -48,6 +61,7 @@ export interface Reading extends FileOptions, Notation {
   /** The number of the first item to give. */
   readonly from: number;
   readonly stopped: AbortSignal;
+  readonly stored?: StoredValues | undefined;
   /** For `tideline infer`: a column such as `PM2.5` is one key, as it will be with the proposed definition. */
   readonly keepsDottedNames?: boolean | undefined;
 }
@@ -78,6 +92,8 @@ export interface DocumentFile {
   readonly headings?: readonly FileColumn[];
   /** Reads a table again, to find what an import with this definition would ask about its cells. */
   readonly questionsWith?: (definition: Field) => Promise<readonly Question[]>;
+  /** Reads a table again for the rows with cells `""`, if it has ids and such cells, and no flag explains these. */
+  readonly emptyTexts?: AsyncIterable<{ readonly item: Item; readonly paths: readonly Path[] }> | undefined;
   /** The kinds and marks by which a table is read, as lines for the user. */
   readonly choices?: readonly string[];
   /** The share of the bytes read so far whose items were given; all, if undefined. A workbook is read at once. */

@@ -14,9 +14,11 @@ import { awaitIndexes } from './await-indexes.ts';
 import type { Place, Rejection } from './batcher.ts';
 import { batchesOf } from './batches.ts';
 import { openSource } from './document-source.ts';
+import { checkEmptyTexts } from './empty-texts.ts';
 import { importDocuments, type Progress } from './import-documents.ts';
 import { readDocuments } from './read-documents.ts';
 import { Rejections } from './rejections.ts';
+import { storedValuesOf } from './stored-values.ts';
 
 export interface FileImport extends FileOptions {
   readonly collection: string;
@@ -60,7 +62,9 @@ export async function importFile(work: FileImport): Promise<number> {
     };
     const server = new Server({ url, bearer, stopped, onAway: (problem) => report.say(problem) });
     const definition = await definitionOf(server, collection, (message) => warn('fields', message));
-    const file = await readDocuments(source, { ...work, definition, warn });
+    const stored = storedValuesOf(server, collection);
+    const file = await readDocuments(source, { ...work, definition, stored, warn });
+    await checkEmptyTexts(file, stored);
     read = file;
     using rejections = new Rejections(file.unit, work.verbose === true, (line) => report.say(line));
     const onRejected = (rejection: Rejection) => rejections.add(rejection);

@@ -2,7 +2,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { wholeNumber } from '../client/command-line.ts';
 import { dateOrders, decimalMarks, epochUnits, percentReadings } from '../client/notation.ts';
-import { characterOf, listPathOf } from '../client/reading.ts';
+import { characterOf, emptyReadings, listPathOf } from '../client/reading.ts';
 import { isEncoding } from '../formats/decoding.ts';
 import { isTimeZone } from '../formats/spelled-times.ts';
 
@@ -45,7 +45,10 @@ export const withReadingOptions = (command: Command): Command =>
     .option('--columns <names>', 'tables: the names of the columns, such as a,b,c, if no line has them', names)
     .option('--text <names>', 'tables: the columns without a definition that hold text, such as a,b', names)
     .option('--null <cells>', 'tables: what stands for a missing number, date or boolean, such as -,?', names)
-    .option('--sheet <name>', '.xlsx: the sheet to read, instead of the first')
+    .addOption(
+      new Option('--empty <reading>', 'CSV: whether "" writes an empty text or nothing').choices(emptyReadings),
+    )
+    .option('--sheet <name>', '.xlsx: the sheet to read, instead of the first visible one')
     .option('--items <character>', 'tables: what stands between the items of a list in one cell', separator)
     .addOption(
       new Option('--escapes <kind>', 'CSV: how a cell holds a separator').choices(['quotes', 'backslash', 'none']),

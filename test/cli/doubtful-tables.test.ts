@@ -185,6 +185,7 @@ it('keeps the line ends within quotes, and a quoted empty text unless the file q
   expect(await documentsIn('a,b,c\r\n"x\r\ny",,""\r\n')).toEqual([{ a: 'x\r\ny', c: '' }]);
   expect(await documentsIn('a,n,b\nx,"",""', { definition })).toEqual([{ a: 'x', b: '' }]);
   expect(await documentsIn('"a","b"\n"x",""')).toEqual([{ a: 'x' }]);
+  expect(await documentsIn('"a","b"\n"x",""', { empty: 'text' })).toEqual([{ a: 'x', b: '' }]);
 });
 
 describe('values as other products export them', () => {

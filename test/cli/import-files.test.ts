@@ -246,3 +246,74 @@ it('finds the file of an attachment whose id in the export covers the type that 
   });
   expect(await stored('albums')).toEqual([files(id, id, lost)]);
 });
+
+it('gives ids that ascend in the order of the file, across batches and a resumed import', async () => {
+  const ranks = Array.from({ length: 40 }, (_, at) => at);
+  const table = `rank\n${ranks.join('\n')}`;
+
+  await importText('ranks', table, { batchDocuments: 7, to: 20 });
+  await importText('ranks', table, { batchDocuments: 7, from: 21 });
+
+  expect(await stored('ranks')).toMatchObject(ranks.map((rank) => ({ rank })));
+});
+
+const nightly = '_id,price,qty\n1,"3,17",n/a\n2,"4,50",5\n';
+
+it.each([
+  ['numbers', { price: 1.5, qty: 1 }, { price: 3.17, qty: null }, { price: 4.5, qty: 5 }],
+  ['texts', { price: '1,5', qty: '1' }, { price: '3,17', qty: 'n/a' }, { price: '4,50', qty: '5' }],
+])('reads a doubtful column as %s if its field holds these', async (collection, before, first, second) => {
+  await importText(collection, JSON.stringify({ _id: '1', ...before }));
+
+  expect((await importText(collection, nightly)).code).toBe(0);
+
+  expect(await stored(collection)).toMatchObject([first, second]);
+});
+
+it.each([
+  ['both', '{"_id":"1","price":1,"qty":1}\n{"_id":"2","price":"x","qty":"x"}'],
+  ['neither', '{"_id":"1"}'],
+])('stops at a doubtful column if its field holds %s of the kinds, until flags decide', async (collection, json) => {
+  await importText(collection, json);
+  const before = await stored(collection);
+
+  const { code, said } = await importText(collection, nightly);
+
+  expect(code).toBe(1);
+  expect(said.join()).toMatch(/price: .*--decimal comma.*--text.*\n.*qty: .*--null n\/a.*--text/);
+  expect(await stored(collection)).toEqual(before);
+  await importText(collection, nightly, { decimal: 'comma', text: ['qty'] });
+  expect((await stored(collection))[1]).toEqual({ _id: '2', price: 4.5, qty: '5' });
+  await importText(collection, nightly, { null: ['n/a'], text: ['price'] });
+  expect((await stored(collection))[1]).toEqual({ _id: '2', price: '4,50', qty: 5 });
+});
+
+it('stops before it makes stored numbers of likely versions or sizes', async () => {
+  await importText('parts', '{"version":1.9,"size":40}');
+
+  expect((await importText('parts', 'version,n\n1.10,1')).said.join()).toMatch(/--decimal point.*--text/);
+  expect((await importText('parts', 'size,n\n"36,38",1')).said.join()).toMatch(/--decimal comma.*--text/);
+  expect(await stored('parts')).toHaveLength(1);
+});
+
+it.each(['memos', 'sales'])('stops before "" blanks a stored text of %s, until --empty decides', async (collection) => {
+  const user = { bearer: collection === 'sales' ? ann : adminSecret };
+  const table = '_id,shop,name\nm0,1,""\nm1,1,""\n';
+  const memo = (_id: string, name: string) => expect.objectContaining({ _id, name });
+  await importText(collection, '_id,shop,name\nm0,1,NULL\nm1,1,kept');
+  const before = await stored(collection);
+
+  const { code, said } = await importText(collection, table, { ...user, batchDocuments: 1 });
+
+  expect(code).toBe(1);
+  expect(said.join()).toMatch(/line 3: name: .*--empty skip.*--empty text/);
+  expect(await stored(collection)).toEqual(before);
+  await importText(collection, table, { ...user, empty: 'skip' });
+  expect(await stored(collection)).toContainEqual(memo('m1', 'kept'));
+  await importText(collection, table, { ...user, empty: 'text' });
+  expect(await stored(collection)).toContainEqual(memo('m1', ''));
+  expect(await importText(collection, table, user)).toEqual({
+    code: 0,
+    said: [expect.stringContaining('--empty skip')],
+  });
+});

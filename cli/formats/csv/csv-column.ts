@@ -2,13 +2,22 @@
 
 import { JsonProblem } from '../../client/exact-json.ts';
 import type { Field } from '../../client/fields.ts';
-import { type DateOrder, type DecimalMark, Doubt, type Notation, shown } from '../../client/notation.ts';
-import type { FileColumn, Question } from '../../client/reading.ts';
+import {
+  type DateOrder,
+  type DecimalMark,
+  Doubt,
+  listed,
+  type Notation,
+  quoted,
+  shown,
+} from '../../client/notation.ts';
+import type { FileColumn, Question, Reading } from '../../client/reading.ts';
 import { isPlainNumber, numberReadings, withoutPercent } from '../spelled-numbers.ts';
 import { timeReadings } from '../spelled-times.ts';
 import { isNumeric, isText, isTime, takesEmptyText } from '../spelled-values.ts';
 import { guessed, isNull, isTruthValue, jsonOfCell, valueOfCell, valueOfNumber } from './csv-cells.ts';
 import type { Heading } from './csv-header.ts';
+import { storedKindAt } from './csv-kinds.ts';
 import { Marks, Versions } from './csv-numbers.ts';
 import type { CellKind } from './csv-rows.ts';
 
@@ -28,6 +37,15 @@ interface Example {
   readonly cell: string;
 }
 
+/** A cell that is a number with this decimal mark, but may be something else. */
+interface Lookalike {
+  readonly cell: string;
+  readonly other: 'a list' | 'a version';
+  readonly mark: DecimalMark;
+  /** Whether that is likely even in a field that holds numbers, as single sizes and the version 1.9 are numbers. */
+  readonly isLikely: boolean;
+}
+
 interface ColumnOptions {
   /** Whether its values become ids, which only integers can be as numbers. */
   readonly isId: boolean;
@@ -42,7 +60,7 @@ export class Column {
   hasOnlyDottedDates = true;
   readonly #marks: Marks;
   readonly #versions = new Versions();
-  readonly #given: Notation;
+  readonly #given: Reading;
   readonly #options: ColumnOptions;
   /** For each flag, the first cell that needs it unless other cells settle it. */
   readonly #doubtful = new Map<string, Example>();
@@ -59,7 +77,7 @@ export class Column {
   #currency: string | undefined;
   #notation: Notation;
 
-  constructor(heading: Heading, given: Notation, options: ColumnOptions) {
+  constructor(heading: Heading, given: Reading, options: ColumnOptions) {
     this.heading = heading;
     this.#given = given;
     this.#notation = { ...given, warn: undefined };
@@ -132,7 +150,8 @@ export class Column {
 
   #seeUndefined(cell: string, line: number, kind: CellKind | undefined): void {
     if (!this.#options.isId && isNull(cell, guessed.number, this.#given)) {
-      if (!this.#given.null?.includes(cell)) this.#missing ??= { line, cell };
+      if (this.#given.null?.includes(cell)) this.#hasValues = true;
+      else this.#missing ??= { line, cell };
       return;
     }
     this.#hasOnlyTruthValues &&= kind === undefined && isTruthValue(cell);
@@ -166,30 +185,53 @@ export class Column {
     return fits && this.#marks.shown.size < 2 && isPlainNumber(cell, readings);
   }
 
-  /** Decides on the kind of a column without a definition. Cells that may be something else than numbers stay text. */
-  settleKind(provenMarks: ReadonlySet<DecimalMark>): void {
-    const { name, field } = this.heading;
-    if (field !== undefined || this.field === guessed.text) return;
-    const doubt =
-      this.#hasOnlyNumbers && this.#given.decimal === undefined ? this.#whyNoNumbers(provenMarks) : undefined;
-    if (doubt !== undefined) this.#given.warn?.(`kind of ${name}`, `${name}: ${doubt}`);
-    if (doubt !== undefined || !this.#hasValues) {
-      this.#hasOnlyNumbers = false;
-      this.#hasOnlyTruthValues = false;
+  /**
+   * Decides on the kind of a column without a definition. If its cells allow two kinds, the stored values decide. In a
+   * new collection, cells that may be something else than numbers stay text.
+   * @returns what the user must decide
+   */
+  async settleKind(provenMarks: ReadonlySet<DecimalMark>): Promise<string | undefined> {
+    const { name, path, field } = this.heading;
+    if (field !== undefined || this.field === guessed.text) return undefined;
+    const lookalike = this.#lookalike(provenMarks);
+    const isDoubtful = this.#hasValues && (lookalike !== undefined || this.#missing !== undefined);
+    const stored = isDoubtful ? await storedKindAt(this.#given.stored, path) : 'new';
+    if (stored === 'unknown' || (stored === 'values' && lookalike?.isLikely)) return this.#askForKind(lookalike);
+    if (stored === 'text' || !this.#hasValues) this.#keepText();
+    else if (stored === 'new' && lookalike !== undefined) {
+      const { cell, other, mark } = lookalike;
+      const problem = `${name}: ${shown(cell)} may be ${other}, so the column stays text`;
+      this.#given.warn?.(`kind of ${name}`, `${problem}: give --decimal ${mark} if it holds numbers`);
+      this.#keepText();
     } else if (this.#missing !== undefined) {
       const { line, cell } = this.#missing;
       const problem = `${shown(cell)} among ${this.field.kind}s is read as null`;
       this.#warn('missing', line, `${problem}: to keep such cells, name their columns with --text`);
     }
+    return undefined;
   }
 
-  #whyNoNumbers(provenMarks: ReadonlySet<DecimalMark>): string | undefined {
-    const why = (cell: string, other: string, mark: DecimalMark) =>
-      `${shown(cell)} may be ${other}, so the column stays text: give --decimal ${mark} if it holds numbers`;
+  #keepText(): void {
+    this.#hasOnlyNumbers = false;
+    this.#hasOnlyTruthValues = false;
+  }
+
+  #lookalike(provenMarks: ReadonlySet<DecimalMark>): Lookalike | undefined {
+    if (!this.#hasOnlyNumbers || this.#given.decimal !== undefined) return undefined;
     if (this.#withComma !== undefined && this.#marks.hasWeakComma(provenMarks))
-      return why(this.#withComma.cell, 'a list', 'comma');
-    const version = this.#versions.example(this.heading.name);
-    return version && why(version, 'a version', 'point');
+      return { cell: this.#withComma.cell, other: 'a list', mark: 'comma', isLikely: this.#marks.hasOnlyPairs };
+    const cell = this.#versions.example(this.heading.name);
+    return cell === undefined ? undefined : { cell, other: 'a version', mark: 'point', isLikely: true };
+  }
+
+  #askForKind(lookalike: Lookalike | undefined): string {
+    const { name } = this.heading;
+    const cells = [lookalike, this.#missing].flatMap((example) => example?.cell ?? []);
+    const flags: string[] = [];
+    if (lookalike !== undefined) flags.push(`--decimal ${lookalike.mark}`);
+    if (this.#missing !== undefined) flags.push(`--null ${quoted(this.#missing.cell)}`);
+    const choices = `${this.field.kind}s (${flags.join(' ')}) or text (--text ${quoted(name)})`;
+    return `${name}: with ${listed(cells)} it may hold ${choices}, and the stored values do not decide: say which`;
   }
 
   #markBy({ shownMarks, provenMarks, hasComma }: Evidence): DecimalMark | undefined {
@@ -243,6 +285,7 @@ export class Column {
 
   /** Whether a blank cell is a value. */
   takesBlank(kind: CellKind | undefined): boolean {
+    if (this.#given.empty === 'skip') return false;
     return kind === 'text' && !this.heading.isJson && !this.#options.isId && takesEmptyText(this.heading.field);
   }
 

@@ -11,19 +11,26 @@ import { Column } from './csv-column.ts';
 import { headingOf } from './csv-header.ts';
 import { headingsOf } from './csv-headings.ts';
 import { hasEscapes, isBlank, type Row } from './csv-rows.ts';
-import { type ColumnTable, misfitOf, surveyed } from './csv-survey.ts';
+import { type ColumnTable, emptyTextsOf, misfitOf, surveyed } from './csv-survey.ts';
 import { type Table, valueRows } from './csv-table.ts';
 
 /** @throws {Error} the file leaves open how to read it */
 export async function tableDocuments(found: Table, reading: Reading): Promise<DocumentFile> {
   const table = await surveyed(withColumns(found, reading), reading);
-  const { columns, id, shareGiven, problems } = table;
+  const { columns, id, shareGiven, problems, emptyTextLine } = table;
   if (problems.length > 0) throw new Error(problems.join('\n'));
   const others = columns.flatMap((column) =>
     column && column !== id && !column.heading.field ? column.heading.name : [],
   );
   if (reading.definition !== undefined && others.length > 0)
     reading.warn?.('undefined', `these columns are stored, but are no defined fields: ${listed(others)}`);
+  const guessesEmptyTexts = emptyTextLine !== undefined && reading.empty === undefined;
+  if (guessesEmptyTexts)
+    reading.warn?.(
+      'empty text',
+      `line ${emptyTextLine}: "" is an empty text: give --empty skip if it is a missing value`,
+    );
+  const hasIds = id !== undefined || columns.some((column) => column?.heading.path[0] === '_id');
   return {
     unit: 'line',
     idField: id?.heading.path[0],
@@ -34,6 +41,7 @@ export async function tableDocuments(found: Table, reading: Reading): Promise<Do
       const { questions } = await surveyed(withColumns(found, trial), trial);
       return questions;
     },
+    emptyTexts: guessesEmptyTexts && hasIds ? emptyTextsIn(table, reading) : undefined,
     choices: choicesOf(table),
     shareGiven,
   };
@@ -92,6 +100,15 @@ const unescaped = (cell: string): string =>
 async function* itemsOf(table: ColumnTable, reading: Reading): AsyncGenerator<Item> {
   for await (const row of valueRows(table, reading)) {
     if (row.line >= reading.from) yield { number: row.line, content: contentOf(row, table) };
+  }
+}
+
+async function* emptyTextsIn(table: ColumnTable, reading: Reading): NonNullable<DocumentFile['emptyTexts']> {
+  for await (const row of valueRows(table, reading)) {
+    reading.stopped.throwIfAborted();
+    const paths = emptyTextsOf(row, table).map(({ heading }) => heading.path);
+    if (row.line >= reading.from && paths.length > 0)
+      yield { item: { number: row.line, content: contentOf(row, table) }, paths };
   }
 }
 

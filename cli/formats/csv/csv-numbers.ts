@@ -71,6 +71,11 @@ export class Marks {
     return isPointUsual && this.#hasSmallCount && !this.#hasOtherThousands && !this.hasPoint && this.shown.size === 0;
   }
 
+  /** Whether each cell that shows a decimal comma is like the sizes `38,40`. */
+  get hasOnlyPairs(): boolean {
+    return this.#commas.pairs === this.#commas.all;
+  }
+
   #proves(text: string, mark: DecimalMark): boolean {
     if (unmistakable.test(text)) return true;
     const isUnusual = this.#usual.length > 0 && !this.#usual.includes(mark);
@@ -85,8 +90,8 @@ export class Marks {
     if (!this.shown.has('comma') || this.proven.has('comma')) return false;
     if (provenInFile.has('point')) return true;
     if (provenInFile.has('comma') || this.#usual.includes('comma')) return false;
-    const { all, pairs, common } = this.#commas;
-    return this.#usual.includes('point') ? common < 2 || common * 2 <= all : pairs === all;
+    const { all, common } = this.#commas;
+    return this.#usual.includes('point') ? common < 2 || common * 2 <= all : this.hasOnlyPairs;
   }
 }
 

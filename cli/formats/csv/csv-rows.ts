@@ -72,10 +72,15 @@ export function overlongRow(line: number, text: string): Error {
 }
 
 /**
- * @param headerLine if all its cells have quotes, the program quotes missing values too, and `""` is no empty text
+ * @param headerLine if all its cells have quotes, the program quotes missing values too, and `""` is no empty text;
+ * undefined if `""` is one in any case
  * @throws {Error} a quote is not closed, so that rows would vanish in a cell
  */
-export async function* rowsOf(texts: AsyncIterable<string>, dialect: Dialect, headerLine: number): AsyncGenerator<Row> {
+export async function* rowsOf(
+  texts: AsyncIterable<string>,
+  dialect: Dialect,
+  headerLine: number | undefined,
+): AsyncGenerator<Row> {
   let line = 1;
   let quotesAll: boolean | undefined;
   const rows: Row[] = [];
@@ -90,7 +95,8 @@ export async function* rowsOf(texts: AsyncIterable<string>, dialect: Dialect, he
     const breaks = breaksIn(record);
     if (breaks > 0 && record.some((cell) => /^".*[\r\n]/s.test(cell)) && !isStrictly(raw, dialect))
       throw unclosedQuote(line);
-    if (line >= headerLine) quotesAll ??= quotedIn(raw, dialect).every((isQuoted, at) => isQuoted || record[at] === '');
+    if (headerLine !== undefined && line >= headerLine)
+      quotesAll ??= quotedIn(raw, dialect).every((isQuoted, at) => isQuoted || record[at] === '');
     let row = rowOf(record, line, dialect);
     if (!quotesAll && record.includes('') && raw.includes('""')) {
       const quoted = quotedIn(raw, dialect);

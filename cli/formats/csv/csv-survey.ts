@@ -33,7 +33,13 @@ export interface SurveyedTable extends ColumnTable {
   readonly questions: readonly Question[];
   /** A line for each flag without which the table cannot be read. */
   readonly problems: readonly string[];
+  /** The first line on which a cell `""` writes an empty text. */
+  readonly emptyTextLine: number | undefined;
 }
+
+/** The columns in which a row writes an empty text. */
+export const emptyTextsOf = ({ cells, kinds = [] }: Row, { columns }: ColumnTable): readonly Column[] =>
+  kinds.flatMap((kind, at) => (!cells[at] && columns[at]?.takesBlank(kind) ? columns[at] : []));
 
 /** @throws {Error} the rows cannot be told apart, or do not fit the header */
 export async function surveyed(table: ColumnTable, reading: Reading): Promise<SurveyedTable> {
@@ -42,6 +48,7 @@ export async function surveyed(table: ColumnTable, reading: Reading): Promise<Su
   let [fitting, misfits, short] = [0, 0, 0];
   let firstMisfit: string | undefined;
   let firstShort: Row | undefined;
+  let emptyTextLine: number | undefined;
   let last: Row | undefined;
   for await (const row of valueRows(table, reading)) {
     reading.stopped.throwIfAborted();
@@ -56,6 +63,7 @@ export async function surveyed(table: ColumnTable, reading: Reading): Promise<Su
     }
     fitting += 1;
     last = row;
+    if (emptyTextLine === undefined && emptyTextsOf(row, table).length > 0) emptyTextLine = row.line;
     if (isShort(row, table)) {
       short += 1;
       firstShort ??= row;
@@ -76,7 +84,9 @@ export async function surveyed(table: ColumnTable, reading: Reading): Promise<Su
   }
   const { columns, isNumbered } = unnamed.settle(reading);
   const open = new Map<string, string>();
-  const questions = settle(columns.filter((each) => each !== undefined));
+  const kept = columns.filter((each) => each !== undefined);
+  const openKinds = await settleKinds(kept);
+  const questions = settle(kept);
   for (const { line, column, doubt } of questions) {
     if (!open.has(doubt.flag)) open.set(doubt.flag, `line ${line}: ${printable(column.name)}: ${doubt.message}`);
   }
@@ -88,18 +98,36 @@ export async function surveyed(table: ColumnTable, reading: Reading): Promise<Su
       `line ${last.line} looks like a total: leave it out with --to ${last.line - 1}, or import it with --to ${last.line}`,
     );
   }
-  return { ...table, dialect, columns, isNumbered, questions, problems: [...open.values()] };
+  return {
+    ...table,
+    dialect,
+    columns,
+    isNumbered,
+    questions,
+    emptyTextLine,
+    problems: [...openKinds, ...open.values()],
+  };
 }
 
-/** The kinds come first: a column that stays text is no evidence for the others. */
+const marksIn = (columns: readonly Column[], which: 'shown' | 'proven') =>
+  new Set(columns.flatMap(({ marks }) => [...(marks?.[which] ?? [])]));
+
+/** The kinds come first: a column that stays text is no evidence for the others. @returns what remains open */
+async function settleKinds(columns: readonly Column[]): Promise<readonly string[]> {
+  const proven = marksIn(columns, 'proven');
+  const problems: string[] = [];
+  for (const column of columns) {
+    const problem = await column.settleKind(proven);
+    if (problem !== undefined) problems.push(printable(problem));
+  }
+  return problems;
+}
+
 function settle(columns: readonly Column[]): readonly Question[] {
-  const marksIn = (which: 'shown' | 'proven') => new Set(columns.flatMap(({ marks }) => [...(marks?.[which] ?? [])]));
-  const proven = marksIn('proven');
-  for (const column of columns) column.settleKind(proven);
   const ordersIn = (some: readonly Column[]) => new Set(some.flatMap(({ orders }) => [...orders]));
   const file = {
-    shownMarks: marksIn('shown'),
-    provenMarks: marksIn('proven'),
+    shownMarks: marksIn(columns, 'shown'),
+    provenMarks: marksIn(columns, 'proven'),
     hasComma: columns.some(({ showsComma }) => showsComma),
     orders: ordersIn(columns),
     dottedOrders: ordersIn(columns.filter(({ hasOnlyDottedDates }) => hasOnlyDottedDates)),

@@ -24,9 +24,10 @@ export async function csvTable(texts: () => AsyncIterable<string>, reading: Read
   if (layout === undefined) return undefined;
   const { dialect, header } = layout;
   const { separator } = dialect;
+  const quotingLine = reading.empty === 'text' ? undefined : header.line;
   return {
     ...layout,
-    rows: (settled = dialect) => withDamageMarked(rowsOf(texts(), settled, header.line), layout),
+    rows: (settled = dialect) => withDamageMarked(rowsOf(texts(), settled, quotingLine), layout),
     usualMarks: usualMarksOf(separator, head),
     description: `separator: ${separator === noSeparator ? 'none' : separator === '\t' ? 'tab' : shown(separator)}`,
   };

@@ -1,6 +1,6 @@
 /** The flags of `tideline import` as the fields of a form. */
 import { dateOrders, decimalMarks, epochUnits, percentReadings } from '../../../cli/client/notation.ts';
-import { characterOf, listPathOf, type Reading } from '../../../cli/client/reading.ts';
+import { characterOf, emptyReadings, listPathOf, type Reading } from '../../../cli/client/reading.ts';
 import { isEncoding } from '../../../cli/formats/decoding.ts';
 import { isTimeZone } from '../../../cli/formats/spelled-times.ts';
 
@@ -39,6 +39,7 @@ export const flags: readonly Flag[] = [
   { name: '--epoch', label: 'Time since 1970', ...choice(epochUnits, (epoch) => ({ epoch })) },
   { name: '--percent', label: 'Percentages', ...choice(percentReadings, (percent) => ({ percent })) },
   { name: '--null', label: 'Missing values', ...text('-,?', always, (cells) => ({ null: cells.split(',') })) },
+  { name: '--empty', label: 'Empty quotes', ...choice(emptyReadings, (empty) => ({ empty })) },
   { name: '--encoding', label: 'Encoding', ...text('windows-1251', isEncoding, (encoding) => ({ encoding })) },
   { name: '--format', label: 'Format', ...choice(['csv', 'json'], (format) => ({ format })) },
   {
