@@ -166,7 +166,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     budget,
     costs,
     pace: system.pace,
-    plugged: parts.plug?.({ execution, documents, spending, rightsOf }),
+    plugged: parts.plug?.({ execution, documents, spending, rightsOf, replica }),
     attachmentsHandler: attachmentsHandler({
       replica,
       attachments,

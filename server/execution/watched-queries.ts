@@ -61,7 +61,7 @@ export class WatchedQueries {
       const shown = shows(token, after.result, { messages: after.warnings });
       const result = explained ? this.#explainer.shown(shown, explained, true) : shown;
       const json = this.#services.turns.run(jsonText(result, limits.answerPieceCharacters));
-      return chained(json, (text) => new Payload(result, text));
+      return chained(json, (text) => new Payload({ errors: after.errors }, text));
     };
   }
 }
@@ -97,7 +97,7 @@ const merging: Merging<WatchEvent> = {
 /** L81. A patch is never compressed, as it may lack the names by which a secret is found. */
 export function patchMessage(
   steps: Patch,
-  { result, characters }: Pick<Shown, 'result' | 'characters'>,
+  { result, errors, characters }: Pick<Shown, 'result' | 'errors' | 'characters'>,
   token: string | undefined,
 ): Payload {
   const textOf = (patch: Patch) => JSON.stringify({ extensions: { patch, causality: token && { token } } });
@@ -105,7 +105,7 @@ export function patchMessage(
   // Each path repeats the aliases above it, so the text of all steps may be far too long to write.
   const text = steps.reduce((sum, { path }) => sum + path.length, 0) <= most ? textOf(steps) : undefined;
   return new PlainPayload(
-    {},
+    { errors },
     text && text.length <= most ? text : textOf([{ op: 'replace', path: '', value: result }]),
   );
 }

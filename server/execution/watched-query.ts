@@ -31,6 +31,8 @@ export interface WatchServices extends Pick<RunnerOptions, 'replica' | 'rightsOf
 export interface Shown {
   /** `data` and `errors`, as plain JSON. It shares what has not changed with the result before. */
   readonly result: Result;
+  /** As the execution has made them. @see Payload.errors */
+  readonly errors?: Result['errors'];
   readonly hash: string;
   readonly characters: number;
   readonly token: string;
@@ -148,7 +150,11 @@ export class WatchedQuery {
     const context = runner.contextOf(request, view);
     const run = (recorded: Context) => runner.execute(this.#operation, request, recorded);
     const result = await runner.metered(request, () => this.#reads.execute({ view, context, rightsOf, run }));
-    const about = { token: context.replica.tokenFor(view.token), warnings: context.warnings?.messages ?? [] };
+    const about = {
+      errors: result.errors,
+      token: context.replica.tokenFor(view.token),
+      warnings: context.warnings?.messages ?? [],
+    };
     const event = await runner.metered(request, () => context.turns.run(compared(this.shown, result, about)));
     if (this.#isClosed) return;
     clearTimeout(this.#timer);
@@ -182,7 +188,11 @@ export class WatchedQuery {
 const accountOf = (client: string | undefined): string | undefined => client && `watches of ${client}`;
 
 /** @throws {PayloadTooLargeError} */
-function* compared(former: Shown, result: Result, about: Pick<Shown, 'token' | 'warnings'>): Steps<WatchEvent> {
+function* compared(
+  former: Shown,
+  result: Result,
+  about: Pick<Shown, 'errors' | 'token' | 'warnings'>,
+): Steps<WatchEvent> {
   let json = '';
   for (const piece of jsonPieces(result, limits.answerPieceCharacters)) {
     json += piece;

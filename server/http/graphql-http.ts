@@ -143,8 +143,9 @@ export function yogaFor<Context extends ServerContext>(
   options: GraphQLHandlerOptions,
   plugins: readonly Plugin<object, Context>[],
   graphqlEndpoint = '/graphql',
+  toPublic = publicError,
 ) {
-  const maskError = (error: unknown) => withStatus(publicError(error, options.logger));
+  const maskError = (error: unknown) => withStatus(toPublic(error, options.logger));
   return createYoga<Context>({
     plugins: [bodies(options), ...plugins],
     graphqlEndpoint,

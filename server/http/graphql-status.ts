@@ -28,7 +28,8 @@ const headersByCode: Readonly<Record<string, Readonly<Record<string, string>>>> 
 /** Further headers for an error that has no data beside it. */
 export function headersOf({ extensions }: GraphQLError): Readonly<Record<string, string>> | undefined {
   const { code, retryAfterSeconds } = extensions;
-  return code === 'RATE_LIMITED' ? { 'Retry-After': String(retryAfterSeconds) } : headersByCode[String(code)];
+  const headers = headersByCode[String(code)];
+  return typeof retryAfterSeconds === 'number' ? { ...headers, 'Retry-After': String(retryAfterSeconds) } : headers;
 }
 
 /**

@@ -3,6 +3,7 @@
  */
 import { GraphQLError, type GraphQLErrorOptions, Kind } from 'graphql';
 import { type Refusal, refusalIn } from '../../access/refusals.ts';
+import { asError } from '../../common/as-error.ts';
 import { hiddenMessage, retryOf, TidelineError, withoutStack } from '../../common/errors.ts';
 import type { Logger } from '../../common/logger.ts';
 import { placeInVariable } from '../../schema/graphql-versions.ts';
@@ -15,11 +16,13 @@ const shorten = (message: string) =>
 
 /**
  * Creates an error that the client may see. Its code decides whether the client may send the request again, unless
- * it says `never`, or `same` in place of `elsewhere`.
+ * it says `never`, or `same` in place of `elsewhere` or together with `retryAfterSeconds`.
  */
 export function clientError(message: string, { extensions, ...options }: GraphQLErrorOptions): GraphQLError {
-  const [given, usual] = [extensions?.retry, retryOf(extensions?.code)];
-  const retry = given === 'never' || (given === 'same' && usual === 'elsewhere') ? given : usual;
+  const given = extensions?.retry;
+  const usual = retryOf(extensions?.code);
+  const isTemporary = usual !== 'never' || typeof extensions?.retryAfterSeconds === 'number';
+  const retry = given === 'never' || (given === 'same' && isTemporary) ? given : usual;
   return withoutStack(() => new GraphQLError(message, { ...options, extensions: { ...extensions, retry } }));
 }
 
@@ -27,12 +30,12 @@ export function clientError(message: string, { extensions, ...options }: GraphQL
 export const requestError = (message: string, code: string) => clientError(shorten(message), { extensions: { code } });
 
 /** Own code may import another build or copy of graphql, as under Vitest. All of them give their errors this tag. */
-const isGraphQLError = (error: unknown): error is GraphQLError =>
+export const isGraphQLError = (error: unknown): error is GraphQLError =>
   error instanceof GraphQLError ||
   (error instanceof Error && Reflect.get(error, Symbol.toStringTag) === 'GraphQLError');
 
 /** The error and its causes: GraphQL wraps what a resolver or a scalar throws, sometimes twice. */
-function causes(error: unknown): readonly unknown[] {
+export function causes(error: unknown): readonly unknown[] {
   const chain: unknown[] = [error];
   for (let next = error; isGraphQLError(next) && next.originalError != null; ) {
     next = next.originalError;
@@ -67,6 +70,16 @@ function causedBy(cause: TidelineError, shown: GraphQLError): GraphQLError {
   return shown;
 }
 
+const originals = new WeakMap<object, Error>();
+
+/** What a resolver has thrown, unless that is one of the server's own refusals. Only plugins may see it. */
+export const originalBehind = (error: GraphQLError): Error | undefined => originals.get(error);
+
+function standingFor(original: Error | undefined, shown: GraphQLError): GraphQLError {
+  if (original !== undefined) originals.set(shown, original);
+  return shown;
+}
+
 /**
  * The error as the client sees it. An error that was not thrown on purpose is logged, and becomes `Unexpected error`.
  * Idempotent.
@@ -82,7 +95,7 @@ export function publicError(error: unknown, logger: Logger): GraphQLError {
   if (!isGraphQLError(error)) {
     if (known === undefined) {
       logger.error({ err: error }, 'a request failed unexpectedly');
-      return requestError(hiddenMessage, 'INTERNAL_SERVER_ERROR');
+      return standingFor(asError(error), requestError(hiddenMessage, 'INTERNAL_SERVER_ERROR'));
     }
     return causedBy(known, clientError(shorten(known.message), { extensions: { code: known.code, ...known.details } }));
   }
@@ -92,12 +105,13 @@ export function publicError(error: unknown, logger: Logger): GraphQLError {
   if (known !== undefined) return causedBy(known, visible(shorten(message), { code: known.code, ...known.details }));
   if (!isGraphQLError(root)) {
     logger.error({ err: root, path }, 'a resolver failed unexpectedly');
-    return visible(hiddenMessage, { code: 'INTERNAL_SERVER_ERROR' });
+    return standingFor(asError(root), visible(hiddenMessage, { code: 'INTERNAL_SERVER_ERROR' }));
   }
   const argument = variableOf(error);
-  return visible(shorten(message), {
+  const shown = visible(shorten(message), {
     code: 'BAD_USER_INPUT',
     ...(argument === undefined ? {} : { argument }),
     ...extensions,
   });
+  return standingFor(originalBehind(root) ?? (root === error ? undefined : root), shown);
 }

@@ -148,7 +148,7 @@ export class Operations {
   }
 }
 
-function selects(
+export function selects(
   schema: GraphQLSchema,
   document: DocumentNode,
   isWanted: (field: GraphQLField<unknown, unknown>) => boolean,

@@ -1,18 +1,21 @@
 /** Wraps the hooks of a plugin, so that what this server cannot honour fails with the plugin's position. */
-import type { GraphQLSchema } from 'graphql';
-import type { Plugin } from 'graphql-yoga';
+import type { ExecutionResult, GraphQLSchema } from 'graphql';
+import { isAsyncIterable, type Plugin } from 'graphql-yoga';
 import { asError } from '../../common/as-error.ts';
 import { DefinitionError } from '../../common/errors.ts';
 import { handled } from '../../common/handled.ts';
 import type { Logger } from '../../common/logger.ts';
 import { pluginFaults, pluginHooks } from '../../definitions/check-plugins.ts';
 import { inTime } from '../../schema/extension.ts';
+import type { Outcome } from './passage.ts';
 
 export interface Guarding {
   readonly schema: GraphQLSchema;
   readonly logger: Logger;
   /** Gets each guarded plugin, also those that others add. */
   readonly all: Set<Plugin>;
+  /** @see ResultMarks.isMiss */
+  isMiss(context: object, result: ExecutionResult): boolean;
 }
 
 type Payload = Readonly<Record<string, unknown>>;
@@ -70,6 +73,40 @@ export function guarded(plugin: object, name: string, guarding: Guarding): Plugi
     ...wrapped([...pluginHooks.http, ...pluginHooks.end, Symbol.dispose, Symbol.asyncDispose], timed),
     ['instrumentation', Reflect.get(plugin, 'instrumentation')],
   ]);
+  skipMisses(own, guarding);
   all.add(own);
   return own;
+}
+
+/** If a plugin answers with a cached result that does not fit, the operation goes on as if it had not answered. */
+function skipMisses(plugin: Plugin, { isMiss }: Guarding): void {
+  const { onParams, onExecute } = plugin;
+  const fits = (context: object, outcome: Outcome) =>
+    !outcome || isAsyncIterable<ExecutionResult>(outcome) || !isMiss(context, outcome);
+  if (onParams)
+    plugin.onParams = (payload) =>
+      onParams({
+        ...payload,
+        setResult(result) {
+          if (fits(payload.context, result)) payload.setResult(result);
+        },
+        setParamsHandler: (handler) =>
+          payload.setParamsHandler(async (args) => {
+            const result = await handler(args);
+            return fits(payload.context, result) ? result : await payload.paramsHandler(args);
+          }),
+      });
+  if (onExecute)
+    plugin.onExecute = (payload) =>
+      onExecute({
+        ...payload,
+        setResultAndStopExecution(result) {
+          if (fits(payload.context, result)) payload.setResultAndStopExecution(result);
+        },
+        setExecuteFn: (execute) =>
+          payload.setExecuteFn(async (args) => {
+            const result = await execute(args);
+            return fits(payload.context, result) ? result : await payload.executeFn(args);
+          }),
+      });
 }

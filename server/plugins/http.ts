@@ -31,14 +31,14 @@ import { areOrdinary, isJsonPost } from '../http/json-post.ts';
 import { isLarge } from '../http/json-response.ts';
 import { type HeaderList, setHeaders } from '../http/origin-policy.ts';
 import { readJson } from '../http/request-body.ts';
-import { publicError } from '../operation/graphql-errors.ts';
 import type { OperationRequest } from '../operation/request.ts';
 import type { Answer } from '../operation/result.ts';
 import { Subscription } from '../subscriptions/subscription.ts';
 import { allRoughBytes } from '../traffic/json-pieces.ts';
 import { httpHooksOf, type Processor, parametersOf, sendResponse, setHead, streamHead } from './fetch-api.ts';
+import { isTemporaryStatus } from './later.ts';
 import { PluggedOperation, type PluginServices, type Stream } from './operations.ts';
-import { withoutHttp } from './results.ts';
+import { pluginError, withoutHttp } from './results.ts';
 
 /** What becomes of one request. */
 interface Progress {
@@ -69,6 +69,7 @@ export class PluggedHttp implements GraphQLHandler {
       options,
       [this.#first(), ...services.plugins.list.map(httpHooksOf<Context>), last],
       '/*',
+      pluginError,
     );
   }
 
@@ -102,7 +103,7 @@ export class PluggedHttp implements GraphQLHandler {
     try {
       const asked = async () => this.#yoga.handleNodeRequestAndResponse(req, res, { ...context, ...forPlugins });
       const response = await asked().catch((error: unknown) => {
-        const result = { errors: [withStatus(publicError(error, logger))] };
+        const result = { errors: [withStatus(pluginError(error, logger))] };
         return processRegularResult(result, plugins.fetchAPI, mediaTypeOf(req.headers.accept) ?? json);
       });
       const { stream, events, answers } = progress;
@@ -205,7 +206,10 @@ const restProcessor =
     if (Array.isArray(result) || isAsyncIterable(result)) throw new Error('a REST route answers with one result');
     const { status, json: body, errors = [] } = present(withoutHttp(result));
     const headers = Object.assign({ 'Content-Type': `${json}; charset=utf-8` }, ...errors.map(headersOf));
-    return new Response(JSON.stringify(body), { status, headers });
+    // The route knows no status for a plugin's own code.
+    const temporary = result.errors?.find(({ extensions }) => extensions.retry === 'same')?.extensions.http?.status;
+    const isLater = errors.length > 0 && isTemporaryStatus(temporary);
+    return new Response(JSON.stringify(body), { status: isLater ? temporary : status, headers });
   };
 
 const last: Plugin<object, Context> = {

@@ -8,6 +8,7 @@ import { handled } from '../../common/handled.ts';
 import { limits } from '../../common/limits.ts';
 import type { Payload } from '../subscriptions/payload.ts';
 import type { Relay } from '../subscriptions/subscription.ts';
+import { withCause } from './results.ts';
 
 type Step = IteratorResult<Payload, undefined>;
 
@@ -43,7 +44,7 @@ export class Inbox implements Relay, AsyncIterableIterator<Payload> {
 
   end(error: GraphQLError | undefined): void {
     if (this.#hasEnded) return;
-    this.#give(error === undefined ? done : handled(Promise.reject(error)));
+    this.#give(error === undefined ? done : handled(Promise.reject(withCause(error))));
     this.#hasEnded = true;
   }
 

@@ -3,9 +3,9 @@ import type { ExecutionResult } from 'graphql';
 import { isAsyncIterable, mapAsyncIterator } from 'graphql-yoga';
 import type { Principal } from '../../access/principal.ts';
 import type { Rights } from '../../access/rights.ts';
-import { shortHash } from '../../access/text.ts';
 import { patchBetween, patched } from '../../common/json-patch.ts';
 import type { Logger } from '../../common/logger.ts';
+import type { Replica } from '../../replica/replica.ts';
 import type { InterceptedAnswer, Transport } from '../execution/interceptor.ts';
 import { hasEvents, patchMessage } from '../execution/watched-queries.ts';
 import { isFromDevice } from '../operation/device.ts';
@@ -14,14 +14,16 @@ import type { OperationRequest, Prepared } from '../operation/request.ts';
 import type { Answer, Result } from '../operation/result.ts';
 import { Payload } from '../subscriptions/payload.ts';
 import { Subscription } from '../subscriptions/subscription.ts';
+import { ResultMarks, withoutMark } from './cached-results.ts';
 import { Inbox } from './inbox.ts';
 import { type Outcome, Passage, type PassageServices, type PluginContext } from './passage.ts';
 import type { Plugins } from './plugins.ts';
-import { asRefusal, copyOf, parsedResult, publicResult, withoutHttp } from './results.ts';
+import { asRefusal, copyOf, parsedResult, pluginError, publicResult, withoutHttp } from './results.ts';
 
 export interface PluginServices extends PassageServices {
   readonly plugins: Plugins;
   readonly logger: Logger;
+  readonly replica: Replica;
   readonly rightsOf: (principal: Principal) => Rights;
 }
 
@@ -35,37 +37,32 @@ export interface Stream {
   start(events: Events): void;
 }
 
-/** The member of `extensions` that says for whom a result was made. No client gets it. */
-const madeFor = 'madeFor';
-
-const ofAnother = 'a plugin answers with a result that was made for another caller: key its cache by context.principal';
-const ofCache = 'a plugin answers a watched query from a cache: turn that off if context.params.extensions.live is set';
+const forbidden =
+  'a plugin puts in a result that was made for another caller, or before an erasure: read its cache in onParams or onExecute';
 
 export class PluggedOperation {
   readonly #services: PluginServices;
   readonly #request: OperationRequest;
   readonly #context: PluginContext;
   readonly #transport: Transport;
-  readonly #caller: string;
+  readonly #marks: ResultMarks;
   readonly #inbox = new Inbox();
   /** The answer of the execution itself. */
   #own: Answer | undefined;
   #subscription: Subscription | undefined;
   #events: Events | undefined;
-  /** The newest result of a watched query, before the plugins. */
+  /** The first result of a watched query, before the plugins. */
   #watched: Result | undefined;
-  /** Whether the present passage has got its result from the execution. */
-  #isFresh = false;
+  /** The text of a watched query, if plugins have changed it. */
+  #rewritten: string | undefined;
   #isAnswered = false;
 
   constructor(services: PluginServices, request: OperationRequest, context: PluginContext, transport: Transport) {
-    const { principal, extensions } = request;
-    const { key } = services.rightsOf(principal);
     this.#services = services;
     this.#request = request;
     this.#context = context;
     this.#transport = transport;
-    this.#caller = shortHash(JSON.stringify([principal.subject, key, extensions?.viewAs, extensions?.asAdmin]));
+    this.#marks = new ResultMarks(services.replica, request, services.rightsOf(request.principal));
   }
 
   /** Never rejects. */
@@ -95,7 +92,7 @@ export class PluggedOperation {
 
   async #pass(execute: (prepared: Prepared) => Promise<Outcome>) {
     const { plugins, logger } = this.#services;
-    const passage = new Passage(this.#services, this.#request, execute);
+    const passage = new Passage(this.#services, this.#request, execute, this.#marks);
     const context = Object.defineProperties(
       { ...this.#context },
       // Plugins cannot change who the caller is. Every root resolver reads `turns`.
@@ -104,11 +101,11 @@ export class PluggedOperation {
         turns: { get: refuseExecutor },
       },
     );
-    this.#isFresh = false;
+    this.#marks.renew();
     try {
       return { passage, outcome: await Promise.race([plugins.pass(passage, passage.params(), context), passage.late]) };
     } catch (error) {
-      return { passage, outcome: { errors: [publicError(error, logger)] } };
+      return { passage, outcome: { errors: [pluginError(error, logger)] } };
     } finally {
       passage.end();
     }
@@ -118,7 +115,7 @@ export class PluggedOperation {
     const kind = prepared.operation.definition.operation;
     if (kind !== 'subscription' && !(this.#transport.watches && hasEvents(prepared))) {
       this.#own = await this.#transport.run(prepared);
-      return this.#marked(this.#own.result);
+      return this.#marks.marked(copyOf(this.#own.result), prepared.operation, this.#own.token);
     }
     if (this.#subscription) throw new Error('a plugin subscribes twice for one operation');
     const opened = await this.#transport.subscribe(prepared, this.#inbox);
@@ -133,30 +130,22 @@ export class PluggedOperation {
     }
     const { value: first } = await this.#inbox.next();
     if (first === undefined) return { data: null };
-    this.#watched = parsedResult(first.json);
-    return this.#marked(this.#watched);
+    this.#watched = JSON.parse(first.json);
+    this.#rewritten = prepared.request.rewritten;
+    const result = parsedResult(first.json, first.errors);
+    return this.#marks.marked(result, prepared.operation, result.extensions?.causality?.token);
   }
 
   #resultsIn(payloads: AsyncIterable<Payload>): Events {
-    return mapAsyncIterator(payloads, ({ json }) => parsedResult(json));
-  }
-
-  /** A cache keeps the mark with the result. */
-  #marked(result: Result): ExecutionResult {
-    const copy = copyOf(result);
-    this.#isFresh = true;
-    return { ...copy, extensions: { ...copy.extensions, [madeFor]: this.#caller } };
+    return mapAsyncIterator(payloads, ({ json, errors }) => parsedResult(json, errors));
   }
 
   #resultOf(outcome: Outcome): Result {
     const { logger } = this.#services;
     const failed = (problem: string) => ({ errors: [publicError(new Error(problem), logger)] });
     if (isAsyncIterable(outcome)) return failed('a plugin answers with a stream of its own: change that of the server');
-    const { [madeFor]: caller, ...extensions } = outcome?.extensions ?? {};
-    if (caller !== undefined && caller !== this.#caller) return failed(ofAnother);
-    const isWatched = this.#transport.watches && this.#request.extensions?.live === true;
-    if (caller !== undefined && isWatched && !this.#isFresh) return failed(ofCache);
-    return publicResult({ ...outcome, extensions }, logger);
+    if (outcome && this.#marks.isForbidden(outcome)) return failed(forbidden);
+    return publicResult(outcome && withoutMark(outcome), logger);
   }
 
   /** If no plugin looks at the events, the subscriber gets the bytes that all share. */
@@ -175,16 +164,24 @@ export class PluggedOperation {
     let [own, shown] = [JSON.parse(plain(this.#watched ?? {})), JSON.parse(plain(first))];
     yield new Payload({ ...first, extensions: { ...this.#watched?.extensions, ...first.extensions } });
     this.#watched = undefined;
-    for await (const { json } of this.#inbox) {
+    for await (const { json, errors } of this.#inbox) {
       const { patch, causality } = JSON.parse(json).extensions;
       own = patched(own, patch);
-      const { outcome } = await this.#pass(async () => this.#marked(parsedResult(plain(own))));
+      let token: string | undefined = causality?.token;
+      const { outcome } = await this.#pass(async (prepared) => {
+        if (prepared.request.rewritten === this.#rewritten)
+          return this.#marks.marked(parsedResult(plain(own), errors), prepared.operation, token);
+        // The plugins expect other fields than those that are watched: a cache adds its own only if it has no entry.
+        const answer = await this.#transport.run(prepared);
+        token &&= answer.token;
+        return this.#marks.marked(copyOf(answer.result), prepared.operation, answer.token);
+      });
       const result = withoutHttp(this.#resultOf(outcome));
       if (!('data' in result)) throw result.errors?.[0];
       const [before, text] = [shown, plain(result)];
       shown = JSON.parse(text);
       const steps = patchBetween(before, shown);
-      if (steps.length > 0) yield patchMessage(steps, { result: shown, characters: text.length }, causality?.token);
+      if (steps.length > 0) yield patchMessage(steps, { result: shown, characters: text.length }, token);
     }
   }
 
@@ -198,7 +195,7 @@ export class PluggedOperation {
     Promise.race([send(), this.#inbox.closed])
       .then(
         () => subscription.connection.finish(subscription, undefined),
-        (error: unknown) => subscription.connection.finish(subscription, publicError(error, logger)),
+        (error: unknown) => subscription.connection.finish(subscription, pluginError(error, logger)),
       )
       .then(() => iterator.return?.())
       .catch((err: unknown) => logger.error({ err }, 'a plugin has failed at the end of a subscription'));

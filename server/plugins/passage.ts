@@ -22,6 +22,7 @@ import type { Spending } from '../execution/spending.ts';
 import { parsedDocument } from '../operation/operation-cache.ts';
 import type { PersistedDocuments } from '../operation/persisted-documents.ts';
 import { type OperationRequest, Prepared } from '../operation/request.ts';
+import type { ResultMarks } from './cached-results.ts';
 import { parametersOf } from './fetch-api.ts';
 
 export interface PassageServices {
@@ -55,6 +56,7 @@ export class Passage {
   isValid = false;
   /** Rejects once the plugins have taken too long. The time of the execution does not count. */
   readonly late: Promise<never>;
+  readonly marks: ResultMarks;
   readonly #services: PassageServices;
   readonly #execute: (prepared: Prepared) => Promise<Outcome>;
   readonly #sent: GraphQLParams['variables'];
@@ -65,7 +67,13 @@ export class Passage {
   #expire: (error: Error) => void = () => undefined;
   #isOver = false;
 
-  constructor(services: PassageServices, request: OperationRequest, execute: (prepared: Prepared) => Promise<Outcome>) {
+  constructor(
+    services: PassageServices,
+    request: OperationRequest,
+    execute: (prepared: Prepared) => Promise<Outcome>,
+    marks: ResultMarks,
+  ) {
+    this.marks = marks;
     this.#services = services;
     this.#request = request;
     this.#sent = request.variables ?? undefined;

@@ -7,9 +7,9 @@ import { format } from 'node:util';
 import { type GraphQLSchema, getOperationAST } from 'graphql';
 import { composeInstrumentation, createYoga, type GraphQLParams, getInstrumented, type Plugin } from 'graphql-yoga';
 import type { Logger } from '../../common/logger.ts';
-import { publicError } from '../operation/graphql-errors.ts';
-import { guarded } from './guarded-plugin.ts';
+import { type Guarding, guarded } from './guarded-plugin.ts';
 import type { Outcome, Passage, PluginContext } from './passage.ts';
+import { pluginError } from './results.ts';
 import { wrappingResolvers } from './wrapped-resolvers.ts';
 
 export class Plugins {
@@ -23,7 +23,9 @@ export class Plugins {
   /** @throws {DefinitionError} a plugin fails, or asks for what the server cannot do */
   constructor(given: readonly unknown[], schema: GraphQLSchema, logger: Logger) {
     const all = new Set<Plugin>();
-    const own = given.flatMap((one, at) => (one ? [guarded(one, `plugins[${at}]`, { schema, logger, all })] : []));
+    const isMiss: Guarding['isMiss'] = (context, result) => this.#passageOf(context).marks.isMiss(result);
+    const guarding = { schema, logger, all, isMiss };
+    const own = given.flatMap((one, at) => (one ? [guarded(one, `plugins[${at}]`, guarding)] : []));
     const log =
       (level: keyof Logger) =>
       (...parts: unknown[]) =>
@@ -100,7 +102,7 @@ export class Plugins {
       const isSubscription = getOperationAST(document, operationName)?.operation === 'subscription';
       return await (isSubscription ? enveloped.subscribe(args) : enveloped.execute(args));
     } catch (error) {
-      return { errors: [publicError(error, this.#logger)] };
+      return { errors: [pluginError(error, this.#logger)] };
     }
   }
 

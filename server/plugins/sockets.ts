@@ -4,16 +4,17 @@
  */
 import type { IncomingMessage } from 'node:http';
 import { TLSSocket } from 'node:tls';
-import type { ExecutionResult } from 'graphql';
+import { type ExecutionResult, GraphQLError } from 'graphql';
 import { createYoga, isAsyncIterable, type Plugin, processRegularResult } from 'graphql-yoga';
 import { asError } from '../../common/as-error.ts';
 import type { Intercept, InterceptedAnswer, Transport } from '../execution/interceptor.ts';
 import { json } from '../http/accept.ts';
-import { publicError, requestError } from '../operation/graphql-errors.ts';
+import { requestError } from '../operation/graphql-errors.ts';
 import type { OperationRequest } from '../operation/request.ts';
 import { httpHooksOf, parametersOf, streamHead } from './fetch-api.ts';
+import { isTemporaryStatus } from './later.ts';
 import { PluggedOperation, type PluginServices, type Stream } from './operations.ts';
-import { publicResult, withoutHttp } from './results.ts';
+import { pluginError, publicResult, withoutHttp } from './results.ts';
 
 /** What becomes of one operation. */
 interface Progress {
@@ -32,7 +33,7 @@ export function interceptors(services: PluginServices): (upgrade: IncomingMessag
   const { plugins, execution, logger } = services;
   const yoga = createYoga<Context>({
     plugins: [operations(services), ...plugins.list.map(httpHooksOf<Context>)],
-    maskedErrors: { maskError: (error) => publicError(error, logger) },
+    maskedErrors: { maskError: (error) => pluginError(error, logger) },
     extraParamNames: ['documentId'],
     graphqlEndpoint: '/*',
     logging: false,
@@ -60,7 +61,7 @@ export function interceptors(services: PluginServices): (upgrade: IncomingMessag
         const isKept = made && (response === made.response || (isAsyncIterable(made.result) && response.ok));
         result = isKept ? made.result : await resultIn(response);
       } catch (error) {
-        result = { errors: [publicError(error, logger)] };
+        result = { errors: [pluginError(error, logger)] };
       }
       const { answered } = progress;
       if (answered && 'events' in answered) {
@@ -103,7 +104,10 @@ const operations = (services: PluginServices): Plugin<object, Context> => ({
 async function resultIn(response: Response): Promise<ExecutionResult> {
   const body: unknown = await response.json().catch(asError);
   const { data, errors, extensions } = Object(body);
-  if (data !== undefined || Array.isArray(errors)) return { data, errors, extensions };
-  const code = { 401: 'UNAUTHENTICATED', 429: 'RATE_LIMITED' }[response.status] ?? 'FORBIDDEN';
-  return { errors: [requestError(`a plugin has refused this operation with the status ${response.status}`, code)] };
+  const { status } = response;
+  const http = { status, headers: { 'retry-after': response.headers.get('retry-after') ?? '' } };
+  if (data !== undefined || Array.isArray(errors)) return { data, errors, extensions: { ...extensions, http } };
+  const problem = `a plugin has refused this operation with the status ${status}`;
+  if (isTemporaryStatus(status)) return { errors: [new GraphQLError(problem, { extensions: { http } })] };
+  return { errors: [requestError(problem, status === 401 ? 'UNAUTHENTICATED' : 'FORBIDDEN')] };
 }

@@ -13,25 +13,47 @@ import {
 import { invariant } from '../../common/invariant.ts';
 import type { Context } from '../../resolvers/context.ts';
 import { wrappedByPlugin } from '../../schema/plugin-context.ts';
+import { laterError } from './later.ts';
 
 type Resolver = GraphQLFieldResolver<unknown, Context>;
 
 /** By the path of a field, which stays the same if a wrapper copies the info. */
 const contexts = new WeakMap<GraphQLResolveInfo['path'], Context>();
 
+/** What the resolvers within have thrown. Only a plugin's status asks for a later attempt: theirs is an answer. */
+const ofResolvers = new WeakSet<object>();
+
+function throwOfResolver(thrown: unknown): never {
+  if (thrown instanceof Error) ofResolvers.add(thrown);
+  throw thrown;
+}
+
+function throwOfWrapper(thrown: unknown): never {
+  throw thrown instanceof Error && ofResolvers.has(thrown) ? thrown : laterError(thrown);
+}
+
+function catching(resolve: () => unknown, rethrow: (thrown: unknown) => never): unknown {
+  try {
+    const value = resolve();
+    return value instanceof Promise ? value.catch(rethrow) : value;
+  } catch (thrown) {
+    return rethrow(thrown);
+  }
+}
+
 const within =
   (resolve: Resolver): Resolver =>
   (source, args, _, info) => {
     const context = contexts.get(info.path);
     invariant(context !== undefined, 'a plugin passes on the info of the resolver that it wraps');
-    return resolve(source, args, context, info);
+    return catching(() => resolve(source, args, context, info), throwOfResolver);
   };
 
 const around =
   (wrapper: GraphQLFieldResolver<unknown, unknown>): Resolver =>
   (source, args, context, info) => {
     contexts.set(info.path, context);
-    return wrapper(source, args, context.ofPlugins ?? context, info);
+    return catching(() => wrapper(source, args, context.ofPlugins ?? context, info), throwOfWrapper);
   };
 
 /** @param start lets the plugins see the schema. Fields that they leave alone keep their resolvers, and their speed */

@@ -17,6 +17,8 @@ function serverSentEvent(json: string): ServerSentEvent {
 
 export class Payload {
   readonly json: string;
+  /** For plugins, as the JSON lacks their causes. For a patch, those of the patched result. */
+  readonly errors: Result['errors'];
   #webSocketFrames: WebSocketFrames | undefined;
   #deflatedFrames: WebSocketFrames | undefined;
   #serverSentEvent: ServerSentEvent | undefined;
@@ -24,6 +26,7 @@ export class Payload {
   /** @param json the text of the result, if the caller has it */
   constructor(result: Result, json = JSON.stringify(result)) {
     this.json = json;
+    this.errors = result.errors;
   }
 
   /** The approximate size in each form. */

@@ -67,7 +67,9 @@ it("The rate limiter counts a member's operations over all transports", async ()
   const found = { data: { project: { _id: 'p' } } };
   expect(await ann.ask({ query })).toMatchObject(found);
   expect(await overSocket(ann, query)).toMatchObject(found);
-  expect(await ann.ask({ query })).toMatchObject({ errors: [{ message: expect.stringContaining('too often') }] });
+  const refused = await ann.post({ query });
+  expect(await refused.json()).toMatchObject({ errors: [{ message: expect.stringContaining('too often') }] });
+  expect([refused.status, refused.headers.get('retry-after')]).toEqual([429, '3600']);
   await using other = await userOf(a, 'bob');
   expect(await other.ask({ query })).toMatchObject(found);
 });
@@ -104,18 +106,30 @@ describe('The response cache', () => {
     await using member = await userOf(a, 'ann', { 'x-cache': '1', 'x-for-all': '1' });
     await using stranger = await userOf(a, 'eve', { 'x-cache': '1', 'x-for-all': '1' });
     expect(await member.ask({ query })).toMatchObject({ data: { task: { title: 'Dig' } } });
-    const answer = await stranger.ask({ query });
-    expect([answer.data, answer.errors]).toMatchObject([
-      undefined,
-      [{ extensions: { code: 'INTERNAL_SERVER_ERROR' } }],
-    ]);
+    expect(await stranger.ask({ query })).toEqual({
+      data: { task: null },
+      extensions: { causality: expect.anything() },
+    });
   });
 
-  it('ends a watched query, and never leaves it stale', async () => {
+  it("misses if its entry lacks the write of the request's token", async () => {
     await using member = await userOf(a, 'ann', { 'x-cache': '1' });
-    const { messages } = member.overSocket({ query: '{ task(id: "dig") { likes } }', extensions: { live: true } });
-    await soon(() => messages).toHaveLength(1);
-    await bob.ask(like);
-    await soon(() => messages[1]).toMatchObject([{ extensions: { code: 'INTERNAL_SERVER_ERROR' } }]);
+    const query = 'query Likes { task(id: "dig") { likes } }';
+    const { causality: before } = (await member.ask({ query })).extensions;
+    const { data, extensions } = await bob.ask(like);
+    expect(await member.ask({ query, extensions: { causality: before } })).toMatchObject(cached(true));
+    const { token } = extensions.causality;
+    expect((await member.ask({ query, extensions: { causality: { token } } })).data).toEqual(data.updateTask);
+  });
+
+  it('never leaves a watched query stale, with or without an entry at its start', async () => {
+    await using member = await userOf(a, 'ann', { 'x-cache': '1' });
+    for (let round = 0; round < 2; round += 1) {
+      const { messages } = member.overSocket({ query: '{ task(id: "dig") { likes } }', extensions: { live: true } });
+      await soon(() => messages).toHaveLength(1);
+      const { likes } = (await bob.ask(like)).data.updateTask.task;
+      const patch = [{ op: 'replace', path: '/data/task/likes', value: likes }];
+      await soon(() => messages[1]).toMatchObject({ extensions: { patch } });
+    }
   });
 });

@@ -124,7 +124,12 @@ describe('One caller', () => {
     const first = await ann.ask({ query });
     expect(await ann.ask({ query })).toEqual(first);
     expect(Object.keys(first.extensions)).toEqual(['causality']);
-    expect(await eve.ask({ query })).toEqual({ errors: [expect.anything()] });
+    expect((await eve.ask({ query })).data).toEqual({ task: null });
+    expect((await ann.ask({ query })).data).toEqual(first.data);
+    expect(site.logged).toEqual([]);
+
+    hooks.onExecute = () => ({ onExecuteDone: ({ setResult }) => setResult({ ...kept }) });
+    expect(await eve.ask({ query })).toEqual({ errors: [expect.anything()], extensions: expect.anything() });
     expect(site.logged).toEqual([expect.stringContaining('made for another caller')]);
   });
 });

@@ -1,0 +1,66 @@
+/** Plugins ask for a later attempt by the status 429 or 503. Clients need that in the error, as a socket has no status. */
+import { GraphQLError, type GraphQLErrorExtensions } from 'graphql';
+import { retryOf } from '../../common/errors.ts';
+import { isGraphQLError } from '../operation/graphql-errors.ts';
+
+/** With the wait for a plugin that names none. A limiter may count refused attempts too, commonly for a minute. */
+const temporaryStatuses: ReadonlyMap<unknown, { readonly code: string; readonly seconds: number }> = new Map([
+  [429, { code: 'RATE_LIMITED', seconds: 60 }],
+  [503, { code: 'SERVER_BUSY', seconds: 1 }],
+]);
+
+const secondsByUnit: Readonly<Record<string, number>> = {
+  ms: 0.001,
+  milli: 0.001,
+  s: 1,
+  m: 60,
+  h: 3_600,
+  d: 86_400,
+  w: 604_800,
+};
+
+/** `extensions.http` of an error or a result. */
+export interface HttpHead {
+  readonly status?: number | undefined;
+  /** The spelling of Envelop's rate limiter. */
+  readonly statusCode?: number | undefined;
+  readonly headers?: Readonly<Record<string, string>> | undefined;
+}
+
+/** @param retryAfter seconds or a date as in HTTP, or a duration such as `20s`, which Envelop's rate limiter writes */
+export function secondsIn(retryAfter: string, now: number): number | undefined {
+  const [, amount, unit = 's'] = /^([\d.]+) *(?:(ms|milli|[smhdw])[a-z]*)?$/.exec(retryAfter.toLowerCase()) ?? [];
+  const seconds = retryAfter.endsWith('GMT')
+    ? (Date.parse(retryAfter) - now) / 1_000
+    : Number(amount) * Number(secondsByUnit[unit]);
+  return Number.isFinite(seconds) ? Math.max(0, Math.ceil(seconds)) : undefined;
+}
+
+export const isTemporaryStatus = (status: unknown): boolean => temporaryStatuses.has(status);
+
+const isRetryAfter = ([name]: readonly [string, string]): boolean => name.toLowerCase() === 'retry-after';
+
+/** @param ofResult the head of the result that has the error @returns the same object if the error is not temporary */
+export function laterExtensions(extensions: GraphQLErrorExtensions, ofResult?: HttpHead): GraphQLErrorExtensions {
+  const head: HttpHead = extensions.http ?? ofResult ?? {};
+  const status = head.status ?? head.statusCode;
+  const usual = temporaryStatuses.get(status);
+  if (usual === undefined || extensions.retry === 'never' || extensions.retry === 'elsewhere') return extensions;
+  const given = Object.entries(head.headers ?? {});
+  const asked = given.find(isRetryAfter)?.[1] || extensions.retryAfterSeconds;
+  const retryAfterSeconds = secondsIn(String(asked), Date.now()) ?? usual.seconds;
+  const others = Object.fromEntries(given.filter((header) => !isRetryAfter(header)));
+  const headers = { ...others, 'retry-after': String(retryAfterSeconds) };
+  const code = extensions.code ?? usual.code;
+  const retry = retryOf(code) === 'never' ? 'same' : extensions.retry;
+  return { ...extensions, code, retry, retryAfterSeconds, http: { status, headers } };
+}
+
+/** What a plugin has thrown, as a temporary error if its status says so. */
+export function laterError(thrown: unknown, ofResult?: HttpHead): unknown {
+  if (!isGraphQLError(thrown)) return thrown;
+  const extensions = laterExtensions(thrown.extensions, ofResult);
+  if (extensions === thrown.extensions) return thrown;
+  const { message, nodes, source, positions, path, originalError } = thrown;
+  return new GraphQLError(message, { nodes, source, positions, path, originalError, extensions });
+}
