@@ -66,6 +66,14 @@ function notNull(value: unknown): NonNullable<unknown> {
   return value;
 }
 
+/** A variable as text; empty if it has none. Clients send a large bigint in the tagged form of the scalar JSON. */
+function textOf(value: unknown): string {
+  if (typeof value === 'string' || typeof value === 'number') return String(value);
+  if (typeof value !== 'object' || value === null || Object.keys(value).length !== 1) return '';
+  const digits: unknown = Reflect.get(value, '$int64') ?? Reflect.get(value, '$uint64');
+  return typeof digits === 'string' && /^-?[0-9]+$/.test(digits) ? digits : '';
+}
+
 /**
  * The functions of a scalar whose values are read as those of fields are. Numbers are read by their digits.
  * @param read returns undefined for a text that is no such value
@@ -73,8 +81,7 @@ function notNull(value: unknown): NonNullable<unknown> {
 function readBy<Value>(read: (text: string) => Value | undefined, problemOf: (text: string) => string) {
   const readOrRefuse = (text: string, node?: ValueNode): Value => read(text) ?? refuse(problemOf(text), node);
   return {
-    parseValue: (value: unknown) =>
-      readOrRefuse(typeof value === 'string' || typeof value === 'number' ? String(value) : ''),
+    parseValue: (value: unknown) => readOrRefuse(textOf(value)),
     parseLiteral: (node: ValueNode) =>
       readOrRefuse(
         node.kind === Kind.STRING || node.kind === Kind.INT || node.kind === Kind.FLOAT ? node.value : '',

@@ -24,13 +24,17 @@ export const neverSynced: Uncovered = {
   offline: { errors: temporaryErrors('NOT_SYNCED', 'this device has never synced for this user: go online once') },
 };
 
+/** How graphql-js 16 and 17 say that the schema lacks a name. A sync mends no wrong value. */
+const unknownName = /^Cannot query field|^Unknown (argument|directive)|not defined by type|unknown field|not exist in/;
+
 /** For a result that the device gives offline: an updated app may know a newer schema than the device. */
 export function withSchemaHint(result: FormattedExecutionResult): FormattedExecutionResult {
-  const isInvalid = ({ message, extensions }: GraphQLFormattedError) =>
-    extensions?.code === 'GRAPHQL_VALIDATION_FAILED' || message.startsWith('Variable "$');
+  const lacksName = ({ message, extensions }: GraphQLFormattedError) =>
+    (extensions?.code === 'GRAPHQL_VALIDATION_FAILED' || message.startsWith('Variable "$')) &&
+    unknownName.test(message);
   const hint = ' The device has the schema of its last sync: if the app is newer, go online once.';
   const errors = result.errors?.map((error) =>
-    isInvalid(error) ? { ...error, message: error.message + hint } : error,
+    lacksName(error) ? { ...error, message: error.message + hint } : error,
   );
   return errors ? { ...result, errors } : result;
 }

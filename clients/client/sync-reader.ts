@@ -60,6 +60,9 @@ export interface SyncReaderOptions {
 /** So often, over about three minutes, a replica may lack the device's version. That version is then taken for lost. */
 const mostTimesBehind = 20;
 
+/** Of a refused scope, in its error's message. `extensions.scope` has the whole. */
+const shownCharacters = 200;
+
 /** Other errors may pass, and must not cost the device a scope. */
 const scopeFaults: ReadonlySet<string> = new Set(['BAD_USER_INPUT', 'PAYLOAD_TOO_LARGE', 'UNTRUSTED_DOCUMENT']);
 
@@ -204,8 +207,9 @@ export class SyncReader {
 
   /** The app can pass `extensions.scope` to `client.sync`, to evict a scope that it no longer knows. */
   #refuse(name: ScopeName, { errors }: RequestError): void {
+    const start = name.length > shownCharacters ? `${name.slice(0, shownCharacters)}…` : name;
     const named = errors.map(({ message, extensions }) => ({
-      message: `the scope ${name}: ${message}`,
+      message: `the scope ${start}: ${message}`,
       extensions: { ...extensions, scope: JSON.parse(name) },
     }));
     this.#options.refused(name, new RequestError(named));

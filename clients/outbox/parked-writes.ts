@@ -3,7 +3,7 @@
  * when it is left, as the browser drops waiting transactions, and while its storage fails, as it may be killed.
  */
 import { newKey } from '../connection/connection.ts';
-import { flashLocalItem, localItems, setLocalItem } from '../storage/local-items.ts';
+import { flashLocalItem, isPage, localItems, setLocalItem } from '../storage/local-items.ts';
 import { exclusively, hasLocks, onLeaving } from '../storage/tabs.ts';
 import type { OutboxWrite } from './outbox-write.ts';
 import type { StoreOptions, WriteStore } from './write-store.ts';
@@ -20,9 +20,6 @@ const prefix = 'tideline parked ';
 
 /** A lock that is not granted by then belongs to a living page. */
 const grantMilliseconds = 200;
-
-/** Node has no later page, and warns of a look at `localStorage`. */
-const isPage = () => globalThis.addEventListener !== undefined;
 
 const parkedIn = (store: string): readonly Parked[] =>
   localItems<Parked>(prefix).flatMap(([, parked]) => (parked.store === store ? [parked] : []));
@@ -68,6 +65,7 @@ export class ParkedWrites {
 
   /** Takes over the writes of the pages that have ended, and those of the others when they end. */
   async adopt(): Promise<void> {
+    // Node has no later page.
     if (!isPage()) return;
     const locks = new Set(parkedIn(this.#name).flatMap(({ lock }) => lock ?? []));
     await this.#take(undefined);

@@ -1,5 +1,10 @@
 /** JSON in `localStorage`. Workers and Node have none, and a browser may refuse it. */
 
+export const isPage = (): boolean => globalThis.addEventListener !== undefined;
+
+/** From version 25 on, Node has a getter that prints a warning. A polyfill is a plain value. */
+const mayLook = (): boolean => isPage() || !Object.getOwnPropertyDescriptor(globalThis, 'localStorage')?.get;
+
 export function localItems<Item>(prefix: string): (readonly [name: string, item: Item])[] {
   const names = orNone(() => Object.keys(localStorage).filter((name) => name.startsWith(prefix)));
   return names.flatMap((name) => orNone(() => [[name, Object(JSON.parse(localStorage.getItem(name) ?? ''))] as const]));
@@ -19,7 +24,7 @@ export function flashLocalItem(name: string, item: object): void {
 
 function orNone<Item>(read: () => Item[]): Item[] {
   try {
-    return read();
+    return mayLook() ? read() : [];
   } catch {
     return [];
   }
