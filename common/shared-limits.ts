@@ -81,6 +81,8 @@ export const limits = {
     windowRows: 5_000,
     /** In the outbox of one device. */
     operations: 10_000,
+    /** Mutations that failed without a token, and wait for their user. They share one stored entry. */
+    tokenlessFailures: 100,
     /** Queued operations in one request: 1,000 take two round trips. */
     batchedOperations: 500,
     customMutations: 1_000,

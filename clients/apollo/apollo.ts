@@ -11,6 +11,7 @@ import {
 import { print } from '@apollo/client/utilities';
 import { removeDirectivesFromDocument } from '@apollo/client/utilities/internal';
 import { asapScheduler, Observable, of, tap } from 'rxjs';
+import { handled } from '../../common/handled.ts';
 import type { OperationClient, Result } from '../client/types.ts';
 import { optionsIn, typesWithoutIdentity } from '../libraries/context.ts';
 import { LiveQueries } from '../libraries/live-queries.ts';
@@ -31,6 +32,8 @@ const ownDirectives = [
   { name: 'nonreactive' },
   { name: 'unmask' },
 ];
+
+type Fetched = ReturnType<ObservableQuery['refetch']>;
 
 const isCacheFirst = (policy = 'cache-first'): boolean => policy === 'cache-first';
 
@@ -53,6 +56,8 @@ class Adapter {
     const link = new ApolloLink((operation) => this.#answer(operation));
     // With deduplication, the second of two equal subscriptions would miss the first event.
     const apollo = new ApolloClient({ queryDeduplication: false, ...options, cache, link });
+    apollo.onClearStore(async () => await this.#queries.lookAtUser());
+    apollo.onResetStore(async () => await this.#queries.lookAtUser());
     const { watchQuery, query, mutate, defaultOptions } = apollo;
     // The cache is current only for queries that are in use. A query that gives a promise must not rely on it.
     this.apollo = Object.assign(apollo, {
@@ -62,7 +67,10 @@ class Adapter {
         return this.#follow(watchQuery(isLazy ? { ...options, initialFetchPolicy: 'network-only' } : options));
       },
       query: (options: ApolloClient.QueryOptions) => {
-        const isCached = isCacheFirst(options.fetchPolicy ?? defaultOptions.query?.fetchPolicy);
+        const policy = options.fetchPolicy ?? defaultOptions.query?.fetchPolicy;
+        const look = policy === 'cache-only' ? this.#queries.lookAtUser() : undefined;
+        if (look !== undefined) return look.then(() => query(options));
+        const isCached = isCacheFirst(policy);
         return query(isCached && this.#requestOf(options) ? { ...options, fetchPolicy: 'network-only' } : options);
       },
       // The device shows the write itself. A guess on top of that would show it twice.
@@ -111,16 +119,22 @@ class Adapter {
     const check = () => queueMicrotask(() => this.#retain(observable));
     const results = observable.pipe(tap({ subscribe: check, next: check, finalize: check }));
     const [reobserve, fetchMore] = [observable.reobserve.bind(observable), observable.fetchMore.bind(observable)];
+    const fetchAgain = observable.refetch.bind(observable);
     return Object.assign(observable, {
+      refetch: (variables?: OperationVariables) => this.#acrossUsers(observable, fetchAgain(variables)),
       subscribe: results.subscribe.bind(results),
       pipe: results.pipe.bind(results),
       reobserve: (options?: Partial<ObservableQuery.Options>) => {
         check();
-        return reobserve(options);
+        return this.#acrossUsers(observable, reobserve(options));
       },
       fetchMore: (options: ObservableQuery.FetchMoreOptions<unknown, OperationVariables>) => {
-        const fetched = fetchMore(options);
         const { query = observable.query, context = observable.options.context, updateQuery: merge } = options;
+        const { userChanges } = this.#queries;
+        // V25. The list that the page continues has gone with its user.
+        const updateQuery: typeof merge = (previous, page) =>
+          userChanges === this.#queries.userChanges ? merge?.(previous, page) : previous;
+        const fetched = fetchMore(merge ? { ...options, updateQuery } : options);
         const variables = { ...(options.query ? {} : observable.variables), ...options.variables };
         const request = this.#requestOf({ query, variables, context });
         const live = this.#queries.get(queryKey(observable.query, observable.variables));
@@ -132,6 +146,25 @@ class Adapter {
         return fetched;
       },
     });
+  }
+
+  /** V25. `#forget` aborts what an observable is fetching. The caller then gets the next user's result. */
+  #acrossUsers(observable: ObservableQuery, fetched: Fetched): Fetched {
+    const { userChanges } = this.#queries;
+    const result = fetched.catch((error: unknown) => {
+      const isAborted = error instanceof Error && error.name === 'AbortError';
+      if (!isAborted || userChanges === this.#queries.userChanges || !this.#observed.has(observable)) throw error;
+      return observable.refetch();
+    });
+    // As with Apollo's own promise, an app need not handle the rejection.
+    void handled(result);
+    const retained: Fetched = Object.assign(result, {
+      retain() {
+        void fetched.retain();
+        return retained;
+      },
+    });
+    return retained;
   }
 
   #retain(observable: ObservableQuery): void {

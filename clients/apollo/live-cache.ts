@@ -43,6 +43,8 @@ export class LiveCache {
     cache.write = (options) => cache.batch({ update: () => write(options) });
     cache.modify = (options) => cache.batch({ update: () => modify(options) });
     cache.evict = (options) => cache.batch({ update: () => evict(options) });
+    const read = cache.read.bind(cache);
+    Object.assign(cache, { read: (options: Cache.ReadOptions) => (this.#isHidden() ? null : read(options)) });
     Object.assign(cache, { diff: (options: Cache.DiffOptions) => this.#read(options) });
   }
 
@@ -51,8 +53,14 @@ export class LiveCache {
     this.#written.delete(query);
   }
 
+  /** V25. The former user's data show to no reader. A write that is under way builds on them. */
+  #isHidden(): boolean {
+    return !this.#isWriting && this.#queries.isOutdated();
+  }
+
   /** Two queries that select an object without its id displace each other in the cache. Each keeps its own result. */
   #read(options: Cache.DiffOptions): Cache.DiffResult<unknown> {
+    if (this.#isHidden()) return { result: null, complete: false };
     const diff = this.#diff(options);
     const query = options.id === undefined ? this.#queries.get(queryKey(options.query, options.variables)) : undefined;
     if (query?.shown[0] === undefined) return diff;

@@ -10,9 +10,13 @@ const quiet: FilesStatus = { uploads: [], downloads: [], error: undefined };
 
 const unknown: FileInfo = { state: 'NONE', progress: undefined, error: undefined };
 
+/** Runs a read for the user who is signed in when it ends. */
+type ReadAsPresent = (read: (files: UserFiles) => Promise<FileContent>) => Promise<FileContent>;
+
 export class ClientFiles implements Files {
   readonly status: Store<FilesStatus>;
   readonly #present: () => Promise<UserFiles>;
+  readonly #readAsPresent: ReadAsPresent;
   /** Counts the changes, so that the lists of the status are made only for a reader. */
   readonly #changes = new WritableStore(0);
   /** By id, what makes each watch look again. */
@@ -23,7 +27,8 @@ export class ClientFiles implements Files {
   #leave = () => {};
 
   /** @param present rejects if no user is known */
-  constructor(present: () => Promise<UserFiles>) {
+  constructor(present: () => Promise<UserFiles>, readAsPresent: ReadAsPresent) {
+    this.#readAsPresent = readAsPresent;
     this.#present = present;
     const get = () => {
       this.#status ??= this.#files?.status ?? quiet;
@@ -96,7 +101,7 @@ export class ClientFiles implements Files {
   async #read(id: string, { width }: GetOptions = {}): Promise<FileContent> {
     if (!isAttachmentId(id)) throw badInput('files: pass the id of an attachment, which begins with attachment_');
     if (width !== undefined && !(Number.isFinite(width) && width > 0)) throw badInput('width: pass a number of pixels');
-    return await (await this.#present()).reads.read(id, width && Math.ceil(width));
+    return await this.#readAsPresent(({ reads }) => reads.read(id, width && Math.ceil(width)));
   }
 
   #changed(ids: readonly string[]): void {

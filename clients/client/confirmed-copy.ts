@@ -16,6 +16,12 @@ export const basisKeys = [stateKey, sendingKey];
 const manifestKey = 'copy manifest';
 const chunkKey = (scope: string, place: number) => `copy rows ${scope} ${place} `;
 
+/** Reads a copy's manifest without its rows. @throws {StorageError} */
+export async function storedManifest(storage: DeviceStorage): Promise<HashedManifest | undefined> {
+  const json = (await storage.read(manifestKey)).get(manifestKey);
+  return typeof json === 'string' ? JSON.parse(json) : undefined;
+}
+
 interface StoredState {
   /** Names the commit. */
   readonly version: string;

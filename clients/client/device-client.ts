@@ -10,16 +10,18 @@ import { badInput, finalErrors, RequestError, temporaryErrors } from '../connect
 import { timeoutSignal } from '../connection/signals.ts';
 import { type RefusedWrite, type Status, statusOf } from '../connection/status.ts';
 import { guarded, WritableStore } from '../connection/store.ts';
-import type { User } from '../connection/users.ts';
+import { isSomebody, nobody, type User } from '../connection/users.ts';
 import { Outbox } from '../outbox/outbox.ts';
 import { nothingSeen } from '../outbox/outbox-write.ts';
 import { memoryStorage } from '../storage/memory-storage.ts';
 import type { DeviceStorage } from '../storage/storage.ts';
+import { Absence } from './absence.ts';
 import { ClientFiles } from './client-files.ts';
 import { adoptFormerWrites } from './former-writes.ts';
+import { HandBack } from './hand-back.ts';
 import { Mutations } from './mutations.ts';
 import { runQuery, runWatch, type Watch } from './reads.ts';
-import { failure, requestOf, resultFrom } from './requests.ts';
+import { type ClientRequest, failure, requestOf, resultFrom } from './requests.ts';
 import { checkedName, nameOf, type ScopeName, tooManyScopes, withoutFiles } from './scopes.ts';
 import { patienceMilliseconds } from './server-operations.ts';
 import { Session } from './session.ts';
@@ -31,6 +33,8 @@ interface Opened {
   readonly session: Session;
   readonly mutations: Mutations;
   readonly files: SessionFiles;
+  /** Undefined in a session without a token. */
+  readonly handBack: HandBack | undefined;
 }
 
 type Options = Omit<ClientOptions, 'sync' | 'optimistic'> & {
@@ -48,12 +52,19 @@ function unknownUser(cause: unknown): RequestError {
   return new RequestError(temporaryErrors('NOT_SYNCED', `${problem}: go online, or check accessToken`));
 }
 
+/** So often a read begins anew, as a token may name another user at each call. */
+const mostReads = 3;
+
 const isOperation = (write: RefusedWrite): write is RefusedOperation => 'retry' in write;
 
 export class DeviceClient {
   readonly connection: Connection;
   readonly status: WritableStore<ClientStatus>;
-  readonly files = new ClientFiles(async () => (await this.#present()).files.userFiles);
+  readonly files = new ClientFiles(
+    async () => (await this.#present()).files.userFiles,
+    (read) => this.#read(({ files }) => read(files.userFiles)),
+  );
+  readonly #absence: Absence;
   readonly #storage: DeviceStorage;
   readonly #fileCacheBytes: number;
   readonly #scopes: readonly ScopeName[];
@@ -64,12 +75,12 @@ export class DeviceClient {
   readonly #watches = new Map<Watch, AbortController | undefined>();
   readonly #clearListeners: (() => void)[] = [];
   #user: User | undefined;
+  #lastSignedIn: User | undefined;
   #opened: Promise<Opened | undefined> = Promise.resolve(undefined);
   /** Undefined while the user's session opens. */
   #session: Session | undefined;
   /** Keeps calls in their order while they learn who is signed in. */
   #line: Promise<unknown> = Promise.resolve();
-  #hasLookFailed = false;
   #userKnown = () => {};
   readonly #hasUser = new Promise<void>((resolve) => {
     this.#userKnown = resolve;
@@ -89,6 +100,7 @@ export class DeviceClient {
       throw badInput('fileCacheBytes: pass a number of bytes');
     this.#storage = options.storage ?? memoryStorage();
     this.#optimistic = options.optimistic ?? {};
+    this.#absence = new Absence(this.#storage, this.#optimistic);
     const connection = new Connection(options);
     if (!connection.lastAddress?.startsWith('http'))
       throw badInput('url: give the GraphQL endpoint, such as http://127.0.0.1:4000/graphql');
@@ -114,10 +126,9 @@ export class DeviceClient {
       const request = requestOf(document, variables, options);
       if (request.kind === 'subscription')
         throw badInput('execute runs queries and mutations: pass a subscription to watch');
-      const { session, mutations } = await this.#present();
-      if (request.kind === 'mutation') return await mutations.run(request, { basedOn: options?.basedOn });
-      await mutations.settled();
-      return await runQuery(session, request);
+      if (request.kind === 'mutation') return await this.#mutate(request, options?.basedOn);
+      const query = ({ session, mutations }: Opened) => mutations.settled().then(() => runQuery(session, request));
+      return await this.#read(query, ({ extensions }) => extensions.source === 'device');
     } catch (error) {
       return failure(error);
     }
@@ -137,7 +148,7 @@ export class DeviceClient {
         throw badInput('watch follows queries and subscriptions: pass a mutation to execute');
       watch = { request, next, ended: () => request.kind === 'subscription' && guarded(() => options?.onEnd?.()) };
       this.#watches.set(watch, undefined);
-      await this.#present();
+      await this.#present('latest');
       this.#start(watch);
     };
     start().catch((error: unknown) => next(failure(error)));
@@ -164,10 +175,11 @@ export class DeviceClient {
 
   readonly synced = async (): Promise<void> => {
     for (;;) {
-      const { session, mutations, files } = await this.#onceKnown();
+      const { session, mutations, files, handBack } = await this.#onceKnown();
       const isEmpty = () => !session.store.findPending();
       files.userFiles.hurry();
       await mutations.settled();
+      await handBack?.settled();
       await session.catchUp(undefined);
       if (!isEmpty() && (await session.until(() => isEmpty() || session.refusal !== undefined)))
         await session.catchUp(undefined);
@@ -206,24 +218,66 @@ export class DeviceClient {
     await this.#storage.close?.();
   }
 
-  /** The session of the user who is signed in now. @throws {RequestError} */
-  #present(): Promise<Opened> {
+  /** V26. A mutation that fails without a token is kept for the user who was signed in last. */
+  async #mutate(request: ClientRequest, basedOn: string | undefined): Promise<Result> {
+    const former = this.#lastSignedIn;
+    let maker: User | undefined;
+    const run = ({ session, mutations }: Opened) => {
+      maker = session.user;
+      return mutations.run(request, { basedOn });
+    };
+    const result = await this.#present().then(run).catch(failure);
+    const mayBeFormer = !isSomebody(maker) && former === this.#lastSignedIn && this.connection.hasUsers;
+    if (result.errors === undefined || !mayBeFormer || this.#closing) return result;
+    const kept = this.#absence.keep(former, request, result.errors).catch(ignore);
+    // `close` waits for the line.
+    this.#line = this.#line.then(() => kept);
+    await kept;
+    // The user may be back already.
+    (await this.#opened)?.handBack?.takeFailed();
+    return result;
+  }
+
+  /**
+   * V25. Reads again if the user has changed meanwhile.
+   * @param isPrompt whether the answer came too soon for another call of an asynchronous `accessToken`
+   */
+  async #read<Value>(read: (opened: Opened) => Promise<Value>, isPrompt = (_: Value) => false): Promise<Value> {
+    for (let count = 0; count < mostReads; count += 1) {
+      const opened = await this.#present('latest');
+      const answer = read(opened);
+      const wasPrompt = await answer.then(isPrompt, () => true);
+      const glance = this.connection.glance();
+      if (glance === 'other' || (glance === 'unknown' && !wasPrompt)) await this.connection.presentUser();
+      // Without a user, another tab has cleared the store, which a further read would create again.
+      if (this.#user === undefined) throw new RequestError(cleared);
+      if (opened.session === this.#session) return await answer;
+    }
+    throw unknownUser('the user keeps changing');
+  }
+
+  /**
+   * The session of the user who is signed in now.
+   * @param whose with `latest`, that of a user who signs in meanwhile serves too @throws {RequestError}
+   */
+  #present(whose: 'caller' | 'latest' = 'caller'): Promise<Opened> {
     if (this.#closing) return Promise.reject(closed());
-    // Without a network, `accessToken` may never return.
+    // W38. If the look fails, a user who signs in meanwhile must not get the call.
+    const presumed = this.#user;
     let cause: unknown;
-    const look = this.connection.user(this.#hasLookFailed ? 0 : undefined, (error) => {
+    const look = this.connection.presentUser((error) => {
       cause = error;
     });
     const present = this.#line.then(async () => {
       const user = await look;
-      this.#hasLookFailed = user === undefined;
       if (this.#user === undefined) {
         const likely = user ?? (await this.#likelyUser());
         this.#switchTo(this.#user ?? likely);
       }
       const opened = await this.#opened;
       if (opened === undefined) this.#opening.set({ error: unknownUser(cause) });
-      if (opened === undefined || opened.session.user !== (user ?? this.#user)) throw unknownUser(cause);
+      const isWanted = whose === 'latest' || opened?.session.user === (user ?? presumed ?? this.#user);
+      if (opened === undefined || !isWanted) throw unknownUser(cause);
       return opened;
     });
     this.#line = present.catch(ignore);
@@ -247,6 +301,8 @@ export class DeviceClient {
   #switchTo(user: User | undefined): void {
     if (user === this.#user || (this.#closing && this.#user !== undefined)) return;
     this.#user = user;
+    if (user !== nobody) this.#lastSignedIn = user;
+    const lastSignedIn = this.#lastSignedIn;
     this.#userKnown();
     this.#stopWatches();
     this.#opening.set({ loading: { loaded: 0 } });
@@ -256,7 +312,7 @@ export class DeviceClient {
     const opened: Promise<Opened | undefined> = this.#opened.then(async (former) => {
       await closeSession(former, false);
       if (user === undefined) return undefined;
-      const next = await this.#open(user);
+      const next = await this.#open(user, lastSignedIn);
       if (this.#opened !== opened) return next;
       this.#session = next.session;
       this.files.follow(next.files.userFiles);
@@ -268,8 +324,10 @@ export class DeviceClient {
     void opened.finally(Outbox.of(this.connection).hold());
   }
 
-  async #open(user: User): Promise<Opened> {
+  async #open(user: User, lastSignedIn: User | undefined): Promise<Opened> {
     const [{ connection }, storage] = [this, this.#storage];
+    const lacksToken = user === nobody && connection.hasUsers;
+    const formerUser = lacksToken ? await this.#absence.begin(lastSignedIn).catch(() => lastSignedIn) : undefined;
     const device = await deviceNameOf(storage, user);
     const session = new Session({
       ...{ connection, storage, user, device, scopes: this.#scopes, optimistic: this.#optimistic },
@@ -282,10 +340,11 @@ export class DeviceClient {
       },
     });
     const files: SessionFiles = new SessionFiles(session, storage, device, this.#fileCacheBytes);
-    const mutations = new Mutations(session, files);
+    const mutations = new Mutations(session, files, formerUser);
     await files.load();
     await session.open();
-    return { session, mutations, files };
+    const handBack = user === nobody ? undefined : new HandBack(session, files.userFiles.store, storage, this.#absence);
+    return { session, mutations, files, handBack };
   }
 
   #start(watch: Watch): void {
@@ -312,5 +371,6 @@ const ignore = (): void => {};
 async function closeSession(opened: Opened | undefined, isCleared: boolean): Promise<void> {
   await opened?.mutations.settled();
   await opened?.session.close(isCleared);
+  await opened?.handBack?.settled();
   await opened?.files.userFiles.closed();
 }

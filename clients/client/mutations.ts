@@ -6,6 +6,7 @@ import { newKey } from '../connection/connection.ts';
 import { badInput, finalErrors, RequestError, temporaryErrors } from '../connection/request-error.ts';
 import { timeoutSignal } from '../connection/signals.ts';
 import type { Status } from '../connection/status.ts';
+import type { User } from '../connection/users.ts';
 import { isJudged, type OutboxWrite } from '../outbox/outbox-write.ts';
 import { inOrder } from '../outbox/write-queue.ts';
 import type { WriteChanges } from '../outbox/write-store.ts';
@@ -34,6 +35,7 @@ export class Mutations {
   readonly #session: Session;
   readonly #files: SessionFiles;
   readonly #status: Status;
+  readonly #formerUser: User | undefined;
   readonly #waiting = new Set<string>();
   readonly #deferred = new Map<string, RequestError['errors']>();
   readonly #refused = new Map<string, { readonly write: OutboxWrite; readonly entry: RefusedOperation }>();
@@ -42,10 +44,12 @@ export class Mutations {
   /** Keeps mutations in their order while one of them asks whether the server answers. */
   #line: Promise<unknown> = Promise.resolve();
 
-  constructor(session: Session, files: SessionFiles) {
+  /** @param formerUser see `OutboxWrite` */
+  constructor(session: Session, files: SessionFiles, formerUser: User | undefined) {
     const { store } = session.queue;
     this.#session = session;
     this.#files = files;
+    this.#formerUser = formerUser;
     this.#status = session.status.part();
     store.subscribe((changes) => this.#report(changes));
     store.error.subscribe(() => this.#report(new Map()));
@@ -99,7 +103,12 @@ export class Mutations {
       files || operations.hasAny ? { files, footprint: shown.engine?.footprintOf(operation) } : {},
     );
     const named = () => shown.engine?.namedBy(operation) ?? [];
-    const write = { ...made, ...queue.creations.useOf(made.key, trial.creates, named) };
+    const formerUser = this.#formerUser;
+    const write = {
+      ...made,
+      ...(formerUser && { formerUser }),
+      ...queue.creations.useOf(made.key, trial.creates, named),
+    };
     const stored = store.add(write, replaced?.key);
     if (replaced) await stored;
     return [stored.then(() => (isCovered ? local : this.#answerTo(write, local, replaced !== undefined)))];

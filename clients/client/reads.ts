@@ -4,7 +4,7 @@ import type { Growth, LocalAnswer, Uncovered } from '../../device/engine-types.t
 import { type ClientRequest, resultFrom } from './requests.ts';
 import { type KeyedScope, nameOf, type WindowSizes } from './scopes.ts';
 import { askServer, haveArrived, whileOnline } from './server-operations.ts';
-import { ServerWatch } from './server-watch.ts';
+import { type ServerListener, ServerWatch } from './server-watch.ts';
 import type { Session } from './session.ts';
 import { neverSynced, withSchemaHint } from './shown-state.ts';
 import type { Result } from './types.ts';
@@ -45,7 +45,8 @@ export function runWatch(session: Session, { request, next, ended }: Watch, sign
     for (let round = 0; round < mostGrowths && uncovered?.growths && !signal.aborted; round += 1)
       if (!(await grow(session, uncovered.growths, isOver))) break;
     isGrowing = false;
-    if (!isOver()) atServer ??= new ServerWatch(session, request, { next, offline, ended });
+    if (!isOver())
+      atServer ??= new ServerWatch(session, request, forPresentUser(session, { next, offline, ended }, isOver));
   };
   const take = (answer: LocalAnswer) => {
     uncovered = answer.kind === 'uncovered' ? answer : undefined;
@@ -62,6 +63,28 @@ export function runWatch(session: Session, { request, next, ended }: Watch, sign
   };
   signal.addEventListener('abort', () => atServer?.stop());
   session.shown.watch(request, take, signal);
+}
+
+/** V25. Holds the server's first result back until the token is seen to be still that of the session's user. */
+function forPresentUser({ connection }: Session, listener: ServerListener, isOver: () => boolean): ServerListener {
+  let isFirst = true;
+  let held: (() => void)[] | undefined;
+  const pass = (call: () => void) => (held ? void held.push(call) : call());
+  const hold = async () => {
+    held = [];
+    await connection.presentUser();
+    for (const call of held) if (!isOver()) call();
+    held = undefined;
+  };
+  return {
+    next(result) {
+      if (isFirst && connection.glance() !== 'same') void hold();
+      isFirst = false;
+      pass(() => listener.next(result));
+    },
+    offline: listener.offline,
+    ended: () => pass(listener.ended),
+  };
 }
 
 /** V19. Has the sync bring the rows that a watch lacks. @returns false if they do not come */

@@ -5,7 +5,8 @@ import { deleteFiles } from '../files/file-store.ts';
 import type { DeviceStorage, Entries } from '../storage/storage.ts';
 
 const devicePrefix = 'device ';
-const lastUserKey = 'last user';
+export const lastUserKey = 'last user';
+export const absenceKey = 'absent user';
 
 /** A later format gets another number, and moves these entries. */
 const prefixOf = (user: User) => `1 ${JSON.stringify(user)} `;
@@ -17,7 +18,7 @@ const ownerEntries = (user: User, device: string): Entries =>
   ]);
 
 /** @param more gives the entries outside the part that belong to a change */
-function partOf(storage: DeviceStorage, user: User, more = (_: Entries): Entries => new Map()): DeviceStorage {
+export function partOf(storage: DeviceStorage, user: User, more = (_: Entries): Entries => new Map()): DeviceStorage {
   const prefix = prefixOf(user);
   const inner = (found: Entries) => new Map(Array.from(found, ([key, value]) => [key.slice(prefix.length), value]));
   return {
@@ -86,7 +87,7 @@ export async function clearUser(storage: DeviceStorage, user: User): Promise<voi
   const deletions = async (...more: readonly string[]): Promise<Entries> =>
     new Map([...more, ...(await storage.read(prefixOf(user))).keys()].map((key) => [key, undefined]));
   await deleteFiles(partOf(storage, user));
-  const listed = await deletions(deviceKey, lastUserKey);
+  const listed = await deletions(deviceKey, lastUserKey, absenceKey);
   await storage.update([], () => listed);
   // Another tab may have stored more since the listing. If the device has a name again, the entries are a new store's.
   const late = await deletions();

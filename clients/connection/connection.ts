@@ -11,13 +11,13 @@ import { jsonFieldsOf } from './json.ts';
 import { pause } from './pause.ts';
 import { newKey } from './random.ts';
 import { Reachability } from './reachability.ts';
-import { BlockedError, isServerFault, notSignedIn, RequestError, raise } from './request-error.ts';
+import { BlockedError, finalErrors, isServerFault, notSignedIn, RequestError, raise } from './request-error.ts';
 import { RateLimit, Refusals } from './retry-after.ts';
 import { anySignal, throwIfAborted } from './signals.ts';
 import { type SyncStatus, statusOf } from './status.ts';
 import type { Store } from './store.ts';
 import { type FollowOptions, type Patient, Subscriptions } from './subscriptions.ts';
-import { type Listener, nobody, type User, Users } from './users.ts';
+import { type Glance, isSomebody, type Listener, longestLook, nobody, type User, Users } from './users.ts';
 
 export type { Answer } from './http.ts';
 export { newKey };
@@ -55,8 +55,10 @@ export interface RequestOptions extends Patient {
   readonly failed?: (error: unknown, attempt: number) => void;
 }
 
-/** How many milliseconds a page waits to learn its user. Without a network, `accessToken` may never return. */
-const longestLook = 2_000;
+function unknownMaker(): RequestError {
+  const problem = 'the user changed while the token was unknown, so the request was not sent: make it again';
+  return new RequestError(finalErrors('UNAUTHENTICATED', problem));
+}
 
 export class Connection {
   /** Of all collections and texts of the connection together. */
@@ -72,7 +74,7 @@ export class Connection {
 
   constructor(options: ConnectionOptions) {
     this.#options = options;
-    this.#endpoint = new Endpoint(options.url, () => this.#users.token(), this.#reachability, this.fetch);
+    this.#endpoint = new Endpoint(options.url, () => this.#users.latest?.accessToken, this.#reachability, this.fetch);
     this.#users = new Users({
       accessToken: options.accessToken,
       identify: (accessToken) => this.#endpoint.identify(accessToken),
@@ -110,12 +112,29 @@ export class Connection {
    * Looks who is signed in. If that is another user than before, the adapters change over before it resolves.
    * @returns undefined if that is not known after so many milliseconds
    */
-  user(milliseconds = longestLook, failed?: (error: unknown) => void): Promise<User | undefined> {
+  user(milliseconds = longestLook.usual, failed?: (error: unknown) => void): Promise<User | undefined> {
     return new Promise((resolve) => {
       const timer = setTimeout(() => resolve(undefined), milliseconds);
       const looked = this.#users.look().catch((error: unknown) => void failed?.(error));
       void looked.then((signedIn) => resolve(signedIn?.user)).finally(() => clearTimeout(timer));
     });
+  }
+
+  /** Like `user`, for the adapters' operations. While `accessToken` hangs, only the first operation waits long. */
+  async presentUser(failed?: (error: unknown) => void): Promise<User | undefined> {
+    const patience = this.status.get().isConnected ? longestLook.connected : longestLook.usual;
+    let hasThrown = false;
+    const user = await this.user(this.#users.isStalled ? longestLook.stalled : patience, (error) => {
+      hasThrown = true;
+      failed?.(error);
+    });
+    if (user === undefined && !hasThrown) this.#users.isStalled = true;
+    return user;
+  }
+
+  /** @see Users.glance */
+  glance(): Glance {
+    return this.#users.glance();
   }
 
   /** Tells the listener who is signed in: after the next look, and at each change, until the signal ends. */
@@ -144,6 +163,8 @@ export class Connection {
     const fixed = typeof json === 'function' ? undefined : textOf(json);
     const refusals = new Refusals(this.#rateLimit, waiting);
     let { user } = options;
+    const former = this.#users.latest?.user;
+    let hasLooked = false;
     let lost: string | undefined;
     const diagnose = this.#endpoint.diagnosis(
       'gives no answer that this page may read, though the GraphQL endpoint does',
@@ -161,7 +182,11 @@ export class Connection {
       let isSent = false;
       let renewed: AbortSignal | undefined;
       try {
-        const signedIn = await this.#users.look();
+        const signedIn = await this.#users.lookFor({ user: options.user, presumed: user ?? former, signal });
+        // W38. The first look has failed, so either user may have made the request.
+        const isInDoubt = user === undefined && attempt > 0 && !hasLooked;
+        if (isInDoubt && isSomebody(former) && signedIn.user !== former) throw unknownMaker();
+        hasLooked = true;
         renewed = this.#users.renewed;
         if (signedIn.user !== nobody) user ??= signedIn.user;
         if (user === undefined || user === nobody || user === signedIn.user) {
@@ -201,7 +226,7 @@ export class Connection {
    * @throws {RequestError} another user is signed in @throws {Error} there is no answer
    */
   async fetchAs(user: User, path: string, init: RequestInit & { headers?: Record<string, string> }): Promise<Response> {
-    const signedIn = await this.#users.look();
+    const signedIn = await this.#users.lookFor({ user, signal: init.signal ?? undefined });
     if (signedIn.user !== user) throw notSignedIn();
     const [address, cut] = [this.#endpoint.address, new AbortController()];
     const ended = this.#reachability.watch(() => cut.abort());

@@ -15,7 +15,7 @@ const longestProbe = 5_000;
 
 export class Endpoint {
   readonly #url: string | (() => string);
-  readonly #accessToken: () => Promise<string | undefined>;
+  readonly #accessToken: () => string | undefined;
   readonly #reachability: Reachability;
   readonly #fetch: Fetch;
   /** Requests and live queries use the same replica, until it fails. */
@@ -25,7 +25,7 @@ export class Endpoint {
 
   constructor(
     url: string | (() => string),
-    accessToken: () => Promise<string | undefined>,
+    accessToken: () => string | undefined,
     reachability: Reachability,
     fetch: Fetch,
   ) {
@@ -82,8 +82,7 @@ export class Endpoint {
     let answeredAt: number | undefined;
     return async (url, attempt) => {
       if (waiting === undefined || attempt === 0 || signal?.aborted) return;
-      this.#probe ??= this.#accessToken()
-        .then((accessToken) => this.#ask(probes.typename, accessToken, timeoutSignal(longestProbe)))
+      this.#probe ??= this.#ask(probes.typename, this.#accessToken(), timeoutSignal(longestProbe))
         .catch((error: unknown) => error)
         .finally(() => {
           this.#probe = undefined;

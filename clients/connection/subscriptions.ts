@@ -173,7 +173,7 @@ export class Subscriptions {
       let refusal: RequestError | undefined;
       await refusals.passed(attempt, signal);
       try {
-        const signedIn = await this.#users.look().catch(ifBlocked);
+        const signedIn = await this.#users.lookFor({ user, signal }).catch(ifBlocked);
         renewed = this.#users.renewed;
         if (signedIn === undefined || signal.aborted) renewed = undefined;
         else if (user !== undefined && user !== signedIn.user) waiting?.(notSignedIn(), attempt);

@@ -1,5 +1,8 @@
 /** Who is signed in. An app only gives tokens, and does not say when its user changes. */
+import { handled } from '../../common/handled.ts';
 import { textOfBase64Url } from '../../common/utf8.ts';
+import { raise } from './request-error.ts';
+import { anySignal } from './signals.ts';
 
 /** `subject ` and a token's subject; `token` if it has none, like the admin's; or `nobody`. Browsers store it. */
 export type User = string;
@@ -16,6 +19,23 @@ export interface SignedIn {
   readonly user: User;
 }
 
+/** Whether the app's token is that of the latest user. `unknown` if only waiting can tell. */
+export type Glance = 'same' | 'other' | 'unknown';
+
+export interface RequestLook {
+  /** The user to whom the request belongs, if it has one. */
+  readonly user: User | undefined;
+  /** Who has probably made a request without a user. */
+  readonly presumed?: User | undefined;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** Looks are numbered, as a slow look may end after a later one. */
+interface Look {
+  readonly number: number;
+  readonly begunAt: number;
+}
+
 export type Listener = (user: User, former: User | undefined) => void;
 
 export interface UsersOptions {
@@ -29,14 +49,22 @@ export interface UsersOptions {
 }
 
 /** Milliseconds between looks at the token. A slow function is called less often, to take a hundredth of the time. */
-const looks = { least: 1_000, most: 30_000, factor: 100 };
+const looks = { least: 1_000, most: 30_000, factor: 100, afterSilence: 5_000 };
+
+/** How many milliseconds a page waits to learn its user. Without a network, `accessToken` may never return. */
+export const longestLook = { usual: 2_000, connected: 5_000, stalled: 100 };
 
 export class Users {
+  /** A look was given up, and none has been quick since. */
+  isStalled = false;
   readonly #options: UsersOptions;
   /** Each with the user whom it was told last. */
   readonly #listeners = new Map<Listener, User | undefined>();
   #latest: SignedIn | undefined;
-  /** Looks are numbered, as a slow one may end after a later one. */
+  /** The requests that wait for `accessToken`. Each is told of every look that ends. */
+  readonly #waiting = new Set<(signedIn: SignedIn) => void>();
+  /** Whether `accessToken` gave a promise last. */
+  #isAsync = false;
   #begun = 0;
   #ended = 0;
   #asked: { readonly accessToken: string; readonly user: Promise<User> } | undefined;
@@ -57,13 +85,62 @@ export class Users {
   }
 
   async token(): Promise<string | undefined> {
-    return (await this.#options.accessToken?.()) || undefined;
+    return (await this.#call()) || undefined;
   }
 
   /** @throws what `accessToken` and `identify` throw */
   async look(): Promise<SignedIn> {
-    const number = ++this.#begun;
-    return await this.#saw(number, await this.token());
+    return await this.#saw(this.#begin(), await this.token());
+  }
+
+  /**
+   * W38. A look for one attempt of a request. If `accessToken` throws, the last token of the request's user stands in.
+   * If it hangs, a later look does.
+   * @throws what `look` throws @throws the signal's reason
+   */
+  async lookFor({ user, presumed = user, signal }: RequestLook): Promise<SignedIn> {
+    const look = this.#begin();
+    const own = this.token().then(
+      (accessToken) => this.#saw(look, accessToken),
+      (error: unknown) => (this.#latest !== undefined && this.#latest.user === user ? this.#latest : raise(error)),
+    );
+    if (!this.#isAsync) return await own;
+    const done = new AbortController();
+    const ended = signal ? anySignal([signal, done.signal]) : done.signal;
+    return await new Promise<SignedIn>((resolve, reject) => {
+      const take = (later: SignedIn) => {
+        if (this.#ended > look.number && (!isSomebody(presumed) || later.user === presumed)) resolve(later);
+      };
+      const end = () => {
+        this.#waiting.delete(take);
+        reject(ended.reason);
+      };
+      this.#waiting.add(take);
+      own.then(resolve, reject);
+      if (ended.aborted) end();
+      else ended.addEventListener('abort', end, { once: true });
+    }).finally(() => done.abort());
+  }
+
+  /** V25. For a cache that answers synchronously. Listeners hear of another user afterwards, as React may be rendering. */
+  glance(): Glance {
+    const latest = this.#latest;
+    if (latest === undefined || this.#isAsync) return 'unknown';
+    try {
+      const token = this.#call() || undefined;
+      if (token === latest.accessToken) return 'same';
+      if (typeof token === 'object') {
+        void handled(token);
+        return 'unknown';
+      }
+      const user = token === undefined ? nobody : userIn(token);
+      if (user === undefined) return 'unknown';
+      if (user === latest.user) return 'same';
+      void handled(this.look());
+      return 'other';
+    } catch {
+      return 'unknown';
+    }
   }
 
   /** Calls the listener after the next look, and with each new user, until the signal ends. */
@@ -80,11 +157,22 @@ export class Users {
     this.#timer = undefined;
   }
 
-  async #saw(number: number, accessToken: string | undefined): Promise<SignedIn> {
+  #call(): string | undefined | Promise<string | undefined> {
+    const token = this.#options.accessToken?.();
+    this.#isAsync = typeof token === 'object' && token !== null;
+    return token;
+  }
+
+  #begin(): Look {
+    return { number: ++this.#begun, begunAt: performance.now() };
+  }
+
+  async #saw({ number, begunAt }: Look, accessToken: string | undefined): Promise<SignedIn> {
     const user = accessToken === undefined ? nobody : (userIn(accessToken) ?? (await this.#ask(accessToken)));
     if (number < this.#ended) return { accessToken, user };
     const former = this.#latest;
     this.#ended = number;
+    if (performance.now() - begunAt < longestLook.usual) this.isStalled = false;
     this.#latest = { accessToken, user };
     if (user !== former?.user) {
       this.#options.changed();
@@ -95,6 +183,7 @@ export class Users {
       this.#listeners.set(listener, user);
       listener(user, told);
     }
+    for (const take of this.#waiting) take({ accessToken, user });
     return { accessToken, user };
   }
 
@@ -115,26 +204,33 @@ export class Users {
 
   /** @param known the token that the watch saw last */
   #watch(milliseconds: number, known: string | undefined): void {
-    const timer = setTimeout(async () => {
-      if (this.#listeners.size === 0) return this.dispose();
-      const [number, begun] = [++this.#begun, performance.now()];
-      let accessToken = known;
-      try {
-        accessToken = await this.token();
-        // The server is asked about a token once.
-        const isPlain = accessToken === undefined || userIn(accessToken) !== undefined;
-        if (isPlain || accessToken !== known || accessToken === this.#latest?.accessToken)
-          await this.#saw(number, accessToken);
-      } catch {
-        // Requests meet the same failure.
-      }
-      if (accessToken !== known) this.#wake();
-      const next = Math.min(Math.max((performance.now() - begun) * looks.factor, looks.least), looks.most);
-      if (this.#timer === timer) this.#watch(next, accessToken);
-    }, milliseconds);
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => void this.#poll(milliseconds, known), Math.min(milliseconds, looks.most));
     // Node may end meanwhile.
-    timer.unref?.();
-    this.#timer = timer;
+    this.#timer.unref?.();
+  }
+
+  /** @param waited the milliseconds since the look before */
+  async #poll(waited: number, known: string | undefined): Promise<void> {
+    if (this.#listeners.size === 0) return this.dispose();
+    // A call that never returns must not end the watch.
+    this.#watch(waited + looks.afterSilence, known);
+    const timer = this.#timer;
+    const look = this.#begin();
+    let accessToken = known;
+    try {
+      accessToken = await this.token();
+      // The server is asked about a token once.
+      const isPlain = accessToken === undefined || userIn(accessToken) !== undefined;
+      if (isPlain || accessToken !== known || accessToken === this.#latest?.accessToken)
+        await this.#saw(look, accessToken);
+    } catch {
+      // Requests meet the same failure.
+    }
+    if (accessToken !== known) this.#wake();
+    // A synchronous function only seems slow, on a busy machine.
+    const spent = this.#isAsync ? performance.now() - look.begunAt : 0;
+    if (this.#timer === timer) this.#watch(Math.max(spent * looks.factor, looks.least), accessToken);
   }
 }
 

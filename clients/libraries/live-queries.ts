@@ -57,6 +57,21 @@ export class LiveQueries<Sent extends Request> {
     return this.#queriesByKey.get(key);
   }
 
+  get userChanges(): number {
+    return this.#userChanges;
+  }
+
+  /** V25. Whether the cache is that of a former user, and is about to be emptied. */
+  isOutdated(): boolean {
+    return this.#client.connection.glance() === 'other';
+  }
+
+  /** V25. Resolves once the cache is that of the present user. Undefined if it is known to be. */
+  lookAtUser(): Promise<unknown> | undefined {
+    const { connection } = this.#client;
+    return connection.glance() === 'same' ? undefined : connection.presentUser();
+  }
+
   /** In the order in which to write them. The server's results lack unsent writes, so the device's come last. */
   all(): readonly LiveQuery<Sent>[] {
     const rank = ({ shown }: LiveQuery<Sent>) => Number(isLocal(shown[0]?.result));
@@ -70,6 +85,7 @@ export class LiveQueries<Sent extends Request> {
     this.#unusedByKey.delete(key);
     this.#queriesByKey.set(key, query);
     if (query.users++ === 0) for (const page of query.pages) page.start();
+    else void this.lookAtUser();
     return () => {
       if (--query.users > 0) return;
       stop(query);
@@ -116,7 +132,10 @@ export class LiveQueries<Sent extends Request> {
     // An app refetches what is not live at the server, such as a custom query.
     const page = watched();
     if (page?.isPending === false && !isLocal(page.result)) page.start();
-    this.#deliver(answer);
+    // Without a watch, the client looks at the token itself.
+    const look = page && this.lookAtUser();
+    if (look === undefined) this.#deliver(answer);
+    else void look.then(() => this.#deliver(answer));
     return () => {
       isWanted = false;
     };

@@ -65,7 +65,7 @@ function resetForEachUser(client: QueryClient, connection: Connection): void {
   connection.onUser((_, former) => {
     if (former === undefined) return;
     const live = { queryKey: ['tideline'] };
-    for (const query of client.getQueryCache().findAll(live)) subscriptions.get(query)?.();
+    for (const query of client.getQueryCache().findAll(live)) subscriptions.get(query)?.stop();
     void client.resetQueries(live);
   });
 }
@@ -89,8 +89,8 @@ export function liveQueryOptions<Data extends object, Variables extends object>(
     queryKey: ['tideline', live.query, variables ?? {}] as const,
     queryFn: (context) => watch<Data>(document, variables ?? {}, context),
     // The server sends what changes: there is something to fetch only for a query that nobody showed meanwhile.
-    staleTime: (query) => (subscriptions.get(query) || typeof window === 'undefined' ? Number.POSITIVE_INFINITY : 0),
-    refetchOnMount: (query) => (subscriptions.get(query) ? false : 'always'),
+    staleTime: (query) => (isCurrent(query) || typeof window === 'undefined' ? Number.POSITIVE_INFINITY : 0),
+    refetchOnMount: (query) => (isCurrent(query) ? false : 'always'),
     // `received` recognises data by identity.
     structuralSharing: false,
     // The connection tries again by itself.
@@ -120,8 +120,14 @@ export function writeOptions<Data, Variables extends object>(
   };
 }
 
-/** Ends the subscription of a query; undefined for a query that does not run now. */
-const subscriptions = new WeakMap<object, (() => void) | undefined>();
+/** The subscription of a query; undefined for a query that does not run now. */
+const subscriptions = new WeakMap<object, { readonly connection: Connection; stop(): void } | undefined>();
+
+/** V25. Whether a query runs, and not for a former user. */
+function isCurrent(query: object): boolean {
+  const subscription = subscriptions.get(query);
+  return subscription !== undefined && subscription.connection.glance() !== 'other';
+}
 
 /** Data that the server sent. What an app has put into the cache is not in here, and no base for further changes. */
 const received = new WeakSet<object>();
@@ -147,7 +153,7 @@ async function watch<Data extends object>(
   // The data of a query that never ran here was rendered by a server, or restored from a disk.
   const isReceived = cached !== undefined && (!subscriptions.has(query) || received.has(cached));
   let data = isReceived ? cached : undefined;
-  subscriptions.get(query)?.();
+  subscriptions.get(query)?.stop();
   const ending = new AbortController();
   const unsubscribe = cache.subscribe(({ type, query: concerned }) => {
     if (concerned !== query) return;
@@ -161,7 +167,7 @@ async function watch<Data extends object>(
     unsubscribe();
     ending.abort();
   };
-  subscriptions.set(query, stop);
+  subscriptions.set(query, { connection, stop });
   signal.addEventListener('abort', stop);
 
   await new Promise<void>((resolve, reject) => {

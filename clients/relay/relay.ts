@@ -66,6 +66,11 @@ class LiveEnvironment extends relay.Environment {
     };
   }
 
+  /** V25. A query must not be answered from the former user's store. */
+  override check(operation: OperationDescriptor): ReturnType<Environment['check']> {
+    return this.#queries.isOutdated() ? { status: 'missing' } : super.check(operation);
+  }
+
   /** Relay does not say to which query a page of `usePaginationFragment` belongs. Its cursor does. */
   override execute(config: Parameters<Environment['execute']>[0]): Observable<GraphQLResponse> {
     const request = queryOf(config.operation);
@@ -101,7 +106,14 @@ class LiveEnvironment extends relay.Environment {
       if (request === undefined) return sink.error(withoutText(params));
       const live = () => this.#queries.get(keyOf(request));
       const awaited = config.metadata?.awaitsNextUser ? live() : undefined;
-      if (awaited !== undefined) return this.#queries.whenShown(awaited, sink.complete);
+      if (awaited !== undefined) {
+        return this.#queries.whenShown(awaited, () => {
+          // An equal `fetchQuery` of the app shares this request, and needs its result.
+          const [first] = awaited.shown;
+          if (first !== undefined) sink.next(responseOf(first.result));
+          sink.complete();
+        });
+      }
 
       const next = (result: Result) => {
         sink.next(responseOf(result));

@@ -8,7 +8,7 @@ import { refusedRowsOf } from '../connection/refused-writes.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';
 import { shownTokens } from '../connection/shown-tokens.ts';
 import type { Status } from '../connection/status.ts';
-import type { User } from '../connection/users.ts';
+import { isSomebody, nobody, type User } from '../connection/users.ts';
 import { Outbox } from '../outbox/outbox.ts';
 import type { OutboxWrite } from '../outbox/outbox-write.ts';
 import type { Verdict } from '../outbox/transitions.ts';
@@ -71,6 +71,7 @@ export class CollectionWrites<Row extends Identified> implements WriteSource {
   readonly #entering = new Set<Promise<void>>();
   #report: Waiting;
   #user: User | null = null;
+  #lastSignedIn: User | undefined;
   #state: 'stopped' | 'starting' | 'showing' = 'stopped';
   #unsubscribe: (() => void) | undefined;
 
@@ -108,6 +109,7 @@ export class CollectionWrites<Row extends Identified> implements WriteSource {
   /** From now on, the status tells of this user's writes. @param user undefined if the collection has had none */
   present(user: User | undefined): void {
     [this.#user, this.#state] = [user ?? null, 'starting'];
+    if (isSomebody(user)) this.#lastSignedIn = user;
     this.#ownStatus.set({ error: undefined });
     this.#outbox.serve(this.#user);
     this.#changed(new Map(this.#store.writes), false);
@@ -134,8 +136,9 @@ export class CollectionWrites<Row extends Identified> implements WriteSource {
     this.#given.set(write.key, rows);
     this.#subscribe();
     const release = outbox.hold(time);
+    const formerUser = this.#lastSignedIn;
     const entering = maker.then((user) => {
-      this.#store.put([{ ...write, user: user ?? null }]);
+      this.#store.put([{ ...write, user: user ?? null, ...(user === nobody && { formerUser }) }]);
       this.#entering.delete(entering);
       this.#ownStatus.set({ waiting: this.#entering.size });
       outbox.serve(user ?? null);
@@ -186,7 +189,12 @@ export class CollectionWrites<Row extends Identified> implements WriteSource {
   readonly #isOwn = (write: OutboxWrite | undefined): write is RowWrite<Row> => write?.source === this.name;
 
   readonly #isPresent = (write: OutboxWrite | undefined): write is RowWrite<Row> =>
-    this.#isOwn(write) && (write.user === this.#user || (write.user === null && write.state === 'refused'));
+    this.#isOwn(write) && (write.user === this.#user || this.#isHandedBack(write));
+
+  /** W39. Whether the present user may have made a write that was refused without a token. */
+  #isHandedBack({ state, user, formerUser }: OutboxWrite): boolean {
+    return state === 'refused' && (user === null || formerUser === this.#user);
+  }
 
   #subscribe(): void {
     this.#unsubscribe ??= this.#store.subscribe((changes, isCleared) => this.#changed(changes, isCleared));

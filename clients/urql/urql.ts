@@ -7,6 +7,8 @@ import { optionsIn } from '../libraries/context.ts';
 interface Watch {
   readonly stop: () => void;
   latest?: Result | undefined;
+  /** Whether urql's last result is that of a former user. */
+  isOutdated?: boolean;
 }
 
 /**
@@ -17,16 +19,27 @@ export function tidelineExchange(client: OperationClient): Exchange {
     const results = makeSubject<OperationResult>();
     const watchesByKey = new Map<number, Watch>();
     client.connection.onUser(() => {
-      for (const watch of watchesByKey.values()) watch.latest = undefined;
+      for (const watch of watchesByKey.values()) {
+        watch.isOutdated ||= watch.latest !== undefined;
+        watch.latest = undefined;
+      }
     });
 
     function emit(operation: Operation, { data, errors, extensions }: Partial<Result>, hasNext?: boolean): void {
       results.next(makeResult(operation, { data, errors: errors && [...errors], extensions, hasNext }));
     }
 
+    /** V25. urql gives a new subscriber its last result, as a stale one. A suspending hook must always have data. */
+    function withdraw(operation: Operation): void {
+      // The hooks of React take `fetching` from the result.
+      const blank = { ...makeResult(operation, { data: undefined }), stale: true, fetching: true };
+      if (!operation.context.suspense) results.next(blank);
+    }
+
     function start(operation: Operation): void {
       const show = (result: Result) => {
         watch.latest = result;
+        watch.isOutdated = false;
         emit(operation, result);
       };
       const onEnd = () => operation.kind === 'subscription' && emit(operation, { errors: watch.latest?.errors }, false);
@@ -37,10 +50,14 @@ export function tidelineExchange(client: OperationClient): Exchange {
 
     function run(operation: Operation): void {
       const { kind, key, query, variables } = operation;
-      const { latest, stop } = watchesByKey.get(key) ?? {};
+      const { latest, stop, isOutdated } = watchesByKey.get(key) ?? {};
       if (kind === 'mutation') {
         void client.execute(query, { ...variables }, optionsOf(operation)).then((result) => emit(operation, result));
-      } else if (kind === 'query' && latest?.extensions.source === 'device' && latest.errors === undefined) {
+        return;
+      }
+      const user = kind === 'query' && stop ? client.connection.glance() : undefined;
+      if (user === 'other' || (user && isOutdated)) withdraw(operation);
+      if (user === 'same' && latest?.extensions.source === 'device' && latest.errors === undefined) {
         // The device's answer is always current, whatever the request policy is.
         emit(operation, latest);
       } else {

@@ -78,6 +78,7 @@ export class TextWrites implements WriteSource {
   readonly #storageStatus: Status;
   #stored: StoredTexts | undefined;
   #user: User = nobody;
+  #lastSignedIn: User | undefined;
   #mergedKey: string | undefined;
   #lastSent = { text: '', at: 0 };
 
@@ -211,8 +212,18 @@ export class TextWrites implements WriteSource {
 
   #meet(user: User): void {
     this.#user = user;
+    if (isSomebody(user)) {
+      if (user === (this.#lastSignedIn ?? user)) this.#handBack(user);
+      this.#lastSignedIn = user;
+    }
     this.#outbox.serve(ownerOf(user));
     for (const text of new Set([...this.#statuses.keys(), ...this.edits.texts(user)])) this.#count(text);
+  }
+
+  /** W39. The outbox gives a user only those edits without a token that still wait. */
+  #handBack(user: User): void {
+    const refused = this.edits.texts(nobody).flatMap((text) => this.edits.refused(nobody, text));
+    this.#store.put(refused.map(({ write }) => ({ ...write, user })));
   }
 
   #tell(user: User, text: string, added: readonly Edit[]): void {

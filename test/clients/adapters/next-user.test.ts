@@ -116,6 +116,23 @@ describe('TanStack DB', () => {
     await page.close();
   });
 
+  it('W39: lists a write that was refused without a token for the user who returns, and for no other', async () => {
+    const page = new Page(device, { ...quiet, onRefused: () => undefined }, account);
+    await page.collection.preload();
+    const refusedFor = async ({ token }: Member) => {
+      account.token = token;
+      await page.connection.user();
+      return page.connection.status.get().refused;
+    };
+
+    account.token = undefined;
+    await expect(page.collection.insert(noteOf(ann, 'no token')).isPersisted.promise).rejects.toThrow();
+
+    expect(await refusedFor(bob)).toEqual([]);
+    expect(await refusedFor(ann)).toMatchObject([{ rows: [{ after: { text: 'no token' } }] }]);
+    await page.close();
+  });
+
   it('has stored its writes at the cleanup, and the connection still sends them', async () => {
     const page = new Page(device, { ...quiet, offline: ann.name }, account);
     await page.collection.preload();

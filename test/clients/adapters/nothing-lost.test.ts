@@ -90,6 +90,25 @@ describe.each(adapters)('%s', (_, open) => {
     },
   );
 
+  it.each(['throws', 'hangs'])('W38: sends a write that was made while accessToken %s', async (failure) => {
+    await using story = await begin<App>(open);
+    const { ann, account, app, note } = story;
+    await shown(app).toEqual(['first']);
+    let calls = 0;
+    const get = () => {
+      calls += 1;
+      return failure === 'throws' ? Promise.reject(new Error('503')) : new Promise(() => {});
+    };
+    Object.defineProperty(account, 'token', { get });
+    await app.insert(note('b', { text: 'new' }));
+    // The write, the regular look and the sender.
+    await expect.poll(() => calls).toBeGreaterThanOrEqual(3);
+
+    Object.defineProperty(account, 'token', { value: ann.token });
+
+    await stored(ann).toEqual(['first', 'new']);
+  });
+
   it('gives the writes that were made before the first sign-in to that user', async () => {
     const ann = await addMember(server, 'ann');
     const account: Account = { token: undefined };

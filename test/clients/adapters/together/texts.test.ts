@@ -184,6 +184,22 @@ describe('without a network', () => {
       .toEqual([ann.name, bob.name]);
   });
 
+  it('W39: lists edits that were refused without a token for the user who returns', async () => {
+    const tab = team.tab(ann);
+    const own = ann.token;
+    await tab.connection.user();
+    ann.token = '';
+    const editor = await tab.load({ offline: undefined });
+    await editor.send('no token');
+
+    ann.token = own;
+    await tab.connection.user();
+
+    await expect.poll(editor.refused).toMatchObject([{ rows: [{ after: { typed: 'no token' } }] }]);
+    await editor.send('!');
+    expect(await team.text()).toBe('no token!');
+  });
+
   it('W6: sends a text after the issue that was created offline, across a reload', async () => {
     const issuesOf = ({ connection }: Tab) => {
       const options = { connection, collection: 'issues', offline: ann.name };

@@ -1,0 +1,94 @@
+/**
+ * V26. What a device remembers while it has no token: who was signed in last, and the mutations that have failed since.
+ * An app gives no token after a sign-out, but may also give none while its token endpoint fails.
+ */
+import { limits } from '../../common/shared-limits.ts';
+import { Engine, type OptimisticFunctions } from '../../device/engine.ts';
+import { newKey } from '../connection/random.ts';
+import type { GraphQLAnswerError } from '../connection/request-error.ts';
+import { isSomebody, type User } from '../connection/users.ts';
+import type { DeviceStorage, Entries } from '../storage/storage.ts';
+import { storedManifest } from './confirmed-copy.ts';
+import type { OperationBody } from './operation-queue.ts';
+import type { ClientRequest } from './requests.ts';
+import { absenceKey, lastUserKey, partOf } from './user-storage.ts';
+
+export interface FailedMutation {
+  readonly key: string;
+  readonly body: OperationBody;
+  readonly writtenAt: number;
+  readonly errors: readonly GraphQLAnswerError[];
+}
+
+interface StoredAbsence {
+  readonly user: User;
+  readonly failed: readonly FailedMutation[];
+}
+
+/** Only this file writes the entry. */
+const absenceIn = (found: Entries) => found.get(absenceKey) as StoredAbsence | undefined;
+
+/** The codes that the lack of a token can cause. */
+const tokenlessCodes: readonly unknown[] = ['UNAUTHENTICATED', 'FORBIDDEN', 'DOCUMENT_NOT_FOUND', 'NOT_SYNCED'];
+
+/** Each method throws StorageError. */
+export class Absence {
+  readonly #storage: DeviceStorage;
+  readonly #optimistic: OptimisticFunctions;
+
+  constructor(storage: DeviceStorage, optimistic: OptimisticFunctions) {
+    this.#storage = storage;
+    this.#optimistic = optimistic;
+  }
+
+  /** @param known who was signed in last in this tab @returns the absent user, if there is one */
+  async begin(known: User | undefined): Promise<User | undefined> {
+    let user: User | undefined;
+    await this.#storage.update([absenceKey, lastUserKey], (found) => {
+      const last = found.get(lastUserKey)?.toString();
+      const absent = absenceIn(found)?.user;
+      user = [known, last, absent].find(isSomebody);
+      return new Map(user === absent ? [] : [[absenceKey, { user, failed: [] }]]);
+    });
+    return user;
+  }
+
+  /** Keeps a mutation that the absent user's device would have queued. Any other, such as a sign-in, may hold a secret. */
+  async keep(known: User | undefined, request: ClientRequest, errors: readonly GraphQLAnswerError[]): Promise<void> {
+    if (!tokenlessCodes.includes(errors[0]?.extensions?.code)) return;
+    const user = await this.begin(known);
+    const hashed = user === undefined ? undefined : await storedManifest(partOf(this.#storage, user));
+    if (hashed === undefined) return;
+    const seed = newKey();
+    const writtenAt = Date.now();
+    const trial = new Engine(hashed.manifest, this.#optimistic).attempt({ ...request, seed, writtenAt });
+    if (trial.kind === 'direct') return;
+    const body = { ...request.body, extensions: { ...request.body.extensions, device: { seed } } };
+    await this.#change((absence) => {
+      if (absence.user !== user || absence.failed.length >= limits.sync.tokenlessFailures) return absence;
+      return { ...absence, failed: [...absence.failed, { key: newKey(), body, writtenAt, errors }] };
+    });
+  }
+
+  /**
+   * Ends the absence. If another user has come, the mutations may be either's, and are dropped: their callers had errors.
+   * @param take stores the mutations for the user who has returned
+   */
+  async end(user: User, take: (failed: readonly FailedMutation[]) => Promise<void>): Promise<void> {
+    const absence = absenceIn(await this.#storage.read(absenceKey));
+    if (absence === undefined) return;
+    if (absence.user === user) await take(absence.failed);
+    const ended = new Set(absence.failed.map(({ key }) => key));
+    await this.#change((present) => {
+      const failed = present.failed.filter(({ key }) => !ended.has(key));
+      return failed.length > 0 ? { ...present, failed } : undefined;
+    });
+  }
+
+  #change(change: (absence: StoredAbsence) => StoredAbsence | undefined): Promise<void> {
+    return this.#storage.update([absenceKey], (found) => {
+      const absence = absenceIn(found);
+      return new Map(absence && [[absenceKey, change(absence)]]);
+    });
+  }
+}
