@@ -32,8 +32,12 @@ export async function rewrite(
   await using former = await open(join(folder, storeFile));
   const [{ bavail, bsize }, { size, mode }] = await Promise.all([statfs(folder), former.stat()]);
   if (process.platform === 'win32') await former.close();
-  if (bavail * bsize < size)
-    throw new ConfigurationError([`DATA_DIR lacks the ${Math.ceil(size / 1e6)} MB for a new ${storeFile}: make room`]);
+  // Windows renames no open file, so `takeFileOf` copies the new file once more.
+  const needed = process.platform === 'win32' ? 2 * size : size;
+  if (bavail * bsize < needed)
+    throw new ConfigurationError([
+      `DATA_DIR lacks the ${Math.ceil(needed / 1e6)} MB for a new ${storeFile}: make room`,
+    ]);
   await mkdir(rewritingIn(folder), { mode: 0o700 });
   let next: Store | undefined;
   try {
