@@ -30,3 +30,6 @@ export interface ForgettingReplica {
   /** What holds up its work on its folder, or on the log and the snapshots. It keeps trying. */
   readonly problem: string | undefined;
 }
+
+/** X30. The name under which a restore writes to a backup's store. No replica of that name has to forget. */
+export const restorerName = 'tideline-restore';

@@ -18,6 +18,8 @@ export const hubTombstonesCollection = '__erasedAtHub';
 export const erasedFilesCollection = '__erasedFiles';
 /** X5. The erased documents to which, or below which, a client has written without hearing of the drop. */
 export const droppedWritesCollection = '__erasureDrops';
+/** X17. What was erased after the backup of a restored site, until the job has erased it again. */
+export const carriedCollection = '__erasuresCarried';
 
 export const isErasureCollection = (name: string): boolean => name.startsWith('__eras');
 
@@ -79,6 +81,12 @@ export function anyTombstoneOf(states: States, name: DocumentName): Tombstone | 
 export function awaitsErasure(states: States, name: DocumentName): boolean {
   const record = states.state(erasuresCollection, tombstoneId(name));
   return record !== undefined && Number(valueAt(record, ['time'])) > (tombstoneOf(states, name)?.time ?? 0);
+}
+
+/** X18. Why a restored site serves nothing yet; undefined if no erasure waits. */
+export function awaitedErasures(reader: Pick<DocumentReader, 'count'>): string | undefined {
+  if (reader.count(carriedCollection) === 0) return undefined;
+  return 'this restored site is repeating the erasures that came after its backup';
 }
 
 export const isWhole = (state: DocumentState | undefined): boolean => documentExists(state) && !isRemnant(state);

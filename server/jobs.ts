@@ -42,9 +42,11 @@ export function openJobs(parts: JobParts, endpoints: Endpoints) {
     },
     /** Call it once the replica is ready. */
     async start(): Promise<void> {
+      jobs.runOnFolder((signal) => erasures.run(signal));
+      // X18. Sinks and schedules would pass on what a restore has brought back.
+      await erasures.repeated();
       await sinks.start();
       for (const schedule of schedules) jobs.run(`schedule:${schedule.name}`, (signal) => schedule.work(signal));
-      jobs.runOnFolder((signal) => erasures.run(signal));
       if (definitions.history)
         jobs.runHere((signal) => startCompletingRemovals({ ...base, timers: system.timers, access, jobs }, signal));
       if (expiry.hasWork) jobs.run('expiry', (signal) => expiry.work(signal));

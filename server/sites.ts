@@ -4,6 +4,7 @@ import { StoreUnavailableError } from '../common/errors.ts';
 import { limits as allLimits } from '../common/limits.ts';
 import { haveUniqueKeys } from '../definitions/unique-keys.ts';
 import type { Closers } from '../replica/store/closers.ts';
+import { awaitedErasures } from '../replica/tombstones.ts';
 import { hubSite } from '../resolvers/constraints/deciders.ts';
 import type { Links } from '../resolvers/link-status.ts';
 import type { AttachmentParts, openAttachments } from './attachments.ts';
@@ -36,7 +37,7 @@ export interface Sites {
   /** Their status, which is the same at all replicas. */
   readonly links: Links;
   readonly duplicates: Duplicates;
-  /** Why a new spoke serves nothing yet. */
+  /** Why a new spoke, or a restored site, serves nothing yet. */
   readonly awaited: () => string | undefined;
   /** Why the settings do not fit the site. */
   readonly misfit: () => string | undefined;
@@ -67,7 +68,10 @@ export function openSites(parts: SiteParts, jobs: SiteJobs, dismissals: Dismissa
   if (hub && lacksTls(hub.settings.url)) logger.warn({ hub: hub.settings.url }, withoutTls);
   if (!hub && definitions.spokes && secret === undefined && !identity.isOpen) logger.warn({}, lacksSecret);
   let isStarted = false;
-  const awaited = () => (isStarted ? awaitedRefresh(replica, hub) : undefined);
+  const refresh = () => awaitedRefresh(replica, hub);
+  // X18. The attachments start once the erasures are repeated, so later requests skip this check.
+  const erasures = () => (!isReady() && replica.status.ready ? awaitedErasures(replica.watches.reader) : undefined);
+  const awaited = () => (isStarted ? (refresh() ?? erasures()) : undefined);
   const misfit = () => (isStarted ? misfitOf(replica, hub) : undefined);
   const isLinked = hub !== undefined || definitions.spokes !== undefined;
   const duplicates = new Duplicates({ replica, definitions, logger, timers, isLinked, signal: closing.signal });
@@ -92,10 +96,10 @@ export function openSites(parts: SiteParts, jobs: SiteJobs, dismissals: Dismissa
         await makeReceiptKey(replica, random).catch((err: unknown) => logger.warn({ err }, lacksKey));
       }
       if (problem === undefined) startDeciding(parts, jobs);
-      if (awaited() !== undefined) logger.info({}, `${awaited()}, and is not ready before`);
+      if (refresh() !== undefined) logger.info({}, `${refresh()}, and is not ready before`);
       if (isLinked && (await signsWithJwtSecret(configuration.identity, hub?.settings.authorization)))
         logger.warn({}, jwtSecretWarning);
-      while (awaited() !== undefined)
+      while (refresh() !== undefined)
         if (!(await wait(timers, common.limits.refreshLookMilliseconds, closing.signal)))
           throw new StoreUnavailableError('this replica is stopping');
     },

@@ -1,10 +1,20 @@
 /** `tideline restore`: docs/guide/backup.md. */
-import { Command } from 'commander';
+
+import { resolve } from 'node:path';
+import { Command, Option } from 'commander';
 import { openSystem } from '../../server/system.ts';
 import { stopOnInterrupt } from '../client/command-line.ts';
 import { explained, linesOf } from '../site/backup-folder.ts';
+import type { LaterErasures } from '../site/later-erasures.ts';
 import { restore } from '../site/restore.ts';
 import { storageConfiguration } from '../site/settings.ts';
+
+interface Flags {
+  readonly allowIncomplete: boolean;
+  readonly name?: string;
+  readonly erasuresFrom?: readonly string[];
+  readonly skipErasures?: true;
+}
 
 export const command = new Command('restore')
   .description(
@@ -13,28 +23,47 @@ export const command = new Command('restore')
   .argument('<source>', 'a folder or s3://bucket/prefix, as tideline backup wrote it')
   .option('--name <name>', 'the backup, or the beginning of its name; by default the newest')
   .option('--allow-incomplete', 'restore the backup even if files of it are missing or damaged', false)
-  .action(
-    async (
-      source: string,
-      { allowIncomplete, name }: { readonly allowIncomplete: boolean; readonly name?: string },
-    ) => {
-      const configuration = storageConfiguration();
-      const signal = stopOnInterrupt();
-      const options = { ...openSystem('error'), allowsIncomplete: allowIncomplete, name, signal };
-      const restored = await restore(configuration, source, options).catch((error: unknown) => {
-        throw explained(error, signal, 'Nothing was restored.');
-      });
-      const { hasSameDefinitions, gaps } = restored;
-      console.log(`Backup: ${restored.name}`);
-      if (restored.isDetached)
-        console.log(
-          'REDIS_URL is not set, so the site is an embedded one now. Its sinks are paused; its schedules will run',
-        );
-      for (const line of linesOf(gaps)) console.error(line);
+  .option(
+    '--erasures-from <path>',
+    'also repeat the erasures of this data folder or list; may be given several times',
+    (path: string, former: readonly string[] = []) => [...former, resolve(path)],
+  )
+  .addOption(new Option('--skip-erasures', 'bring back what was erased after the backup').conflicts('erasuresFrom'))
+  .action(async (source: string, { allowIncomplete, name, erasuresFrom, skipErasures }: Flags) => {
+    const skipsErasures = skipErasures === true;
+    const configuration = storageConfiguration();
+    const signal = stopOnInterrupt();
+    const options = {
+      ...openSystem('error'),
+      allowsIncomplete: allowIncomplete,
+      name,
+      erasuresFrom,
+      skipsErasures,
+      signal,
+    };
+    const restored = await restore(configuration, source, options).catch((error: unknown) => {
+      throw explained(error, signal, 'Nothing was restored.');
+    });
+    const { hasSameDefinitions, gaps } = restored;
+    console.log(`Backup: ${restored.name}`);
+    if (restored.isDetached)
       console.log(
-        'Rights are those of the backup: repeat later removals of members, and endSessions for users and spokes',
+        'REDIS_URL is not set, so the site is an embedded one now. Its sinks are paused; its schedules will run',
       );
-      console.log(`${gaps.length === 0 ? 'The site' : 'The rest of the site'} is restored: start the server`);
-      if (!hasSameDefinitions) console.error('COLLECTIONS: the definitions are others than at the time of the backup');
-    },
+    for (const line of linesOf(gaps)) console.error(line);
+    if (skipsErasures) console.log('--skip-erasures: whatever was erased after the backup is back');
+    else printErasures(restored.erasures);
+    console.log(
+      'Rights are those of the backup: repeat later removals of members, and endSessions for users and spokes',
+    );
+    console.log(`${gaps.length === 0 ? 'The site' : 'The rest of the site'} is restored: start the server`);
+    if (!hasSameDefinitions) console.error('COLLECTIONS: the definitions are others than at the time of the backup');
+  });
+
+function printErasures({ erased, notes }: LaterErasures): void {
+  for (const note of notes) console.log(note);
+  console.log(erased.length > 0 ? 'The server repeats these erasures before it serves' : 'No later erasure was found');
+  console.log(
+    'This command cannot know of other erasures since the backup. If there were any, restore again with --erasures-from and the former data folder, or a list',
   );
+}

@@ -1,4 +1,5 @@
 /** What the commands that copy a site share: the contents of a copied store, and files that are checked by hash. */
+import { createHash } from 'node:crypto';
 import { everyRight } from '../../access/rules.ts';
 import { ConfigurationError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
@@ -6,7 +7,9 @@ import { loadDefinitions } from '../../definitions/load.ts';
 import { attachmentOfNote, owedCollection } from '../../replica/attachment-debts.ts';
 import { type FolderSummary, readCopy, type WantedField } from '../../replica/lmdb/copy.ts';
 import { turns } from '../../replica/store/machine.ts';
+import { carriedCollection, erasuresCollection, tombstonesCollection } from '../../replica/tombstones.ts';
 import { attachmentsCollection } from '../../replica/values/collections.ts';
+import type { Value } from '../../replica/values/value.ts';
 import { hashOf } from '../../server/backup/hashes.ts';
 import type { System } from '../../server/system.ts';
 import { type BlobStore, isSha256, type Sha256 } from '../../uploads/blobs/blobs.ts';
@@ -30,6 +33,10 @@ export interface Contents extends FolderSummary {
   readonly attachmentsByFile: ReadonlyMap<Sha256, string>;
   /** S21. Those of the files that may be at a linked site alone. A backup is complete without them. */
   readonly linkedFiles: ReadonlySet<Sha256>;
+  /** By the id of each tombstone. */
+  readonly tombstoneTimes: ReadonlyMap<string, Value>;
+  /** Changes with each request for an erasure, and with each tombstone. */
+  readonly erasuresHash: string;
   readonly damage: readonly string[];
 }
 
@@ -39,7 +46,9 @@ export async function contentsOf(folder: string): Promise<Contents> {
   const hashes = wanted(attachmentsCollection, 'sha256');
   const receipts = wanted(attachmentsCollection, 'receipt');
   const notes = wanted(owedCollection, 'spoke');
-  const copy = await readCopy(folder, [hashes, receipts, notes], turns);
+  const tombstones = wanted(tombstonesCollection, 'time');
+  const erasures = [tombstones, wanted(erasuresCollection, 'time'), wanted(carriedCollection, 'time')];
+  const copy = await readCopy(folder, [hashes, receipts, notes, ...erasures], turns);
   const owed = new Set(Array.from(notes.valuesById.keys(), attachmentOfNote));
   const attachmentsByFile = new Map<Sha256, string>();
   const linkedFiles = new Set<Sha256>();
@@ -49,7 +58,20 @@ export async function contentsOf(folder: string): Promise<Contents> {
     else if (!attachmentsByFile.has(sha256)) linkedFiles.add(sha256);
     attachmentsByFile.set(sha256, id);
   }
-  return { ...copy, attachmentsByFile, linkedFiles };
+  return {
+    ...copy,
+    attachmentsByFile,
+    linkedFiles,
+    tombstoneTimes: tombstones.valuesById,
+    erasuresHash: hashOfFields(erasures),
+  };
+}
+
+function hashOfFields(fields: readonly WantedField[]): string {
+  const hash = createHash('sha256');
+  for (const { collection, valuesById } of fields)
+    for (const id of [...valuesById.keys()].sort()) hash.update(`${collection} ${id} ${valuesById.get(id)}\n`);
+  return hash.digest('hex');
 }
 
 /**

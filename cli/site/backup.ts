@@ -72,6 +72,7 @@ async function write(run: BackupRun, options: BackupOptions) {
     ...{ format: 1, storage: kind === 'EMBEDDED' ? kind : 'REDIS', namespace, sha256, definitions, name },
     isComplete: gaps.length === 0,
     files: [...attachmentsByFile.keys()],
+    erasures: contents.erasuresHash,
   };
   const prefix = run.isAtTop ? '' : `${name}/`;
   await place.take(join(work, storeFile), `${prefix}${storeFile}`);

@@ -1,5 +1,7 @@
 /** Opens the copy of a store as an embedded site, which reaches no Redis and runs no jobs. */
+
 import { ConfigurationError } from '../../common/errors.ts';
+import { restorerName } from '../../replica/forgetting.ts';
 import { detachCopy, type FolderSummary } from '../../replica/lmdb/copy.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { turns } from '../../replica/store/machine.ts';
@@ -19,7 +21,7 @@ export async function openEmbedded<Result>(
   });
   failed.catch(() => {});
   const error = (_: object, problem: string) => fail(new ConfigurationError([`The backup does not open: ${problem}`]));
-  const store = await openStore({ folder, namespace, name: 'restore', logger: { info() {}, warn() {}, error } });
+  const store = await openStore({ folder, namespace, name: restorerName, logger: { info() {}, warn() {}, error } });
   try {
     await Promise.race([store.replica.ready, failed]);
     return await use(store.replica);

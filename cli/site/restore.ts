@@ -1,4 +1,5 @@
 /** Restores a backup, after checking all of it. A restored folder begins a new history: docs/guide/backup.md. */
+
 import { ConfigurationError } from '../../common/errors.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
 import { storeFile } from '../../replica/lmdb/store.ts';
@@ -8,17 +9,25 @@ import { blobAt, blobsFolder, findBackup } from '../../server/backup/backup-list
 import { openPlace } from '../../server/backup/place.ts';
 import type { Place } from '../../server/backup/place-port.ts';
 import { openBlobStore } from '../../server/blob-store.ts';
+import { carry } from '../../server/erasure/carried.ts';
 import { SinkRecords } from '../../server/sinks/records.ts';
 import type { BlobStore } from '../../uploads/blobs/blobs.ts';
 import { type CopyOptions, checkComplete, definitionsKeyOf, forEachFile, keepIfWhole } from './backup-folder.ts';
 import { openEmbedded } from './embedded-copy.ts';
 import { fillFolder } from './fill-folder.ts';
+import { type ErasureSearch, findLaterErasures, type LaterErasures } from './later-erasures.ts';
 import type { StorageConfiguration } from './settings.ts';
 import { siteHead } from './site-head.ts';
 import { checkFiles, fetchStore, type ReadOptions } from './verify.ts';
 
+export interface RestoreOptions extends ReadOptions, Pick<ErasureSearch, 'erasuresFrom'> {
+  /** Whether what was erased after the backup comes back. */
+  readonly skipsErasures?: boolean;
+}
+
 export interface Restored {
   readonly name: string;
+  readonly erasures: LaterErasures;
   /** Whether a site in Redis became an embedded one, whose sinks are paused. */
   readonly isDetached: boolean;
   /** Whether the definitions are those of the backup. */
@@ -34,9 +43,9 @@ export interface Restored {
 export async function restore(
   configuration: StorageConfiguration,
   source: string,
-  options: ReadOptions,
+  options: RestoreOptions,
 ): Promise<Restored> {
-  const { dataFolder, redisUrl, namespace } = configuration;
+  const { dataFolder, redisUrl, namespace, snapshotBucket } = configuration;
   if (dataFolder === undefined) throw new ConfigurationError(['DATA_DIR: name the folder to restore into']);
   using place = await openPlace(source, options.environment);
   const backup = await findBackup(place, options.name);
@@ -54,7 +63,15 @@ export async function restore(
     const { whole, gaps } = await checkFiles(place, contents, options.signal);
     checkComplete(gaps, options, 'Nothing was restored. --allow-incomplete restores what there is.');
     const isDetached = contents.kind === 'REPLICA' && redisUrl === undefined;
-    if (isDetached) await openEmbedded(folder, contents, (replica) => pauseSinks(replica, configuration));
+    const erasures: LaterErasures = options.skipsErasures
+      ? { erased: [], notes: [] }
+      : await findLaterErasures({ ...options, place, backup, contents, dataFolder, snapshotBucket, work: folder });
+    // With REDIS_URL, the server moves this embedded site into Redis (P80), so each replica begins with the list.
+    if (isDetached || erasures.erased.length > 0)
+      await openEmbedded(folder, contents, async (replica) => {
+        if (isDetached) await pauseSinks(replica, configuration);
+        await carry(replica, erasures.erased);
+      });
     const { blobs, close } = await openParts(async (closers) => ({
       blobs: await openBlobStore(
         { ...configuration, dataFolder: folder },
@@ -69,7 +86,7 @@ export async function restore(
     } finally {
       await close();
     }
-    return { name: backup.name, isDetached, hasSameDefinitions, gaps };
+    return { name: backup.name, erasures, isDetached, hasSameDefinitions, gaps };
   });
 }
 

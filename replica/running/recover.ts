@@ -68,7 +68,10 @@ export async function recover(parts: RecoverParts): Promise<Recovered> {
   return recovered;
 }
 
-async function loadNewest(parts: RecoverParts): Promise<{ readonly prefix: Prefix; readonly recovered: Recovered }> {
+/** @throws {ConfigurationError} the bucket has no whole generation @throws {BucketUnavailableError} */
+export async function loadNewest(
+  parts: Omit<RecoverParts, 'log' | 'snapshots'>,
+): Promise<{ readonly prefix: Prefix; readonly recovered: Recovered }> {
   const { bucket, report } = parts;
   const progress = new LoadProgress(parts.timers, parts.logger, report);
   const copies = await listCopies(bucket);

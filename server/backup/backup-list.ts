@@ -25,6 +25,8 @@ const descriptionType = z.object({
   isComplete: z.boolean().optional(),
   /** The hashes of the files that its attachments have. */
   files: z.array(z.string()).optional(),
+  /** X17. Backups with the same hash have the same erasures. */
+  erasures: z.string().optional(),
 });
 
 export type Description = z.output<typeof descriptionType>;

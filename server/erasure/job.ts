@@ -1,4 +1,5 @@
 /** The work of the lease `erasure`. All its progress is in the log, so any replica continues after a kill. */
+
 import { nextRound, putRecord } from '../../access/erasure.ts';
 import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
@@ -17,6 +18,7 @@ import { erasureActor, isPassing, type JobAccess } from '../jobs/tools.ts';
 import { Alarm, wait } from '../jobs/waiting.ts';
 import { SinkRecords, sinksWithRecords } from '../sinks/records.ts';
 import { hubErasuresCollection, receiptId, receiptsCollection } from '../sites/erasure-scope.ts';
+import { advanceCarried } from './carried.ts';
 import { erasedProblem, scrubCopies } from './copies.ts';
 import { eraseFiles } from './files.ts';
 import { countsOf, perform, planOf, type Task } from './plan.ts';
@@ -74,6 +76,7 @@ export class ErasureJob {
   async #advance(): Promise<void> {
     const { replica, timers } = this.#options;
     const { reader } = replica.watches;
+    await advanceCarried(this.#options, this.#signal);
     const log = replica.status.version[0]?.log;
     if (log !== this.#log)
       for (const name of watched) for await (const { id } of documentsOf(replica, name)) this.#open.add(id);

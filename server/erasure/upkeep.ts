@@ -1,9 +1,13 @@
 /** What every replica does for erasures: it reports late writes, deletes its own files, and competes for the lease. */
+
 import { nextRound, queueFiles } from '../../access/erasure.ts';
+import { StoreUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import { millisecondsOf } from '../../replica/crdt/clock.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import {
+  awaitedErasures,
+  carriedCollection,
   erasedFilesCollection,
   erasuresCollection,
   isWhole,
@@ -57,7 +61,8 @@ export class ErasureUpkeep {
     });
     replica.erasures.onLateWrite = () => alarm.ring();
     const { reader } = replica.watches;
-    while (!signal.aborted && reader.count(erasuresCollection) + reader.count(hubErasuresCollection) === 0)
+    const lists = [erasuresCollection, hubErasuresCollection, carriedCollection];
+    while (!signal.aborted && lists.every((name) => reader.count(name) === 0))
       await alarm.wait(limits.erasure.retryMilliseconds);
     jobs.run('erasure', (held) => new ErasureJob(this.#options, held).run());
     while (!signal.aborted) {
@@ -70,6 +75,16 @@ export class ErasureUpkeep {
         await wait(timers, limits.jobLeaseLookMilliseconds, signal);
       }
     }
+  }
+
+  /** X18. Resolves once a restored site may serve. @throws {StoreUnavailableError} the server stops first */
+  async repeated(): Promise<void> {
+    const { replica, timers, jobs, logger } = this.#options;
+    const awaited = awaitedErasures(replica.watches.reader);
+    if (awaited !== undefined) logger.info({}, `${awaited}, and is not ready before`);
+    while (awaitedErasures(replica.watches.reader) !== undefined)
+      if (!(await wait(timers, limits.erasure.lookMilliseconds, jobs.signal)))
+        throw new StoreUnavailableError('this replica is stopping');
   }
 
   /** Resolves once no erasure has documents left that the job can remove. For a test site. */

@@ -13,6 +13,11 @@ export class Jobs {
     setMaxListeners(0, this.#stop.signal);
   }
 
+  /** Aborted once the jobs stop. */
+  get signal(): AbortSignal {
+    return this.#stop.signal;
+  }
+
   /** @param name that of the lease, with its kind first: `sink:mail` */
   run(name: string, work: Work): void {
     this.#running.push(whileLeased(this.#options, name, work, this.#stop.signal));

@@ -1,11 +1,13 @@
 /** Lists for the admin, with one line of JSON for each attachment: GET /attachments, and GET /attachments/unused. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { Principal } from '../../access/principal.ts';
 import { unusedCollection, unusedMark } from '../../access/unused.ts';
-import { ForbiddenError } from '../../common/errors.ts';
+import { ForbiddenError, StoreUnavailableError } from '../../common/errors.ts';
 import type { Replica } from '../../replica/replica.ts';
+import { awaitedErasures } from '../../replica/tombstones.ts';
 import { attachmentsCollection } from '../../replica/values/collections.ts';
 import { attachmentRecord } from '../records/attachments.ts';
 import { recordPages } from '../records/record-pages.ts';
@@ -21,9 +23,17 @@ export async function answerList(
   isUnused: boolean,
 ): Promise<void> {
   if (!rightsOf(principal).isUnlimited) throw new ForbiddenError('only the admin may list attachments');
+  checkServing(replica);
   response.writeHead(200, { 'Content-Type': 'application/x-ndjson; charset=utf-8', 'Cache-Control': 'no-store' });
   if (request.method === 'HEAD') response.end();
   else await pipeline(Readable.from(lines(replica, isUnused ? unusedCollection : attachmentsCollection)), response);
+}
+
+/** X18. The names of files are personal data too. */
+function checkServing(replica: Pick<Replica, 'read'>): void {
+  using view = replica.read();
+  const awaited = awaitedErasures(view);
+  if (awaited !== undefined) throw new StoreUnavailableError(awaited, {}, 'read');
 }
 
 async function* lines(

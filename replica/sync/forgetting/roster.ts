@@ -1,5 +1,7 @@
 /** X30. Names the replicas that have belonged to the site, and do not run now. */
+
 import type { Origin } from '../../crdt/version.ts';
+import { restorerName } from '../../forgetting.ts';
 import { spokeOf } from '../../spoke-names.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { recordIn } from '../forgetting-records.ts';
@@ -48,6 +50,7 @@ export class Roster {
       const name = nameOf(origin);
       if (spokeOf(origin) === spokeOf(own) && !running.has(name) && !away.has(name)) away.set(name, noted(name));
     }
+    away.delete(restorerName);
     return [...away].sort(([, one], [, other]) => one - other);
   }
 }

@@ -1,0 +1,149 @@
+/** X17. Finds the erasures that a backup lacks. docs/guide/backup.md, "Erasures hold". */
+import { mkdtemp, readdir, rm, stat } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { asError } from '../../common/as-error.ts';
+import { ConfigurationError } from '../../common/errors.ts';
+import { copyStore, type FolderSummary, summaryOf } from '../../replica/lmdb/copy.ts';
+import { readSnapshot } from '../../replica/store/recover-store.ts';
+import { tombstoneId } from '../../replica/tombstones.ts';
+import { type Backup, backupsIn, descriptionIn, findBackup } from '../../server/backup/backup-list.ts';
+import type { Place } from '../../server/backup/place-port.ts';
+import { type Erased, isFirst } from '../../server/erasure/carried.ts';
+import { type BucketAddress, formatBucketAddress } from '../../uploads/blobs/bucket-address.ts';
+import { openBucket } from '../../uploads/blobs/open-bucket.ts';
+import type { Contents, CopyOptions } from './backup-folder.ts';
+import { openEmbedded } from './embedded-copy.ts';
+import { erasedIn, erasedInList } from './erasure-lists.ts';
+import { fetchStore } from './verify.ts';
+
+export interface ErasureSearch extends CopyOptions {
+  readonly place: Place;
+  /** The backup that is restored, and its contents. */
+  readonly backup: Backup;
+  readonly contents: Contents;
+  readonly dataFolder: string;
+  readonly snapshotBucket: BucketAddress | undefined;
+  /** The data folders and lists that the operator has named. */
+  readonly erasuresFrom?: readonly string[] | undefined;
+  /** A folder with room for one more copy of the documents. */
+  readonly work: string;
+}
+
+export interface LaterErasures {
+  readonly erased: readonly Erased[];
+  /** A line for each source: what it had, or why it could not be read. */
+  readonly notes: readonly string[];
+}
+
+interface Source {
+  readonly name: string;
+  /** A source that the operator has named must be read. No other source stops a restore. */
+  readonly isNamed?: true;
+  /** @param scratch an empty folder */
+  read(scratch: string): Promise<readonly Erased[]>;
+}
+
+/** @throws {ConfigurationError} a named source cannot be read */
+export async function findLaterErasures(search: ErasureSearch): Promise<LaterErasures> {
+  const { contents, work, signal } = search;
+  const isLacking = (erased: Erased) => Number(contents.tombstoneTimes.get(tombstoneId(erased)) ?? -1) < erased.time;
+  const byDocument = new Map<string, Erased>();
+  const notes: string[] = [];
+  for await (const { name, isNamed, read } of sourcesOf(search)) {
+    signal.throwIfAborted();
+    const scratch = await mkdtemp(join(work, 'erasures-'));
+    try {
+      const lacking = (await read(scratch)).filter(isLacking);
+      for (const erased of lacking) addTo(byDocument, erased);
+      const { size } = new Set(lacking.map(({ erasure }) => erasure));
+      notes.push(`Found ${size} later erasure${size === 1 ? '' : 's'} in ${name}`);
+    } catch (error) {
+      signal.throwIfAborted();
+      const { message } = asError(error);
+      if (isNamed) throw new ConfigurationError([`--erasures-from: ${name}: ${message}`, 'Nothing was restored.']);
+      notes.push(`The erasures in ${name} could not be read: ${message}`);
+    } finally {
+      await rm(scratch, { recursive: true, force: true });
+    }
+  }
+  return { erased: [...byDocument.values()], notes };
+}
+
+/** A document's own erasure comes before one that took it as a dependent. */
+function addTo(byDocument: Map<string, Erased>, erased: Erased): void {
+  const former = byDocument.get(tombstoneId(erased)) ?? erased;
+  byDocument.set(tombstoneId(erased), {
+    ...(isFirst(former) ? former : erased),
+    time: Math.max(former.time, erased.time),
+    subject: former.subject ?? erased.subject,
+  });
+}
+
+async function* sourcesOf(search: ErasureSearch): AsyncGenerator<Source> {
+  const { erasuresFrom = [], snapshotBucket } = search;
+  for (const path of erasuresFrom)
+    yield { name: path, isNamed: true, read: (scratch) => inPath(path, scratch, search) };
+  for (const folder of await foldersMovedAside(search.dataFolder))
+    if (!erasuresFrom.includes(folder)) yield { name: folder, read: (scratch) => inReplaced(folder, scratch, search) };
+  yield* newerBackups(search);
+  if (snapshotBucket === undefined) return;
+  const name = `the snapshots in ${formatBucketAddress(snapshotBucket)}`;
+  yield { name, read: (scratch) => inSnapshots(snapshotBucket, scratch, search) };
+}
+
+/** A copy for tests has the log of its original, so only a name such as `data.old` tells the replaced folder. */
+async function foldersMovedAside(dataFolder: string): Promise<readonly string[]> {
+  const own = basename(dataFolder);
+  const names = await readdir(dirname(dataFolder)).catch(() => []);
+  return names
+    .filter((name) => name.startsWith(own) && /^[._-](?:old|bak)(?![a-z])/.test(name.slice(own.length)))
+    .map((name) => join(dirname(dataFolder), name));
+}
+
+/** The newest backup does not do for all: a restore in between may have dropped erasures. */
+async function* newerBackups({ place, backup, contents, signal }: ErasureSearch): AsyncGenerator<Source> {
+  const backups = await backupsIn(place);
+  const seen = new Set([contents.erasuresHash]);
+  for (const { name, prefix } of backups.slice(backups.findIndex((one) => one.name === backup.name) + 1)) {
+    const hash = (await descriptionIn(place, prefix))?.erasures;
+    if (hash !== undefined && seen.has(hash)) continue;
+    const read = async (scratch: string) => {
+      const newer = await fetchStore(place, await findBackup(place, name), scratch, signal);
+      const erased = await inCopy(scratch, newer);
+      seen.add(newer.erasuresHash);
+      return erased;
+    };
+    yield { name: `the backup ${name}`, read };
+  }
+}
+
+async function inReplaced(folder: string, scratch: string, search: ErasureSearch): Promise<readonly Erased[]> {
+  const { head } = await summaryOf(folder);
+  if (head?.log === search.contents.head?.log) return await inPath(folder, scratch, search);
+  throw new ConfigurationError(['it has another log than the backup: if it is this site, name it in --erasures-from']);
+}
+
+async function inPath(path: string, scratch: string, { contents }: ErasureSearch): Promise<readonly Erased[]> {
+  const found = await stat(path).catch(() => undefined);
+  if (found === undefined) throw new ConfigurationError(['it does not exist: name a data folder, or a list']);
+  if (!found.isDirectory()) return await erasedInList(path);
+  await copyStore(path, scratch);
+  const summary = await summaryOf(scratch);
+  if (summary.namespace === contents.namespace) return await inCopy(scratch, summary);
+  throw new ConfigurationError([`it is of the namespace ${summary.namespace}: name a folder of this site`]);
+}
+
+const inCopy = (folder: string, summary: FolderSummary): Promise<readonly Erased[]> =>
+  openEmbedded(folder, summary, async (replica) => erasedIn(replica.watches.reader));
+
+async function inSnapshots(address: BucketAddress, folder: string, search: ErasureSearch): Promise<readonly Erased[]> {
+  const { contents, logger, signal } = search;
+  using bucket = await openBucket(address);
+  signal.addEventListener('abort', () => bucket[Symbol.dispose]());
+  const options = { bucket, folder, logger, namespace: contents.namespace, report() {} };
+  const erased = await readSnapshot(options, (snapshot) => {
+    if (snapshot.logs.some((log) => log === contents.head?.log)) return erasedIn(snapshot);
+    throw new ConfigurationError(["they do not continue the backup's log"]);
+  });
+  return erased ?? [];
+}
