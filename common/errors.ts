@@ -51,6 +51,7 @@ export class DocumentNotFoundError extends TidelineError {
   readonly code = 'DOCUMENT_NOT_FOUND';
   readonly #argument: string | undefined;
   readonly #erased: 'document' | 'whole write' | undefined;
+  readonly #document: { readonly collection: string; readonly id: string };
   /** @param argument the reference that names the document */
   constructor(
     collection: string,
@@ -62,11 +63,12 @@ export class DocumentNotFoundError extends TidelineError {
     super(`no document ${JSON.stringify(id)} in collection ${JSON.stringify(collection)}: ${remedy}`);
     this.#argument = argument;
     this.#erased = erased;
+    this.#document = { collection, id };
   }
   override get details() {
     return {
       ...(this.#argument !== undefined && { argument: this.#argument }),
-      ...(this.#erased && { erased: true }),
+      ...(this.#erased && { erased: true, ...this.#document }),
       ...(this.#erased === 'whole write' && { onlyErased: true }),
     };
   }

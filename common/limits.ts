@@ -831,6 +831,8 @@ const serverLimits = /* @__PURE__ */ computed(() => ({
     retryMilliseconds: 60_000,
     /** The most erasures in one answer. */
     listed: 1_000,
+    /** The keys of old versions in one report: a locked bucket may keep a version of every chunk of years. */
+    listedKeys: 100,
     /** The notes of an upload come from the headers of a request, so a larger partial is a file. */
     uploadNoteBytes: 256 * 1024,
   },
