@@ -1,5 +1,7 @@
 /** X45. A refused write to an erased document stays listed, without its values. */
+
 import { getOperationAST, Kind, valueFromASTUntyped } from 'graphql';
+import type { DocumentName } from '../../replica/crdt/delta.ts';
 import { isErasedIn } from '../connection/refused-writes.ts';
 import { type OutboxWrite, operationRequest } from '../outbox/outbox-write.ts';
 import { type OperationWrite, operationIn } from './operation-queue.ts';
@@ -21,4 +23,10 @@ export function withoutErased(write: OutboxWrite): OperationWrite | undefined {
     extensions,
   };
   return { ...write, request: operationRequest(blank), files: undefined };
+}
+
+/** X48. The document whose erasure has refused a write; undefined also if the server's release does not name it. */
+export function erasedDocumentOf({ errors }: OutboxWrite): DocumentName | undefined {
+  const { erased, collection, id } = errors?.[0]?.extensions ?? {};
+  return erased && typeof collection === 'string' && typeof id === 'string' ? { collection, id } : undefined;
 }

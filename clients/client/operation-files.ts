@@ -2,6 +2,7 @@
  * Ties the files of a device to its queued operations.
  * V23. An operation waits until the server has the files that it names. Later ones pass it if they are unrelated.
  */
+
 import { HeldFootprints } from '../../device/footprint.ts';
 import { attachmentIdsIn, type RecordFields } from '../../uploads/records/attachments.ts';
 import { probes } from '../connection/documents.ts';
@@ -12,6 +13,7 @@ import { isJudged, type OutboxWrite } from '../outbox/outbox-write.ts';
 import { isReplicaBehind } from '../outbox/transitions.ts';
 import { inOrder } from '../outbox/write-queue.ts';
 import type { WriteChanges } from '../outbox/write-store.ts';
+import { erasedDocumentOf } from './erased-operation.ts';
 import { fileIdsOf, type OperationQueue, type OperationWrite, type Uploads } from './operation-queue.ts';
 
 const ignore = (): void => {};
@@ -51,7 +53,8 @@ export class OperationFiles implements Uploads {
     for (const id of attachmentIdsIn(JSON.stringify(body))) {
       this.#sentAgain.delete(id);
       const entry = await store.refresh(id).catch(() => store.entries.get(id));
-      if (entry?.own?.errors) await store.changeOwn(id, { errors: undefined });
+      if (entry?.own?.errors || entry?.own?.discardedFor)
+        await store.changeOwn(id, { errors: undefined, discardedFor: undefined });
       const record = cache.inRows.get(id) ?? (isWhole(entry) ? entry.own?.fields : undefined);
       if (record) records.set(id, record);
     }
@@ -149,14 +152,17 @@ export class OperationFiles implements Uploads {
     void store.refresh(id).then(read, read);
   }
 
-  #release(id: string, { state, errors }: OutboxWrite): void {
-    const { cache } = this.#files;
+  #release(id: string, write: OutboxWrite): void {
+    const { state, errors } = write;
+    const { cache, store } = this.#files;
     const count = (cache.named.get(id) ?? 1) - 1;
     if (count > 0) cache.named.set(id, count);
     else for (const byId of [cache.named, this.#joined, this.#sentAgain]) byId.delete(id);
-    // The upload for an erased document is left to expire, too.
+    // The upload for an erased document is not renewed either.
     const isTaken = state === 'sent' || state === 'accepted' || errors?.[0]?.extensions?.erased;
-    if (isTaken && this.#queue.isReady()) this.attached(id);
+    const discardedFor = state === 'refused' && count === 0 ? erasedDocumentOf(write) : undefined;
+    if (discardedFor) void store.changeOwn(id, { isAttached: true, discardedFor }).catch(ignore);
+    else if (isTaken && this.#queue.isReady()) this.attached(id);
     this.#files.sweep([id]);
   }
 

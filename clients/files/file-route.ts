@@ -6,7 +6,7 @@ import { anySignal, timeoutSignal } from '../connection/signals.ts';
 import type { User } from '../connection/users.ts';
 
 export interface FileRequest {
-  readonly method: 'GET' | 'HEAD' | 'POST' | 'PATCH';
+  readonly method: 'GET' | 'HEAD' | 'POST' | 'PATCH' | 'DELETE';
   /** Below `/attachments/`. */
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;

@@ -1,6 +1,7 @@
 /** The files in a user's storage, which all tabs share: an entry for each, and its bytes in chunks. */
 
 import { limits } from '../../common/shared-limits.ts';
+import type { DocumentName } from '../../replica/crdt/delta.ts';
 import type { RecordFields } from '../../uploads/records/attachments.ts';
 import type { GraphQLAnswerError } from '../connection/request-error.ts';
 import type { DeviceStorage, Entries } from '../storage/storage.ts';
@@ -17,6 +18,8 @@ export interface OwnFile {
   readonly isAttached?: boolean | undefined;
   /** X46. What the server said before the first upload. An erasure after that one is about this copy. */
   readonly lastErasure?: number | undefined;
+  /** X48. The file's last write was refused, as this document is erased. The server has yet to hear that. */
+  readonly discardedFor?: DocumentName | undefined;
   /** X42. When the device last asked about the file. */
   readonly checkedAt?: number | undefined;
   /** The file came from the server, which now lacks it or the user's right to it. Only its mutations keep it. */

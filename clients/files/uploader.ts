@@ -5,6 +5,7 @@
 
 import { limits } from '../../common/shared-limits.ts';
 import { base64UrlOf } from '../../common/utf8.ts';
+import type { DocumentName } from '../../replica/crdt/delta.ts';
 import type { RecordFields } from '../../uploads/records/attachments.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';
 import type { Status } from '../connection/status.ts';
@@ -54,6 +55,8 @@ export class Uploader {
   readonly #options: UploaderOptions;
   /** The ids of the files that were added here. */
   readonly #own = new Set<string>();
+  /** X48. The ids of the files that the server is to erase. */
+  readonly #discarded = new Set<string>();
   /** The uploads of which the server has just the bytes that their entries say. */
   readonly #inStep = new Set<string>();
   /** By id, how often in a row the server has answered with a fault. Such a file lets the others go first. */
@@ -74,10 +77,18 @@ export class Uploader {
     return entries.filter(isOnlyHere).filter(({ own }) => own.errors === undefined);
   }
 
+  get nextDiscarded(): Upload | undefined {
+    const [id = ''] = this.#discarded;
+    const entry = this.#options.store.entries.get(id);
+    return entry?.own && { ...entry, own: entry.own };
+  }
+
   changed(id: string): void {
     const own = this.#options.store.entries.get(id)?.own;
     if (own && !own.isAttached) this.#own.add(id);
     else this.#own.delete(id);
+    if (own?.discardedFor) this.#discarded.add(id);
+    else this.#discarded.delete(id);
     if (own) this.wake();
   }
 
@@ -89,9 +100,10 @@ export class Uploader {
     const { signal, isLeader } = this.#options;
     const costOf = ({ id, size, own }: Upload) =>
       (this.#faults.get(id) ?? 0) * 2 ** 40 + size - (own.upload?.sent ?? 0);
+    if (signal.aborted || !isLeader()) return undefined;
     let next: Upload | undefined;
-    if (!signal.aborted && isLeader()) for (const one of this.due) if (!next || costOf(one) < costOf(next)) next = one;
-    return next;
+    for (const one of this.due) if (!next || costOf(one) < costOf(next)) next = one;
+    return next ?? this.nextDiscarded;
   }
 
   async #run(): Promise<void> {
@@ -118,10 +130,11 @@ export class Uploader {
     this.#inStep.delete(id);
     if (!isRefusal(error)) throw error;
     const { errors } = error.code === 'PAYLOAD_TOO_LARGE' ? tooLarge(own.fields) : error;
-    await this.#options.store.changeOwn(id, { upload: undefined, errors });
+    await this.#options.store.changeOwn(id, { upload: undefined, discardedFor: undefined, errors });
   }
 
   async #step({ id, size, own }: Upload): Promise<void> {
+    if (own.discardedFor) return await this.#discard(id, own.discardedFor, own.uploaded?.token);
     const [{ store, route }, { upload, lastErasure }] = [this.#options, own];
     if (lastErasure === undefined) return await store.changeOwn(id, { lastErasure: await lastErasureAt(route, id) });
     if (upload === undefined) return await this.#create(id, own);
@@ -145,6 +158,20 @@ export class Uploader {
     if (status >= 300 || offset === null) throw answer.failure();
     this.#inStep.add(id);
     await store.changeOwn(id, { upload: { name, sent: Number(offset) } });
+  }
+
+  /** X48. If an earlier release or a proxy refuses the request, the upload is left to expire. */
+  async #discard(id: string, document: DocumentName, token: string | undefined): Promise<void> {
+    const { store, cache } = this.#options;
+    const isUnused = () => !cache.named.has(id) && !cache.inRows.has(id);
+    if (isUnused()) {
+      const path = `uploads/${id}?collection=${encodeURIComponent(document.collection)}&id=${encodeURIComponent(document.id)}`;
+      const headers = token === undefined ? {} : { 'causality-token': token };
+      const { status, failure } = await this.#send(id, { method: 'DELETE', path, headers });
+      if (status === 401 || status === 429 || status >= 500) throw failure();
+      await cache.drop(id, ({ own }) => isUnused() && (!own || own.discardedFor !== undefined));
+    }
+    await store.changeOwn(id, { discardedFor: undefined });
   }
 
   async #create(id: string, own: OwnFile): Promise<void> {

@@ -78,7 +78,7 @@ export class UserFiles {
 
   /** Whether no file waits for the network. */
   get isIdle(): boolean {
-    return this.prefetcher.due.size === 0 && this.#uploader.due.length === 0;
+    return this.prefetcher.due.size === 0 && this.#uploader.due.length === 0 && !this.#uploader.nextDiscarded;
   }
 
   /** Calls the listener with the id of each file that changes. @returns a function that ends it */
@@ -153,6 +153,7 @@ export class UserFiles {
         errors: undefined,
         uploaded: undefined,
         lastErasure: undefined,
+        discardedFor: undefined,
         isAttached: false,
         isBorrowed: false,
       });

@@ -53,9 +53,11 @@ export async function eraseFiles(replica: Replica, erasures: readonly Erasure[],
     }
   const due = [...erasureByFile].filter(([, key]) => keys.has(key));
   await writeEach(replica, due, (writer, [file, erasure]) => {
+    const notes = notesByFile.get(file) ?? [];
+    const isWanted = hasOtherUploader(writer, file, notes) || survey.usedFiles.has(file);
     writer.remove(erasedFilesCollection, file);
-    if (recordOf(writer, file) && (survey.usedFiles.has(file) || isUsed(writer, file))) return;
-    eraseFile(writer, file, erasure, notesByFile.get(file) ?? []);
+    if (recordOf(writer, file) && (isWanted || isUsed(writer, file))) return;
+    eraseFile(writer, file, erasure, notes);
   });
 }
 
@@ -78,6 +80,14 @@ export async function lostFiles(replica: Replica): Promise<readonly Finding[]> {
     });
   }
   return found;
+}
+
+/** X48. Any user can name a file in a late write, which must not take it from others who have uploaded it. */
+function hasOtherUploader(writer: DocumentWriter, id: string, notes: readonly DocumentName[]): boolean {
+  const { isLate, isDiscarded } = fieldsOf(writer.stored(erasedFilesCollection, id));
+  const uploaders = notes.filter(({ collection }) => collection === uploadsCollection).length;
+  // Whoever discards a file removes their own note.
+  return isLate === true && uploaders > (isDiscarded ? 0 : 1);
 }
 
 function isUsed(writer: DocumentWriter, id: string): boolean {

@@ -2,6 +2,7 @@
  * Resumable uploads over HTTP, by the tus protocol 1.0.0: https://tus.io/protocols/resumable-upload. Beyond the
  * protocol, GET of a finished upload's URL answers with its attachment, as POST /attachments does.
  */
+
 import { randomBytes } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Readable } from 'node:stream';
@@ -19,6 +20,7 @@ import { findAttachment, isAttachmentId, resumablePath } from '../records/attach
 import { contentTypeOf, filenameOf } from '../records/names.ts';
 import type { ResumableUpload, UploadPlan, UploadResult } from '../resumable-uploads.ts';
 import type { UploadSession } from '../upload-session.ts';
+import { answerDiscard } from './discard.ts';
 import { type AttachmentsHandlerOptions, tokenHeader } from './handler-options.ts';
 import { DataStore, ERRORS, Server, Upload } from './tus.ts';
 import { normalise, refuseForeign, tusVersion } from './tus-dialects.ts';
@@ -58,6 +60,8 @@ export class ResumableHandler {
     response.setHeader('Tus-Resumable', tusVersion);
     checkUploader(rightsOf(principal), principal.subject);
     if (request.method === 'GET' && isAttachmentId(id)) return this.#answerErasure(response, id);
+    if (request.method === 'DELETE' && isAttachmentId(id))
+      return answerDiscard(this.#options, request, response, principal, id);
     if (request.method === 'GET') return this.#answerResult(response, principal, id);
     if (refuseForeign(request, response)) return;
     await using uploads = beginUploads(request, principal);
