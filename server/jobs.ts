@@ -13,7 +13,7 @@ import { type Endpoints, Sinks } from './sinks/sinks.ts';
 export type JobParts = Omit<ApiParts, 'sinks' | 'schedules' | 'presence' | 'dismissals' | 'sites'>;
 
 export function openJobs(parts: JobParts, endpoints: Endpoints) {
-  const { store, system, schema, definitions, attachments, rightsOf, audit } = parts;
+  const { store, system, schema, definitions, attachments, rightsOf, audit, configuration } = parts;
   const { replica, leases } = store;
   const { elapsed, logger, random, jobTimers: timers = system.timers } = system;
   const isAble = () => {
@@ -28,7 +28,7 @@ export function openJobs(parts: JobParts, endpoints: Endpoints) {
   const timed = { ...base, timers, elapsed, access };
   const schedules = (definitions.schedules ?? []).map((definition) => new Schedule(definition, timed));
   const expiry = new Expiry(timed);
-  const erasures = new ErasureUpkeep({ ...base, timers: system.timers, access, attachments, jobs });
+  const erasures = new ErasureUpkeep({ ...base, timers: system.timers, access, attachments, jobs, configuration });
   return {
     access,
     sinks,

@@ -161,6 +161,7 @@ export class Collector implements AsyncDisposable {
       if (await attachments.deleteBlob(sha256, keptBefore)) {
         this.counters.blobsDeleted += 1;
         this.counters.bytesDeleted += size;
+        if (isErased) await blobs.deleteOldVersions?.(sha256);
       } else if (isErased) left += 1;
     }
     this.erasedBlobsLeft = left;

@@ -1,8 +1,8 @@
 /** N5. The keys of a namespace in its bucket. */
-import type { LogId } from '../../crdt/version.ts';
-import { copiesFolder } from '../../log/bucket.ts';
-import type { TableRow } from '../../log/chunk-table.ts';
-import type { GenerationName } from '../../log/snapshots.ts';
+import type { LogId } from '../crdt/version.ts';
+import { copiesFolder } from './bucket.ts';
+import type { TableRow } from './chunk-table.ts';
+import type { GenerationName } from './snapshots.ts';
 
 export const logsFolder = 'logs/';
 

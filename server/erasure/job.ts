@@ -21,6 +21,7 @@ import { hubErasuresCollection, receiptId, receiptsCollection } from '../sites/e
 import { advanceCarried } from './carried.ts';
 import { erasedProblem, scrubCopies } from './copies.ts';
 import { eraseFiles } from './files.ts';
+import { deleteOldVersions, type OldVersionsOptions } from './old-versions.ts';
 import { countsOf, perform, planOf, type Task } from './plan.ts';
 import {
   documentsOf,
@@ -34,7 +35,7 @@ import {
 } from './records.ts';
 import { Survey } from './survey.ts';
 
-export interface JobOptions extends Site {
+export interface JobOptions extends Site, OldVersionsOptions {
   readonly access: JobAccess;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -95,12 +96,13 @@ export class ErasureJob {
       else if (erasure.log !== log && isRecent) await this.#write((writer) => nextRound(writer, key));
       else if (await this.#isJustForgotten(erasure)) forgotten.push(erasure);
     }
+    if (removing.length > 0 && replica.isWhole)
+      await this.#remove(removing).catch(async (error: unknown) => {
+        if (isPassing(error) || this.#signal.aborted) throw error;
+        for (const erasure of removing) await this.#holdUp(erasure, shortened(problemOf(error)));
+      });
+    // Last, so that a bucket that is away keeps no document from being erased.
     if (forgotten.length > 0) await this.#finish(forgotten);
-    if (removing.length === 0 || !replica.isWhole) return;
-    await this.#remove(removing).catch(async (error: unknown) => {
-      if (isPassing(error) || this.#signal.aborted) throw error;
-      for (const erasure of removing) await this.#holdUp(erasure, shortened(problemOf(error)));
-    });
   }
 
   /** Also closes an erasure that has no work left. */
@@ -212,9 +214,12 @@ export class ErasureJob {
 
   /** Until the events were rewritten, a sink could make another dead letter of them. */
   async #finish(erasures: readonly Erasure[]): Promise<void> {
-    const hasScrubbed = await scrubCopies(this.#options, this.#signal);
-    await writeEach(this.#options.replica, erasures, (writer, { key, round }) =>
-      hasScrubbed ? nextRound(writer, key) : saveErasure(writer, key, { forgotten: round }),
+    const { replica } = this.#options;
+    if (await scrubCopies(this.#options, this.#signal))
+      return await writeEach(replica, erasures, (writer, { key }) => nextRound(writer, key));
+    const keptVersions = await deleteOldVersions(this.#options, erasures, this.#signal);
+    await writeEach(replica, erasures, (writer, { key, round }) =>
+      saveErasure(writer, key, { forgotten: round, keptVersions }),
     );
   }
 

@@ -17,6 +17,9 @@ export interface Site {
   readonly definitions: Definitions;
 }
 
+/** X34. The old versions that buckets have refused to delete. */
+export type KeptVersions = Readonly<{ addresses: readonly string[]; unlisted: number; reason: string }>;
+
 type Fields = Readonly<{
   /** The first document; empty for a spoke's part of the hub's erasure. */
   collection: string;
@@ -37,13 +40,28 @@ type Fields = Readonly<{
   counts: readonly ErasureCount[];
   files: number;
   problem: string | null;
+  /** Null until a round has looked for old versions, which an earlier release does not do. */
+  keptVersions: KeptVersions | null;
 }>;
 
 export type Erasure = Fields & { readonly key: string };
 
 export const blank: Fields = {
-  ...{ collection: '', id: '', subject: null, time: 0, round: 0, removed: 0, removedAt: 0, log: '' },
-  ...{ forgetting: 0, forgotten: 0, follows: 0, counts: [], files: 0, problem: null },
+  collection: '',
+  id: '',
+  subject: null,
+  time: 0,
+  round: 0,
+  removed: 0,
+  removedAt: 0,
+  log: '',
+  forgetting: 0,
+  forgotten: 0,
+  follows: 0,
+  counts: [],
+  files: 0,
+  problem: null,
+  keptVersions: null,
 };
 
 export const fieldsOf = (document: StoredDocument | undefined): ValueObject =>

@@ -1,4 +1,5 @@
 /** X13. Tells the admin how far erasures are, and which places they do not reach. */
+
 import { limits } from '../../common/limits.ts';
 import { millisecondsOf } from '../../replica/crdt/clock.ts';
 import { type DocumentName, keyOf } from '../../replica/crdt/delta.ts';
@@ -9,6 +10,7 @@ import { droppedWritesCollection, erasuresCollection, tombstoneId } from '../../
 import type { ErasurePlace, ErasurePreview, ErasureReport, ErasureReports } from '../../resolvers/erasure-report.ts';
 import type { Finding } from '../../resolvers/inspection.ts';
 import type { Links } from '../../resolvers/link-status.ts';
+import type { Configuration } from '../config/configuration.ts';
 import { outdatedSpokesCollection, receiptId, receiptsCollection } from '../sites/erasure-scope.ts';
 import { lostFiles } from './files.ts';
 import { countsOf, filesOf, isClearing, planOf } from './plan.ts';
@@ -19,10 +21,11 @@ export interface ReportsOptions extends Site {
   readonly timers: Timers;
   readonly collector: { readonly erasedBlobsLeft: number };
   readonly links: Pick<Links, 'spokes'>;
-  readonly configuration: { readonly redisUrl?: string | undefined; readonly auditFile?: string | undefined };
+  readonly configuration: Pick<Configuration, 'redisUrl' | 'auditFile' | 'bucket' | 'snapshotBucket'>;
 }
 
-const atWork = 'it is at work';
+const atWork = 'The work is under way.';
+const isAway = 'It finishes on its return. If it is gone for good, delete its data';
 
 export class Reports implements ErasureReports {
   readonly #options: ReportsOptions;
@@ -58,13 +61,18 @@ export class Reports implements ErasureReports {
       ...(status?.isSiteDone === false ? [{ place: 'the log and the snapshots', remedy: atWork }] : []),
       ...replicas.map(({ name, state }) => ({
         place: `replica ${name}`,
-        remedy: state === 'AWAY' ? 'it finishes on its return; if it is gone for good, delete its data folder' : atWork,
+        remedy: state === 'AWAY' ? `${isAway} folder.` : atWork,
       })),
       ...(status ? this.#spokes(erasure) : []),
     ];
     const isAtWork = erasure.forgotten < round || pending.some(({ remedy }) => remedy === atWork);
     return {
-      ...{ collection, id, counts, files, pending, outOfReach: this.#outOfReach(status?.leftSnapshots) },
+      collection,
+      id,
+      counts,
+      files,
+      pending,
+      outOfReach: [...this.#oldVersions(erasure), ...this.#outOfReach(status?.leftSnapshots)],
       state: !status ? 'REMOVING' : isAtWork ? 'FORGETTING' : pending.length > 0 ? 'WAITING' : 'DONE',
       requestedAtMilliseconds: millisecondsOf(erasure.time),
       problem: erasure.problem ?? status?.replicas.find(({ problem }) => problem && isAtWork)?.problem,
@@ -87,8 +95,11 @@ export class Reports implements ErasureReports {
       const { collection, id, state, problem, pending } = this.of(record);
       if (state === 'DONE') continue;
       const name = collection === '' ? 'An erasure of the hub' : `The erasure of ${collection} ${JSON.stringify(id)}`;
-      const left = pending.map(({ place, remedy }) => `${place} (${remedy})`).join(', ') || 'the job is at work';
-      found.push({ kind: problem ? 'fault' : 'advice', text: `${name} is not finished: ${problem ?? left}.` });
+      const left = pending.map(({ place, remedy }) => `It waits for ${place}. ${remedy}`).join(' ') || atWork;
+      found.push({
+        kind: problem ? 'fault' : 'advice',
+        text: problem ? `${name} is not finished: ${problem}.` : `${name} is not finished. ${left}`,
+      });
     }
     for await (const record of documentsOf(this.#options.replica, droppedWritesCollection)) {
       const { collection, id, time } = fieldsOf(record);
@@ -109,13 +120,31 @@ export class Reports implements ErasureReports {
       const receipt = fieldsOf(reader.get(receiptsCollection, receiptId(key, name)));
       const left = (remedy: string) => [{ place: `spoke ${name}`, remedy }];
       if (receipt.spoke === name && receipt.follows === removedAt)
-        return receipt.obstacle ? left(String(receipt.obstacle)) : [];
+        return receipt.obstacle ? left(`The spoke reports that ${receipt.obstacle}.`) : [];
       if (reader.get(outdatedSpokesCollection, name))
-        return left('its release keeps the bytes, and may pass an old edit to a new document of the id: upgrade it');
-      if (state === 'OFFLINE')
-        return left('it finishes on its return; if it is gone for good, delete its data, and send forgetSpoke');
-      return left(state === 'PAUSED' ? 'its link is paused: run `tideline doctor` there' : atWork);
+        return left('Its release keeps the bytes, and may pass an old edit to a new document of the id. Upgrade it.');
+      if (state === 'OFFLINE') return left(`${isAway}, and send forgetSpoke.`);
+      return left(state === 'PAUSED' ? 'Its link is paused. Run tideline doctor there.' : atWork);
     });
+  }
+
+  /** X34 */
+  #oldVersions({ keptVersions, forgotten, round }: Erasure): readonly ErasurePlace[] {
+    const { bucket, snapshotBucket } = this.#options.configuration;
+    const place = 'old versions in a bucket';
+    if (keptVersions === null) {
+      const remedy = 'An earlier release made this erasure. If a bucket has versioning, delete them at your provider.';
+      return forgotten === round && (bucket || snapshotBucket) ? [{ place, remedy }] : [];
+    }
+    const { addresses, unlisted, reason } = keptVersions;
+    if (addresses.length === 0) return [];
+    const sentences = [
+      `The provider has not deleted them (${reason}).`,
+      'Delete them there, or allow s3:ListBucketVersions and s3:DeleteObjectVersion and erase again.',
+      `Their keys begin with ${addresses.join(', ')}.`,
+    ];
+    if (unlisted > 0) sentences.push(`This list leaves out ${unlisted} more.`);
+    return [{ place, remedy: sentences.join(' ') }];
   }
 
   #outOfReach(leftSnapshots: string | undefined): readonly ErasurePlace[] {
@@ -125,28 +154,32 @@ export class Reports implements ErasureReports {
       [
         true,
         'older backups and exports',
-        'make a new backup, and delete them; after restoring an older backup, erase again',
+        'Make a new backup, and delete the older ones. A restore repeats the erasures that a newer backup has.',
       ],
-      [configuration.redisUrl, "Redis' own files", 'run BGREWRITEAOF and BGSAVE at Redis and at its replicas'],
-      [configuration.redisUrl, 'replicas that are away for over a week', 'start them, or delete their data folders'],
+      [
+        configuration.redisUrl,
+        "Redis' own files",
+        'Run BGREWRITEAOF and BGSAVE at Redis and at its replicas. If a managed Redis refuses them, ask its provider when it replaces its files, and delete its older backups.',
+      ],
+      [configuration.redisUrl, 'replicas that are away for over a week', 'Start them, or delete their data folders.'],
       [
         leftSnapshots,
         `the snapshots of another site, or of an earlier log (${leftSnapshots})`,
-        'if another site uses them, erase there too; otherwise delete those that are still there',
+        'If another site uses them, erase there too. Otherwise delete them.',
       ],
-      [
-        true,
-        'snapshots of disks, and old versions in a bucket with versioning (SNAPSHOT_STORE, BLOB_STORE)',
-        'delete them at your provider',
-      ],
-      [configuration.auditFile, 'the audit log', 'it has subjects, addresses and ids: rotate it'],
-      [sinks, `the receivers of sinks (${sinks})`, 'they must delete their copies when a change has `erased`'],
+      [true, 'snapshots of disks', 'If your provider takes any, delete the older ones there.'],
+      [configuration.auditFile, 'the audit log', 'It keeps subjects, addresses and ids until you rotate it.'],
+      [sinks, `the receivers of sinks (${sinks})`, 'They must delete their copies when a change is marked as erased.'],
       [
         true,
         'devices that are offline or signed out',
-        'they drop their copies at their next sync, or at `client.clear()`',
+        'They drop their copies at their next sync, or when the app clears its client.',
       ],
-      [true, 'ids, and subjects as the authors of other documents', 'they stay: keep personal data out of them'],
+      [
+        true,
+        'ids and subjects',
+        'The site keeps the ids of erased documents, and the subject of whoever wrote other documents. Keep personal data out of both.',
+      ],
     ];
     return places.flatMap(([applies, place, remedy]) => (applies ? { place, remedy } : []));
   }

@@ -28,7 +28,7 @@ import { refusedCopy } from './copies.ts';
 import { ErasureJob, type JobOptions } from './job.ts';
 import { documentsOf, erasureIn, fieldsOf } from './records.ts';
 
-export interface UpkeepOptions extends JobOptions {
+export interface UpkeepOptions extends Omit<JobOptions, 'deleteFiles'> {
   readonly attachments: AttachmentService;
   readonly jobs: Jobs;
 }
@@ -64,7 +64,9 @@ export class ErasureUpkeep {
     const lists = [erasuresCollection, hubErasuresCollection, carriedCollection];
     while (!signal.aborted && lists.every((name) => reader.count(name) === 0))
       await alarm.wait(limits.erasure.retryMilliseconds);
-    jobs.run('erasure', (held) => new ErasureJob(this.#options, held).run());
+    const deleteFiles = () =>
+      this.#follow([erasuresCollection, tombstonesCollection].map((name) => documentsOf(replica, name)));
+    jobs.run('erasure', (held) => new ErasureJob({ ...this.#options, deleteFiles }, held).run());
     while (!signal.aborted) {
       try {
         await this.#advance();
@@ -99,11 +101,18 @@ export class ErasureUpkeep {
   }
 
   async #advance(): Promise<void> {
-    const { replica, attachments, timers } = this.#options;
+    const { replica } = this.#options;
     if (this.#changed === undefined) await replica.turns.inBackground(replica.erasures.recover());
     await this.#reportLateWrites();
     const sources = this.#changed ? [this.#changed] : watched.map((name) => documentsOf(replica, name));
     this.#changed = [];
+    await this.#follow(sources);
+    await this.#reportLateWrites();
+  }
+
+  /** Deletes the files and uploads that these records have erased, and notes late writes. */
+  async #follow(sources: readonly (Iterable<StoredDocument> | AsyncIterable<StoredDocument>)[]): Promise<void> {
+    const { replica, attachments, timers } = this.#options;
     const { reader } = replica.watches;
     const [files, subjects] = [new Set<unknown>(), new Set<unknown>()];
     for (const records of sources)
@@ -125,7 +134,6 @@ export class ErasureUpkeep {
         ({ plan, result }) =>
           subjects.has(plan.subject) || files.has(result?.attachment) || isErasedCopy(replica.watches.reader, plan),
       );
-    await this.#reportLateWrites();
   }
 
   /** A dropped write leaves its files in the queue, and a refused write may hold a new dependent. */

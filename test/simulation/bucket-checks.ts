@@ -2,8 +2,8 @@
 
 import { limits } from '../../common/limits.ts';
 import { copiesFolder } from '../../replica/log/bucket.ts';
+import { chunkKey, generationFolder } from '../../replica/log/bucket-keys.ts';
 import type { Generation, Manifest } from '../../replica/log/snapshots.ts';
-import { chunkKey, generationFolder } from '../../replica/sync/snapshots/bucket-keys.ts';
 import { listCopies, readCopy } from '../../replica/sync/snapshots/copies.ts';
 import { loadCopy } from '../../replica/sync/snapshots/load-copy.ts';
 import type { SimulatedBucket } from './bucket.ts';

@@ -3,6 +3,7 @@
  * tools can copy one to the other. Bytes are collected on disk, and sent in parts once their hash is known: a bucket
  * has only complete blobs.
  */
+
 import { rm } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { StoreUnavailableError } from '../../common/errors.ts';
@@ -19,6 +20,7 @@ import {
 } from './blobs.ts';
 import type { BucketAddress } from './bucket-address.ts';
 import { isAbsent, listObjects, openBucketClient, statusOf } from './bucket-client.ts';
+import { BucketVersions } from './bucket-versions.ts';
 import { FaultLog } from './fault-log.ts';
 import { StoreWithPartials } from './partials.ts';
 import {
@@ -118,6 +120,13 @@ class BucketBlobs extends StoreWithPartials implements BlobStore, Disposable {
     if (found === undefined || found.keptAt >= keptBefore) return false;
     await this.#whereThere(() => this.#client.send(new DeleteObjectCommand(object)));
     return true;
+  }
+
+  async deleteOldVersions(sha256: Sha256): Promise<void> {
+    using versions = new BucketVersions(this.#address, AbortSignal.timeout(limits.bucketSilenceMilliseconds));
+    if ((await versions.isVersioned()) === false) return;
+    for await (const kept of versions.deleteOldOfBlob(sha256))
+      this.#logger.warn({ ...kept }, 'the bucket keeps an old version of an erased file: delete it at your provider');
   }
 
   async *list(): AsyncGenerator<StoredBlob, void, undefined> {

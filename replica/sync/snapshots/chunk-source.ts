@@ -3,10 +3,10 @@ import { MalformedBytesError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
 import type { LogId } from '../../crdt/version.ts';
 import type { Bucket } from '../../log/bucket.ts';
+import { chunkKey, tableKey } from '../../log/bucket-keys.ts';
 import { type Chunk, decodeStoredChunk } from '../../log/chunk.ts';
 import { type ChunkTable, decodeChunkTable } from '../../log/chunk-table.ts';
 import type { Generation, GenerationName, Snapshots } from '../../log/snapshots.ts';
-import { chunkKey, tableKey } from './bucket-keys.ts';
 
 /** A part of a generation is gone or damaged. The message names it. */
 export class PartUnusable extends Error {}

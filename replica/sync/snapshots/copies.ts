@@ -2,9 +2,9 @@
 import { MalformedBytesError } from '../../../common/errors.ts';
 import type { LogId } from '../../crdt/version.ts';
 import { type Bucket, copiesFolder } from '../../log/bucket.ts';
+import { copyKey, parseCopyKey } from '../../log/bucket-keys.ts';
 import { decodeManifest, encodeManifest } from '../../log/manifest.ts';
 import type { GenerationName, Manifest } from '../../log/snapshots.ts';
-import { copyKey, parseCopyKey } from './bucket-keys.ts';
 
 export interface ManifestCopy {
   readonly key: string;

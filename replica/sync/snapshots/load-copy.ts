@@ -1,10 +1,10 @@
 /** N3. Loads a generation from the bucket alone. */
 import type { Position } from '../../crdt/version.ts';
 import type { Bucket } from '../../log/bucket.ts';
+import { runKey } from '../../log/bucket-keys.ts';
 import { decodeRun } from '../../log/run.ts';
 import type { Manifest } from '../../log/snapshots.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
-import { runKey } from './bucket-keys.ts';
 import { chunksInBucket, decodedPart, PartUnusable, readTable } from './chunk-source.ts';
 import { type GenerationParts, LoadInterrupted, loadGeneration } from './load.ts';
 

@@ -1,9 +1,9 @@
 /** X28. A generation that replaces all others: it names no earlier chunk, and nothing from before it stays. */
 import type { LogId, Position } from '../../crdt/version.ts';
 import type { Bucket } from '../../log/bucket.ts';
+import { logOfKey, logsFolder } from '../../log/bucket-keys.ts';
 import { isGrown } from '../../log/ids.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
-import { logOfKey, logsFolder } from './bucket-keys.ts';
 import type { Buckets } from './places.ts';
 import { deleteInOrder, listBucket } from './sweep.ts';
 

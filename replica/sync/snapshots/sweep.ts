@@ -2,9 +2,9 @@
 import { limits } from '../../../common/limits.ts';
 import type { LogId } from '../../crdt/version.ts';
 import type { Bucket, BucketObject } from '../../log/bucket.ts';
+import { chunkKey, logOfKey, logsFolder, runKey, tableKey } from '../../log/bucket-keys.ts';
 import { isGrown } from '../../log/ids.ts';
 import type { GenerationName, Manifest } from '../../log/snapshots.ts';
-import { chunkKey, logOfKey, logsFolder, runKey, tableKey } from './bucket-keys.ts';
 import { readTable, unlessUnusable } from './chunk-source.ts';
 import { listCopies, type ManifestCopy } from './copies.ts';
 

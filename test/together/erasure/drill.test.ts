@@ -163,7 +163,7 @@ it('X6: the command names a replica that is cut off, whose late writes go on its
 
   expect([code, stdout]).toEqual([
     0,
-    expect.stringMatching(/replica b: it finishes on its return.*backups.*BGREWRITEAOF/s),
+    expect.stringMatching(/replica b: It finishes on its return.*backups.*BGREWRITEAOF/s),
   ]);
   for (const at of [a, b]) expect([idsAt(at, 'users'), idsAt(at, 'messages')]).toEqual([[], ['own']]);
   const places = { folders: [a.dataFolder, b.dataFolder], redis: redis.client };

@@ -69,7 +69,7 @@ it('X17: repeats the erasure of a newer backup, also for documents that had anot
   const name = await backUp();
   await put(site, { messages: [{ _id: 'moved', author: 'ada', text: 'released' }] });
   await erase();
-  const listed = '{ erasures { collection id requestedAt files } }';
+  const listed = '{ erasures { collection id: documentId requestedAt files } }';
   const erasures = await run(site, listed);
   const newer = await backUp();
   await stop();
@@ -131,7 +131,7 @@ it('X17: keeps a person who signed up again before the backup', async () => {
   await erase();
   await put(site, { users: [{ _id: 'ada', name: 'anew' }] });
   await backUp();
-  const data = await run(site, '{ erasures(first: 1000) { collection id requestedAt } }');
+  const data = await run(site, '{ erasures(first: 1000) { collection id: documentId requestedAt } }');
   await writeFile(at('answer.json'), JSON.stringify({ data }));
   await stop('former');
 
@@ -149,7 +149,7 @@ it('X17: refuses a bad list, names a backup that it cannot read, and skips erasu
   await stop('data-staging');
   await writeFile(at('list'), '{"collection":"users","id":"ada"}\n{"collection":"__erased","id":"x"}');
 
-  const bad = await restoreWith('--erasures-from', at('list'));
+  const bad = await restoreWith('--name', first, '--erasures-from', at('list'));
   expect([bad.code, bad.stderr]).toEqual([1, expect.stringMatching(/--erasures-from: .*line 2/)]);
   expect(existsSync(at('data'))).toBe(false);
 

@@ -123,7 +123,7 @@ it('X10: serves a released spoke, names it, and tells its late writes from a new
   link.freeze();
 
   await run(hub, eraseAda);
-  expect((await reaches(hub, 'WAITING')).pending).toMatchObject([{ remedy: expect.stringContaining('upgrade') }]);
+  expect((await reaches(hub, 'WAITING')).pending).toMatchObject([{ remedy: expect.stringContaining('Upgrade') }]);
   await put(spoke, { users: [{ _id: 'ada', name: 'Augusta' }] });
   // An upsert of nothing but the id begins like a creation.
   for (const fields of [{}, { text: 'Babbage' }]) await put(spoke, { messages: [{ _id: 'm', ...fields }] });

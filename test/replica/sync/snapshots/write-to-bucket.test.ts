@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { BucketUnavailableError } from '../../../../common/errors.ts';
+import { chunkKey } from '../../../../replica/log/bucket-keys.ts';
 import { markAtStart } from '../../../../replica/log/entry.ts';
-import { chunkKey } from '../../../../replica/sync/snapshots/bucket-keys.ts';
 import { listBucket } from '../../../../replica/sync/snapshots/sweep.ts';
 import { type BucketWriting, writeToBucket } from '../../../../replica/sync/snapshots/write-to-bucket.ts';
 import { MemoryBucket } from '../../memory-bucket.ts';
