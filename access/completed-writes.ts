@@ -3,6 +3,7 @@
  * and a time never goes back. Those of a new document have nothing to conflict with.
  */
 import { invariant } from '../common/invariant.ts';
+import { withoutImplied } from '../definitions/implied-defaults.ts';
 import { DraftWriter } from '../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../replica/crdt/writes.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
@@ -37,7 +38,9 @@ export function upsertCompleted(
   strategy: WriteStrategy,
   defaults: ValueObject | undefined,
 ): StoredDocument {
-  const upsert = (some: ValueObject) => writer.upsert(collection, id, some, strategy, isCounter, defaults);
+  const compared = strategy === 'UPDATE_DIFFERENT' ? writer.get(collection, id) : undefined;
+  const upsert = (some: ValueObject) =>
+    writer.upsert(collection, id, compared ? withoutImplied(compared, some) : some, strategy, isCounter, defaults);
   const merges = strategy === 'MERGE' || strategy === 'UPDATE_DIFFERENT';
   if (!writer.isEarlier || !merges || writer.stored(collection, id) === undefined) return upsert(fields);
   const [given, ofServer] = divided(fields, serverPaths);

@@ -28,7 +28,7 @@ import { isRemnant } from '../replica/crdt/unsettled.ts';
 import { DraftWriter } from '../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation } from '../replica/crdt/writes.ts';
 import { atOnce } from '../replica/environment/turns.ts';
-import type { StoredDocument } from '../replica/query/stored-document.ts';
+import { asStored, type StoredDocument } from '../replica/query/stored-document.ts';
 import type { DocumentWriter } from '../replica/transaction.ts';
 import { formatKeypath, overlaps, type Path } from '../replica/values/keypath.ts';
 import type { Value } from '../replica/values/value.ts';
@@ -55,6 +55,7 @@ const constrainedPaths = memoized((definition: CollectionDefinition): readonly P
   ...definedFields(definition).flatMap(({ path, field }) => (referenceIn(field)?.mustExist ? [path] : [])),
 ]);
 
+/** D17. The function gets documents as they are stored: a missing value tells it that a document is older. */
 export class MigratedWrites {
   readonly #writer: DocumentWriter;
   readonly #isUnlimited: boolean;
@@ -74,7 +75,7 @@ export class MigratedWrites {
     const found = writer.get(collection, id);
     if (found === undefined) return undefined;
     const planOf = (one: StoredDocument) =>
-      checkedBackfill(definition, one, { outdated: outdatedFields(definition, one) });
+      checkedBackfill(definition, asStored(one), { outdated: outdatedFields(definition, asStored(one)) });
     const first = planOf(found);
     if (first.problem !== undefined) return { problem: first.problem };
     if (first.operations.length === 0 && !isVoid(found)) return undefined;
@@ -89,10 +90,10 @@ export class MigratedWrites {
 
   /** D31. Brings a document up to date before a write, unless that could make the write fail. */
   prepare({ definition, replaced }: MigratedWrite, document: StoredDocument): void {
-    const { operations } = checkedBackfill(definition, document, { replaced });
+    const { operations } = checkedBackfill(definition, asStored(document), { replaced });
     const mayFail = operations.some(({ path }) => constrainedPaths(definition).some((one) => overlaps(one, path)));
     // M31. Default data that came with an unseen edit would outlive the removal of its field.
-    const lost = this.#writer.isEarlier ? replaced.filter((key) => isDefaultAt(document, key)) : [];
+    const lost = this.#writer.isEarlier ? replaced.filter((key) => isDefaultAt(asStored(document), key)) : [];
     const removals = lost.map((key) => ({ kind: 'remove', path: [key] }) as const);
     this.#asOfNow(definition, document, [...(mayFail ? [] : operations), ...removals]);
   }
@@ -104,7 +105,8 @@ export class MigratedWrites {
   complete(write: MigratedWrite, before: StoredDocument | undefined, written: StoredDocument) {
     const { definition, given } = write;
     const keys = [...new Set(given.flatMap(({ path }) => path.slice(0, 1)))];
-    const { operations, problem } = sequelOf(definition, { before, after: written }, keys);
+    const change = { before: before && asStored(before), after: asStored(written) };
+    const { operations, problem } = sequelOf(definition, change, keys);
     let after = this.#update(definition, written, operations);
     for (const { path, value } of given) {
       const misfit = problemAt(definition, path, value);
@@ -123,9 +125,9 @@ export class MigratedWrites {
     const won = this.#writer.asIfWon(after.collection, after.id);
     const [key = ''] = path;
     const isLeft = won && problemAt(definition, path, valueAt(won.state, path));
-    const value = isLeft ? migrated(definition, won).fields.get(key) : undefined;
+    const value = isLeft ? migrated(definition, asStored(won)).fields.get(key) : undefined;
     if (won === undefined || value === undefined) return after;
-    return this.#update(definition, after, operationsFor(definition, won, [key], value, false));
+    return this.#update(definition, after, operationsFor(definition, asStored(won), [key], value, false));
   }
 
   #refusal({ definition, given, argumentOf }: MigratedWrite, problem: string): BadUserInputError {

@@ -5,6 +5,7 @@ import { limits } from '../common/limits.ts';
 import { memoized } from '../common/memoized.ts';
 import { claimAt } from '../definitions/claims.ts';
 import type { Definitions, FieldDefinition, FieldDefinitions } from '../definitions/definitions.ts';
+import { impliedByCollection } from '../definitions/implied-defaults.ts';
 import { waysBack } from '../definitions/rule-reach.ts';
 import type { Principal } from './principal.ts';
 import { allRights, type Rights } from './rights.ts';
@@ -59,8 +60,11 @@ export const everyRight = (definitions: Definitions): Rights => ({
   key: fingerprintOf(definitions),
 });
 
-const fingerprintOf = ({ collections }: Definitions): string =>
-  shortHash(JSON.stringify(collections.map(({ name, type, fields }) => [name, type, shapesOf(fields)])));
+function fingerprintOf({ collections }: Definitions): string {
+  const shapes = collections.map(({ name, type, fields }) => [name, type, shapesOf(fields)]);
+  // D16. Another default changes documents without a write, so the copies of clients must begin anew.
+  return shortHash(textOf([...shapes, ...impliedByCollection(collections)]));
+}
 
 const shapesOf = (fields: FieldDefinitions) => Object.entries(fields).map(([name, field]) => [name, shapeOf(field)]);
 

@@ -59,7 +59,10 @@ export function checkDefinitions(source: unknown): Definitions {
   const options = checkOptions(givenOptions, Object.keys(source), others, faults);
   if (faults.length > 0) throw new DefinitionError(faults.join('\n'));
   const { nonNull } = options.api;
-  return definitionsOf(nonNull ? collections.map((one) => ({ ...one, nonNull })) : collections, options);
+  return definitionsOf(
+    nonNull ? collections.map((one) => ({ ...one, nonNull, impliesDefaults: true })) : collections,
+    options,
+  );
 }
 
 type CheckedOptions = Pick<

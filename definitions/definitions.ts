@@ -188,6 +188,8 @@ export interface CollectionDefinition {
   readonly defaults?: ValueObject | undefined;
   /** D12. Whether its required fields are non-null in outputs. */
   readonly nonNull?: boolean | undefined;
+  /** D14. Whether a document without a value in a required field reads the field's default. */
+  readonly impliesDefaults?: boolean | undefined;
   /** The keypaths of required fields. */
   readonly required?: readonly Path[] | undefined;
   /** The references of other documents that have a reverse field here. */

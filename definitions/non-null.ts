@@ -6,11 +6,12 @@ import { memoized } from '../common/memoized.ts';
 import { sha256Hex } from '../common/sha256.ts';
 import type { CompleteFilter, Filter } from '../replica/query/filters/filter.ts';
 import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { isValueObject, type Value } from '../replica/values/value.ts';
 import type { CollectionDefinition, FieldDefinition } from './definitions.ts';
 import { readStored } from './kinds.ts';
-import { namesRead, unitedValue } from './stray-values.ts';
+import { definedValueAt, namesRead, unitedValue } from './stray-values.ts';
 import { fieldBelow, rootOf } from './values.ts';
 
 /** A replica may not know an attachment yet, and a device has no number of a sequence until the server gives one. */
@@ -42,6 +43,29 @@ function isWhole(field: FieldDefinition, stored: Value | undefined): boolean {
   if (field.kind !== 'map' || !isValueObject(value)) return true;
   return Object.entries(field.fields).every(([key, one]) =>
     isWhole(one, Object.hasOwn(value, key) ? value[key] : undefined),
+  );
+}
+
+/** A non-null field that shows no value. */
+export interface Gap {
+  /** Its keypath, by present names. */
+  readonly name: string;
+  readonly field: FieldDefinition;
+  /** Whether the document has a value of another kind there. */
+  readonly isMisfit: boolean;
+}
+
+/** Why a document is incomplete. */
+export const gapsIn = (definition: CollectionDefinition, document: StoredDocument): readonly Gap[] =>
+  Object.entries(definition.fields).flatMap(([key, field]) =>
+    hasNonNull(field) ? gapsAt(field.renamed ?? key, field, definedValueAt(definition, document, [key])) : [],
+  );
+
+function gapsAt(name: string, field: FieldDefinition, stored: Value | undefined): readonly Gap[] {
+  if (isWhole(field, stored)) return [];
+  if (field.kind !== 'map' || !isValueObject(stored)) return [{ name, field, isMisfit: stored != null }];
+  return Object.entries(field.fields).flatMap(([key, one]) =>
+    gapsAt(`${name}.${one.renamed ?? key}`, one, stored[key]),
   );
 }
 

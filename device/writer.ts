@@ -4,6 +4,7 @@ import { nobody, ServerValues } from '../access/server-values.ts';
 import { checkFields, checkOperations } from '../access/sight.ts';
 import { DocumentNotFoundError, NotUniqueError } from '../common/errors.ts';
 import { invariant } from '../common/invariant.ts';
+import { withImplied } from '../definitions/implied-defaults.ts';
 import { refersTo } from '../definitions/reference-paths.ts';
 import { memberAt } from '../definitions/required.ts';
 import { clearing } from '../definitions/sets.ts';
@@ -213,14 +214,15 @@ export class LocalWriter extends LocalReader implements SharedWriter {
     const paths = draft.operations.flatMap(({ kind, path }) => (kind === 'assign' || kind === 'remove' ? [path] : []));
     for (const path of row ? paths : [])
       if (!completion?.values.paths.some((set) => isWithin(path, set))) this.replaced.push({ collection, id, path });
+    const written = withImplied(this.context.definitions.get(collection), { collection, id, state: draft.state });
     const after = new WrittenRow({
       collection,
       id,
-      fields: documentValue(draft.state),
+      fields: documentValue(written.state),
       conflicts: row?.conflicts?.filter(({ path }) => !paths.some((one) => isWithin(parseKeypath(path, 'path'), one))),
       isGenerated: row ? isGenerated(row) : this.#free.in(collection).get(id) === 'generated',
     });
-    completion?.written(before, after);
+    completion?.written(before, written);
     this.#set(this.writes.in(collection), id, after);
     return after;
   }

@@ -10,6 +10,7 @@ import type { FormatRange } from './log/formats.ts';
 import type { Journal } from './log/journal.ts';
 import type { Log } from './log/log.ts';
 import type { Snapshots } from './log/snapshots.ts';
+import type { ImpliedValues } from './query/implied-values.ts';
 import type { IndexOption } from './query/indexes/index-shape.ts';
 import type { Seed } from './table/seed.ts';
 import type { Tables } from './table/table.ts';
@@ -94,6 +95,8 @@ export interface ReplicaOptions {
   readonly writeObserver?: WriteObserver | undefined;
   /** X5. By default, no document depends on another. */
   readonly ownersOf?: OwnersOf;
+  /** D14. What readers see in fields without a value; nothing by default. */
+  readonly implied?: ImpliedValues;
   /** The indexes besides those on `_id`; none by default. */
   readonly indexes?: readonly IndexOption[];
   /**

@@ -38,6 +38,8 @@ export interface SharedCollection {
 export interface Shadows {
   readonly collection: string;
   readonly filter: Filter;
+  /** D16. What shadows depend on besides their documents. If it changes, the spoke compares them all. */
+  readonly basis?: string;
   /** Those of a document's shadow, which has its id. Without any, the document has no shadow. */
   fieldsOf(document: StoredDocument): readonly (readonly [string, Value])[];
 }

@@ -1,5 +1,6 @@
 /** The history of documents, as a site with the option `history` keeps it. docs/internals/history.md. */
 import type { DocumentName, WireOperation } from './crdt/delta.ts';
+import type { DocumentState } from './crdt/document-node.ts';
 import type { Writer } from './crdt/version.ts';
 import type { Write } from './crdt/written-paths.ts';
 import type { EventChange, SinkSelection } from './events.ts';
@@ -63,6 +64,11 @@ export interface DocumentVersion extends DocumentName {
   /** The document as the log had it just before the transaction, and just after. Each call decodes it. */
   before(): StoredDocument | undefined;
   after(): StoredDocument | undefined;
+  /** D14. Their states without implied values: an undo restores only what was stored. */
+  stateBefore(): DocumentState | undefined;
+  stateAfter(): DocumentState | undefined;
+  /** The document that readers get for such a state. */
+  documentOf(state: DocumentState | undefined): StoredDocument | undefined;
   /** H36. The document was gone before and after. Only undos read such a version. */
   readonly isIdle: boolean;
   /** Whether one of its removals has left entries that the writer had not seen. */

@@ -12,6 +12,7 @@ import { BadUserInputError } from '../common/errors.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
 import { hasExpired } from '../definitions/expiry.ts';
 import { countersBeforeUpsert } from '../definitions/former-counters.ts';
+import { impliedBeforeWrite } from '../definitions/implied-defaults.ts';
 import { type LimitedField, limitedFields, overfullField, valueGivenBy } from '../definitions/index-entries.ts';
 import { namedPath } from '../definitions/renames.ts';
 import { defaultsFor, fieldLost, memberAt } from '../definitions/required.ts';
@@ -24,9 +25,9 @@ import { millisecondsOf } from '../replica/crdt/clock.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import type { UpdateOperation, WriteStrategy } from '../replica/crdt/writes.ts';
 import type { Steps } from '../replica/environment/turns.ts';
-import type { StoredDocument } from '../replica/query/stored-document.ts';
-import { formatKeypath, type Path } from '../replica/values/keypath.ts';
-import { isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
+import { asStored, type StoredDocument } from '../replica/query/stored-document.ts';
+import { formatKeypath, isWithin, type Path } from '../replica/values/keypath.ts';
+import { equalValues, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import { checkTargetsAtCommit } from './reference-targets.ts';
 import type { SharedContext, SharedWriter } from './shared-context.ts';
 import { type ArgumentOf, overfullError } from './write-size.ts';
@@ -34,7 +35,13 @@ import { type ArgumentOf, overfullError } from './write-size.ts';
 /** D13. `CREATE` refuses an id that is taken. */
 export type Upserting = WriteStrategy | 'CREATE';
 
-type Convert = (definition: CollectionDefinition, before: StoredDocument) => readonly UpdateOperation[];
+/** What depends on the kind of a write. */
+interface Effects {
+  /** The operations that go before it. */
+  conversions(definition: CollectionDefinition, before: StoredDocument): readonly UpdateOperation[];
+  /** Whether it names a field, and leaves it without a value. */
+  clears(path: Path, before: StoredDocument | undefined): boolean;
+}
 
 export class DefinedWriter {
   readonly #writer: SharedWriter;
@@ -76,11 +83,9 @@ export class DefinedWriter {
     if (this.#limited.length > 0 && (before === undefined || merges))
       yield* this.#checkLimits(before, ({ path }) => memberAt(fields, path), argumentOf);
     const defaults = defaultsFor(definition, fields);
-    const convert: Convert = (defined, stored) =>
-      merges ? [...straysBeforeUpsert(defined, stored, fields), ...countersBeforeUpsert(defined, stored, fields)] : [];
     const completion = this.#completion(
       argumentOf,
-      convert,
+      upsertEffects(fields, merges),
       migration,
       before && membersLeftOut(this.#sets, before, fields, strategy),
       how === 'CREATE',
@@ -102,8 +107,7 @@ export class DefinedWriter {
     const before = this.#before(id);
     const operations = before ? withListsAsSets(this.#sets, before, allowed) : allowed;
     if (before) yield* this.#checkLimits(before, ({ path }) => valueGivenBy(operations, path), argumentOf);
-    const convert: Convert = (defined, stored) => straysBeforeUpdate(defined, stored, allowed);
-    const completion = this.#completion(argumentOf, convert, migration);
+    const completion = this.#completion(argumentOf, updateEffects(allowed), migration);
     const after = this.#writer.update(this.#collection, id, operations, this.#isCounter, completion);
     if (this.#definition?.strict) checkDefinedOperations(this.#definition, operations, argumentOf);
     return this.#limited.length === 0 ? after : yield* this.#checked(before, after, argumentOf);
@@ -111,7 +115,7 @@ export class DefinedWriter {
 
   #completion(
     argumentOf: ArgumentOf,
-    convert: Convert,
+    effects: Effects,
     migration: MigratedWrite | undefined,
     discarded?: readonly Path[],
     isCreation = false,
@@ -124,12 +128,12 @@ export class DefinedWriter {
       isCreation,
       discarded,
       migration,
-      conversions: (before) => convert(definition, before),
+      conversions: (before) => effects.conversions(definition, before),
       written: (before, after) => {
         // O55. After a concurrent removal by the site, an ordinary write would leave a remnant.
         if (before && hasExpired(definition, before, millisecondsOf(writer.time)))
           writer.require(after.collection, after.id);
-        this.#checkRequired(definition, { before, after }, argumentOf);
+        this.#checkRequired(definition, { before, after }, effects, argumentOf);
         checkTargetsAtCommit(writer, definition, { before, after }, argumentOf);
       },
     };
@@ -164,15 +168,54 @@ export class DefinedWriter {
   #checkRequired(
     definition: CollectionDefinition,
     { before, after }: { readonly before: StoredDocument | undefined; readonly after: StoredDocument },
+    effects: Effects,
     argumentOf: ArgumentOf,
   ): void {
     const { required } = definition;
     if (required === undefined) return;
-    const lost = fieldLost(required, before, after);
+    // D17. An implied default does not excuse a write that clears its field, or drops a stored value.
+    const stored = asStored(after);
+    const wasStored = (path: Path) => before !== undefined && valueAt(asStored(before).state, path) != null;
+    const demanded = stored === after ? [] : required.filter((path) => wasStored(path) || effects.clears(path, before));
+    const lost = fieldLost(required, before, after) ?? fieldLost(demanded, before, stored);
     if (lost === undefined) return;
     const name = formatKeypath(namedPath(rootOf(definition), lost));
     throw new BadUserInputError(argumentOf(lost), `${name} is required: ${remedyFor(definition, lost)}`);
   }
+}
+
+const upsertEffects = (fields: ValueObject, merges: boolean): Effects => ({
+  conversions(definition, before) {
+    if (!merges) return [];
+    const changesPart = (path: Path, value: ValueObject) => {
+      const given = memberAt(fields, path);
+      return isValueObject(given) && !equalValues(given, value);
+    };
+    return [
+      ...straysBeforeUpsert(definition, asStored(before), fields),
+      ...countersBeforeUpsert(definition, before, fields),
+      ...impliedBeforeWrite(definition, before, changesPart),
+    ];
+  },
+  clears: (path, before) => (merges || before === undefined) && memberAt(fields, path) === null,
+});
+
+const updateEffects = (operations: readonly UpdateOperation[]): Effects => ({
+  conversions(definition, before) {
+    const changesPart = (field: Path) =>
+      operations.some(({ path }) => path.length > field.length && isWithin(path, field));
+    return [
+      ...straysBeforeUpdate(definition, asStored(before), operations),
+      ...impliedBeforeWrite(definition, before, changesPart),
+    ];
+  },
+  clears: (path) => operations.some((operation) => clears(operation, path)),
+});
+
+function clears(operation: UpdateOperation, field: Path): boolean {
+  const { kind, path } = operation;
+  if (kind === 'remove') return equalValues(path, field);
+  return kind === 'set' && isWithin(field, path) && memberAt(operation.value, field.slice(path.length)) === null;
 }
 
 function migratedUpsert(definition: CollectionDefinition, fields: ValueObject, argumentOf: ArgumentOf): MigratedWrite {

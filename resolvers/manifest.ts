@@ -41,7 +41,16 @@ export interface ManifestField {
 export interface ManifestCollection
   extends Pick<
     CollectionDefinition,
-    'name' | 'plural' | 'type' | 'indexes' | 'search' | 'strict' | 'required' | 'referencedBy' | 'dependents'
+    | 'name'
+    | 'plural'
+    | 'type'
+    | 'indexes'
+    | 'search'
+    | 'strict'
+    | 'required'
+    | 'impliesDefaults'
+    | 'referencedBy'
+    | 'dependents'
   > {
   readonly fields: ByName<ManifestField>;
   readonly names: Pick<DerivedNames, 'upsertMany' | 'updateMany' | 'removeMany' | 'aggregateField'> &

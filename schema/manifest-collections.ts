@@ -44,7 +44,7 @@ export function manifestCollection(
   names: ApiNames,
 ): ManifestCollection {
   const { definition, hidden, masked } = seen;
-  const { name, plural, type, search, strict, required = [] } = definition;
+  const { name, plural, type, search, strict, impliesDefaults, required = [] } = definition;
   const { create, upsertMany, updateMany, removeMany, aggregateField } = names.derived(name);
   const unset = serverFieldsOf(definition).filter((field) => !isForeseen(seen, field.path, field));
   const unsure = [...hidden, ...masked, ...unset.map(({ path }) => path)];
@@ -54,6 +54,7 @@ export function manifestCollection(
     type,
     search,
     strict,
+    impliesDefaults,
     hidden,
     names: { create, upsertMany, updateMany, removeMany, aggregateField },
     fields: manifestFields(definition.fields, [], seen, known),

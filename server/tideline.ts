@@ -4,11 +4,13 @@ import { rightsByRules, rightsOnOpenServer } from '../access/rules.ts';
 import { StoreUnavailableError } from '../common/errors.ts';
 import { indexesOfConflicts } from '../definitions/conflicts.ts';
 import type { Definitions } from '../definitions/definitions.ts';
+import { impliedByCollection } from '../definitions/implied-defaults.ts';
 import { ownersOf } from '../definitions/owners.ts';
 import { ruleWarnings } from '../definitions/rule-warnings.ts';
 import { haveUniqueKeys } from '../definitions/unique-keys.ts';
 import type { WriteObserver } from '../replica/environment/write-observer.ts';
 import { historyFormat, orderedFormat } from '../replica/log/formats.ts';
+import { ImpliedValues } from '../replica/query/implied-values.ts';
 import type { Replica } from '../replica/replica.ts';
 import { replicaNameAt, replicaNameAtHub } from '../replica/spoke-names.ts';
 import { type Closers, openParts } from '../replica/store/closers.ts';
@@ -155,6 +157,7 @@ async function openWatchedStore(
       ...(hub ? indexesOfShadows(collections) : []),
       contentPath,
     ],
+    implied: new ImpliedValues(impliedByCollection(collections)),
     turns,
     timing,
     reads,

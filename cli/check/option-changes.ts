@@ -4,6 +4,7 @@ import type { Definitions } from '../../definitions/definitions.ts';
 import { shownDefinition } from '../../definitions/shown.ts';
 import type { ShownDefinition, ShownFields } from '../../definitions/shown-types.ts';
 import { isRecord, RefusedError, type Server } from '../client/server.ts';
+import { defaultChanges } from './default-changes.ts';
 import { becomesDemanded, type Change } from './definition-changes.ts';
 import { isMigrated } from './migrated-changes.ts';
 import { movedKeys } from './stored-keys.ts';
@@ -50,11 +51,15 @@ export function withOptionChanges(
   const moved = definitions.collections.flatMap(({ name, plural, fields }) =>
     movedKeys(plural, deployed?.get(name)?.fields ?? {}, fields),
   );
+  const defaults = definitions.collections.flatMap((definition) => {
+    const was = definition.impliesDefaults && deployed?.get(definition.name);
+    return was ? defaultChanges(definition.plural, was.fields, shownDefinition(definition, definitions).fields) : [];
+  });
   const told = new Set(tightenings.map(placeOf));
   const kept = changes.filter(
     (change) => !((isAddition(change) || change.what === becomesDemanded.what) && told.has(placeOf(change))),
   );
-  return [...kept, ...moved, ...tightenings];
+  return [...kept, ...moved, ...defaults, ...tightenings];
 }
 
 const isAddition = ({ effect, isRemoved }: Change): boolean => effect === 'additive' && !isRemoved;

@@ -3,6 +3,7 @@
  */
 
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
+import { impliedFieldsOf } from '../../definitions/implied-defaults.ts';
 import { fitsWhole } from '../../definitions/misfits.ts';
 import { isNonNullAt } from '../../definitions/non-null.ts';
 import { memberAt } from '../../definitions/required.ts';
@@ -10,7 +11,8 @@ import { serverFieldsOf } from '../../definitions/server-fields.ts';
 import { renamedFields } from '../../definitions/stray-values.ts';
 import { undefinedFields } from '../../definitions/strict.ts';
 import { uniqueKeysOf } from '../../definitions/unique-keys.ts';
-import { definedFields, setPaths } from '../../definitions/values.ts';
+import { definedFields, fieldBelow, rootOf, setPaths } from '../../definitions/values.ts';
+import { objectWithImplied } from '../../replica/crdt/implied.ts';
 import { objectFromJson } from '../../replica/values/json.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
 import { distinct } from '../../replica/values/sets.ts';
@@ -64,7 +66,7 @@ export async function findingsIn(
   for await (const lines of pages) {
     for (const line of lines.split('\n')) {
       if (line === '') continue;
-      const document = objectFromJson(parseExactly(line), 'document');
+      const document = objectWithImplied(objectFromJson(parseExactly(line), 'document'), impliedFieldsOf(definition));
       for (const each of counted) if (each.holds(document)) each.documents += 1;
       for (const key of keys) key.add(document);
     }
@@ -95,21 +97,29 @@ const questionsAbout = (definition: CollectionDefinition): readonly Question[] =
       },
     }),
   ),
-  ...(definition.required ?? []).map(
-    (path): Question => ({
-      path,
-      what: `without a value, ${isNonNullAt(definition, path) ? 'which clients do not see' : 'although it is required'}`,
-      isLeftOut: isNonNullAt(definition, path),
-      holds: (document) =>
-        isValueObject(memberAt(document, path.slice(0, -1))) && (memberAt(document, path) ?? null) === null,
-    }),
-  ),
+  ...(definition.required ?? []).map((path) => lacksRequired(definition, path)),
   ...serverFieldsOf(definition).flatMap(({ path, field, on }) =>
     on === 'create' && !field.required ? [isUnset(path)] : [],
   ),
   ...renamedFields(definition).flatMap(({ strays }) => strays.map(isStray)),
   ...(definition.strict ? [hasUndefinedFields(definition)] : []),
 ];
+
+function lacksRequired(definition: CollectionDefinition, path: Path): Question {
+  const isLeftOut = isNonNullAt(definition, path);
+  // A missing set reads as empty.
+  const mayBeMissing = isLeftOut && fieldBelow(rootOf(definition), path)?.kind === 'setOf';
+  return {
+    path,
+    what: `without a value, ${isLeftOut ? 'which clients do not see' : 'although it is required'}`,
+    isLeftOut,
+    holds(document) {
+      if (!isValueObject(memberAt(document, path.slice(0, -1)))) return false;
+      const value = memberAt(document, path);
+      return value === undefined ? !mayBeMissing : value === null;
+    },
+  };
+}
 
 const isStray = (path: Path): Question => ({
   path,

@@ -72,6 +72,9 @@ export function documentExists(state: DocumentState | undefined): state is Docum
   return state !== undefined && isLive(state.root);
 }
 
+export const existingState = (state: DocumentState | undefined): DocumentState | undefined =>
+  documentExists(state) ? state : undefined;
+
 /** The whole document, without `_id`. */
 export function documentValue(state: DocumentState): ValueObject {
   return mapValue(state.root.map);

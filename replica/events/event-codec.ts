@@ -9,6 +9,7 @@ import type { DocumentState } from '../crdt/document-node.ts';
 import { type Write, writtenPaths } from '../crdt/written-paths.ts';
 import { eventIdOf, idDigits } from '../event-id.ts';
 import type { ChangeEvent, EventChange } from '../events.ts';
+import type { ImpliedValues } from '../query/implied-values.ts';
 import { fromText, readOneOf, readOptional, toText, writeOptional } from './binary-text.ts';
 
 /** A document before a transaction that writes to it, and after it. An erased document has neither state. */
@@ -101,9 +102,12 @@ function readChange(reader: ByteReader): StoredChange {
 }
 
 /** @throws {MalformedBytesError} @throws {UnknownFormatError} */
-export function withDocuments({ collection, id, kind, paths, content, values }: StoredChange): EventChange {
+export function withDocuments(
+  { collection, id, kind, paths, content, values }: StoredChange,
+  implied: ImpliedValues,
+): EventChange {
   const [before, after] = values.map((bytes) =>
-    bytes.length === 0 ? undefined : { collection, id, state: decodeDocument(bytes) },
+    bytes.length === 0 ? undefined : implied.document(collection, id, decodeDocument(bytes)),
   );
   const change = { collection, id, kind, paths, before, after, valuesLeftOut: content !== 'values' };
   return content === 'erased' ? { ...change, isErased: true } : change;

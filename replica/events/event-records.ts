@@ -11,6 +11,7 @@ import { applyOperations, valueAt } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { DraftWriter } from '../crdt/writers.ts';
 import type { DocumentRecord } from '../log/log.ts';
+import type { ImpliedValues } from '../query/implied-values.ts';
 import { eventsCollection, sinksCollection, versionsCollection } from '../values/collections.ts';
 import type { Value } from '../values/value.ts';
 import { decodeSinkState, encodeSinkState } from './sink-codec.ts';
@@ -19,6 +20,7 @@ import { recordPath as path } from './version-index.ts';
 
 /** The documents of a prefix. */
 export interface RecordDocuments {
+  readonly implied: ImpliedValues;
   peek(collection: string, id: string): DocumentState | undefined;
   ids(collection: string): Iterable<string>;
   set(collection: string, id: string, state: DocumentState | undefined): void;

@@ -18,7 +18,8 @@ export function eventsAfter(stored: StoredEvents, sink: SinkState, after: Place,
   for (let count = Math.max(after.count, oldest.count) + 1; count <= newest.count && !isEnough(); count += 1) {
     const record = stored.event(sink, count);
     const [event, cursor] = [decodeEvent(record.text), cursorOf({ count, chain: record.chain })];
-    events.push({ kind: 'changes', ...event, changes: event.changes.map(withDocuments), cursor });
+    const changes = event.changes.map((change) => withDocuments(change, stored.implied));
+    events.push({ kind: 'changes', ...event, changes, cursor });
     bytes += bytesOf(record);
   }
   return events;

@@ -19,7 +19,7 @@ export function newestSeenState(
   while (low < high) {
     const [latest] = versions.ofDocument(name, probe + 1);
     const [version] = latest?.kind === 'created' || latest?.isIdle ? versions.removalsOf(name, probe + 1) : [latest];
-    const state = version && version.number > low ? version.before()?.state : undefined;
+    const state = version && version.number > low ? version.stateBefore() : undefined;
     if (version && state && !isSeen(state.lastStamp)) high = version.number - 1;
     else [low, seen] = [probe, state ?? seen];
     probe = Math.ceil((low + high) / 2);

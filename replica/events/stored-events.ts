@@ -8,13 +8,14 @@ import { limits } from '../../common/limits.ts';
 import type { ChunkRecord } from '../codec/chunk-codec.ts';
 import { millisecondsOf } from '../crdt/clock.ts';
 import type { Delta, WireOperation } from '../crdt/delta.ts';
-import { documentExists } from '../crdt/document.ts';
+import { existingState } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { Position } from '../crdt/version.ts';
 import { writesBetween } from '../crdt/written-paths.ts';
 import type { Steps } from '../environment/turns.ts';
 import { nameOf } from '../event-id.ts';
 import type { DocumentRecord } from '../log/log.ts';
+import type { ImpliedValues } from '../query/implied-values.ts';
 import { isSystemCollection } from '../values/collections.ts';
 import { emptyUndoKey } from '../versions.ts';
 import { commandsIn } from './commands.ts';
@@ -51,6 +52,7 @@ interface Applied {
 }
 
 export class StoredEvents {
+  readonly implied: ImpliedValues;
   readonly #records: EventRecords;
   #sinks: Map<string, SinkState>;
   /** O3. What was loaded has the effects of the log up to here. */
@@ -58,6 +60,7 @@ export class StoredEvents {
 
   /** @param changed learns each record that is written @throws {MalformedBytesError} @throws {UnknownFormatError} */
   constructor(documents: RecordDocuments, changed: (record: DocumentRecord) => void) {
+    this.implied = documents.implied;
     this.#records = new EventRecords(documents, changed);
     this.#sinks = this.#records.sinks();
   }
@@ -222,7 +225,8 @@ function changesOf({ delta, after: records }: Applied): readonly AppliedChange[]
     const record = records[index];
     const isErased = record?.isErased ?? false;
     // One refresh may bring both an erasure and a new document with the same id.
-    const [before, after] = [isErased ? undefined : existing(record?.before), existing(record?.state)];
+    const before = isErased ? undefined : existingState(record?.before);
+    const after = existingState(record?.state);
     if (isErased) changes.push({ collection, id, operations: [], before: undefined, after: undefined, isErased });
     // H36. The keypaths of a late write may hold erased values.
     if (before === after && (before || isErased || record?.isLate || delta.refresh || operations.length === 0)) return;
@@ -236,5 +240,3 @@ function changesOf({ delta, after: records }: Applied): readonly AppliedChange[]
 
 const isEmptyUndo = ({ kind, path, observed }: WireOperation): boolean =>
   kind === 'remove' && path[0] === emptyUndoKey && observed?.length === 0;
-
-const existing = (state: DocumentState | undefined) => (documentExists(state) ? state : undefined);

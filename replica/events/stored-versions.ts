@@ -2,11 +2,11 @@
 import { StoreUnavailableError } from '../../common/errors.ts';
 import { decodeDocument } from '../codec/document-codec.ts';
 import type { DocumentName } from '../crdt/delta.ts';
+import { existingState } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { reverted } from '../crdt/reverse-delta.ts';
 import type { Ancestry } from '../crdt/version.ts';
 import type { SortedIndex } from '../query/indexes/sorted-index.ts';
-import { storedDocument } from '../query/stored-document.ts';
 import { versionsCollection } from '../values/collections.ts';
 import type { Path } from '../values/keypath.ts';
 import { compareValues } from '../values/value.ts';
@@ -188,19 +188,20 @@ export class StoredVersions implements Versions {
     const stored = decodeVersion(text);
     if (stored.isErased || this.#next(versionKeys.erasure(stored), number) !== undefined) return undefined;
     const { collection, id } = stored;
+    const stateBefore = () => existingState(this.#before(stored, () => this.#after(stored, number)));
+    const stateAfter = () => existingState(this.#after(stored, number));
+    const documentOf = (state: DocumentState | undefined) => this.#first.events.implied.document(collection, id, state);
     return Object.assign(stored, {
       number,
       firstNumber: number - stored.index,
       isIdle: stored.kind !== 'created' && stored.former.length === 0,
       isOutlived: stored.undoes === undefined && keys.includes(versionKeys.undoOrOutlived),
       sight: () => stored.encodedSight && decodeSight(stored.encodedSight, this.#prefix.ancestry),
-      before: () =>
-        storedDocument(
-          collection,
-          id,
-          this.#before(stored, () => this.#after(stored, number)),
-        ),
-      after: () => storedDocument(collection, id, this.#after(stored, number)),
+      before: () => documentOf(stateBefore()),
+      after: () => documentOf(stateAfter()),
+      stateBefore,
+      stateAfter,
+      documentOf,
     });
   }
 

@@ -14,7 +14,6 @@ import { type Write, writesBetween, writtenPaths } from '../crdt/written-paths.t
 import { deltasOf, markAtStart } from '../log/entry.ts';
 import type { Log, LogEntry } from '../log/log.ts';
 import type { DocumentReader } from '../query/indexes/document-reader.ts';
-import { storedDocument } from '../query/stored-document.ts';
 import type { LoggedChange, LoggedTransaction, TransactionListener } from '../replica.ts';
 import { noNumbers } from '../state/journaled-numbers.ts';
 import type { PreparedTransaction } from '../state/prefix/prefix.ts';
@@ -49,7 +48,7 @@ export class TransactionFeed {
       const record = after[index];
       invariant(record !== undefined, 'a prepared transaction has a record for each document that it touches');
       const { before, state } = record;
-      const document = storedDocument(collection, id, state);
+      const document = this.#state.durable.implied.document(collection, id, state);
       const writes = delta.refresh ? writesBetween(before, state) : operations;
       return { kind: document ? 'UPSERTED' : 'REMOVED', document, operations: writes };
     });

@@ -17,7 +17,6 @@ import { countChange, wholeResult } from '../query/live/live-query.ts';
 import { type RemovalReason, removalReason } from '../query/live/removal-reason.ts';
 import type { DocumentChange, LiveQueryDefinition } from '../query/live/result-change.ts';
 import type { LiveReader } from '../query/live/shared-results.ts';
-import { storedDocument } from '../query/stored-document.ts';
 import type { LiveEvent, OpenLiveQuery } from '../replica.ts';
 import type { Formers } from '../state/prefix/recent-history.ts';
 import type { ReplicaState } from '../state/state.ts';
@@ -156,7 +155,7 @@ function reasons(
     if (present !== undefined && isVisible(present)) return 'LEFT_RESULT';
     formers ??= recent.since(collection, decodeToken(token, 'token').position - 1) ?? recent.known(collection);
     const logged = [...(formers.get(id) ?? []), { state: state.prefix.state(collection, id) }];
-    const states = logged.map((former) => storedDocument(collection, id, former.state));
+    const states = logged.map((former) => state.prefix.documents.implied.document(collection, id, former.state));
     const isEvicted = state.reasonToBeMissing(collection, id) === 'EVICTED';
     return removalReason([...states, present], isVisible, isEvicted);
   };

@@ -7,7 +7,7 @@ import type { DocumentState } from '../crdt/document-node.ts';
 import type { Head, Position } from '../crdt/version.ts';
 import type { Steps } from '../environment/turns.ts';
 import type { Past, Superseded } from '../past.ts';
-import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
+import type { StoredDocument } from '../query/stored-document.ts';
 import type { FormerFields } from '../state/indexes/field-histories.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import type { ReplicaState } from '../state/state.ts';
@@ -84,7 +84,7 @@ export class LoggedPast implements Past, Disposable {
   formersOf(collection: string, id: string): readonly Superseded[] {
     const known = this.#collections.get(collection);
     const formers = (known?.formers?.get(id) ?? []).map(({ position, state }) => {
-      return { position, document: storedDocument(collection, id, state) };
+      return { position, document: this.shown.implied.document(collection, id, state) };
     });
     if (known?.unlogged.has(id)) formers.push({ position: this.head + 1, document: this.logged(collection, id) });
     return formers;
@@ -92,7 +92,7 @@ export class LoggedPast implements Past, Disposable {
 
   /** A document in the log's state, even if it is evicted. */
   logged(collection: string, id: string): StoredDocument | undefined {
-    return storedDocument(collection, id, this.#loggedState(collection, id));
+    return this.shown.implied.document(collection, id, this.#loggedState(collection, id));
   }
 
   /** L50. For a removal that a later write has undone, this is the head. */

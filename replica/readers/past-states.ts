@@ -2,7 +2,7 @@
 import { HistoryUnavailableError } from '../../common/errors.ts';
 import type { Position } from '../crdt/version.ts';
 import { type Write, writesBetween } from '../crdt/written-paths.ts';
-import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
+import type { StoredDocument } from '../query/stored-document.ts';
 import type { Formers } from '../state/prefix/recent-history.ts';
 import type { ReplicaState } from '../state/state.ts';
 
@@ -41,7 +41,8 @@ export class PastStates {
     if (former === undefined) throw unknown();
     const next = formers[index + 1];
     const after = next === undefined ? this.#state.prefix.state(collection, id) : next.state;
-    return { before: storedDocument(collection, id, former.state), after: storedDocument(collection, id, after) };
+    const { implied } = this.#state.durable;
+    return { before: implied.document(collection, id, former.state), after: implied.document(collection, id, after) };
   }
 
   /** S30. What the refresh at a position wrote; nothing if it was void. @throws as `around` does */

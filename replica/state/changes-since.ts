@@ -5,7 +5,6 @@ import type { DocumentState } from '../crdt/document-node.ts';
 import type { Position } from '../crdt/version.ts';
 import type { DocumentKey, DocumentReader } from '../query/indexes/document-reader.ts';
 import type { DocumentChange } from '../query/live/result-change.ts';
-import { storedDocument } from '../query/stored-document.ts';
 import type { Evictions } from './evictions.ts';
 import type { Overlay } from './prefix/overlay.ts';
 import type { Prefix } from './prefix/prefix.ts';
@@ -30,7 +29,7 @@ export function changesSince(
   const changes: DocumentChange[] = [];
   /** @param states in the log, oldest first */
   const compare = (id: string, states: readonly (DocumentState | undefined)[]) => {
-    const [before, ...between] = states.map((state) => storedDocument(collection, id, state));
+    const [before, ...between] = states.map((state) => prefix.documents.implied.document(collection, id, state));
     const after = durable.get(collection, id);
     if (showsSame(before?.state, after?.state)) return;
     const evicted =
@@ -52,7 +51,7 @@ export function changesOverLog(
   keys: readonly DocumentKey[],
 ): readonly DocumentChange[] {
   return keys.flatMap(({ collection, id }) => {
-    const before = storedDocument(collection, id, prefix.state(collection, id));
+    const before = prefix.documents.implied.document(collection, id, prefix.state(collection, id));
     const after = durable.get(collection, id);
     const evicted = after === undefined && documentExists(journaled.state(collection, id));
     return before?.state === after?.state && !evicted ? [] : { collection, id, before, after, evicted };

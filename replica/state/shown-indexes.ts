@@ -8,7 +8,7 @@ import type { DocumentKey, DocumentReader } from '../query/indexes/document-read
 import { IndexOverlay, type SeenOtherwise } from '../query/indexes/index-overlay.ts';
 import { textOfName } from '../query/indexes/index-shape.ts';
 import { type IndexEntry, KeptIndex, type SortedIndex } from '../query/indexes/sorted-index.ts';
-import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
+import type { StoredDocument } from '../query/stored-document.ts';
 import type { Path } from '../values/keypath.ts';
 import type { Prefix } from './prefix/prefix.ts';
 
@@ -53,12 +53,11 @@ export class ShownIndexes {
    */
   settle(collection: string, id: string, shown: StoredDocument | undefined): void {
     const { prefix } = this.#state;
-    const state = prefix.state(collection, id);
-    const logged = storedDocument(collection, id, state);
+    const logged = prefix.documents.implied.document(collection, id, prefix.state(collection, id));
+    const state = logged?.state;
     this.#settleAttachments({ collection, id }, logged, shown?.state === state ? undefined : shown);
     const known = this.#overlays.get(collection);
     if (known === undefined && state === shown?.state) return;
-    if (known === undefined && logged === undefined && shown === undefined) return;
     let isEmpty = true;
     for (const overlay of (known ?? this.#addOverlays(collection)).values()) {
       overlay.update(id, [logged, shown]);
@@ -96,7 +95,10 @@ export class ShownIndexes {
   #addOverlays(collection: string): ReadonlyMap<string, IndexOverlay> {
     const seen = (id: string): SeenOtherwise => {
       const { prefix, durable } = this.#state;
-      return [storedDocument(collection, id, prefix.state(collection, id)), durable.get(collection, id)];
+      return [
+        prefix.documents.implied.document(collection, id, prefix.state(collection, id)),
+        durable.get(collection, id),
+      ];
     };
     const shapes = this.#state.prefix.documents.indexes.shapesOf(collection);
     const overlays = new Map(shapes.map((shape) => [shape.text, new IndexOverlay(shape, seen)]));

@@ -13,7 +13,7 @@ import type { Eviction, KnownHistory } from '../log/journal.ts';
 import type { DocumentKey } from '../log/log.ts';
 import { readObserver } from '../query/indexes/read-observer.ts';
 import type { DocumentChange } from '../query/live/result-change.ts';
-import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
+import type { StoredDocument } from '../query/stored-document.ts';
 import { type CopyProgress, encodeToken, tokenMarkDigits } from '../token.ts';
 import { changesOverLog, changesSince } from './changes-since.ts';
 import { DocumentCounts } from './document-counts.ts';
@@ -150,7 +150,7 @@ export class ReplicaState implements LogPlace, Shown {
 
   /** A document in the log's state, with the journaled transactions up to these numbers. */
   journaledUpTo(numbers: ReadonlyMap<Origin, number>, collection: string, id: string): StoredDocument | undefined {
-    return storedDocument(collection, id, this.#journaled.stateUpTo(numbers, collection, id));
+    return this.durable.implied.document(collection, id, this.#journaled.stateUpTo(numbers, collection, id));
   }
 
   get evictions(): Pick<Evictions, 'size' | 'keys' | 'version' | 'has' | 'addedSince' | 'hasEndedSince'> {
@@ -259,7 +259,7 @@ export class ReplicaState implements LogPlace, Shown {
     const missing = this.prefix.put(transaction);
     if (own) this.#forget(own);
     this.staging.beneathChanged(after);
-    const changes = ahead?.changes ?? shownChanges(after);
+    const changes = ahead?.changes ?? shownChanges(after, this.durable.implied);
     for (const { collection, before, after } of changes) this.#counts.change(collection, before, after);
     this.#notify(changes, at);
     return missing;

@@ -3,16 +3,16 @@
  * too long is closed, because it takes memory.
  */
 import { HistoryUnavailableError, StoreUnavailableError } from '../../common/errors.ts';
-import { documentExists } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { Selection } from '../query/filters/selection.ts';
+import type { ImpliedValues } from '../query/implied-values.ts';
 import type { DocumentKey, DocumentReader, QueryNote } from '../query/indexes/document-reader.ts';
 import type { IndexShape } from '../query/indexes/index-shape.ts';
 import { OverlaidIndexes } from '../query/indexes/overlaid-indexes.ts';
 import { observedSelection, readObserver } from '../query/indexes/read-observer.ts';
 import { allIn, ifMatch } from '../query/indexes/scan.ts';
 import type { SortedIndex } from '../query/indexes/sorted-index.ts';
-import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
+import type { StoredDocument } from '../query/stored-document.ts';
 import { SmallSet } from '../query/structures/small-set.ts';
 import type { Path } from '../values/keypath.ts';
 import type { View } from '../view.ts';
@@ -28,8 +28,13 @@ export interface FormerState {
   readonly hidden: boolean;
 }
 
-export function shown(collection: string, id: string, former: FormerState): StoredDocument | undefined {
-  return !former.hidden && documentExists(former.state) ? { collection, id, state: former.state } : undefined;
+export function shown(
+  collection: string,
+  id: string,
+  former: FormerState,
+  implied: ImpliedValues,
+): StoredDocument | undefined {
+  return former.hidden ? undefined : implied.document(collection, id, former.state);
 }
 
 /** The counts and indexes that belong to a reader's states. */
@@ -47,6 +52,10 @@ export class CurrentReader implements DocumentReader {
     this.#beside = beside;
   }
 
+  get implied(): ImpliedValues {
+    return this.#states.implied;
+  }
+
   former(collection: string, id: string): FormerState {
     readObserver()?.read(collection);
     const state = this.#states.state(collection, id);
@@ -55,7 +64,7 @@ export class CurrentReader implements DocumentReader {
 
   get(collection: string, id: string): StoredDocument | undefined {
     readObserver()?.read(collection);
-    const document = storedDocument(collection, id, this.#states.state(collection, id));
+    const document = this.implied.document(collection, id, this.#states.state(collection, id));
     return document && !this.#hides(collection, id, this.#states) ? document : undefined;
   }
 
@@ -119,7 +128,7 @@ class Version {
 
   get(collection: string, id: string): StoredDocument | undefined {
     const kept = this.kept.get(collection, id);
-    return kept ? shown(collection, id, kept) : this.#current.get(collection, id);
+    return kept ? shown(collection, id, kept, this.#current.implied) : this.#current.get(collection, id);
   }
 }
 
@@ -197,6 +206,10 @@ export class OpenView implements View {
     this.#closed = closed;
   }
 
+  get implied(): ImpliedValues {
+    return this.#current.implied;
+  }
+
   /** The document's state in this view, even if it is hidden. */
   former(collection: string, id: string): FormerState {
     this.#check();
@@ -217,7 +230,9 @@ export class OpenView implements View {
   select(collection: string, id: string, selection: Selection): StoredDocument | undefined {
     this.#check();
     const kept = this.version.kept.get(collection, id);
-    return kept ? ifMatch(shown(collection, id, kept), selection) : this.#current.select(collection, id, selection);
+    return kept
+      ? ifMatch(shown(collection, id, kept, this.#current.implied), selection)
+      : this.#current.select(collection, id, selection);
   }
 
   all(collection: string): Iterable<StoredDocument> {

@@ -4,7 +4,7 @@ import { BadUserInputError } from '../../common/errors.ts';
 import type { DocumentOperations } from '../crdt/delta.ts';
 import type { DocumentDraft } from '../crdt/writes.ts';
 import type { Steps } from '../environment/turns.ts';
-import { storedDocument } from '../query/stored-document.ts';
+import type { ImpliedValues } from '../query/implied-values.ts';
 import { DocumentMap } from '../state/prefix/document-map.ts';
 import { checkDocumentCount, type DocumentChange } from '../transaction.ts';
 import { isSystemCollection } from '../values/collections.ts';
@@ -73,12 +73,12 @@ export class Drafts extends DocumentMap<Draft> {
     return touched;
   }
 
-  *changes(): Generator<DocumentChange> {
+  *changes(implied: ImpliedValues): Generator<DocumentChange> {
     for (const collection of this.collections())
       for (const [id, { draft }] of this.ofCollection(collection)) {
         const { operations, former, state } = draft;
         if (operations.length === 0) continue;
-        const [before, after] = [former, state].map((each) => storedDocument(collection, id, each));
+        const [before, after] = [former, state].map((each) => implied.document(collection, id, each));
         yield { collection, before, after };
       }
   }

@@ -2,6 +2,7 @@
 import { millisecondsOf } from '../crdt/clock.ts';
 import type { DocumentName, DocumentOperations } from '../crdt/delta.ts';
 import type { Steps } from '../environment/turns.ts';
+import { asStored } from '../query/stored-document.ts';
 import { departuresOf } from '../sites/departures.ts';
 import type { StateReader } from '../sites/records.ts';
 import type { HubCollections } from '../sites.ts';
@@ -14,10 +15,10 @@ export function* withDepartures(
   view: Pick<PrivateView, 'time' | 'formerOf' | 'stored'>,
   written: readonly DocumentOperations[],
 ): Steps<readonly DocumentOperations[]> {
-  const transitionOf = ({ collection, id }: DocumentName) => ({
-    former: view.formerOf(collection, id),
-    state: view.stored(collection, id)?.state,
-  });
+  const transitionOf = ({ collection, id }: DocumentName) => {
+    const document = view.stored(collection, id);
+    return { former: view.formerOf(collection, id), state: document && asStored(document).state };
+  };
   const departures = yield* departuresOf(
     collections,
     logged,

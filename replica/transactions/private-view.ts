@@ -14,7 +14,7 @@ import type { IndexShape } from '../query/indexes/index-shape.ts';
 import { OverlaidIndexes } from '../query/indexes/overlaid-indexes.ts';
 import { allIn, ifMatch, matchesAmong } from '../query/indexes/scan.ts';
 import type { SortedIndex } from '../query/indexes/sorted-index.ts';
-import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
+import type { StoredDocument } from '../query/stored-document.ts';
 import { DocumentMap } from '../state/prefix/document-map.ts';
 import type { Undecided } from '../state/undecided.ts';
 import { type FormerState, type OpenView, shown } from '../state/views.ts';
@@ -177,7 +177,7 @@ export class PrivateView extends RunNotes implements DocumentWriter {
   }
 
   asIfWon(collection: string, id: string): StoredDocument | undefined {
-    return storedDocument(collection, id, this.#drafts.get(collection, id)?.draft.stateIfWon);
+    return this.#base.implied.document(collection, id, this.#drafts.get(collection, id)?.draft.stateIfWon);
   }
 
   hasUnseen(collection: string, id: string, paths: readonly Path[]): boolean {
@@ -200,7 +200,7 @@ export class PrivateView extends RunNotes implements DocumentWriter {
   /** Runs the checks that its requests have left, and then `check` on each change. */
   *judged(check: CommitCheck | undefined): Steps<void> {
     yield* this.checks() ?? [];
-    if (check) yield* each(this.#drafts.changes(), (change) => check(change, this));
+    if (check) yield* each(this.#drafts.changes(this.#base.implied), (change) => check(change, this));
   }
 
   evictions(): readonly Eviction[] {
@@ -215,15 +215,15 @@ export class PrivateView extends RunNotes implements DocumentWriter {
 
   get(collection: string, id: string): StoredDocument | undefined {
     const draft = this.#drafts.get(collection, id);
-    if (!draft) return shown(collection, id, this.#former(collection, id));
+    if (!draft) return shown(collection, id, this.#former(collection, id), this.#base.implied);
     const { state } = draft.draft;
-    return storedDocument(collection, id, state);
+    return this.#base.implied.document(collection, id, state);
   }
 
   stored(collection: string, id: string): StoredDocument | undefined {
     const draft = this.#drafts.get(collection, id);
     const state = draft ? draft.draft.state : this.#former(collection, id).state;
-    return storedDocument(collection, id, state);
+    return this.#base.implied.document(collection, id, state);
   }
 
   select(collection: string, id: string, selection: Selection): StoredDocument | undefined {

@@ -71,7 +71,7 @@ export class ConcurrentRemovals {
   *completed(version: DocumentVersion, present: StoredDocument | undefined): Steps<ReorderedVersion> {
     const sight = version.sight();
     if (!sight?.removals.length) return version;
-    const before = version.before()?.state;
+    const before = version.stateBefore();
     const hasMissed =
       version.isOutlived ||
       this.#versions.hasCompletionAfter(version) ||
@@ -129,7 +129,7 @@ export class ConcurrentRemovals {
   *#hadOriginals(document: DocumentName): Steps<HadOriginal> {
     const times = new Set<Time>();
     yield* each(this.#versions.ofDocument(document), (version) => {
-      const root = version.before()?.state.root;
+      const root = version.stateBefore()?.root;
       for (const stamp of root ? stampsInNode(root) : [])
         if (!isRestored(stamp) || spokeOf(stamp.origin) === undefined) times.add(stamp.time);
     });
@@ -172,9 +172,9 @@ function isSeenByClient(
 /** Of all undos, only those of spokes have a sight. */
 const isOfSpoke = ({ undo }: Pair): boolean => undo.sight() !== undefined;
 
-const isGone = (version: DocumentVersion): boolean => !isWhole(version.before()?.state);
+const isGone = (version: DocumentVersion): boolean => !isWhole(version.stateBefore());
 
-const isSecondRemoval = ({ undo, undone }: Pair): boolean => isGone(undone) && isWhole(undo.after()?.state);
+const isSecondRemoval = ({ undo, undone }: Pair): boolean => isGone(undone) && isWhole(undo.stateAfter());
 
 /** What a spoke has restored though the hub had removed it before the mistake arrived. */
 function* withoutOriginals(pairs: readonly Pair[], hadOriginal?: HadOriginal): Steps<Completion> {

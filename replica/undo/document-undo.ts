@@ -14,7 +14,7 @@ import { shownValue } from '../crdt/shown.ts';
 import { hasSiblings, isRemnant, mayHaveConflicts } from '../crdt/unsettled.ts';
 import type { Write } from '../crdt/written-paths.ts';
 import type { Steps } from '../environment/turns.ts';
-import type { StoredDocument } from '../query/stored-document.ts';
+import { asStored, type StoredDocument, storedRoot } from '../query/stored-document.ts';
 import { isWithin, type Path } from '../values/keypath.ts';
 import { equalValues } from '../values/value.ts';
 import { type DocumentVersion, emptyUndoKey } from '../versions.ts';
@@ -112,7 +112,8 @@ export class DocumentUndo {
 
   /** H34. Whether a conflict may be of a later write to the keypaths in doubt, which an earlier undo had not seen. */
   #hasNewRival(): boolean {
-    const [after, present] = [this.after?.state.root, this.present?.state];
+    const after = storedRoot(this.after);
+    const present = this.present && asStored(this.present).state;
     if (present === undefined || !mayHaveConflicts(present)) return false;
     if (this.kind !== 'updated' || after?.map?.presence.length !== present.root.map?.presence.length) return true;
     return [...new Set(this.#doubts.flatMap(({ path }) => path.slice(0, 1)))].some((key) => {
@@ -142,7 +143,9 @@ export class DocumentUndo {
 
   #decide(): void {
     [this.changes, this.skipped] = [[], []];
-    const [before, after, present] = [this.before?.state.root, this.after?.state.root, this.present?.state.root];
+    const before = storedRoot(this.before);
+    const after = storedRoot(this.after);
+    const present = storedRoot(this.present);
     if ((this.kind !== 'updated' || present === undefined) && this.#later?.isUndone([])) return;
     if (this.kind === 'updated') {
       if (present) this.#revertMembers([], before, after, present);

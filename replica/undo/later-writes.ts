@@ -53,7 +53,7 @@ export class LaterWrites {
       if (members.push(descent) % versionsAtOnce === 0) yield;
     }
     writes.#inEffect = rootsInEffect(members.filter(({ root }) => root !== writes.#own.root));
-    writes.logged = last.after()?.state.root;
+    writes.logged = last.stateAfter()?.root;
     return writes;
   }
 
@@ -117,7 +117,7 @@ export function reaches({ kind, writes }: DocumentVersion, asked: readonly Write
 
 /** H38. A removal that has left a version's entries had not seen it. Its completion takes what the undo restores. */
 function withoutMissed(later: DocumentVersion, version: DocumentVersion): readonly Write[] {
-  const [dot, left] = [version.after()?.state.lastStamp, later.after()?.state.root];
+  const [dot, left] = [version.stateAfter()?.lastStamp, later.stateAfter()?.root];
   return writesOf(later).filter(({ kind, path }) => {
     const node = kind === 'remove' && nodeAt(left, path);
     return !(node && dot && stampsInNode(node).some((stamp) => compareDots(stamp, dot) === 0));
@@ -129,8 +129,8 @@ function writesOf(version: DocumentVersion): readonly Write[] {
   if (version.kind === 'created') return wholeDocument;
   if (!version.isFromHub) return version.writes;
   // A remnant leaves a spoke's scope, though nobody has removed it.
-  if (version.kind === 'removed') return isWhole(version.before()?.state) ? [{ kind: 'remove', path: [] }] : [];
-  const [before, after] = [version.before()?.state.root, version.after()?.state.root];
+  if (version.kind === 'removed') return isWhole(version.stateBefore()) ? [{ kind: 'remove', path: [] }] : [];
+  const [before, after] = [version.stateBefore()?.root, version.stateAfter()?.root];
   const isCount = (path: Path) => countedBetween(nodeAt(before, path), nodeAt(after, path)) !== undefined;
   return version.writes.map(({ kind, path }) => ({ kind: isCount(path) ? 'increment' : kind, path }));
 }

@@ -9,7 +9,7 @@ import { isRestored, type Original } from '../crdt/originals.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import type { Totals } from '../crdt/totals.ts';
 import { nameOf } from '../event-id.ts';
-import type { StoredDocument } from '../query/stored-document.ts';
+import { type StoredDocument, storedRoot } from '../query/stored-document.ts';
 import { isWithin, type Path } from '../values/keypath.ts';
 import type { DocumentVersion } from '../versions.ts';
 import { cellIn, type Growth, growth, type MaybeNode } from './restoration.ts';
@@ -57,12 +57,12 @@ export class Leftovers {
   }
 
   areIn(document: StoredDocument | undefined): boolean {
-    return !this.operationsOn(document?.state.root).next().done;
+    return !this.operationsOn(storedRoot(document)).next().done;
   }
 
   /** Takes the undos of a document oldest first. */
   add(undo: DocumentVersion, undone: DocumentVersion): void {
-    const [before, mistaken, restored] = [undone.before()?.state, undone.after()?.state, undo.after()?.state];
+    const [before, mistaken, restored] = [undone.stateBefore(), undone.stateAfter(), undo.stateAfter()];
     if (!restored) return;
     const [dot, mistake] = [restored.lastStamp, mistaken?.lastStamp];
     const hasSeenMistake = !!mistake && (this.#removal.covers(mistake) || this.#seenDots.has(nameOf(mistake)));
@@ -75,7 +75,7 @@ export class Leftovers {
     visit(this.#removal.path, nodeAt(restored.root, this.#removal.path));
 
     const counted = undo.writes.filter(({ kind, path }) => kind === 'increment' && isWithin(path, this.#removal.path));
-    const former = counted.length > 0 ? undo.before()?.state : undefined;
+    const former = counted.length > 0 ? undo.stateBefore() : undefined;
     for (const { path } of counted) {
       const increment = growth(nodeAt(before?.root, path), nodeAt(mistaken?.root, path));
       const opposite = growth(nodeAt(former?.root, path), nodeAt(restored.root, path));

@@ -1,12 +1,11 @@
 /** H38. Gives a removal the states that it would have had if it had come after the undos that enclose it. */
-import { applyOperations, stampsInNode, valueAt } from '../crdt/document.ts';
+import { applyOperations, existingState, stampsInNode, valueAt } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { Edit } from '../crdt/map.ts';
 import { nodeAt } from '../crdt/node.ts';
 import { distinctDots, isAmong } from '../crdt/observed.ts';
 import { DraftWriter, NarrowWriter } from '../crdt/writers.ts';
 import { DocumentDraft } from '../crdt/writes.ts';
-import { storedDocument } from '../query/stored-document.ts';
 import { isWithin, type Path } from '../values/keypath.ts';
 import type { DocumentVersion, VersionSight } from '../versions.ts';
 import type { Leftovers } from './leftovers.ts';
@@ -39,10 +38,10 @@ export function reordered(
       const operations = [...leftovers.operationsOn(at?.root)];
       return operations.length > 0 ? applyOperations(at, operations, writerOf(index)) : at;
     }, state);
-  let [before, after] = [removal.before()?.state, completed(removal.after()?.state)];
+  let [before, after] = [removal.stateBefore(), completed(removal.stateAfter())];
   for (const { undo, undone } of pairs) {
-    const [original, mistaken] = [undone.before()?.state, undone.after()?.state];
-    const restored = withoutRivals(undo.after()?.state, removal);
+    const [original, mistaken] = [undone.stateBefore(), undone.stateAfter()];
+    const restored = withoutRivals(undo.stateAfter(), removal);
     const left = completed(restored);
     if (!before && !after) {
       [before, after] = [restored, left];
@@ -69,14 +68,16 @@ export function reordered(
     ...removal,
     isIdle: !before && !after,
     includedUndos: new Set(pairs.map(({ undo }) => undo.number)),
-    before: () => storedDocument(removal.collection, removal.id, before),
-    after: () => storedDocument(removal.collection, removal.id, after),
+    before: () => removal.documentOf(before),
+    after: () => removal.documentOf(after),
+    stateBefore: () => existingState(before),
+    stateAfter: () => existingState(after),
   };
 }
 
 /** The document after an undo, without what others wrote since the removal: a conflict may hide a restored value. */
 function withoutRivals(restored: State, removal: DocumentVersion): State {
-  const left = removal.after()?.state;
+  const left = removal.stateAfter();
   if (!restored || removal.isIdle) return restored;
   const kept = distinctDots([restored.lastStamp, ...(left ? stampsInNode(left.root) : [])]);
   const edit = new Edit(new NarrowWriter(new DraftWriter('', 0, 0), (dot) => !isAmong(kept, dot)));

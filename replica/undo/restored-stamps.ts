@@ -59,7 +59,7 @@ export function seenTimes(versions: Versions, name: DocumentName, has: (stamp: S
   const [seen, unseen] = [new Set<Time>(), new Set<Time>()];
   let left: number = limits.undo.versionsWithOriginals;
   for (const version of versions.status() ? versions.ofDocument(name) : []) {
-    const root = version.before()?.state.root;
+    const root = version.stateBefore()?.root;
     for (const stamp of root ? stampsInNode(root) : []) {
       if (has(stamp)) seen.add(stamp.time);
       else if (!isRestored(stamp)) unseen.add(stamp.time);

@@ -5,7 +5,7 @@ import { memberAt } from '../../definitions/required.ts';
 import { ignoresCase, type KeyField, keyedPath, type UniqueKey } from '../../definitions/unique-keys.ts';
 import type { DocumentNode } from '../../replica/crdt/document-node.ts';
 import { type Entry, sameStamp } from '../../replica/crdt/stamp.ts';
-import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import { type StoredDocument, storedRoot } from '../../replica/query/stored-document.ts';
 import { sortKey } from '../../replica/values/forms.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import { equalValues, type Value } from '../../replica/values/value.ts';
@@ -59,9 +59,9 @@ export const isAssigned = (
     return was === undefined || !sameStamp(was.stamp, is.stamp) || !equalValues(was.value, is.value);
   });
 
-/** Whether a field has this value, and no other in conflict with it. */
-export function hasOnly({ state }: StoredDocument, path: Path, value: Value | undefined): boolean {
-  const node = path.reduce<DocumentNode | undefined>((above, key) => above?.map?.get(key), state.root);
+/** Whether a field stores this value, and no other in conflict with it. */
+export function hasOnly(document: StoredDocument, path: Path, value: Value | undefined): boolean {
+  const node = path.reduce<DocumentNode | undefined>((above, key) => above?.map?.get(key), storedRoot(document));
   if (node === undefined || node.map !== undefined || node.counter !== undefined) return false;
   return node.registers.length === 1 && equalValues(node.registers[0]?.value, value);
 }

@@ -14,7 +14,7 @@ import { stampsInNode, valueAt } from '../../replica/crdt/document.ts';
 import type { DocumentNode } from '../../replica/crdt/document-node.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
 import { matching } from '../../replica/query/plans/matching.ts';
-import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import { asStored, type StoredDocument } from '../../replica/query/stored-document.ts';
 import {
   anyTombstoneOf,
   awaitsErasure,
@@ -236,7 +236,8 @@ export class UndoPlan {
       if (typeof text !== 'string' || typeof update !== 'string') continue;
       const { collection } = undo.version;
       const key = keyOf({ collection, id: text });
-      const isLater = (other: StoredDocument) => !this.#byKey.has(keyOf(other)) && isSince(other.state.root, undo);
+      const isLater = (other: StoredDocument) =>
+        !this.#byKey.has(keyOf(other)) && isSince(asStored(other).state.root, undo);
       for (const others of isContinued.has(key) ? [] : matching(this.#writer, collection, refersTo(['text'], text))) {
         isContinued.set(key, isContinued.get(key) || others.some(isLater));
         yield;

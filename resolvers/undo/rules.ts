@@ -19,7 +19,7 @@ import { valueAt } from '../../replica/crdt/document.ts';
 import { DraftWriter } from '../../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation } from '../../replica/crdt/writes.ts';
 import { withoutHidden } from '../../replica/query/hidden-fields.ts';
-import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import { asStored, type StoredDocument } from '../../replica/query/stored-document.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import type { Change } from '../../replica/undo/document-undo.ts';
 import { isWithin, overlaps, type Path } from '../../replica/values/keypath.ts';
@@ -152,8 +152,8 @@ export class UndoRules {
 /** Whether a field holds only what `migrate` makes of the other fields, before and after the transaction. */
 function isMigrated(definition: CollectionDefinition, { before, after, version }: PlannedUndo, [key]: Path): boolean {
   if (key === undefined || before === undefined || after === undefined) return false;
-  if (!version.undoes && isDefaultAt(after, key)) return true;
-  return [before, after].every((document) => {
+  if (!version.undoes && isDefaultAt(asStored(after), key)) return true;
+  return [before, after].map(asStored).every((document) => {
     const [value, derived] = [
       valueAt(document.state, [key]),
       migrated(definition, withoutHidden(document, [[key]])).fields.get(key),

@@ -1,8 +1,11 @@
 /** S40 to S44. The parts of keys that the scope of a spoke fixes, and the system documents that it gets for them. */
 
+import { textOf } from '../../access/text.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
+import { impliedFieldsOf, withImplied } from '../../definitions/implied-defaults.ts';
 import { haveUniqueKeys, keyedPath, type UniqueKey, uniqueKeysOf } from '../../definitions/unique-keys.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
+import { impliedAt } from '../../replica/query/implied-values.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { fixedBy } from '../../replica/sites/filters.ts';
 import type { SharedCollection, Spoke } from '../../replica/sites.ts';
@@ -67,20 +70,27 @@ export function scopeWithKeys(definitions: Definitions, { name, scope }: Spoke):
     { collection: requestsCollection, filter: asked, mayWrite: true },
     { collection: answersCollection, filter: asked, mayWrite: true },
     { collection: lastNumbersCollection, filter: anyOf(inParts), mayWrite: true },
-    ...scope.flatMap(({ collection }) => shadowed(collection, parts)),
+    ...scope.flatMap(({ collection }) => shadowed(definitions, collection, parts)),
   ];
 }
 
-function shadowed(collection: string, all: readonly WrittenKey[]): readonly SharedCollection[] {
+function shadowed(
+  definitions: Definitions,
+  collection: string,
+  all: readonly WrittenKey[],
+): readonly SharedCollection[] {
   const parts = all.filter(({ key }) => key.collection === collection);
-  if (parts.length === 0) return [];
+  const definition = definitions.get(collection);
+  if (definition === undefined || parts.length === 0) return [];
   const fieldsOf = (document: StoredDocument) =>
     parts.flatMap(({ key, fixed }) => {
-      const values = heldValues(key.fields, document);
+      const values = heldValues(key.fields, withImplied(definition, document));
       if (!values || fixed.some((value, place) => value !== undefined && !equalValues(value, values[place]))) return [];
       const { fields } = shadowKeyOf(key);
       return shadowValues(key, values).map((value, place) => [String(fields[place]?.path[0]), value] as const);
     });
-  const shadows = { collection, filter: anyOf(parts.map(({ filters }) => allOf(filters))), fieldsOf };
+  const keys = parts.flatMap(({ key }) => key.fields.map(({ path }) => path[0]));
+  const basis = impliedAt(impliedFieldsOf(definition), keys).map(textOf).join();
+  const shadows = { collection, filter: anyOf(parts.map(({ filters }) => allOf(filters))), fieldsOf, basis };
   return [{ collection: shadowsOf(collection), filter: undefined, mayWrite: false, shadows }];
 }

@@ -1,8 +1,11 @@
 /** D12. Tells the operator of the documents that typed reads leave out. */
 import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
-import type { CollectionDefinition, Definitions } from '../../definitions/definitions.ts';
-import { completeFilter } from '../../definitions/non-null.ts';
+import type { CollectionDefinition, Definitions, FieldDefinition } from '../../definitions/definitions.ts';
+import { completeFilter, type Gap, gapsIn } from '../../definitions/non-null.ts';
+import { isServerSet } from '../../definitions/server-fields.ts';
+import { isRemnant } from '../../replica/crdt/unsettled.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Finding } from '../../resolvers/inspection.ts';
 import { counted, fault } from './findings.ts';
@@ -41,8 +44,25 @@ export class IncompleteDocuments {
     const index = view.index(definition.name, complete.index);
     if (index === undefined || index.length === 0) return undefined;
     const named = Math.min(index.length, limits.inspection.incompleteIds);
-    const ids = Array.from(index.ids(0, named), (id) => JSON.stringify(id)).join(', ');
+    const documents = [...index.ids(0, named)].flatMap((id) => view.get(definition.name, id) ?? []);
+    const ids = documents.map(({ id }) => JSON.stringify(id)).join(', ');
     const problem = `Typed reads leave out ${counted(index.length, 'document')} of ${definition.name} without a required value`;
-    return `${problem}: complete or remove ${ids}${index.length > named ? ' and the others' : ''}`;
+    const remedies = new Set(documents.flatMap((document) => remediesFor(definition, document)));
+    return [`${problem}: complete or remove ${ids}${index.length > named ? ' and the others' : ''}`, ...remedies].join(
+      '. ',
+    );
   }
+}
+
+const remediesFor = (definition: CollectionDefinition, document: StoredDocument): readonly string[] =>
+  isRemnant(document.state)
+    ? [`${JSON.stringify(document.id)} is the remnant of a removed document`]
+    : gapsIn(definition, document).map((gap) => `For ${gap.name}, ${remedyFor(gap)}`);
+
+const withoutDefault: readonly FieldDefinition['kind'][] = ['reference', 'map', 'mapOf', 'setOf'];
+
+function remedyFor({ field, isMisfit }: Gap): string {
+  if (isMisfit) return 'replace the values of another kind';
+  const takesDefault = !withoutDefault.includes(field.kind) && !isServerSet(field);
+  return `${takesDefault ? 'add a default' : 'write a value'}, or take away required`;
 }

@@ -7,6 +7,7 @@ import { cascadeId, cascadesCollection } from '../../replica/cascades.ts';
 import { type DocumentName, keyOf } from '../../replica/crdt/delta.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
+import { storedRoot } from '../../replica/query/stored-document.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { spokeOf } from '../../replica/spoke-names.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
@@ -100,7 +101,7 @@ function complete(
   writer.get(lastUndo.collection, lastUndo.id);
   writer.require(lastUndo.collection, lastUndo.id);
   const [undo] = removal ? context.replica.versions.undosOf(removal.transaction) : [];
-  const operations = [...leftovers.operationsOn(writer.stored(collection, id)?.state.root)];
+  const operations = [...leftovers.operationsOn(storedRoot(writer.stored(collection, id)))];
   if (undo !== undefined || operations.length === 0) return [];
   writer.beginUndo({ earlier: { time: writer.time, client: undefined } });
   writer.restore(collection, id, operations);

@@ -13,6 +13,7 @@ import { inProcessGossip } from '../../replica/gossip/in-process.ts';
 import { openDataFolder } from '../../replica/lmdb/folder.ts';
 import { type FormatRange, firstFormat, readableFormats } from '../../replica/log/formats.ts';
 import type { ReplicaTiming } from '../../replica/options.ts';
+import type { ImpliedValues } from '../../replica/query/implied-values.ts';
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
 import type { IndexOption } from '../../replica/query/indexes/index-shape.ts';
 import { openRedisSite } from '../../replica/redis/site.ts';
@@ -66,6 +67,7 @@ export async function twoFolders() {
 
 /** Its clock and its chance, where a test needs them to be its own. */
 export interface Given {
+  readonly implied?: ImpliedValues;
   readonly timers: Timers;
   readonly random: Random;
   readonly logger: Logger;

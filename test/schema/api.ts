@@ -8,9 +8,11 @@ import { allRights, type Rights } from '../../access/rights.ts';
 import { limits } from '../../common/limits.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
+import { impliedByCollection } from '../../definitions/implied-defaults.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
 import { Turns } from '../../replica/environment/turns.ts';
 import { Presence } from '../../replica/presence/presence.ts';
+import { ImpliedValues } from '../../replica/query/implied-values.ts';
 import { historySelection } from '../../replica/versions.ts';
 import { buildSchema } from '../../schema/schema.ts';
 import { Execution } from '../../server/execution/execution.ts';
@@ -90,7 +92,8 @@ export async function openApi(
   }: ApiOptions = {},
 ): Promise<Api> {
   const folder = await temporaryFolder(parentFolder);
-  const opened = await openEmbedded(folder.path, 'a', definitions.indexes, given);
+  const implied = new ImpliedValues(impliedByCollection(definitions.collections));
+  const opened = await openEmbedded(folder.path, 'a', definitions.indexes, { ...given, implied });
   const { replica } = opened;
   if (definitions.history) await replica.events.declare([historySelection(definitions.history)]);
   const attachments = new AttachmentService({

@@ -2,6 +2,7 @@
 
 import { namedAttachments } from '../../crdt/attachments.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
+import type { ImpliedField } from '../../crdt/implied.ts';
 import { mayHaveConflicts } from '../../crdt/unsettled.ts';
 import type { Path } from '../../values/keypath.ts';
 import { distinct } from '../../values/sets.ts';
@@ -11,6 +12,7 @@ import { compileFilter, type Filter } from '../filters/filter.ts';
 import type { Key } from '../filters/key-set.ts';
 import { mergeTestAt } from '../filters/merge-paths.ts';
 import { pathsOfFilter } from '../filters/selection.ts';
+import { impliedAt } from '../implied-values.ts';
 import type { StoredDocument } from '../stored-document.ts';
 import { type WordsField, wordKeys } from '../text/word-keys.ts';
 
@@ -49,9 +51,24 @@ export function keyReader(field: IndexField): KeyReader {
   return { keysOf: (document) => keysIn(read(document)), mayDiffer: mayDifferAt(path) };
 }
 
-function wordsReader({ paths, tenant }: WordsField): KeyReader {
+/** The implied values on which the keys of a field depend. */
+export function impliedIn(field: IndexField, implied: readonly ImpliedField[]): readonly ImpliedField[] {
+  if (mergeTestAt(field.path) !== undefined) return implied;
+  return impliedAt(
+    implied,
+    pathsOf(field).map(([key]) => key),
+  );
+}
+
+function pathsOf(field: IndexField): readonly Path[] {
+  if (field.kind === 'words') return field.tenant ? [...field.paths, field.tenant] : field.paths;
+  return field.kind === 'incomplete' ? pathsOfFilter(field.filter) : [field.path];
+}
+
+function wordsReader(field: WordsField): KeyReader {
+  const { paths, tenant } = field;
   const readTenant = tenant && fieldReader(tenant);
-  const tests = (tenant ? [...paths, tenant] : paths).map(mayDifferAt);
+  const tests = pathsOf(field).map(mayDifferAt);
   return {
     keysOf: (document) => wordKeys(document.state, paths, readTenant?.(document)),
     mayDiffer: (before, after) => tests.some((mayDiffer) => mayDiffer(before, after)),

@@ -11,7 +11,7 @@ import { batchOf, offeredIn } from '../../log/batch.ts';
 import { orderedFormat } from '../../log/formats.ts';
 import type { Log } from '../../log/log.ts';
 import type { Selection } from '../../query/filters/selection.ts';
-import type { StoredDocument } from '../../query/stored-document.ts';
+import { asStored, type StoredDocument } from '../../query/stored-document.ts';
 import type { TokenWaits } from '../../readers/token-waits.ts';
 import type { HubCollections } from '../../sites.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
@@ -63,9 +63,11 @@ export async function appendDirectly(site: OwnSite, prefix: Prefix, deltas: read
 
 /** The matches of a range in the log's state, in the order of their ids. Each list is read when it is asked for. */
 export function* matchesIn(prefix: Prefix, range: IdRange, selection: Selection): Generator<readonly StoredDocument[]> {
+  // D14. Two sites may have different defaults, so they compare what they store.
+  const isMatch = (document: StoredDocument) => selection.isMatch(asStored(document));
   for (let { after } = range; ; ) {
-    const { matches, last } = prefix.documents.range({ ...range, after }, selection);
-    yield matches.toSorted((a, b) => compareStrings(a.id, b.id));
+    const { matches, last } = prefix.documents.range({ ...range, after }, { ...selection, isMatch });
+    yield matches.map(asStored).sort((a, b) => compareStrings(a.id, b.id));
     if (last === undefined || last === range.upTo) return;
     after = last;
   }

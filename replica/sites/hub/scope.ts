@@ -25,7 +25,7 @@ export class Scope {
     this.spoke = name;
     this.collections = [...scope, ...own].sort((a, b) => compareStrings(a.collection, b.collection));
     this.filters = filtersText(this.collections);
-    this.hash = sha1(this.filters);
+    this.hash = sha1(this.filters + this.collections.map(({ shadows }) => shadows?.basis ?? '').join(''));
     this.#byName = new Map(
       this.collections.map((one) => [one.collection, { ...one, isMatch: compileFilter((one.shadows ?? one).filter) }]),
     );

@@ -11,6 +11,7 @@ import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Steps } from '../../environment/turns.ts';
 import { versionsShape } from '../../events/version-index.ts';
 import type { DocumentKey, DocumentRecord } from '../../log/log.ts';
+import type { ImpliedValues } from '../../query/implied-values.ts';
 import { attachmentsShape, documentsIn, keyOfText } from '../../query/indexes/attachment-index.ts';
 import type { QueryNote } from '../../query/indexes/document-reader.ts';
 import {
@@ -22,7 +23,7 @@ import {
   textOfName,
 } from '../../query/indexes/index-shape.ts';
 import { type IndexedPath, KeptIndex, type SortedIndex } from '../../query/indexes/sorted-index.ts';
-import { type StoredDocument, storedDocument } from '../../query/stored-document.ts';
+import type { StoredDocument } from '../../query/stored-document.ts';
 import type { IndexStatus } from '../../status.ts';
 import type { DocumentTable } from '../../table/table.ts';
 import { hasIndexes, isSystemCollection, versionsCollection } from '../../values/collections.ts';
@@ -32,11 +33,13 @@ import type { IndexDraft } from './index-draft.ts';
 import { IndexStore, type IndexStoreOptions } from './index-store.ts';
 import { effortIn, effortPerTurn, splitAhead } from './long-texts.ts';
 import { atStart, type StoredIndex } from './stored-index.ts';
+import { storedName } from './stored-name.ts';
 import { TouchIndexes, touchShape } from './touch-indexes.ts';
 
 export interface IndexOptions extends IndexStoreOptions {
   /** Besides those on `_id`. */
   readonly indexes: readonly IndexOption[];
+  readonly implied: ImpliedValues;
 }
 
 export interface DocumentsInOrder {
@@ -59,6 +62,7 @@ export class PrefixIndexes {
   readonly store: IndexStore;
   readonly touches: TouchIndexes;
   readonly histories: FieldHistories;
+  readonly #implied: ImpliedValues;
   readonly #shapes = new Map<string, readonly IndexShape[]>([
     [everything, [attachmentsShape]],
     [versionsCollection, [versionsShape]],
@@ -76,6 +80,7 @@ export class PrefixIndexes {
   #splitting: Steps<void> | undefined;
 
   constructor(table: DocumentTable, options: IndexOptions) {
+    this.#implied = options.implied;
     for (const option of options.indexes) {
       const { collection } = option;
       const shape = shapeOfOption(option);
@@ -88,7 +93,7 @@ export class PrefixIndexes {
     const shapeOf = ({ collection, path }: IndexedPath) =>
       collection !== everything && path.length === 0
         ? touchShape
-        : (historyShape(path) ?? this.#shapeOf(collection, textOfName(path)));
+        : (historyShape(path) ?? this.#shapeStoredAs(collection, path));
     for (const index of this.store.load(shapeOf)) {
       if (index.shape === touchShape) this.touches.load(index);
       else if (historyShape(index.shape.path)) this.histories.load(index);
@@ -150,8 +155,8 @@ export class PrefixIndexes {
 
   /** Updates the indexes: a document has another state now. @param draft takes the changes in place of the indexes */
   change({ collection, id, state }: DocumentRecord, former: DocumentState | undefined, draft?: IndexDraft): void {
-    const before = storedDocument(collection, id, former);
-    const after = storedDocument(collection, id, state);
+    const before = this.#implied.document(collection, id, former);
+    const after = this.#implied.document(collection, id, state);
     if (before === undefined && after === undefined) return;
     const change = (index: StoredIndex) => {
       const changes = index.changesOf(before, after);
@@ -253,7 +258,7 @@ export class PrefixIndexes {
     }
     try {
       const shapes = indexes.filter((index) => index.progress?.upTo === progress.upTo).map(({ shape }) => shape);
-      const some = nextDocuments(documents, collection, unfinished.shape, progress, shapes);
+      const some = nextDocuments(documents, collection, unfinished.shape, progress, shapes, this.#implied);
       const states = some.documents.map(({ state }) => state);
       this.#splitting ??= splitAhead(shapes, states);
       if (!this.#splitting.next().done) return;
@@ -278,6 +283,11 @@ export class PrefixIndexes {
 
   #shapeOf(collection: string, text: string): IndexShape | undefined {
     return this.shapesOf(collection).find((shape) => shape.text === text);
+  }
+
+  #shapeStoredAs(collection: string, path: Path): IndexShape | undefined {
+    const implied = this.#implied.fieldsOf(collection);
+    return this.shapesOf(collection).find((shape) => textOfName(storedName(shape, implied)) === textOfName(path));
   }
 
   #lackingIn(collection: string, documents: number): number {
@@ -307,7 +317,8 @@ export class PrefixIndexes {
     this.#byCollection.set(collection, indexes);
     for (const shape of this.shapesOf(collection)) {
       if (indexes.has(shape.text)) continue;
-      indexes.set(shape.text, this.store.begin({ collection, shape, progress }));
+      const path = storedName(shape, this.#implied.fieldsOf(collection));
+      indexes.set(shape.text, this.store.begin({ collection, shape, path, progress }));
       if (progress !== undefined) this.#unfinished.add(collection);
     }
     return indexes;
@@ -351,13 +362,14 @@ function nextDocuments(
   shape: IndexShape,
   { upTo: from, documents: taken }: IndexProgress,
   takenBy: readonly IndexShape[],
+  implied: ImpliedValues,
 ): { readonly documents: readonly StoredDocument[]; readonly progress: IndexProgress | undefined } {
   const some: StoredDocument[] = [];
   let visited = 0;
   let effort = 0;
   for (const record of documents.statesAfter(collection === everything ? keyOfText(from) : { collection, id: from })) {
     if (collection !== everything && record.collection !== collection) break;
-    const document = storedDocument(record.collection, record.id, record.state);
+    const document = implied.document(record.collection, record.id, record.state);
     if (document) some.push(document);
     visited += 1;
     effort += effortIn(takenBy, record.state);

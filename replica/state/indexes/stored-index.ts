@@ -15,6 +15,7 @@ import { emptyPage, sliceOf } from '../../query/indexes/index-pages.ts';
 import type { EntryChanges, IndexShape } from '../../query/indexes/index-shape.ts';
 import { PagedIndex, type Pages, rootPage } from '../../query/indexes/paged-index.ts';
 import type { StoredDocument } from '../../query/stored-document.ts';
+import type { Path } from '../../values/keypath.ts';
 import { compareStrings } from '../../values/value.ts';
 import type { Records } from './index-records.ts';
 import { type Blocks, SortedRuns } from './sorted-runs.ts';
@@ -28,6 +29,8 @@ export const atStart: IndexProgress = { upTo: '', documents: 0 };
 export interface NewIndex {
   readonly collection: string;
   readonly shape: IndexShape;
+  /** The name under which the table stores it; by default that of the shape. */
+  readonly path?: Path;
   /** Undefined: the index is whole without any entries. */
   readonly progress: IndexProgress | undefined;
 }
@@ -66,10 +69,10 @@ export class StoredIndex implements Pages, Blocks {
   static begin(
     records: Records,
     number: number,
-    { collection, shape, progress }: NewIndex,
+    { collection, shape, path = shape.path, progress }: NewIndex,
     pageEntries?: number,
   ): StoredIndex {
-    const header = { collection, path: shape.path, progress, nextPage: rootPage + 1 };
+    const header = { collection, path, progress, nextPage: rootPage + 1 };
     const index = new StoredIndex(records, number, header, shape, pageEntries);
     index.#setHeader({});
     index.set(rootPage, emptyPage(isIdPath(shape.path)));

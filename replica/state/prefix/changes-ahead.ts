@@ -3,8 +3,8 @@ import { showsSame } from '../../crdt/document.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Position } from '../../crdt/version.ts';
 import type { DocumentRecord } from '../../log/log.ts';
+import type { ImpliedValues } from '../../query/implied-values.ts';
 import type { DocumentChange } from '../../query/live/result-change.ts';
-import { storedDocument } from '../../query/stored-document.ts';
 import type { IndexDraft } from '../indexes/index-draft.ts';
 
 /** A document that a transaction changes. */
@@ -30,11 +30,11 @@ export interface ChangesAhead {
 }
 
 /** What readers of the log's states see of the changes. */
-export function shownChanges(records: readonly ChangedRecord[]): readonly DocumentChange[] {
+export function shownChanges(records: readonly ChangedRecord[], implied: ImpliedValues): readonly DocumentChange[] {
   const changes: DocumentChange[] = [];
   for (const { collection, id, before, state, hasLeft = false } of records) {
-    const former = storedDocument(collection, id, before);
-    const after = storedDocument(collection, id, state);
+    const former = implied.document(collection, id, before);
+    const after = implied.document(collection, id, state);
     if (former === undefined && after === undefined) continue;
     if (former && after && showsSame(former.state, after.state)) continue;
     changes.push({ collection, id, before: former, after, evicted: hasLeft });

@@ -10,8 +10,9 @@ import type { Ancestry, Origin, Writer } from '../../crdt/version.ts';
 import { DeltaWriter } from '../../crdt/writers.ts';
 import type { StagedTransaction } from '../../history/staged.ts';
 import type { Selection } from '../../query/filters/selection.ts';
+import type { ImpliedValues } from '../../query/implied-values.ts';
 import { ifMatch } from '../../query/indexes/scan.ts';
-import { type StoredDocument, storedDocument } from '../../query/stored-document.ts';
+import type { StoredDocument } from '../../query/stored-document.ts';
 import { isLateWrite } from '../../tombstones.ts';
 import { DocumentMap } from './document-map.ts';
 import { type IdRange, type MatchesInRange, type States, throughLayer } from './states.ts';
@@ -80,6 +81,10 @@ export class Overlay implements States {
         discard(layer);
       });
     }
+  }
+
+  get implied(): ImpliedValues {
+    return this.#base.implied;
   }
 
   get hasErasures(): boolean | undefined {
@@ -167,7 +172,7 @@ export class Overlay implements States {
 
   select(collection: string, id: string, selection: Selection): StoredDocument | undefined {
     if (!this.#layers.has(collection, id)) return this.#base.select(collection, id, selection);
-    return ifMatch(storedDocument(collection, id, this.state(collection, id)), selection);
+    return ifMatch(this.implied.document(collection, id, this.state(collection, id)), selection);
   }
 
   range(range: IdRange, selection: Selection): MatchesInRange {

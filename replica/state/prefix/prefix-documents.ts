@@ -5,14 +5,15 @@
  */
 import { limits } from '../../../common/limits.ts';
 import { checkDocumentFormat } from '../../codec/document-codec.ts';
-import { documentExists } from '../../crdt/document.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
+import { storedState } from '../../crdt/implied.ts';
 import { each, type Steps } from '../../environment/turns.ts';
 import type { DocumentKey, DocumentRecord, RemovedDocument } from '../../log/log.ts';
 import type { Selection } from '../../query/filters/selection.ts';
+import { type ImpliedValues, nothingImplied } from '../../query/implied-values.ts';
 import type { IndexOption } from '../../query/indexes/index-shape.ts';
 import { ifMatch } from '../../query/indexes/scan.ts';
-import { type StoredDocument, storedDocument } from '../../query/stored-document.ts';
+import type { StoredDocument } from '../../query/stored-document.ts';
 import type { DocumentTable, RecordsByDocument } from '../../table/table.ts';
 import { isErasureCollection } from '../../tombstones.ts';
 import { hasIndexes, isDerivedCollection, versionsCollection } from '../../values/collections.ts';
@@ -31,6 +32,7 @@ export interface DocumentsOptions {
   readonly recentDocumentBytes: number;
   /** The indexes besides those on `_id`; none by default. */
   readonly indexes?: readonly IndexOption[];
+  readonly implied?: ImpliedValues;
   /** The most entries of a page of an index. */
   readonly pageEntries?: number;
 }
@@ -50,6 +52,7 @@ interface SomeIds {
 export class PrefixDocuments implements States {
   readonly table: DocumentTable;
   readonly indexes: PrefixIndexes;
+  readonly implied: ImpliedValues;
   /** Changed since they were last given to the table. */
   #changed = new DocumentMap<KeptRecord>();
   /** Given to the table, which may not show them yet. */
@@ -57,11 +60,13 @@ export class PrefixDocuments implements States {
   readonly #recent: RecentDocuments;
   #hasErasures: boolean | undefined;
 
-  constructor(table: DocumentTable, { recentDocumentBytes, indexes = [], pageEntries }: DocumentsOptions) {
+  constructor(table: DocumentTable, options: DocumentsOptions) {
+    const { recentDocumentBytes, indexes = [], implied = nothingImplied, pageEntries } = options;
+    this.implied = implied;
     this.table = table;
     this.#recent = new RecentDocuments(recentDocumentBytes);
     const recentBytes = recentDocumentBytes * limits.recentIndexShare;
-    this.indexes = new PrefixIndexes(table, { indexes, recentBytes, pageEntries });
+    this.indexes = new PrefixIndexes(table, { indexes, implied, recentBytes, pageEntries });
   }
 
   /** A load must have filled the table before the first call. */
@@ -82,14 +87,14 @@ export class PrefixDocuments implements States {
   /** A whole match counts as read, as in `state`. @throws as `state` does */
   select(collection: string, id: string, selection: Selection): StoredDocument | undefined {
     const known = this.#unwritten(collection, id) ?? this.#recent.get(collection, id);
-    if (known !== undefined) return ifMatch(storedDocument(collection, id, known.state), selection);
+    if (known !== undefined) return ifMatch(this.implied.document(collection, id, known.state), selection);
     const bytes = this.table.get(collection, id);
     if (bytes === undefined) return undefined;
-    const part = partlyDecoded(collection, id, bytes, selection.fields);
-    const match = ifMatch(storedDocument(collection, id, part ?? decoded(collection, id, bytes)), selection);
+    const part = partlyDecoded(collection, id, bytes, this.implied.keysFor(collection, selection.fields));
+    const match = ifMatch(this.implied.document(collection, id, part ?? decoded(collection, id, bytes)), selection);
     if (match === undefined || !selection.isWhole) return match;
-    if (part !== undefined) return storedDocument(collection, id, this.state(collection, id));
-    this.#recent.set(collection, id, match.state);
+    if (part !== undefined) return this.implied.document(collection, id, this.state(collection, id));
+    this.#recent.set(collection, id, storedState(match.state));
     return match;
   }
 
@@ -106,14 +111,16 @@ export class PrefixDocuments implements States {
 
   #rangeAtRest(range: IdRange, selection: Selection): MatchesInRange {
     const { collection } = range;
+    const keys = this.implied.keysFor(collection, selection.fields);
     const stored: StoredDocument[] = [];
     const last = walkRange(this.table, range, (id, bytes) => {
       if (this.#unwritten(collection, id)) return;
       const state =
-        partlyDecoded(collection, id, bytes, selection.fields) ??
+        partlyDecoded(collection, id, bytes, keys) ??
         this.#recent.peek(collection, id)?.state ??
         decoded(collection, id, bytes);
-      if (documentExists(state)) stored.push({ collection, id, state });
+      const document = this.implied.document(collection, id, state);
+      if (document) stored.push(document);
     });
     // After the walk, because a test may read other documents.
     const found = stored.filter((document) => selection.isMatch(document));
@@ -263,9 +270,9 @@ export class PrefixDocuments implements States {
 
   /** The whole of a match of a scan, which stays in memory if there is room. */
   #kept({ collection, id, state: read }: StoredDocument, { fields }: Selection): StoredDocument | undefined {
-    const state = fields === undefined ? read : this.peek(collection, id);
+    const state = fields === undefined ? storedState(read) : this.peek(collection, id);
     if (state) this.#recent.fill(collection, id, state);
-    return storedDocument(collection, id, state);
+    return this.implied.document(collection, id, state);
   }
 
   /** Some ids in their order: all after one, up to the last; up to the end if that is undefined. */

@@ -247,7 +247,7 @@ export class Prefix implements Touched {
         if (!draft || !record) continue;
         yield* splitAhead(indexes.shapesOf(record.collection), [record.before, record.state]);
         this.#changeIndexes(record, transaction.position, former, draft);
-        changes.push(...shownChanges([record]));
+        changes.push(...shownChanges([record], this.documents.implied));
       }
       if (draft) yield* draft.settle();
     }

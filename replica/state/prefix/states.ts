@@ -5,12 +5,15 @@
  */
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Selection } from '../../query/filters/selection.ts';
+import type { ImpliedValues } from '../../query/implied-values.ts';
 import type { StoredDocument } from '../../query/stored-document.ts';
 import { compareStrings } from '../../values/value.ts';
 import type { DocumentMap } from './document-map.ts';
 
 /** Document states, including those of hidden documents. */
 export interface States {
+  /** Matches have these values, and states do not. */
+  readonly implied: ImpliedValues;
   /** False spares each write the search for a tombstone. */
   readonly hasErasures?: boolean | undefined;
   /** That of a removed document, too. */

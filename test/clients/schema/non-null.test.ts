@@ -115,6 +115,9 @@ describe('a site with old documents', () => {
     await expect
       .poll(findings)
       .toContain('2 documents of jobs without a required value: complete or remove \\"b\\", \\"d\\"');
+    expect(await findings()).toContain(
+      'For title, add a default, or take away required. For title, replace the values of another kind',
+    );
 
     const partial = await ann.execute('mutation { updateJob(id: "b", increment: { hours: 1 }) { job { title } } }');
     const all = await ann.execute(

@@ -12,6 +12,7 @@ import { eventsAfter, placeAt, statusOf } from '../../../replica/events/reading.
 import { encodeCommands } from '../../../replica/events/sink-codec.ts';
 import { type SinkCommand, selectionOf } from '../../../replica/events/sink-state.ts';
 import { StoredEvents } from '../../../replica/events/stored-events.ts';
+import { nothingImplied } from '../../../replica/query/implied-values.ts';
 import { DocumentMap } from '../../../replica/state/prefix/document-map.ts';
 import { scaled } from '../../seed.ts';
 import { there } from '../../servers/there.ts';
@@ -26,6 +27,7 @@ function site(keptBytes?: number) {
   const counts = { reads: 0, damaged: 0 };
   const stored = new StoredEvents(
     {
+      implied: nothingImplied,
       ids: (collection) => [...documents.idsOf(collection)],
       set: (collection, id, state) => (state ? documents.set(collection, id, state) : documents.delete(collection, id)),
       peek: (collection, id) => {

@@ -5,9 +5,11 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { genericChanges } from '../../../cli/check/api-changes.ts';
 import { definitionChanges } from '../../../cli/check/definition-changes.ts';
+import { withOptionChanges } from '../../../cli/check/option-changes.ts';
 import { command } from '../../../cli/commands/check.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import * as t from '../../../definitions/language.ts';
+import { shownDefinition } from '../../../definitions/shown.ts';
 import { buildSchema } from '../../../schema/schema.ts';
 import { runCommand } from '../../cli/start-script.ts';
 import { openServer } from '../../servers/tideline.ts';
@@ -39,7 +41,7 @@ it.each([
   expect(changes.map(({ effect, field, what }) => `${effect} ${field} ${what}`)).toEqual([said]);
 });
 
-it('D12: fails if a field that becomes non-null would take documents out of their lists', async () => {
+it('D12: fails if a field that becomes non-null would take documents out of their lists, which a default prevents', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'tideline-check-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   onTestFinished(() => void vi.unstubAllEnvs());
@@ -52,10 +54,37 @@ it('D12: fails if a field that becomes non-null would take documents out of thei
   await using server = await openServer({ COLLECTIONS: await file('deployed', '') });
   await server.run('mutation { createJob(job: { title: "Pump" }) { __typename } }');
 
-  vi.stubEnv('COLLECTIONS', await file('changed', 'isDone: t.boolean({ required: true, default: false })'));
+  vi.stubEnv('COLLECTIONS', await file('changed', 'isDone: t.boolean({ required: true })'));
   const { code, stdout } = await runCommand(command, '--url', server.url);
+  vi.stubEnv('COLLECTIONS', await file('filled', 'isDone: t.boolean({ required: true, default: false })'));
+  const filled = await runCommand(command, '--url', server.url);
+  vi.stubEnv('COLLECTIONS', await file('stamped', 'at: t.dateTime({ required: true, onCreate: t.now })'));
+  const stamped = await runCommand(command, '--url', server.url);
 
-  expect(stdout).toContain('jobs.isDone is new; documents without a value, which clients do not see: 1.');
+  expect(stdout).toContain(
+    'jobs.isDone is new and required, and has no default; documents without a value, which clients do not see: 1.',
+  );
+  expect(stdout).toContain('give the field that default');
   expect(stdout).not.toContain('generic');
   expect(code).toBe(1);
+  expect(filled).toMatchObject({ code: 0, stdout: expect.stringContaining('jobs.isDone is new.') });
+  expect(stamped).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining('jobs.at is new; documents without a value'),
+  });
+});
+
+it.each([
+  [{ required: true, default: 3 }, []],
+  [{ required: true, default: 4 }, ['has another default: documents that store no value read 4 instead of 3']],
+  [{ default: 3 }, ['is optional: documents that store no value read null instead of 3']],
+])('D14: says what older documents read when a required field becomes %o', (options, expected) => {
+  const release = (rank: t.FieldDefinition) =>
+    checkDefinitions(t.defineCollections({ jobs: t.collection('Job', { rank }) }, { api: { nonNull: true } }));
+  const before = release(t.int({ required: true, default: 3 }));
+  const deployed = new Map(before.collections.map((one) => [one.name, shownDefinition(one, before)]));
+
+  const changes = withOptionChanges([], deployed, release(t.int(options)));
+
+  expect(changes.map(({ what }) => what)).toEqual(expected);
 });

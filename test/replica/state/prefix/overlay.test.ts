@@ -1,11 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { documentValue } from '../../../../replica/crdt/document.ts';
 import { everything } from '../../../../replica/query/filters/selection.ts';
+import { nothingImplied } from '../../../../replica/query/implied-values.ts';
 import { Overlay } from '../../../../replica/state/prefix/overlay.ts';
 import type { States } from '../../../../replica/state/prefix/states.ts';
 import { staged } from '../../transactions.ts';
 
 const nothing: States = {
+  implied: nothingImplied,
   state: () => undefined,
   select: () => undefined,
   range: () => ({ matches: [], last: undefined }),

@@ -1,0 +1,74 @@
+/** D14. The defaults that documents read without storing them, and what writes owe to these. docs/internals/defaults.md */
+import { memoized } from '../common/memoized.ts';
+import { valueAt } from '../replica/crdt/document.ts';
+import { type ImpliedField, objectWithImplied, stateWithImplied } from '../replica/crdt/implied.ts';
+import type { UpdateOperation } from '../replica/crdt/writes.ts';
+import { asStored, type StoredDocument } from '../replica/query/stored-document.ts';
+import type { Path } from '../replica/values/keypath.ts';
+import { emptyObject, equalValues, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
+import type { CollectionDefinition, FieldDefinition, FieldDefinitions } from './definitions.ts';
+import { defaultsOf } from './required.ts';
+import { namesRead } from './stray-values.ts';
+import { definedFields } from './values.ts';
+
+export const impliedFieldsOf = memoized(({ impliesDefaults, fields }: CollectionDefinition): readonly ImpliedField[] =>
+  impliesDefaults ? impliedAmong(fields) : [],
+);
+
+/** Has only the collections with such fields. */
+export const impliedByCollection = (
+  collections: readonly CollectionDefinition[],
+): ReadonlyMap<string, readonly ImpliedField[]> =>
+  new Map(collections.filter((one) => impliedFieldsOf(one).length > 0).map((one) => [one.name, impliedFieldsOf(one)]));
+
+function impliedAmong(fields: FieldDefinitions): readonly ImpliedField[] {
+  return Object.entries(fields).flatMap(([key, field]) => {
+    const members = field.kind === 'map' ? impliedAmong(field.fields) : [];
+    const value = impliedValue(field, members);
+    if (value === undefined && members.length === 0) return [];
+    return { key, aliases: namesRead(key, field).slice(1), value, members };
+  });
+}
+
+function impliedValue(field: FieldDefinition, members: readonly ImpliedField[]): Value | undefined {
+  // A missing set reads as empty. Two first edits would each store the default's members, and undo the other's discard.
+  if (!field.required || field.kind === 'setOf') return undefined;
+  const value = defaultsOf({ field })?.field;
+  return field.kind === 'map' && value !== undefined ? objectWithImplied(emptyObject(), members) : value;
+}
+
+/** For a document that does not come from the readers of a replica. */
+export const withImplied = (definition: CollectionDefinition | undefined, document: StoredDocument): StoredDocument =>
+  definition ? { ...document, state: stateWithImplied(document.state, impliedFieldsOf(definition)) } : document;
+
+/**
+ * D17. Stores the implied objects of `json` fields before a write changes a part. They would lose their other parts.
+ * @param changesPart gets the keypath of a field, and its object
+ */
+export function impliedBeforeWrite(
+  definition: CollectionDefinition,
+  document: StoredDocument,
+  changesPart: (path: Path, value: ValueObject) => boolean,
+): readonly UpdateOperation[] {
+  const stored = asStored(document);
+  if (stored === document) return [];
+  return definedFields(definition).flatMap(({ path, field }): readonly UpdateOperation[] => {
+    if (field.kind !== 'json' || valueAt(stored.state, path) != null) return [];
+    const value = valueAt(document.state, path);
+    if (!isValueObject(value) || !changesPart(path, value)) return [];
+    return [{ kind: 'set', path, value, as: undefined, isDefault: true }];
+  });
+}
+
+/** D17. The fields of an upsert, without those that only repeat an implied value. */
+export function withoutImplied(document: StoredDocument, fields: ValueObject, above: Path = []): ValueObject {
+  const stored = asStored(document);
+  if (stored === document) return fields;
+  const left = emptyObject();
+  for (const [key, value] of Object.entries(fields)) {
+    const path = [...above, key];
+    if (valueAt(stored.state, path) == null && equalValues(valueAt(document.state, path), value)) continue;
+    left[key] = isValueObject(value) ? withoutImplied(document, value, path) : value;
+  }
+  return left;
+}

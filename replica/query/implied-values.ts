@@ -1,0 +1,52 @@
+/** D14. Turns states into the documents that readers, rules and indexes get. docs/internals/defaults.md */
+import { memoized } from '../../common/memoized.ts';
+import { documentExists } from '../crdt/document.ts';
+import type { DocumentState } from '../crdt/document-node.ts';
+import { type ImpliedField, stateWithImplied } from '../crdt/implied.ts';
+import type { StoredDocument } from './stored-document.ts';
+
+type Keys = readonly string[];
+
+export class ImpliedValues {
+  readonly #fieldsByCollection: ReadonlyMap<string, readonly ImpliedField[]>;
+  /** Readers tell an unchanged document by the identity of its state. */
+  readonly #shownByStored = new WeakMap<DocumentState, DocumentState>();
+  /** A partial decoder is cached by the identity of its keys. */
+  readonly #withAliases = memoized((fields: readonly ImpliedField[]) =>
+    memoized((keys: Keys) => withAliases(fields, keys)),
+  );
+
+  constructor(fieldsByCollection: ReadonlyMap<string, readonly ImpliedField[]>) {
+    this.#fieldsByCollection = fieldsByCollection;
+  }
+
+  fieldsOf(collection: string): readonly ImpliedField[] {
+    return this.#fieldsByCollection.get(collection) ?? [];
+  }
+
+  /** Undefined if the state shows no document. */
+  document(collection: string, id: string, stored: DocumentState | undefined): StoredDocument | undefined {
+    if (!documentExists(stored)) return undefined;
+    const fields = this.#fieldsByCollection.get(collection);
+    if (fields === undefined) return { collection, id, state: stored };
+    const state = this.#shownByStored.get(stored) ?? stateWithImplied(stored, fields);
+    if (state !== stored) this.#shownByStored.set(stored, state);
+    return { collection, id, state };
+  }
+
+  /** Q70. The top-level keys that a partial document needs to show these. Undefined stands for all. */
+  keysFor(collection: string, keys: Keys | undefined): Keys | undefined {
+    const fields = this.#fieldsByCollection.get(collection);
+    return fields && keys ? this.#withAliases(fields)(keys) : keys;
+  }
+}
+
+/** The fields on which the values at some top-level keys depend. */
+export const impliedAt = (fields: readonly ImpliedField[], keys: readonly (string | undefined)[]) =>
+  fields.filter(({ key, aliases }) => [key, ...aliases].some((name) => keys.includes(name)));
+
+const withAliases = (fields: readonly ImpliedField[], keys: Keys): Keys => [
+  ...new Set([...keys, ...impliedAt(fields, keys).flatMap(({ key, aliases }) => [key, ...aliases])]),
+];
+
+export const nothingImplied = /* @__PURE__ */ new ImpliedValues(new Map());

@@ -1,0 +1,3 @@
+import { shops } from './shops.ts';
+
+export default shops(false);
