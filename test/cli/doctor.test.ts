@@ -37,14 +37,16 @@ it('D12: the log and doctor name the documents that a new required field hides',
     await using before = await openServer({ DATA_DIR: settings.DATA_DIR });
     await before.run('mutation { upsert(collection: "jobs", document: { _id: "old" }) { __typename } }');
   }
-  const jobs = "t.collection('Job', { title: t.string({ required: true }) })";
+  const jobs =
+    "t.collection('Job', { title: t.string({ required: true }), rank: t.int({ required: true, default: 3 }) })";
   const source = `import * as t from 'tideline'; export default t.defineCollections({ jobs: ${jobs} }, { api: { nonNull: true } });`;
   await writeFile(settings.COLLECTIONS, source);
   const warnings: unknown[] = [];
   await using server = await openServer(settings, {
     logger: { ...quiet, warn: (_, text) => void warnings.push(text) },
   });
-  const problem = 'Typed reads leave out 1 document of jobs without a required value: complete or remove "old"';
+  const problem =
+    'Typed reads leave out 1 document of jobs without a required value: complete or remove "old". For title, add a default, or take away required';
 
   await expect.poll(() => warnings).toContain(problem);
   expect(await runDoctor(settings, server.url)).toEqual({ code: 1, output: expect.stringContaining(`✗ ${problem}`) });
