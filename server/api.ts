@@ -98,7 +98,8 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     return attachments.beginUploads((bytes) => uploads.spend(client, bytes));
   };
   const admissions = new Admissions(replica.turns, system.waitingBytes);
-  const secrets = configuration.compression === 'off' ? undefined : new Secrets(definitions);
+  const sparesFetchProxies = configuration.compression === 'auto';
+  const secrets = configuration.compression === 'off' ? undefined : new Secrets(definitions, { sparesFetchProxies });
   const deprecations = new Deprecations({ definitions, schema, replica, timers, logger });
   closers.push(() => deprecations.close());
   const failures = new FailedRequests(definitions, timers.now);

@@ -19,10 +19,12 @@ const guardedNames = ({ path, field: { read, renamed, interimNames = [] } }: Def
   read === undefined ? [] : [String(path.at(-1)), ...interimNames, ...(renamed ? [renamed] : [])];
 
 export class Secrets implements SecretFinder {
+  readonly sparesFetchProxies: boolean;
   readonly #inRequest: RegExp | undefined;
   readonly #inJson: RegExp;
 
-  constructor({ collections }: Pick<Definitions, 'collections'>) {
+  constructor({ collections }: Pick<Definitions, 'collections'>, { sparesFetchProxies = false } = {}) {
+    this.sparesFetchProxies = sparesFetchProxies;
     const names = [...new Set(collections.flatMap((one) => definedFields(one)).flatMap(guardedNames))].map(escaped);
     this.#inRequest = names.length > 0 ? new RegExp(`(?<!\\w)(?:${names.join('|')})(?:Ids?)?(?!\\w)`) : undefined;
     this.#inJson = new RegExp([...credentials.map(escaped), ...names.map((name) => `["./]${name}["./]`)].join('|'));

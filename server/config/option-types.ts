@@ -51,8 +51,11 @@ export interface SettingOptions {
    * server with keys or an admin secret, otherwise `everyone`.
    */
   readonly introspection?: 'everyone' | 'admin' | undefined;
-  /** `http` compresses large responses, `all` also the messages of WebSockets, and `off` neither. Default: `http`. */
-  readonly compression?: 'http' | 'all' | 'off' | undefined;
+  /**
+   * `http` compresses large responses, `all` also the messages of WebSockets, and `off` neither. `auto` is `http`,
+   * except where a proxy may use `fetch`. Default: `auto`.
+   */
+  readonly compression?: 'auto' | 'http' | 'all' | 'off' | undefined;
   /**
    * A list of other origins whose web pages may call this server: `https://app.example.org`, `http://localhost:*` (any
    * port), `capacitor://localhost`.

@@ -211,9 +211,9 @@ export const commonSettings = {
   },
   compression: {
     variable: 'COMPRESSION',
-    kind: oneOf(['http', 'all', 'off'], 'give http, all or off'),
-    default: 'http',
-    help: '`http` compresses large responses, `all` also the messages of WebSockets, and `off` neither.',
+    kind: oneOf(['auto', 'http', 'all', 'off'], 'give auto, http, all or off'),
+    default: 'auto',
+    help: '`http` compresses large responses, `all` also the messages of WebSockets, and `off` neither. `auto` is `http`, except where a proxy may use `fetch`.',
     see: 'deploy.md#compression',
   },
   corsOrigins: {

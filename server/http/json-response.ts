@@ -5,6 +5,7 @@ import { constants, createGzip, gzipSync } from 'node:zlib';
 import { ServerBusyError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import { turns } from '../../replica/store/machine.ts';
+import { mayBeOfFetchProxy } from '../compression/fetch-proxies.ts';
 import { clientError } from '../operation/graphql-errors.ts';
 import type { Answer, Result } from '../operation/result.ts';
 import type { ByteBudget } from '../traffic/byte-budget.ts';
@@ -85,8 +86,13 @@ interface Sent {
 }
 
 /** Undefined if the response is sent plain in any case. */
-const secretsFor = ({ req }: ServerResponse, { compressUnless }: Pick<Answer, 'compressUnless'>) =>
-  compressUnless && acceptsGzip(req.headers['accept-encoding']) ? compressUnless : undefined;
+export function secretsFor(
+  { req }: ServerResponse,
+  { compressUnless }: Pick<Answer, 'compressUnless'>,
+): Answer['compressUnless'] {
+  if (compressUnless === undefined || !acceptsGzip(req.headers['accept-encoding'])) return undefined;
+  return compressUnless.sparesFetchProxies && mayBeOfFetchProxy(req) ? undefined : compressUnless;
+}
 
 export const mayBeCompressed = (response: ServerResponse, answer: Answer): boolean =>
   roughBytes(answer.result, limits.leastCompressedAnswerBytes) >= limits.leastCompressedAnswerBytes &&

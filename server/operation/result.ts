@@ -35,6 +35,8 @@ export type Result = ExecutionResult<Record<string, unknown>, ResultExtensions>;
 
 /** L81. Finds secrets in the JSON of a result. */
 export interface SecretFinder {
+  /** Whether a response also stays plain if a proxy may read it with `fetch`. */
+  readonly sparesFetchProxies: boolean;
   areIn(json: string): boolean;
   areInPieces(pieces: Iterable<string>): Steps<boolean>;
 }

@@ -6,8 +6,8 @@ import { gzip } from 'node:zlib';
 import type { GraphQLParams, Plugin, processRegularResult } from 'graphql-yoga';
 import { limits } from '../../common/limits.ts';
 import { pluginHooks } from '../../definitions/check-plugins.ts';
-import { acceptsGzip, eventStream } from '../http/accept.ts';
-import { gzipOptions } from '../http/json-response.ts';
+import { eventStream } from '../http/accept.ts';
+import { gzipOptions, secretsFor } from '../http/json-response.ts';
 import type { OperationRequest } from '../operation/request.ts';
 import type { SecretFinder } from '../operation/result.ts';
 
@@ -59,9 +59,8 @@ export async function sendResponse(res: ServerResponse, response: Response, secr
     return;
   }
   const text = await response.text();
-  const mayCompress =
-    text.length >= limits.leastCompressedAnswerBytes && acceptsGzip(res.req.headers['accept-encoding']);
-  const isCompressed = mayCompress && secrets?.areIn(text) === false;
+  const isLong = text.length >= limits.leastCompressedAnswerBytes;
+  const isCompressed = isLong && secretsFor(res, { compressUnless: secrets })?.areIn(text) === false;
   if (isCompressed) res.setHeader('Content-Encoding', 'gzip').appendHeader('Vary', 'Accept-Encoding');
   res.end(isCompressed ? await promisify(gzip)(text, gzipOptions) : text);
 }

@@ -27,7 +27,8 @@ async function openClub(environment = {}) {
   return server;
 }
 
-const [usual, all] = [await openClub(), await openClub({ COMPRESSION: 'all' })];
+const usual = await openClub({ COMPRESSION: 'http' });
+const all = await openClub({ COMPRESSION: 'all' });
 afterAll(() => Promise.all([usual, all].map((server) => server[Symbol.asyncDispose]())));
 
 const typed = (name: string, id: string, fields: string) =>

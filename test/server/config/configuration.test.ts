@@ -61,7 +61,7 @@ describe('configuration', () => {
       clientCostPerMinute: limits.clientCostPerMinute,
       clientMillisecondsPerMinute: limits.clientMillisecondsPerMinute,
       clientUploadBytesPerDay: limits.clientUploadBytesPerDay,
-      compression: 'http',
+      compression: 'auto',
       identity: {
         keys: undefined,
         issuer: undefined,
@@ -135,7 +135,7 @@ describe('configuration', () => {
       clientCostPerMinute: 5000,
       clientMillisecondsPerMinute: 2000,
       clientUploadBytesPerDay: 7000,
-      compression: 'http',
+      compression: 'auto',
       identity: {
         keys: { kind: 'SECRET', secret },
         issuer: 'https://issuer.example/',

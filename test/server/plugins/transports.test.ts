@@ -52,7 +52,7 @@ const denied = { errors: [{ message: 'not today', extensions: { code: 'FORBIDDEN
 let site: Site;
 let ann: User;
 beforeAll(async () => {
-  site = await openSite([false, recorder]);
+  site = await openSite([false, recorder], { compression: 'http' });
   ann = await site.user('ann');
 });
 afterAll(async () => {
@@ -185,8 +185,17 @@ it('Invalid requests get the errors of a server without plugins', async () => {
     }
 });
 
+const titles = Array.from({ length: 1_000 }, (_, place) => `title${place}: title`).join(' ');
+
+it('By default, a large answer is plain for fetch', async () => {
+  await using usual = await openSite([recorder]);
+  await using user = await usual.user('ann');
+  const response = await user.post({ query: `{ task(id: "dig") { ${titles} } }` });
+  expect(response.headers.get('content-encoding')).toBeNull();
+  expect(await response.json()).toMatchObject({ data: { task: { title499: 'Dig' } } });
+});
+
 it('A large answer is compressed, and passes the hooks', async () => {
-  const titles = Array.from({ length: 1_000 }, (_, place) => `title${place}: title`).join(' ');
   const response = await ann.post({ query: `{ task(id: "dig") { ${titles} } }` });
   expect([response.headers.get('content-encoding'), response.headers.get('x-seen')]).toEqual(['gzip', 'yes']);
   expect(await response.json()).toMatchObject({ data: { task: { title499: 'Dig' } } });

@@ -1,0 +1,106 @@
+/** With the default settings, large responses pass a proxy that is written with `fetch`, and others get gzip. */
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type RequestListener, request } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { invariant } from '../../../common/invariant.ts';
+import { openBrowser } from '../../browser/browser.ts';
+import { openServer } from '../../servers/tideline.ts';
+
+const server = await openServer({ CORS_ORIGINS: 'http://127.0.0.1:*' });
+const browser = await openBrowser();
+afterAll(() => Promise.all([server[Symbol.asyncDispose](), browser[Symbol.asyncDispose]()]));
+
+const document = { _id: 'long', text: 'tide '.repeat(10_000) };
+await server.run('mutation ($document: JSON!) { upsert(collection: "notes", document: $document) { __typename } }', {
+  document,
+});
+const post = {
+  method: 'POST',
+  headers: { 'content-type': 'application/json' },
+  body: JSON.stringify({ query: '{ document(collection: "notes", id: "long") { value } }' }),
+};
+const data = { document: { value: document } };
+
+/** @returns the URL of a server that lasts for the test */
+async function listen(listener: RequestListener): Promise<string> {
+  const proxy = createServer(listener).listen(0, '127.0.0.1');
+  onTestFinished(() => proxy.close().closeAllConnections());
+  await once(proxy, 'listening');
+  const address = proxy.address();
+  invariant(typeof address === 'object' && address !== null, 'the proxy listens on a port');
+  return `http://127.0.0.1:${address.port}`;
+}
+
+const headersOf = ({ headers }: IncomingMessage): [string, string][] =>
+  Object.entries(headers).map(([name, value]) => [name, String(value)]);
+
+const servePage: RequestListener = (_, response) => response.end('a page');
+
+/** Passes on the status, the headers and the body, as a route of a web framework does. */
+const fetchProxy = (target: string, passesHeaders: boolean) =>
+  listen(async (incoming, outgoing) => {
+    if (incoming.method === 'GET') return servePage(incoming, outgoing);
+    const headers = passesHeaders ? headersOf(incoming) : post.headers;
+    const response = await fetch(`${target}/graphql`, { method: 'POST', headers, body: await text(incoming) });
+    outgoing.writeHead(response.status, [...response.headers].flat()).end(await response.text());
+  });
+
+const capitalised = (name: string) => name.replace(/\b\w/g, (letter) => letter.toUpperCase());
+
+/** Spells the names of headers anew, as proxies in Go do. */
+const loadBalancer = () =>
+  listen((incoming, outgoing) => {
+    const respelled = Object.fromEntries(headersOf(incoming).map(([name, value]) => [capitalised(name), value]));
+    const headers = { ...respelled, 'X-Forwarded-For': '127.0.0.1' };
+    const passed = request(`${server.url}/graphql`, { method: 'POST', headers }, (response) =>
+      response.pipe(outgoing.writeHead(response.statusCode ?? 502, response.headers)),
+    );
+    incoming.pipe(passed);
+  });
+
+async function askInBrowser(url: string, pageUrl = url) {
+  await using page = await browser.context.newPage();
+  await page.goto(pageUrl);
+  const answered = page.waitForResponse(`${url}/graphql`);
+  const data = await page.evaluate(
+    async ({ url, post }) => {
+      const response = await fetch(`${url}/graphql`, post);
+      return (await response.json()).data;
+    },
+    { url, post },
+  );
+  return { coding: await (await answered).headerValue('content-encoding'), data };
+}
+
+describe.each([
+  ['its own headers', () => fetchProxy(server.url, false)],
+  ['the headers of its client', () => fetchProxy(server.url, true)],
+  ['the headers of its client to a load balancer', async () => fetchProxy(await loadBalancer(), true)],
+])('a proxy with fetch that sends %s', (_, openProxy) => {
+  it('serves Node', async () => {
+    const response = await fetch(await openProxy(), post);
+
+    expect(await response.json()).toMatchObject({ data });
+  });
+
+  it('serves Chromium', async () => {
+    expect(await askInBrowser(await openProxy())).toEqual({ coding: null, data });
+  });
+});
+
+it('Chromium gets gzip if it connects directly', async () => {
+  expect(await askInBrowser(server.url, await listen(servePage))).toEqual({ coding: 'gzip', data });
+});
+
+it.each([
+  ['okhttp/4.12.0', 'gzip'],
+  ['Bun/1.2.0', undefined],
+  ['node-fetch', undefined],
+])('Behind a load balancer, %s gets the coding %s', async (agent, coding) => {
+  const headers = { ...post.headers, 'accept-encoding': 'gzip', 'user-agent': agent };
+
+  const [response] = await once(request(await loadBalancer(), { method: 'POST', headers }).end(post.body), 'response');
+
+  expect(response.resume().headers['content-encoding']).toBe(coding);
+});
