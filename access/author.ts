@@ -5,7 +5,7 @@ import { memoized } from '../common/memoized.ts';
 import type { Principal } from './principal.ts';
 
 const digits = 16;
-const hashOf = memoized(({ subject, isAdmin }: Principal) =>
+const hashOf = memoized(({ subject, isAdmin }: Pick<Principal, 'subject' | 'isAdmin'>) =>
   createHash('sha256')
     .update(isAdmin ? 'admin' : `subject ${subject}`)
     .digest('hex')
@@ -15,6 +15,15 @@ const hashOf = memoized(({ subject, isAdmin }: Principal) =>
 /** Undefined if nobody is signed in. */
 export const authorOf = (principal: Principal): string | undefined =>
   principal.subject === undefined && !principal.isAdmin ? undefined : hashOf(principal);
+
+export type AuthorKind = 'user' | 'admin' | 'visitor' | 'job';
+
+/** @param author and subject as the log has them for one write */
+export function kindOfAuthor(author: string | undefined, subject: string | undefined): AuthorKind {
+  if (author === undefined) return 'visitor';
+  if (author === hashOf({ subject, isAdmin: true })) return 'admin';
+  return author === hashOf({ subject, isAdmin: false }) ? 'user' : 'job';
+}
 
 /** Nobody can write as a client of another principal. */
 export const clientHashOf = (principal: Principal, name: string): string =>

@@ -31,12 +31,15 @@ interface FieldList {
   readonly rules: RuleList;
 }
 
-type Lists = Readonly<Record<keyof AccessRules, RuleList>> & { readonly fields: readonly FieldList[] };
+type Action = Exclude<keyof AccessRules, 'history'>;
+
+type Lists = Readonly<Record<Action, RuleList>> & { readonly fields: readonly FieldList[] };
 
 const noWrites = () => [];
 
 export class CollectionRights {
   readonly visible: RuleFilter;
+  readonly history: RuleFilter | undefined;
   readonly hidden: readonly Path[];
   readonly masks: readonly MaskRule[];
   readonly #definition: CollectionDefinition | undefined;
@@ -49,6 +52,7 @@ export class CollectionRights {
     this.#rules = rules;
     this.#holder = holder;
     this.visible = filterOfRules(rules.read, holder);
+    this.history = rules.history && filterOfRules(rules.history, holder);
     const hidden: Path[] = [];
     // Fields with equal conditions share a mask, and so its verdicts and its live queries.
     const masks = new Map<string, MaskRule>();
@@ -153,7 +157,7 @@ export class CollectionRights {
     return { about, id: judged?.document.id, allowed: rules.some(({ failed }) => failed === undefined), rules };
   }
 
-  #check(action: keyof AccessRules, judged: Judged): void {
+  #check(action: Action, judged: Judged): void {
     const rules = this.#lists[action];
     if (rules.allows(judged)) return;
     const refused = { collection: judged.document.collection, action };
@@ -199,7 +203,7 @@ export class CollectionRights {
   }
 
   get #lists(): Lists {
-    const listOf = (action: keyof AccessRules) => new RuleList(`access.${action}`, this.#rules[action], this.#holder);
+    const listOf = (action: Action) => new RuleList(`access.${action}`, this.#rules[action], this.#holder);
     this.#compiled ??= {
       read: listOf('read'),
       create: listOf('create'),

@@ -18,13 +18,14 @@ import { isSystemCollection, uploadsCollection } from '../replica/values/collect
 import type { Path } from '../replica/values/keypath.ts';
 import type { Versions } from '../replica/versions.ts';
 import { type AttachmentAccess, uploadId } from './attachments.ts';
+import { type FormerParents, judgeByParents } from './former-parents.ts';
 import { type Masked, masked } from './masked-queries.ts';
 import { PastVerdicts } from './past-verdicts.ts';
 import type { Rights } from './rights.ts';
 import type { ReadFrom } from './rule-filter.ts';
 import { isPlain } from './rule-filter.ts';
 import { RulePlans } from './rule-plans.ts';
-import { type PastChange, seenPastChange } from './seen-change.ts';
+import { type PastChange, seenPastChange, seenSides } from './seen-change.ts';
 import { type VersionJudge, versionJudge, wholeVersion } from './seen-versions.ts';
 import { both, checkQuery, checkRead, seen, shownPart } from './sight.ts';
 import type { Referred, Verdicts } from './verdicts.ts';
@@ -164,20 +165,27 @@ export class GuardedReader {
 
   /**
    * What the principal may know of a change that was made at any time; undefined if nothing. The rules judge each
-   * value by its own fields, and by the documents behind its references as they are in this version.
+   * value by its own fields, and by the documents behind its references (H10).
    * @param time of the change, in milliseconds since 1970
+   * @param parents those of this version by default
    */
-  seenChange(change: PastChange, time: number): PastChange | undefined {
+  seenChange(
+    change: PastChange,
+    time: number,
+    parents: FormerParents = ({ collection, id }) => this.#reader.get(collection, id),
+  ): PastChange | undefined {
+    if (this.isUnlimited) return change;
     const stamp = (change.after ?? change.before)?.state.lastStamp;
-    const referred = stamp ? new PastVerdicts(this.#reader, { time, stamp }) : this.#reader;
-    return seenPastChange(this.rights, change, referred);
+    const judge = stamp ? judgeByParents(new PastVerdicts(this.#reader, { time, stamp }), parents) : () => false;
+    return seenPastChange(this.rights, change, seenSides(this.rights, change, judge));
   }
 
   /** H7. Undefined if the principal may know nothing of this history. @param id undefined for all documents */
   versionJudge(versions: Versions, collection: string, id: string | undefined): VersionJudge | undefined {
     if (this.isUnlimited) return wholeVersion;
     if (id === undefined) return undefined;
-    return versionJudge({ rights: this.rights, reader: this.#reader, versions }, { collection, id });
+    const isVisitor = this.subject === undefined;
+    return versionJudge({ rights: this.rights, reader: this.#reader, versions, isVisitor }, { collection, id });
   }
 
   /** The names of all collections in which the principal sees a document, in arbitrary order. */

@@ -14,6 +14,7 @@ import {
   hasClaims,
   type Operand,
   type RulePath,
+  testsMembers,
 } from '../definitions/rules.ts';
 import { isIdPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
@@ -28,6 +29,10 @@ export const nothing: RuleFilter = { kind: 'or', filters: [] };
 export const unsettled: Filter = { kind: 'eq', path: unsettledPath, value: true };
 
 const withClaims = new WeakSet<RuleFilter>();
+const testsOfMembers = new WeakSet<RuleFilter>();
+
+/** Whether a comparison looks for the principal in a list of members. */
+export const isTestOfMembers = (rule: RuleFilter): boolean => testsOfMembers.has(rule);
 
 /** Whether a rule may be another one for a principal with other claims. */
 export function namesClaim(rule: RuleFilter): boolean {
@@ -65,8 +70,10 @@ export function certainly(truth: boolean, condition: Condition, claims: ValueObj
     default: {
       const filter = filterOf(truth, condition, claims);
       if (filter === undefined) return nothing;
+      const comparisons = 'filters' in filter ? filter.filters : [filter];
+      if (testsMembers(condition)) for (const comparison of comparisons) testsOfMembers.add(comparison);
       if (hasClaims(condition.operand) || condition.path.some((key) => key instanceof ClaimReference))
-        for (const comparison of 'filters' in filter ? filter.filters : [filter]) withClaims.add(comparison);
+        for (const comparison of comparisons) withClaims.add(comparison);
       return truth ? filter : { kind: 'not', filter };
     }
   }

@@ -7,7 +7,7 @@ import { formatKeypath } from '../replica/values/keypath.ts';
 import { conditionsInWords, usersInWords } from './rule-words.ts';
 
 export interface ListedRule {
-  /** `read`, `create`, `update` or `remove`; for a field, `read` or `write`. */
+  /** `read`, `create`, `update`, `remove` or `history`; for a field, `read` or `write`. */
   readonly action: string;
   readonly field: string | undefined;
   readonly name: string;
@@ -32,15 +32,21 @@ export const listedRules = memoized(({ collections, otherRules }: Definitions): 
 
 const rulesOf = ({ access = noRules, fieldRules = [] }: Ruled): readonly ListedRule[] => [
   ...(['read', 'create', 'update', 'remove'] as const).flatMap((action) => listed(undefined, action, access[action])),
+  ...listedIfGiven(undefined, 'history', access.history),
   ...fieldRules.flatMap((field) =>
-    (['read', 'write'] as const).flatMap((action) => {
-      const [name, rules] = [formatKeypath(field.path), field[action]];
-      // An empty list closes the field, and a missing one leaves it open.
-      if (rules?.length !== 0) return listed(name, action, rules ?? []);
-      return { action, field: name, name: `${name}.${action}`, users: 'nobody', conditions: [] };
-    }),
+    (['read', 'write'] as const).flatMap((action) => listedIfGiven(formatKeypath(field.path), action, field[action])),
   ),
 ];
+
+/** An empty list closes a field or the history, and a missing list leaves it open. */
+function listedIfGiven(
+  field: string | undefined,
+  action: string,
+  rules: readonly (Rule | UpdateRule)[] | undefined,
+): readonly ListedRule[] {
+  if (rules?.length !== 0) return listed(field, action, rules ?? []);
+  return [{ action, field, name: `${field ?? 'access'}.${action}`, users: 'nobody', conditions: [] }];
+}
 
 const listed = (field: string | undefined, action: string, rules: readonly (Rule | UpdateRule)[]) =>
   rules.map(

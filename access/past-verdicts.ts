@@ -28,10 +28,13 @@ export class PastVerdicts extends Verdicts {
     this.#moment = moment;
   }
 
-  /** The documents that refer to the id of a removed one may belong to its successor. */
   override allows(rule: RuleFilter, document: StoredDocument): boolean {
-    const isThere = this.#survivor(document.collection, document.id) !== undefined;
-    return super.allows(isThere ? rule : asForRemnant(rule), document);
+    return super.allows(this.ruleFor(document, rule), document);
+  }
+
+  /** The documents that refer to the id of a removed document may belong to its successor. */
+  ruleFor({ collection, id }: StoredDocument, rule: RuleFilter): RuleFilter {
+    return this.#survivor(collection, id) ? rule : asForRemnant(rule);
   }
 
   override target(collection: string, id: string): StoredDocument | undefined {

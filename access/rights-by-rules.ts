@@ -45,9 +45,9 @@ export class RightsByRules implements Rights {
 
   get key(): string {
     const sightIn = (name: string) => {
-      const { visible, hidden, masks } = this.#in(name);
-      // Tokens have this hash (A7), and those of earlier releases know no masks.
-      return [visible, hidden, ...masks];
+      const { visible, hidden, masks, history } = this.#in(name);
+      // Tokens have this hash (A7), and those of earlier releases know neither masks nor rules for the history.
+      return [visible, hidden, ...masks, ...(history ? [history] : [])];
     };
     this.#key ??= shortHash(textOf([this.#fingerprint, [...this.defined, ''].map(sightIn)]));
     return this.#key;
@@ -56,6 +56,10 @@ export class RightsByRules implements Rights {
   visible(collection: string): RuleFilter | undefined {
     const { visible } = this.#in(collection);
     return visible === everything ? undefined : visible;
+  }
+
+  history(collection: string): RuleFilter | undefined {
+    return this.#in(collection).history;
   }
 
   hidden(collection: string): readonly Path[] {

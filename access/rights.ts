@@ -28,6 +28,8 @@ export interface Rights {
   readonly decisions?: Decisions | undefined;
   /** The condition that a document must meet to be seen; undefined if all documents may be seen. */
   visible(collection: string): RuleFilter | undefined;
+  /** H11. The condition of `access.history`; undefined if the collection has no such rule. */
+  history(collection: string): RuleFilter | undefined;
   /** The fields that are hidden in every document of a collection. */
   hidden(collection: string): readonly Path[];
   /** A15. The fields that exist only in some documents of a collection. */
@@ -69,6 +71,7 @@ export const allRights: Rights = {
   followsReferences: false,
   defined: nothing,
   visible: () => undefined,
+  history: () => undefined,
   hidden: () => nothing,
   waysBack: () => nothing,
   masks: () => nothing,

@@ -5,8 +5,7 @@ import { withoutHidden } from '../replica/query/hidden-fields.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, isWithin, type Path, parseKeypath } from '../replica/values/keypath.ts';
 import type { Rights } from './rights.ts';
-import { isVisible, maskedIn } from './sight.ts';
-import type { Referred } from './verdicts.ts';
+import type { RuleFilter } from './rule-filter.ts';
 
 /** One version of a document in sight. */
 export interface Side {
@@ -41,20 +40,39 @@ export interface PastChange {
   readonly after: StoredDocument | undefined;
 }
 
+export type ChangeSide = 'before' | 'after';
+
+/** Whether a rule allows a document as it was on one side of a change. */
+export type PastJudge = (rule: RuleFilter, document: StoredDocument, side: ChangeSide) => boolean;
+
+/** What the principal sees of a document before a change, and after it. */
+export type SeenSides = Readonly<Record<ChangeSide, Side | undefined>>;
+
+/** @param further a condition that each side must meet, beside the read rules */
+export function seenSides(rights: Rights, change: PastChange, judge: PastJudge, further?: RuleFilter): SeenSides {
+  const conditions = [rights.visible(change.collection), further].filter((rule) => rule !== undefined);
+  const seen = (side: ChangeSide): Side | undefined => {
+    const document = change[side];
+    if (document === undefined || !conditions.every((rule) => judge(rule, document, side))) return undefined;
+    const closed = rights.masks(change.collection).filter(({ filter }) => !judge(filter, document, side));
+    const masked = closed.flatMap(({ paths }) => paths);
+    return sideOf(rights, document, masked);
+  };
+  return { before: seen('before'), after: seen('after') };
+}
+
 /**
  * A document that comes into sight is `created`, and one that leaves it is `removed`. A value that was not kept cannot
  * be judged: without any, only a principal who sees all documents of the collection learns of the change.
  * @returns undefined if the principal may know nothing of it
  */
-export function seenPastChange(rights: Rights, change: PastChange, referred: Referred): PastChange | undefined {
-  if (rights.isUnlimited) return change;
+export function seenPastChange(
+  rights: Rights,
+  change: PastChange,
+  { before: was, after: is }: SeenSides,
+): PastChange | undefined {
   const { collection, kind, before, after } = change;
   const masks = rights.masks(collection);
-  const [was, is] = [before, after].map((document) =>
-    document && isVisible(rights, document, referred)
-      ? sideOf(rights, document, maskedIn(masks, document, referred))
-      : undefined,
-  );
   const sides: Pick<Side, 'hidden'>[] = [was, is].filter((side) => side !== undefined);
   if (sides.length === 0) {
     if ((before ?? after) !== undefined || rights.visible(collection) !== undefined) return undefined;

@@ -1,7 +1,9 @@
 /**
  * What a principal may know of the history of one document.
  * H7. The principal must see the document now or, if it is removed, as it was at its removal. Then each version is
- *     judged like the event of a sink: by its own fields, and by today's documents behind its references.
+ *     judged like the event of a sink: by its own fields, and by the documents behind its references (H10).
+ * H11. `access.history` must hold wherever the read rules must. Without that rule, a visitor gets no removed document
+ *      and no author.
  */
 import type { DocumentName } from '../replica/crdt/delta.ts';
 import { allPaths, writtenPaths } from '../replica/crdt/written-paths.ts';
@@ -9,20 +11,24 @@ import type { DocumentReader } from '../replica/query/indexes/document-reader.ts
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { DocumentVersion, Versions } from '../replica/versions.ts';
+import { judgeByParents } from './former-parents.ts';
 import { type Moment, PastVerdicts } from './past-verdicts.ts';
 import type { Rights } from './rights.ts';
-import { type PastChange, seenPastChange } from './seen-change.ts';
-import { isVisible, maskedIn } from './sight.ts';
+import { type PastChange, type PastJudge, seenPastChange, seenSides } from './seen-change.ts';
+import { isVisible, predicateOf } from './sight.ts';
 
 export interface SeenVersion extends PastChange {
   /** The fields that the principal does not see before the change, or after it. */
   readonly hidden: readonly Path[];
+  readonly subject: string | undefined;
 }
 
 interface Sight {
   readonly rights: Rights;
   readonly reader: DocumentReader;
   readonly versions: Versions;
+  /** Nobody is signed in. */
+  readonly isVisitor: boolean;
 }
 
 /** Gives undefined for a version of which the principal may know nothing. */
@@ -37,18 +43,28 @@ export function versionJudge(sight: Sight, document: DocumentName): VersionJudge
   const verdictsAt = (version: DocumentVersion, { state }: StoredDocument) =>
     new VersionVerdicts(sight, version, { time: version.time, stamp: state.lastStamp }, last?.transaction);
   const judged = present ?? last?.after() ?? last?.before();
-  if (judged === undefined || !isVisible(rights, judged, last ? verdictsAt(last, judged) : reader)) return undefined;
+  if (judged === undefined) return undefined;
+  const rule = rights.history(document.collection);
+  const isRestricted = sight.isVisitor && rule === undefined;
+  const referred = last ? verdictsAt(last, judged) : reader;
+  if (!isVisible(rights, judged, referred) || (isRestricted && present === undefined)) return undefined;
+  if (rule && !predicateOf(rule)(judged, referred)) return undefined;
   return (version) => {
     const change = wholeVersion(version);
-    const sides = [change.after, change.before].filter((side) => side !== undefined);
-    const referred = verdictsAt(version, sides[0] ?? judged);
-    const seen = seenPastChange(rights, change, referred);
-    const masked = sides.flatMap((side) =>
-      isVisible(rights, side, referred) ? maskedIn(rights.masks(side.collection), side, referred) : [],
-    );
-    return seen && { ...seen, hidden: [...rights.hidden(document.collection), ...masked] };
+    const verdicts = verdictsAt(version, change.after ?? change.before ?? judged);
+    // The version may belong to a removed document whose id is in use again.
+    if (isRestricted && verdicts.target(document.collection, document.id) === undefined) return undefined;
+    const sides = seenSides(rights, change, judgeOf(version, verdicts, versions), rule);
+    const seen = (sides.before ?? sides.after) && seenPastChange(rights, change, sides);
+    const hidden = [sides.before, sides.after].flatMap((side) => side?.hidden ?? []);
+    return seen && { ...seen, hidden, subject: isRestricted ? undefined : version.subject };
   };
 }
+
+const judgeOf = ({ firstNumber, documents }: DocumentVersion, today: PastVerdicts, versions: Versions): PastJudge =>
+  judgeByParents(today, (parent, side) =>
+    versions.documentAt(parent, side === 'before' ? firstNumber : firstNumber + documents),
+  );
 
 function firstChange(versions: Iterable<DocumentVersion>): DocumentVersion | undefined {
   for (const version of versions) if (!version.isIdle) return version;
@@ -56,10 +72,10 @@ function firstChange(versions: Iterable<DocumentVersion>): DocumentVersion | und
 }
 
 export function wholeVersion(version: DocumentVersion): SeenVersion {
-  const { collection, kind, writes } = version;
+  const { collection, kind, writes, subject } = version;
   const [before, after] = [version.before(), version.after()];
   const paths = after === undefined ? [] : before === undefined ? allPaths(after.state) : writtenPaths(writes);
-  return { collection, kind, paths, before, after, hidden: [] };
+  return { collection, kind, paths, before, after, hidden: [], subject };
 }
 
 /** H8. Knows from the history which of today's documents are those that a version referred to. */

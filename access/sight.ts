@@ -16,7 +16,7 @@ import { conditionsOf, isPlain, type MaskRule, pathsOf, type RuleFilter, type Si
 import { compileRule, type Referred } from './verdicts.ts';
 
 /** Rights return the same filter for each call, so it is compiled once. */
-const predicateOf = /* @__PURE__ */ memoized((filter: RuleFilter) => compileRule(filter));
+export const predicateOf = /* @__PURE__ */ memoized((filter: RuleFilter) => compileRule(filter));
 
 export function isVisible(rights: Rights, document: StoredDocument, referred: Referred): boolean {
   const visible = rights.visible(document.collection);

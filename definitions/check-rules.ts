@@ -26,7 +26,7 @@ import type {
 import { discardable, writtenPlace } from './set-rules.ts';
 import { definedFields } from './values.ts';
 
-const actions = ['read', 'create', 'update', 'remove'];
+const actions = ['read', 'create', 'update', 'remove', 'history'];
 const operations = ['set', 'remove', 'increment', 'setAttachment'];
 
 /** @param fault receives each fault, with the rule that has it */
@@ -47,6 +47,7 @@ export function checkAccess(source: unknown, scope: Scope, fault: (problem: stri
     create: rulesOf('create', check),
     update: rulesOf('update', (rule) => checkUpdateRule(rule, scope)),
     remove: rulesOf('remove', check),
+    ...(source.history !== undefined && { history: rulesOf('history', check) }),
   };
 }
 

@@ -59,7 +59,7 @@ export const genericTypes: readonly string[] = [
   ...['StorageKind', 'VersionEntry', 'Peer', 'Replica', 'Viewer'],
   ...['LiveInsertion', 'LiveUpdate', 'LiveRemoval', 'LiveMove', 'LiveDocuments', 'LiveDocument', 'RemovalReason'],
   ...['ChangeKind', 'Change', 'TransactionEvent', 'Changes', 'RemovedDocument'],
-  ...['DocumentVersion', 'VersionKind', 'VersionPage', 'VersionPageInfo', 'HistoryStatus'],
+  ...['DocumentVersion', 'VersionAuthorKind', 'VersionKind', 'VersionPage', 'VersionPageInfo', 'HistoryStatus'],
   ...['Period', 'Computation', 'AggregateGroup', 'Aggregate', 'LiveAggregate', 'NumberAggregate', 'DecimalAggregate'],
   ...['UndoResult', 'UndoSkip', 'UndoReport', 'UndoCount', 'UndoSample', 'UndoableTransaction', 'UndoableTransactions'],
   ...['Presence', 'PresenceMember', 'SyncScope', 'SyncOperation', 'SyncEvent'],

@@ -242,6 +242,11 @@ export interface Access<Fields> {
   readonly update?: Rules<Fields>;
   /** Judges the document that is removed. */
   readonly remove?: Rules<Fields>;
+  /**
+   * Judges a document and each of its versions, in addition to `read`; `[]` leaves the versions to the admin. Without
+   * this rule all readers get the versions, but a visitor gets no `subject` and no removed document.
+   */
+  readonly history?: Rules<Fields>;
 }
 
 const grant = (grantee: Grantee): Grant =>

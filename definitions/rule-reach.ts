@@ -8,7 +8,16 @@ import type { Path } from '../replica/values/keypath.ts';
 import type { CollectionDefinition, DefinedCollections } from './definitions.ts';
 import { comparedPath, sortedPath } from './field-comparison.ts';
 import { indexOfReference } from './reference-paths.ts';
-import { ClaimReference, type Comparison, type Condition, hasClaims, noRules, type RulePath } from './rules.ts';
+import {
+  ClaimReference,
+  type Comparison,
+  type Condition,
+  type Grantee,
+  hasClaims,
+  noRules,
+  type RulePath,
+  testsMembers,
+} from './rules.ts';
 import { fieldBelow, hasItems, rootOf } from './values.ts';
 
 /** A reference of the documents of a collection. */
@@ -61,7 +70,9 @@ const ofWrites = ({ access: { create, update, remove } = noRules, fieldRules = [
   ...[...update, ...fieldRules.flatMap(({ write = [] }) => write)].flatMap(({ before, after }) => [before, after]),
 ];
 
-const ofAll = (ruled: Ruled) => [...ofReads(ruled), ...ofFieldReads(ruled), ...ofWrites(ruled)];
+const ofHistory = ({ access: { history = [] } = noRules }: Ruled) => history.map(({ where }) => where);
+
+const ofAll = (ruled: Ruled) => [...ofReads(ruled), ...ofFieldReads(ruled), ...ofWrites(ruled), ...ofHistory(ruled)];
 
 /** The conditions of single fields in all the rules. */
 export const conditionsIn = (ruled: Ruled): readonly Reached['condition'][] =>
@@ -83,6 +94,28 @@ export function testedPaths({ collections, otherRules }: DefinedCollections, nam
       if (condition.kind === 'some') return condition.collection === name ? [condition.reference] : [];
       return collection === name ? [condition.path] : [];
     });
+}
+
+/**
+ * O35. By collection: the stored fields that read rules test behind `is`, except lists of members.
+ * @param applies chooses the rules by their users
+ */
+export function testedInParents(
+  collections: readonly CollectionDefinition[],
+  applies: (grantee: Grantee) => boolean,
+): ReadonlyMap<string, ReadonlySet<string>> {
+  const tested = new Map<string, Set<string>>();
+  for (const { name, access = noRules, fieldRules = [] } of collections) {
+    const rules = [...access.read, ...fieldRules.flatMap(({ read = [] }) => read)];
+    const conditions = rules.filter(({ grantee }) => applies(grantee)).map(({ where }) => where);
+    for (const { condition, collection, through } of reachedIn(name, conditions)) {
+      if (through.at(-1)?.collection !== name || condition.kind === 'some') continue;
+      if (condition.kind !== 'is' && testsMembers(condition)) continue;
+      const key = String(condition.path[0]);
+      if (key !== '_id') tested.set(collection, new Set(tested.get(collection)).add(key));
+    }
+  }
+  return tested;
 }
 
 /** The references by which any rule finds documents that name the user, as memberships do. */
@@ -107,7 +140,7 @@ const searchedBy = (collections: readonly CollectionDefinition[]): readonly Reac
     ...reachedIn(name, ofFieldReads(ruled)).filter(
       ({ condition, through, foundBy }) => 'collection' in condition || through.length > 0 || foundBy !== undefined,
     ),
-    ...reachedIn(name, ofWrites(ruled)).filter(({ condition }) => condition.kind === 'some'),
+    ...reachedIn(name, [...ofWrites(ruled), ...ofHistory(ruled)]).filter(({ condition }) => condition.kind === 'some'),
   ]);
 
 /**

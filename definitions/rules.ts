@@ -36,6 +36,10 @@ export interface Comparison {
   readonly readClaim: (claim: Value) => Value | undefined;
 }
 
+/** Whether a comparison looks for the user among the items or keys of a field, as in a list of members. */
+export const testsMembers = ({ kind, path, operand }: Comparison): boolean =>
+  (kind === 'contains' && hasClaims(operand)) || path.some((key) => key instanceof ClaimReference);
+
 /** A filter that may contain claims. */
 export type Condition =
   | { readonly kind: 'and' | 'or'; readonly conditions: readonly Condition[] }
@@ -82,6 +86,8 @@ export interface AccessRules {
   readonly create: readonly Rule[];
   readonly update: readonly UpdateRule[];
   readonly remove: readonly Rule[];
+  /** Who reads the versions of a document, among its readers. Missing if the definition names nobody (H11). */
+  readonly history?: readonly Rule[];
 }
 
 /** The options `read` and `write` of a field. One rule of a list is enough. */

@@ -1,4 +1,5 @@
 /** Resolvers of `history`: the versions of a document, or of a collection, newest first. */
+import { type AuthorKind, kindOfAuthor } from '../access/author.ts';
 import type { SeenVersion, VersionJudge } from '../access/seen-versions.ts';
 import { BadUserInputError } from '../common/errors.ts';
 import { limits } from '../common/limits.ts';
@@ -150,11 +151,18 @@ function* pageOf(
 }
 
 /** H9. The subject would give away a hidden field that names the author. */
-export function subject({ version, hidden }: VersionShape, _: unknown, { definitions }: Context): string | undefined {
+export function subject(
+  { version, hidden, subject }: VersionShape,
+  _: unknown,
+  { definitions }: Context,
+): string | undefined {
   const definition = definitions.get(version.collection);
   const named = definition && hidden.length > 0 ? authorFields(definition) : [];
-  return named.some((path) => hidden.some((other) => overlaps(path, other))) ? undefined : version.subject;
+  return named.some((path) => hidden.some((other) => overlaps(path, other))) ? undefined : subject;
 }
+
+export const authorKind = ({ version }: VersionShape, _: unknown, { reader }: Context): AuthorKind | undefined =>
+  reader.isUnlimited && !version.isFromHub ? kindOfAuthor(version.author, version.subject) : undefined;
 
 /** The rest of a transaction may be hidden from users. */
 export const transactionSize = ({ version }: VersionShape, _: unknown, { reader }: Context): number | undefined =>

@@ -14,6 +14,7 @@ import { GuardedReader } from '../guarded-reader.ts';
 import type { Rights } from '../rights.ts';
 import type { VersionJudge } from '../seen-versions.ts';
 import { checkQuery, checkRead } from '../sight.ts';
+import { readsOfRule } from './reads-of-rule.ts';
 
 /** What a read found at one version. */
 export interface Found {
@@ -58,6 +59,7 @@ export interface Recorder {
 /** A read that throws is not recorded: its filter may name a hidden field, whose changes no event may tell of. */
 export class RecordingReader extends GuardedReader {
   readonly #recorder: Recorder;
+  readonly #version: DocumentReader;
 
   /** @param shared reads `version` with these rights: all fields of the operation share its searches behind rules */
   constructor(
@@ -69,6 +71,7 @@ export class RecordingReader extends GuardedReader {
   ) {
     super(version, rights, subject, shared);
     this.#recorder = recorder;
+    this.#version = version;
   }
 
   override get(collection: string, id: string): StoredDocument | undefined {
@@ -173,6 +176,10 @@ export class RecordingReader extends GuardedReader {
 
   override versionJudge(versions: Versions, collection: string, id: string | undefined): VersionJudge | undefined {
     this.#depend('each', collection, id === undefined ? undefined : { kind: 'eq', path: idPath, value: id });
+    const rule = this.rights.history(collection);
+    const document = id === undefined ? undefined : this.#version.get(collection, id);
+    for (const read of rule && document ? readsOfRule(rule, document, this.#version) : [])
+      this.#depend('each', read.collection, read.filter, true);
     return super.versionJudge(versions, collection, id);
   }
 
@@ -182,10 +189,15 @@ export class RecordingReader extends GuardedReader {
   }
 
   /** Records a read that each execution makes anew. */
-  #depend(dependsOn: 'each' | 'number', collection: string, filter: Filter | undefined): void {
-    const key = this.#keyOf(dependsOn, collection, spellFilter(filter));
+  #depend(
+    dependsOn: 'each' | 'number',
+    collection: string,
+    filter: Filter | undefined,
+    isUnlimited = this.isUnlimited,
+  ): void {
+    const key = this.#keyOf(dependsOn, collection, spellFilter(filter), isUnlimited);
     const found: Found = { documents: [], count: 0, dependsOn, isPartial: true };
-    this.#recorder.record({ key, isUnlimited: this.isUnlimited, collection, filter, found });
+    this.#recorder.record({ key, isUnlimited, collection, filter, found });
   }
 
   *#read(key: string, { collection, filter, after, before }: PageRequest, find: () => Steps<Found>): Steps<Found> {

@@ -7,6 +7,7 @@ import type { DocumentState } from '../crdt/document-node.ts';
 import { reverted } from '../crdt/reverse-delta.ts';
 import type { Ancestry } from '../crdt/version.ts';
 import type { SortedIndex } from '../query/indexes/sorted-index.ts';
+import type { StoredDocument } from '../query/stored-document.ts';
 import { versionsCollection } from '../values/collections.ts';
 import type { Path } from '../values/keypath.ts';
 import { compareValues } from '../values/value.ts';
@@ -95,6 +96,15 @@ export class StoredVersions implements Versions {
     const key = versionKeys.document(version);
     for (let at = this.#next(key, version.number); at !== undefined; at = this.#next(key, at))
       yield* this.#versions([at]);
+  }
+
+  documentAt({ collection, id }: DocumentName, number: number): StoredDocument | undefined {
+    const key = versionKeys.document({ collection, id });
+    for (let at = this.#beside(key, number, 0); at !== undefined; at = this.#next(key, at)) {
+      const version = this.#version(at);
+      if (!version?.isIdle) return version?.before() ?? version?.after();
+    }
+    return this.#prefix.events.implied.document(collection, id, this.#prefix.documents.peek(collection, id));
   }
 
   ofTransaction(transaction: string): Iterable<DocumentVersion> | undefined {

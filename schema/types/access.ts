@@ -8,7 +8,7 @@ export function addAccess(builder: Builder): void {
     fields: (t) => ({
       name: t.exposeString('name', { description: 'Its place in the definition, such as `access.update.1`.' }),
       action: t.exposeString('action', {
-        description: '`read`, `create`, `update` or `remove`; for a field, `read` or `write`.',
+        description: '`read`, `create`, `update`, `remove` or `history`; for a field, `read` or `write`.',
       }),
       field: t.exposeString('field', { nullable: true, description: 'Null for a rule of whole documents.' }),
       users: t.exposeString('users', { description: 'To whom it applies, such as `signed in` or `role editor`.' }),

@@ -16,6 +16,16 @@ export function addHistory(builder: Builder): void {
     } as const,
   });
 
+  const authorKind = builder.enumType('VersionAuthorKind', {
+    description: 'Who made a transaction.',
+    values: {
+      USER: { value: 'user', description: 'The holder of a token, whom `subject` names.' },
+      ADMIN: { value: 'admin', description: 'The admin.' },
+      VISITOR: { value: 'visitor', description: 'A client without a token.' },
+      JOB: { value: 'job', description: 'A sink, a schedule, or a job of the server.' },
+    } as const,
+  });
+
   const version = builder.objectRef<history.VersionShape>('DocumentVersion').implement({
     description: 'What one transaction did to one document. An offline edit has a `writtenAt` before its `time`.',
     fields: (t) => ({
@@ -35,8 +45,14 @@ export function addHistory(builder: Builder): void {
       }),
       subject: t.string({
         nullable: true,
-        description: 'Who wrote. Null without a subject, and if a field that names the author is hidden from you.',
+        description: 'Who wrote. Null without a subject, and if the rules hide the author from you.',
         resolve: history.subject,
+      }),
+      authorKind: t.field({
+        type: authorKind,
+        nullable: true,
+        description: 'For the admin. Null if the change came from the hub.',
+        resolve: history.authorKind,
       }),
       kind: t.field({ type: kind, description: 'What became of the document.', resolve: (shape) => shape.kind }),
       collection: t.exposeString('collection', { description: "The name of the document's collection." }),

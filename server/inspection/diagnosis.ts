@@ -22,7 +22,7 @@ import type { Environment } from '../config/kinds.ts';
 import { isOpen } from '../identity/settings.ts';
 import { readEndpoint } from '../sinks/webhook.ts';
 import { advice, clockToleranceSeconds, counted, fault, good } from './findings.ts';
-import { historyIsOff } from './history-findings.ts';
+import { judgeHistoryRules } from './history-findings.ts';
 import { judgeSpokeSecret } from './link-findings.ts';
 import { diagnoseBucket, judgeRoom, type LogState } from './snapshot-findings.ts';
 
@@ -39,7 +39,7 @@ export async function diagnose(
   const { redisUrl, identity, hub } = configuration;
   return [
     ...diagnoseDefinitions(configuration, definitions, environment),
-    ...(definitions.history ? [] : [historyIsOff]),
+    ...judgeHistoryRules(definitions),
     ...(hub || definitions.spokes ? await judgeSpokeSecret(identity, hub) : []),
     ...(await diagnoseDisk(configuration)),
     ...(await diagnoseTooLate(configuration)),

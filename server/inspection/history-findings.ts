@@ -1,12 +1,26 @@
 /** What `doctor` says about the history. */
+import type { Definitions } from '../../definitions/definitions.ts';
 import { dayMilliseconds } from '../../replica/values/time-zones.ts';
 import type { HistoryStatus } from '../../replica/versions.ts';
 import type { Finding } from '../../resolvers/inspection.ts';
 import { advice, counted, good } from './findings.ts';
 
-export const historyIsOff: Finding = advice(
+const historyIsOff: Finding = advice(
   'The site keeps no history, so a wrong write cannot be undone: add history: { days: 30 } to the options of defineCollections',
 );
+
+export function judgeHistoryRules({ history, collections, otherRules }: Definitions): readonly Finding[] {
+  if (history === undefined) return [historyIsOff];
+  const names = [...collections, { name: 'otherCollections', access: otherRules }]
+    .filter(({ access }) => access !== undefined && access.read.length > 0 && access.history === undefined)
+    .map(({ name }) => name);
+  if (names.length === 0) return [];
+  return [
+    advice(
+      `All readers of ${names.join(', ')} see former values, and signed-in readers see who wrote them: say who may with access.history, such as history: role('editor'), or history: [] for the admin alone`,
+    ),
+  ];
+}
 
 const fullShare = 0.9;
 

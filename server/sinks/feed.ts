@@ -217,12 +217,15 @@ export class Feed implements FeedHandler {
     costs.spend(sender.client, 1);
     const events = await this.#read(reading, after);
     const asker = { definitions, principal: sender.principal };
+    const isOpen = ({ collection }: { readonly collection: string }) => isOpenTo(asker, collection);
     const open = events.map((event) => {
       if (event.kind === 'gap') throw new HistoryUnavailableError('events are missing');
-      return { ...event, changes: event.changes.filter(({ collection }) => isOpenTo(asker, collection)) };
+      return { ...event, changes: event.changes.filter(isOpen) };
     });
     const rights = rightsOf(sender.principal);
-    const shown = await replica.turns.run(sink.show(open, rights.isUnlimited ? undefined : rights));
+    // O35. The rules may follow references into collections that are closed to the reader.
+    const judged = await replica.turns.run(sink.show(events, rights.isUnlimited ? undefined : rights));
+    const shown = judged.map((event) => ({ ...event, changes: event.changes.filter(isOpen) }));
     costs.charge(sender.client, events.length + shown.reduce((sum, { changes }) => sum + changes.length, 0));
     const lines = open.flatMap((stored, index) => {
       const [{ cursor }, event] = [stored, shown[index]];

@@ -3,6 +3,7 @@
  * O31. Under limited rights, a change is made of what these show of the document before and after. A document that
  *      comes into sight is created, one that leaves it is removed, and a change of hidden fields is left out.
  */
+import type { FormerParents } from '../../access/former-parents.ts';
 import type { GuardedReader } from '../../access/guarded-reader.ts';
 import type { CollectionDefinition, Definitions, FieldDefinition } from '../../definitions/definitions.ts';
 import type { SinkDefinition } from '../../definitions/sinks.ts';
@@ -35,6 +36,7 @@ export interface Sight {
   readonly definitions: Definitions;
   /** The present version, in which rules follow references. */
   readonly reader: GuardedReader;
+  parentsAt(event: SinkEvent, change: EventChange): FormerParents;
   /** No rule can judge an erased document. The sink's own receiver may have a copy; a user must not learn its id. */
   readonly learnsAllErasures: boolean;
 }
@@ -44,14 +46,15 @@ const changesAtOnce = 32;
 /** The event may have no changes left. */
 export function* shownEvent(
   event: SinkEvent,
-  { sink, definitions, reader, learnsAllErasures }: Sight,
+  { sink, definitions, reader, parentsAt, learnsAllErasures }: Sight,
 ): Steps<ShownEvent> {
   const [id, time] = [event.id, new Date(event.time).toISOString()];
   if (event.kind === 'gap') return { id, time, subject: null, changes: [], gap: event.missed };
   const show = (stored: EventChange): readonly ShownChange[] => {
     const definition = definitions.get(stored.collection);
     if (definition === undefined || !sink.collections.includes(stored.collection)) return [];
-    const seen = stored.isErased && learnsAllErasures ? stored : reader.seenChange(stored, event.time);
+    const seen =
+      stored.isErased && learnsAllErasures ? stored : reader.seenChange(stored, event.time, parentsAt(event, stored));
     return seen === undefined ? [] : [shownChange({ ...stored, ...seen }, definition, sink.before)];
   };
   const changes = (yield* mapped(event.changes, show, changesAtOnce)).flat();

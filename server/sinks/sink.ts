@@ -2,16 +2,19 @@
 import { GuardedReader } from '../../access/guarded-reader.ts';
 import type { Principal } from '../../access/principal.ts';
 import type { Rights } from '../../access/rights.ts';
+import { isGranted } from '../../access/rule-list.ts';
 import { BadUserInputError, StoreUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
+import { testedInParents } from '../../definitions/rule-reach.ts';
 import type { SinkDefinition } from '../../definitions/sinks.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
 import type { SinkEvent, SinkSelection, SinkStatus } from '../../replica/events.ts';
 import { Courier, type CourierOptions, type DeliveryCounters } from './courier.ts';
 import { actorOfSink, type Cause } from './handler.ts';
+import { ParentWrites } from './parent-writes.ts';
 import type { Receiver } from './receiver.ts';
 import { SinkRecords } from './records.ts';
-import { type ShownEvent, shownEvent } from './shown-events.ts';
+import { type ShownEvent, type Sight, shownEvent } from './shown-events.ts';
 
 export interface SinkOptions extends Pick<CourierOptions, 'replica' | 'definitions' | 'timers' | 'random' | 'logger'> {
   readonly rightsOf: (principal: Principal) => Rights;
@@ -23,6 +26,7 @@ export class Sink {
   readonly records: SinkRecords;
   readonly #options: SinkOptions;
   readonly #rights: Rights;
+  readonly #parents: ParentWrites;
   readonly #counters: DeliveryCounters = { delivered: 0, failures: 0, missed: 0 };
   #couriers = 0;
 
@@ -31,6 +35,13 @@ export class Sink {
     this.records = new SinkRecords(options.replica, definition.name);
     this.#options = options;
     this.#rights = options.rightsOf(actorOfSink(definition).principal);
+    const { name, collections, role, read } = definition;
+    const tested = testedInParents(
+      collections.flatMap((collection) => options.definitions.get(collection) ?? []),
+      (grantee) =>
+        read !== undefined || (role !== undefined && isGranted(grantee, { isSignedIn: true, roles: [role] })),
+    );
+    this.#parents = new ParentWrites(options.replica, name, tested);
   }
 
   get selection(): SinkSelection {
@@ -39,7 +50,7 @@ export class Sink {
     const isJudged = role !== undefined || read !== undefined;
     return {
       name,
-      collections,
+      collections: [...new Set([...collections, ...this.#parents.collections])],
       before: before || isJudged,
       isPulled: target === undefined,
       keptMilliseconds,
@@ -64,7 +75,15 @@ export class Sink {
     const { replica, definitions } = this.#options;
     using view = replica.read();
     const reader = new GuardedReader(view, rights, undefined);
-    const sight = { sink: this.definition, definitions, reader, learnsAllErasures: rights === this.#rights };
+    const [first] = events;
+    if (first && !rights.isUnlimited) yield* this.#parents.cover(first);
+    const sight: Sight = {
+      sink: this.definition,
+      definitions,
+      reader,
+      parentsAt: (event, change) => this.#parents.at(event, change, view),
+      learnsAllErasures: rights === this.#rights,
+    };
     const shown: ShownEvent[] = [];
     for (const event of events) {
       const isOwn = event.kind === 'changes' && this.#causeOf(event)?.sink === this.definition.name;

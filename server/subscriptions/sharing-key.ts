@@ -62,6 +62,8 @@ function keyOf(readers: unknown, operation: Operation, request: OperationRequest
     readers,
     actsAsAdmin(request, rights),
     principal.viewed !== undefined,
+    // H11. A watched query may read the history, of which a visitor gets less than a user with the same rights.
+    operation.definition.operation === 'query' && principal.subject === undefined,
     isTokenAsked(request),
     operationName ?? null,
     shared,

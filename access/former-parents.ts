@@ -1,0 +1,68 @@
+/**
+ * H10. A past value must pass a rule twice: with today's parents, and with the parents as they were at the time.
+ *      A parent is a document behind `is`. Memberships are today's both times, so whoever joins a team reads its past.
+ */
+import { memoized } from '../common/memoized.ts';
+import type { DocumentName } from '../replica/crdt/delta.ts';
+import { isIdPath } from '../replica/query/filters/fields.ts';
+import { compileFilter, type Filter } from '../replica/query/filters/filter.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
+import { everything, isTestOfMembers, nothing, unsettled } from './judgement.ts';
+import type { PastVerdicts } from './past-verdicts.ts';
+import { isJoin, type Join, joinsOf, pathOfJoin, plainFilter, type RuleFilter, withoutJoins } from './rule-filter.ts';
+import type { ChangeSide, PastJudge } from './seen-change.ts';
+import { predicateOf } from './sight.ts';
+
+/** A document as it was on one side of a change; `unknown` if it has changed since, and the site has not kept how. */
+export type FormerParents = (parent: DocumentName, side: ChangeSide) => StoredDocument | undefined | 'unknown';
+
+export const judgeByParents =
+  (today: PastVerdicts, parents: FormerParents): PastJudge =>
+  (rule, document, side) => {
+    if (!predicateOf(rule)(document, today)) return false;
+    return !joinsOf(rule).some(canMove) || allowedThen(rule, document, today, parents, side);
+  };
+
+function allowedThen(
+  rule: RuleFilter,
+  judged: StoredDocument,
+  today: PastVerdicts,
+  parents: FormerParents,
+  side: ChangeSide,
+): boolean {
+  // Below `not`, an unknown parent would allow the document.
+  let isKnown = true;
+  const holds = (join: Join, id: string): boolean => {
+    if (!canMove(join)) return today.holds(join, id);
+    const parent = parents({ collection: join.collection, id }, side);
+    if (parent === 'unknown') isKnown = false;
+    if (parent === 'unknown' || parent === undefined) return false;
+    return allows(withMembersOf(today.target(join.collection, id) ?? parent, join.filter), parent);
+  };
+  const testOf = (join: Join): Filter => ({
+    kind: 'passes',
+    path: pathOfJoin(join),
+    test: (id) => typeof id === 'string' && holds(join, id),
+  });
+  const allows = (part: RuleFilter, document: StoredDocument): boolean =>
+    compileFilter(withoutJoins(today.ruleFor(document, part), testOf))(document);
+  return allows(rule, judged) && isKnown;
+}
+
+/** Whether a join depends on more than the id and the members of a parent. */
+const canMove = memoized((join: Join): boolean => join.kind === 'is' && testsValues(join.filter));
+
+function testsValues(rule: RuleFilter): boolean {
+  if (isJoin(rule)) return rule.kind === 'is';
+  if ('filters' in rule) return rule.filters.some(testsValues);
+  if (rule === unsettled || isTestOfMembers(rule)) return false;
+  return 'filter' in rule ? testsValues(rule.filter) : !isIdPath(rule.path);
+}
+
+/** The rule with its tests of members decided by a document. */
+function withMembersOf(document: StoredDocument, rule: RuleFilter): RuleFilter {
+  if (isTestOfMembers(rule)) return compileFilter(plainFilter(rule))(document) ? everything : nothing;
+  if ('filters' in rule) return { ...rule, filters: rule.filters.map((part) => withMembersOf(document, part)) };
+  if (rule.kind === 'not' || rule.kind === 'certain') return { ...rule, filter: withMembersOf(document, rule.filter) };
+  return rule;
+}

@@ -1,0 +1,305 @@
+/** What the history and the feeds of a clinic keep from visitors, from nurses and from the next ward. */
+import fc from 'fast-check';
+import { createClient } from 'graphql-ws';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { WebSocket } from 'ws';
+import { checkDefinitions } from '../../../definitions/check.ts';
+import {
+  anyone,
+  boolean,
+  claim,
+  collection,
+  defineCollections,
+  feed,
+  id,
+  reference,
+  role,
+  setOf,
+  signedIn,
+  sink,
+  string,
+} from '../../../definitions/language.ts';
+import { judgeHistoryRules } from '../../../server/inspection/history-findings.ts';
+import { scaled } from '../../seed.ts';
+import { admin, openSite, type Site, user } from '../../server/sinks/site.ts';
+import { startRedisWithLog } from '../../servers/redis-with-log.ts';
+
+const me = { eq: claim('sub') };
+const inMyWard = { ward: { is: { posts: { some: { user: me } } } } };
+const asDoctor = { ward: { is: { posts: { some: { user: me, rank: { eq: 'doctor' } } } } } };
+const onChart = (access: object) => (type: string) =>
+  collection(type, { chart: reference('charts'), text: string() }, { access });
+const sources = {
+  wards: collection('Ward', { name: string() }),
+  posts: collection('Post', { ward: reference('wards', { reverse: 'posts' }), user: id(), rank: string() }),
+  charts: collection(
+    'Chart',
+    { ward: reference('wards'), text: string(), carers: setOf(id()), isSealed: boolean() },
+    { access: { read: signedIn(inMyWard), update: signedIn(inMyWard), history: signedIn(asDoctor) } },
+  ),
+  notes: onChart({ read: signedIn({ chart: { is: inMyWard } }) })('Note'),
+  visits: onChart({ read: signedIn({ chart: { is: { carers: { contains: claim('sub') } } } }) })('Visit'),
+  letters: onChart({ read: signedIn({ not: { chart: { is: { isSealed: { eq: true } } } } }) })('Letter'),
+  bills: collection(
+    'Bill',
+    { chart: reference('charts'), text: string({ read: signedIn({ chart: { is: inMyWard } }) }) },
+    { access: { read: signedIn } },
+  ),
+  answers: collection('Answer', { text: string() }, { access: { read: anyone, create: anyone } }),
+  pages: collection('Page', { text: string() }, { access: { read: anyone, create: anyone, history: anyone } }),
+  votes: collection('Vote', { text: string() }, { access: { read: anyone, history: role('auditor') } }),
+  tips: collection('Tip', { text: string() }, { access: { read: anyone, history: [] } }),
+};
+const history = { days: 30 };
+const sinks = { all: feed({ collections: ['notes', 'visits', 'letters', 'bills'], before: true, read: signedIn }) };
+const ann = await user('ann');
+const bob = await user('bob');
+const visitor = {} as typeof ann;
+
+function put(name: string, fields = '') {
+  const [collection, id] = name.split('/');
+  return `upsert(collection: "${collection}", document: { _id: "${id}", ${fields} }) { __typename }`;
+}
+const remove = (name: string) => `remove(collection: "${name.replace('/', '", id: "')}") { ids }`;
+const write = (site: Site, ...fields: string[]) =>
+  site.run(`mutation { ${fields.map((field, place) => `m${place}: ${field}`).join(' ')} }`);
+const historyOf = (name: string, fields: string) =>
+  `{ history(collection: "${name.replace('/', '", id: "')}") { nodes { ${fields} } } }`;
+
+async function versionsOf(site: Site, name: string, headers: typeof ann, fields = 'subject') {
+  return Object(await site.run(historyOf(name, fields), headers)).history.nodes;
+}
+
+type Change = Record<'before' | 'after', { text?: string } | null>;
+const textsOf = ({ before, after }: Change) => `${before?.text ?? ''}>${after?.text ?? ''}`;
+
+async function textsInHistory(site: Site, name: string, headers: typeof ann) {
+  return (await versionsOf(site, name, headers, 'before after')).reverse().map(textsOf);
+}
+
+async function textsInFeed(site: Site, name: string, headers: typeof ann) {
+  const lines = (await (await fetch(`${site.url}/events/all`, { headers })).text()).split('\n');
+  const changes = lines.flatMap((line) => (line === '' ? [] : JSON.parse(line).changes));
+  return changes.filter(({ collection, id }) => `${collection}/${id}` === name).map(textsOf);
+}
+
+function watch(site: Site, query: string, connectionParams: typeof ann) {
+  const url = `${site.url.replace('http', 'ws')}/graphql`;
+  const client = createClient({ url, webSocketImpl: WebSocket, connectionParams });
+  onTestFinished(() => client.dispose());
+  const events = client.iterate({ query, extensions: { live: true } });
+  return async () => (await events.next()).value;
+}
+
+/** Ann is a nurse of ward `a`, which has the chart `c`. Bob is a nurse of ward `b`. */
+async function openClinic(options: object = { history }, variables = {}) {
+  const site = await openSite(defineCollections(sources, options), variables);
+  await write(
+    site,
+    put('wards/a'),
+    put('wards/b'),
+    put('posts/ann', 'ward: "a", user: "ann"'),
+    put('posts/bob', 'ward: "b", user: "bob"'),
+    put('charts/c', 'ward: "a"'),
+  );
+  return site;
+}
+
+describe.each([
+  ['H10: the history', { history }, textsInHistory],
+  ['O35: a feed on a site without history', { sinks }, textsInFeed],
+])('%s', (_, options, texts) => {
+  it('hides from the next ward what the dependents of a chart said before its move, at any replica', async () => {
+    const redis = await startRedisWithLog();
+    onTestFinished(async () => await redis[Symbol.asyncDispose]());
+    const site = await openClinic(options, { REDIS_URL: redis.url });
+    const names = ['notes/edited', 'notes/removed', 'bills/masked'];
+    await write(site, ...names.map((name) => put(name, 'chart: "c", text: "internal"')));
+    await write(site, put('bills/masked', 'text: "clean"'), remove('notes/removed'));
+    expect(await texts(site, 'notes/removed', ann)).toEqual(['>internal', 'internal>']);
+
+    await write(site, put('charts/c', 'ward: "b"'), put('notes/edited', 'text: "clean"'));
+    await write(site, put('notes/edited', 'text: "later"'));
+
+    const other = await openSite(defineCollections(sources, options), { REDIS_URL: redis.url, REPLICA_ID: 'b' });
+    for (const replica of [site, other]) {
+      expect(await texts(replica, 'notes/edited', bob)).toEqual(['>clean', 'clean>later']);
+      expect(await texts(replica, 'notes/removed', bob)).toEqual([]);
+      expect(await texts(replica, 'bills/masked', bob)).toEqual(['>']);
+      expect(await texts(replica, 'notes/edited', ann)).toEqual([]);
+    }
+  });
+
+  it('shows the past to a user who joins, by a membership or in a list of members', async () => {
+    const site = await openClinic(options);
+    await write(site, put('notes/n', 'chart: "c", text: "old"'), put('visits/v', 'chart: "c", text: "old"'));
+
+    await write(
+      site,
+      put('posts/bob', 'ward: "a"'),
+      'updateChart(id: "c", set: { ward: "a", carers: ["bob"] }) { __typename }',
+    );
+
+    for (const name of ['notes/n', 'visits/v']) expect(await texts(site, name, bob)).toEqual(['>old']);
+  });
+
+  it.each([
+    [
+      'its seal',
+      'update(collection: "charts", id: "c", operations: [{ remove: { path: "isSealed" } }]) { __typename }',
+    ],
+    ['the chart', remove('charts/c')],
+  ])('hides what was written under a sealed chart after the removal of %s', async (_, removal) => {
+    const site = await openClinic(options);
+    await write(site, put('charts/c', 'isSealed: true'), put('letters/l', 'chart: "c", text: "internal"'));
+    await write(site, put('letters/l', 'text: "clean"'));
+
+    await write(site, removal);
+    await write(site, put('letters/l', 'text: "later"'));
+
+    expect(await texts(site, 'letters/l', bob)).toEqual(['clean>later']);
+  });
+
+  it('shows a ward exactly the values that a note had while the chart was in that ward', async () => {
+    const site = await openClinic(options);
+    const step = fc.record({ ward: fc.constantFrom('a', 'b'), edits: fc.boolean(), reads: fc.boolean() });
+    let stories = 0;
+    const property = fc.asyncProperty(fc.array(step, { minLength: 4, maxLength: 8 }), async (steps) => {
+      const chart = `c${++stories}`;
+      const note = `notes/${chart}`;
+      await write(site, put(`charts/${chart}`, 'ward: "a"'), put(note, `chart: "${chart}", text: "0"`));
+      const expected = { a: ['>0'], b: [] as string[] };
+      let former: 'a' | 'b' = 'a';
+      let text = 0;
+      for (const { ward, edits, reads } of steps) {
+        const move = `updateChart(id: "${chart}", set: { ward: "${ward}" }) { __typename }`;
+        await write(site, move, ...(edits ? [put(note, `text: "${text + 1}"`)] : []));
+        if (edits && ward !== former) expected[former].push(`${text}>`);
+        if (edits) expected[ward].push(`${ward === former ? text : ''}>${++text}`);
+        former = ward;
+        if (reads) expect(await texts(site, note, ward === 'a' ? ann : bob)).toEqual(expected[ward]);
+      }
+    });
+    await fc.assert(property, { numRuns: scaled(8) });
+  });
+});
+
+it('O35: a feed hides the events before a move that it has not stored', async () => {
+  const unjudged = { all: feed({ collections: ['notes'], before: true }) };
+  const former = await openClinic({ sinks: unjudged });
+  await write(former, put('charts/d', 'ward: "b"'), put('notes/stays', 'chart: "d", text: "own"'));
+  await write(former, put('notes/moves', 'chart: "c", text: "internal"'));
+  await write(former, put('charts/c', 'ward: "b"'));
+  await former.close();
+
+  const site = await openSite(defineCollections(sources, { sinks }), { DATA_DIR: former.dataFolder });
+  await write(site, 'updateChart(id: "d", set: { ward: "b" }) { __typename }');
+  await write(site, 'updateChart(id: "c", set: { ward: "b" }) { __typename }');
+
+  expect(await textsInFeed(site, 'notes/moves', bob)).toEqual([]);
+  expect(await textsInFeed(site, 'notes/stays', bob)).toEqual(['>own']);
+});
+
+describe('H11: without a rule for the history', () => {
+  it('a visitor learns no author, also beside a user who watches the same versions', async () => {
+    const site = await openSite(defineCollections({ answers: sources.answers }, { history }));
+    await site.run(`mutation { ${put('answers/a')} }`, ann);
+    const query = historyOf('answers/a', 'subject');
+
+    expect(await versionsOf(site, 'answers/a', visitor)).toEqual([{ subject: null }]);
+    expect((await watch(site, query, bob)()).data.history.nodes).toEqual([{ subject: 'ann' }]);
+    expect((await watch(site, query, visitor)()).data.history.nodes).toEqual([{ subject: null }]);
+  });
+
+  it('a visitor reads no removed document, also after taking its id', async () => {
+    const site = await openClinic();
+    await write(site, put('answers/a', 'text: "rude"'));
+    await write(site, remove('answers/a'));
+
+    expect(await textsInHistory(site, 'answers/a', bob)).toEqual(['>rude', 'rude>']);
+    expect(await textsInHistory(site, 'answers/a', visitor)).toEqual([]);
+    await site.run(`mutation { ${put('answers/a', 'text: "new"')} }`, visitor);
+    expect(await textsInHistory(site, 'answers/a', visitor)).toEqual(['>new']);
+  });
+
+  it('doctor advises a rule for the collections that users read', () => {
+    const { wards, answers, pages, tips } = sources;
+    const findingsOf = (collections: Parameters<typeof defineCollections>[0]) =>
+      judgeHistoryRules(checkDefinitions(defineCollections(collections, { history })));
+
+    expect(findingsOf({ wards, answers, pages, tips })).toEqual([
+      { kind: 'advice', text: expect.stringMatching(/readers of answers see.*access\.history/) },
+    ]);
+    expect(findingsOf({ wards, pages, tips })).toEqual([]);
+  });
+});
+
+describe('H11: access.history', () => {
+  it('names who reads versions: a role, everybody, or only the admin', async () => {
+    const site = await openClinic();
+    const auditor = await user('bob', 'auditor');
+    await site.run(`mutation { ${put('pages/p')} }`, ann);
+    await write(site, put('votes/v'), put('tips/t'), remove('pages/p'));
+
+    expect((await watch(site, historyOf('votes/v', 'kind'), auditor)()).data.history.nodes).toHaveLength(1);
+    expect((await watch(site, historyOf('votes/v', 'kind'), bob)()).data.history.nodes).toEqual([]);
+    expect(await versionsOf(site, 'pages/p', visitor)).toEqual([{ subject: null }, { subject: 'ann' }]);
+    expect(await versionsOf(site, 'tips/t', auditor)).toEqual([]);
+    expect(await versionsOf(site, 'tips/t', admin)).toHaveLength(1);
+  });
+
+  it('follows memberships, also in a watched query', async () => {
+    const site = await openClinic();
+    const next = watch(site, historyOf('charts/c', 'kind'), ann);
+    expect((await next()).data.history.nodes).toEqual([]);
+
+    await write(site, put('posts/ann', 'rank: "doctor"'));
+    expect(JSON.stringify(await next())).toContain('CREATED');
+
+    await write(site, put('posts/ann', 'rank: "nurse"'));
+    expect(JSON.stringify(await next())).not.toContain('CREATED');
+  });
+
+  it('judges each version', async () => {
+    const site = await openClinic();
+    await write(site, put('charts/c', 'text: "internal"'), put('posts/b', 'ward: "b", user: "ann", rank: "doctor"'));
+
+    await write(site, put('charts/c', 'ward: "b", text: "clean"'));
+
+    expect(await textsInHistory(site, 'charts/c', ann)).toEqual(['>clean']);
+  });
+
+  it('does not keep users from undoing their own transactions', async () => {
+    const site = await openClinic();
+    await site.run('mutation { updateChart(id: "c", set: { text: "slip" }) { __typename } }', ann);
+    const [{ transaction }] = await versionsOf(site, 'charts/c', admin, 'transaction');
+
+    const undone = await site.run(`mutation { undo(transaction: "${transaction}") { restored } }`, ann);
+
+    expect(undone).toEqual({ undo: { restored: 1 } });
+  });
+});
+
+it('tells the admin whether a user, the admin, a visitor or a job wrote a version', async () => {
+  let handled = () => {};
+  const isHandled = new Promise<void>((resolve) => {
+    handled = resolve;
+  });
+  const echo = sink({
+    collections: ['tips'],
+    async handle(_, { transaction }) {
+      await transaction((writer) => writer.upsert('answers', { _id: 'job' }));
+      handled();
+    },
+  });
+  const site = await openClinic({ history, sinks: { echo } });
+  for (const [name, headers] of Object.entries({ ann, admin, visitor }))
+    await site.run(`mutation { ${put(`answers/${name}`)} }`, headers);
+  await write(site, put('tips/t'));
+  await isHandled;
+
+  expect(await versionsOf(site, 'answers', admin, 'authorKind')).toEqual(
+    ['JOB', 'VISITOR', 'ADMIN', 'USER'].map((authorKind) => ({ authorKind })),
+  );
+  expect(await versionsOf(site, 'answers/admin', ann, 'authorKind')).toEqual([{ authorKind: null }]);
+});
