@@ -31,6 +31,10 @@ export type Examined = Configuration & { readonly definitionsFile?: string | und
 
 const fullMemoryShare = 0.8;
 
+const compressionIsPartial = advice(
+  'Node, and browsers behind a proxy, get large responses uncompressed: set COMPRESSION=http, unless a proxy passes them on with fetch',
+);
+
 export async function diagnose(
   configuration: Examined,
   definitions: Definitions,
@@ -40,6 +44,7 @@ export async function diagnose(
   return [
     ...diagnoseDefinitions(configuration, definitions, environment),
     ...judgeHistoryRules(definitions),
+    ...(configuration.compression === 'auto' ? [compressionIsPartial] : []),
     ...(hub || definitions.spokes ? await judgeSpokeSecret(identity, hub) : []),
     ...(await diagnoseDisk(configuration)),
     ...(await diagnoseTooLate(configuration)),

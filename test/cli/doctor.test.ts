@@ -130,6 +130,7 @@ it('Doctor names what a webhook lacks, and does not advise rules for a collectio
     expect.stringMatching(/^fault: CRM_SECRET: is not set: the webhook crm needs/),
     expect.stringMatching(/^advice: Only the admin may use notes: /),
     expect.stringMatching(/^advice: The site keeps no history/),
+    expect.stringMatching(/^advice: .*set COMPRESSION=http/),
   ]);
 });
 
