@@ -51,6 +51,8 @@ export class Spellings {
   #orders: readonly DateOrder[];
   #marks: readonly DecimalMark[];
   #currency: string | undefined;
+  /** Whether a cell is like `(12.50)`. Integers in brackets alone may be footnotes. */
+  #hasDebts = false;
   #hasTimes = false;
   /** The first date that has no zone, and the first whose year may be any of its numbers. */
   #local: Example | undefined;
@@ -71,7 +73,7 @@ export class Spellings {
     if (this.#others > 0 || this.obstacles.length > 0) return undefined;
     if (this.#subject === 'date') return this.#hasTimes ? 'dateTime' : 'date';
     if (this.#subject === 'percentage') return 'float';
-    return this.#currency === undefined ? undefined : 'decimal';
+    return this.#currency !== undefined || this.#hasDebts ? 'decimal' : undefined;
   }
 
   /** Why the field stays text, although most of its texts spell values. */
@@ -161,8 +163,10 @@ export class Spellings {
     if (readings.point === undefined && readings.comma === undefined) return false;
     const [currency] = /\p{Sc}/u.exec(digits) ?? [];
     const hasUnit = currency !== undefined || subject === 'percentage';
+    const unsigned = digits.replace(/^\(|[)-]$/g, '');
+    this.#hasDebts ||= unsigned !== digits && /[.,]/.test(digits);
     // A code such as 01067 shows that the column is meant as text.
-    if (!hasUnit && !isPlainNumber(digits, readings)) this.#others = Number.POSITIVE_INFINITY;
+    if (!hasUnit && !isPlainNumber(unsigned, readings)) this.#others = Number.POSITIVE_INFINITY;
     this.#subject = subject;
     this.#marks = this.#marks.filter((mark) => readings[mark] !== undefined);
     const { decimal, percent } = this.#notation;
