@@ -25,8 +25,16 @@ export function withoutErased(write: OutboxWrite): OperationWrite | undefined {
   return { ...write, request: operationRequest(blank), files: undefined };
 }
 
-/** X48. The document whose erasure has refused a write; undefined also if the server's release does not name it. */
-export function erasedDocumentOf({ errors }: OutboxWrite): DocumentName | undefined {
-  const { erased, collection, id } = errors?.[0]?.extensions ?? {};
-  return erased && typeof collection === 'string' && typeof id === 'string' ? { collection, id } : undefined;
+/** Each takes a request. A footprint has the nearest references first. */
+const mostSuspects = 10;
+
+/** X48. The documents whose erasure may be why a write was refused. A rule that follows a reference names none. */
+export function suspectsOf({ errors, footprint }: OperationWrite): readonly DocumentName[] {
+  const { code, erased, collection, id } = errors?.[0]?.extensions ?? {};
+  if (erased && typeof collection === 'string' && typeof id === 'string') return [{ collection, id }];
+  if (footprint === undefined || (code !== 'FORBIDDEN' && code !== 'DOCUMENT_NOT_FOUND')) return [];
+  return [...footprint.needs, ...footprint.changes].slice(0, mostSuspects).map((key) => {
+    const space = key.indexOf(' ');
+    return { collection: key.slice(0, space), id: key.slice(space + 1) };
+  });
 }

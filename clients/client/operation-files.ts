@@ -13,7 +13,7 @@ import { isJudged, type OutboxWrite } from '../outbox/outbox-write.ts';
 import { isReplicaBehind } from '../outbox/transitions.ts';
 import { inOrder } from '../outbox/write-queue.ts';
 import type { WriteChanges } from '../outbox/write-store.ts';
-import { erasedDocumentOf } from './erased-operation.ts';
+import { suspectsOf } from './erased-operation.ts';
 import { fileIdsOf, type OperationQueue, type OperationWrite, type Uploads } from './operation-queue.ts';
 
 const ignore = (): void => {};
@@ -160,9 +160,9 @@ export class OperationFiles implements Uploads {
     else for (const byId of [cache.named, this.#joined, this.#sentAgain]) byId.delete(id);
     // The upload for an erased document is not renewed either.
     const isTaken = state === 'sent' || state === 'accepted' || errors?.[0]?.extensions?.erased;
-    const discardedFor = state === 'refused' && count === 0 ? erasedDocumentOf(write) : undefined;
-    if (discardedFor) void store.changeOwn(id, { isAttached: true, discardedFor }).catch(ignore);
-    else if (isTaken && this.#queue.isReady()) this.attached(id);
+    const discardedFor = state === 'refused' && count === 0 ? suspectsOf(write) : [];
+    if (discardedFor.length > 0) void store.changeOwn(id, { discardedFor }).catch(ignore);
+    if (isTaken && this.#queue.isReady()) this.attached(id);
     this.#files.sweep([id]);
   }
 

@@ -18,8 +18,8 @@ export interface OwnFile {
   readonly isAttached?: boolean | undefined;
   /** X46. What the server said before the first upload. An erasure after that one is about this copy. */
   readonly lastErasure?: number | undefined;
-  /** X48. The file's last write was refused, as this document is erased. The server has yet to hear that. */
-  readonly discardedFor?: DocumentName | undefined;
+  /** X48. The file's last write was refused. The file goes if the server has erased one of these documents. */
+  readonly discardedFor?: readonly DocumentName[] | undefined;
   /** X42. When the device last asked about the file. */
   readonly checkedAt?: number | undefined;
   /** The file came from the server, which now lacks it or the user's right to it. Only its mutations keep it. */

@@ -55,7 +55,7 @@ export class Uploader {
   readonly #options: UploaderOptions;
   /** The ids of the files that were added here. */
   readonly #own = new Set<string>();
-  /** X48. The ids of the files that the server is to erase. */
+  /** X48. The ids of the files that the server may have to erase. */
   readonly #discarded = new Set<string>();
   /** The uploads of which the server has just the bytes that their entries say. */
   readonly #inStep = new Set<string>();
@@ -161,15 +161,16 @@ export class Uploader {
   }
 
   /** X48. If an earlier release or a proxy refuses the request, the upload is left to expire. */
-  async #discard(id: string, document: DocumentName, token: string | undefined): Promise<void> {
+  async #discard(id: string, documents: readonly DocumentName[], token: string | undefined): Promise<void> {
     const { store, cache } = this.#options;
     const isUnused = () => !cache.named.has(id) && !cache.inRows.has(id);
-    if (isUnused()) {
+    for (const document of documents) {
+      if (!isUnused() || !store.entries.get(id)?.own?.discardedFor) break;
       const path = `uploads/${id}?collection=${encodeURIComponent(document.collection)}&id=${encodeURIComponent(document.id)}`;
       const headers = token === undefined ? {} : { 'causality-token': token };
       const { status, failure } = await this.#send(id, { method: 'DELETE', path, headers });
       if (status === 401 || status === 429 || status >= 500) throw failure();
-      await cache.drop(id, ({ own }) => isUnused() && (!own || own.discardedFor !== undefined));
+      if (status === 204) await cache.drop(id, ({ own }) => isUnused() && (!own || own.discardedFor !== undefined));
     }
     await store.changeOwn(id, { discardedFor: undefined });
   }

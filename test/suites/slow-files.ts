@@ -73,6 +73,7 @@ export const slowFiles: readonly string[] = [
   'test/simulation/slow-loads.test.ts',
   'test/simulation/snapshots-site.test.ts',
   'test/together/commands.test.ts',
+  'test/together/erasure/discarded-uploads.test.ts',
   'test/together/erasure/erase.test.ts',
   'test/together/erasure/feed.test.ts',
   'test/together/erasure/restored-hub.test.ts',

@@ -27,7 +27,7 @@ it("X48: erases the user's unused upload, and no file that others have uploaded 
   await remove(site, 'messages', 'removed');
   const unrelated = await eve.uploaded('for a document that is not erased');
 
-  await discard(unrelated, 'bob');
+  expect((await discard(unrelated, 'bob')).status).toBe(404);
   for (const file of [...spared, await eve.uploaded('Daguerreotype')]) expect((await discard(file)).status).toBe(204);
 
   await expect.poll(() => idsAt(site, '__erasedFiles')).toEqual([]);

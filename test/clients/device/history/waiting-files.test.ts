@@ -1,6 +1,6 @@
 /** A file waits on a device for a document that is erased meanwhile. */
 import { expect, it, onTestFinished } from 'vitest';
-import { openBoard, setJob, sync } from './board.ts';
+import { openBoard, removeJob, setJob, sync } from './board.ts';
 
 async function offlineWithPhoto() {
   const site = await openBoard();
@@ -61,4 +61,17 @@ it.for(['earlier write', 'later write', 'retry'])('X48: the file stays for anoth
 
   await expect.poll(copies).toEqual(kept);
   expect(ann.client.status.get().refused).toHaveLength(use === 'retry' ? 0 : 1);
+});
+
+it('X48: the file stays if its document was only removed', async () => {
+  const { site, ann, id, copies } = await offlineWithPhoto();
+  await ann.execute(newPhoto(id));
+  await site.admin.execute(removeJob);
+  await ann.goOnline();
+  const { refused } = ann.client.status.get();
+  expect(refused).toHaveLength(1);
+
+  await refused[0]?.dismiss();
+
+  expect(await copies()).toEqual(kept);
 });
