@@ -23,7 +23,10 @@ const templates = {
   notes: () => cpSync(fileURLToPath(new URL('template', import.meta.url)), folder, { recursive: true }),
   // The example in the tarball has none of the data and packages that it may have in a clone.
   tracker: () =>
-    execFileSync('tar', ['-xzf', tarball, '-C', folder, '--strip-components=3', 'package/examples/tracker']),
+    // GNU tar would take the drive of a Windows path for a host.
+    execFileSync('tar', ['-xzf', `./${basename(tarball)}`, '--strip-components=3', 'package/examples/tracker'], {
+      cwd: folder,
+    }),
 };
 
 const { template, name, tarball } = readArguments();
@@ -32,10 +35,10 @@ const shown = relative('', folder) || '.';
 if (existsSync(folder) && readdirSync(folder).length > 0) fail(`The folder ${shown} is not empty: name a new one`);
 
 mkdirSync(folder, { recursive: true });
+copyFileSync(tarball, join(folder, basename(tarball)));
 templates[template]();
 // npm leaves a file called .gitignore out of packages.
 renameSync(join(folder, 'gitignore'), join(folder, '.gitignore'));
-copyFileSync(tarball, join(folder, basename(tarball)));
 const packageFile = join(folder, 'package.json');
 const settings = JSON.parse(readFileSync(packageFile, 'utf8'));
 settings.dependencies = { ...settings.dependencies, tideline: `file:${basename(tarball)}` };

@@ -1,8 +1,8 @@
 /**
  * Compiles the server to dist/, unless dist/ was built from the same sources. Plain JavaScript, as it must run
  * before anything is compiled. Several builds may run at once: each compiles into its own folder, and then
- * renames it. `node scripts/build.js package` also compiles clients/, which needs packages that the server does
- * not, to dist/clients/. `node scripts/build.js console` bundles console/ to console/dist/.
+ * renames it. `node scripts/build.js package` also compiles clients/, which needs none of the client
+ * libraries, to dist/clients/. `node scripts/build.js console` bundles console/ to console/dist/.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';

@@ -12,21 +12,31 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 /** An npm that runs this script passes its own flags on, such as those of `npm install --global --omit=dev`. */
 const install = 'npm ci --prefix . --no-audit --no-fund --include=dev --global=false --dry-run=false';
 
-/** A user's copy of an app installs the package from its tarball. Here, the package is the repository. */
-const packageIn = (app) => ({
-  [`${app}/node_modules/tideline`]: '../../..',
-  [`${app}/node_modules/.bin/tideline`]: '../tideline/dist/cli/main.js',
-});
+/** Windows allows junctions to folders without special rights; other systems ignore the type. */
+function link(place, target) {
+  const path = join(root, place);
+  if (existsSync(path)) return;
+  rmSync(path, { force: true });
+  symlinkSync(target, path, 'junction');
+}
 
-/** The links that a folder's packages come with, and their targets. */
-const links = {
-  // The examples and the adapters for clients use the libraries that the tests of clients use.
-  'test/clients': {
-    'examples/node_modules': '../test/clients/node_modules',
-    'clients/node_modules': '../test/clients/node_modules',
-  },
-  'examples/inspections': packageIn('examples/inspections'),
-  'examples/tracker': packageIn('examples/tracker'),
+/** A user's copy of an app installs the package from its tarball. Here, the package is the repository. */
+function linkPackage(app) {
+  const command = `${app}/node_modules/.bin/tideline`;
+  link(`${app}/node_modules/tideline`, '../../..');
+  if (process.platform !== 'win32') link(command, '../tideline/dist/cli/main.js');
+  else writeFileSync(join(root, `${command}.cmd`), '@node "%~dp0..\\tideline\\dist\\cli\\main.js" %*\r\n');
+}
+
+/** Tests and type checks of the examples and the adapters use the libraries of test/clients. */
+function linkLibraries() {
+  for (const folder of ['examples', 'clients']) link(`${folder}/node_modules`, '../test/clients/node_modules');
+}
+
+const afterInstall = {
+  'test/clients': linkLibraries,
+  'examples/inspections': linkPackage,
+  'examples/tracker': linkPackage,
 };
 
 for (const folder of process.argv.slice(2)) {
@@ -40,11 +50,5 @@ for (const folder of process.argv.slice(2)) {
     if (status !== 0) process.exit(status ?? 1);
     writeFileSync(installed, lock);
   }
-  for (const [place, target] of Object.entries(links[folder] ?? {})) {
-    const link = join(root, place);
-    if (existsSync(link)) continue;
-    rmSync(link, { force: true });
-    // Windows allows junctions without special rights; other systems ignore the type.
-    symlinkSync(target, link, 'junction');
-  }
+  afterInstall[folder]?.(folder);
 }

@@ -3,10 +3,14 @@
  * data. A query subscribes while a component shows it. Its data stays cached, and the next component resumes from it.
  */
 import {
+  type OmitKeyof,
   type QueryClient,
+  type QueryFunction,
   type QueryFunctionContext,
+  type QueryKeyWithDataTag,
   queryOptions,
   type UseMutationOptions,
+  type UseQueryOptions,
 } from '@tanstack/react-query';
 import { type DocumentNode, print } from 'graphql';
 import { Connection, type ConnectionOptions } from '../connection/connection.ts';
@@ -76,6 +80,13 @@ function connectionOf(client: QueryClient): Connection {
   return connection;
 }
 
+type LiveQueryKey = readonly ['tideline', string, NonNullable<unknown>];
+
+/** What `queryOptions` returns. The package is built without the library, so the compiler cannot infer that. */
+type LiveQueryOptions<Data> = OmitKeyof<UseQueryOptions<Data, Error, Data, LiveQueryKey>, 'queryFn'> & {
+  queryFn?: QueryFunction<Data, LiveQueryKey, never> | undefined;
+} & QueryKeyWithDataTag<LiveQueryKey, Data, Error>;
+
 /**
  * Options for `useQuery`, `useSuspenseQuery`, `prefetchQuery` and others.
  * @param document a subscription. If it selects the `nodes` of a list, only changes travel, and it resumes by a token
@@ -83,7 +94,7 @@ function connectionOf(client: QueryClient): Connection {
 export function liveQueryOptions<Data extends object, Variables extends object>(
   document: TypedDocument<Data, Variables>,
   ...[variables]: Arguments<Variables>
-) {
+): LiveQueryOptions<Data> {
   const live = liveDocument(document);
   return queryOptions({
     queryKey: ['tideline', live.query, variables ?? {}] as const,
