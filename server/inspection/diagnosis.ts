@@ -25,6 +25,7 @@ import { advice, clockToleranceSeconds, counted, fault, good } from './findings.
 import { judgeHistoryRules } from './history-findings.ts';
 import { judgeSpokeSecret } from './link-findings.ts';
 import { diagnoseBucket, judgeRoom, type LogState } from './snapshot-findings.ts';
+import { diagnoseVersioning } from './versioning-findings.ts';
 
 /** The definitions of a server within an application have no file. */
 export type Examined = Configuration & { readonly definitionsFile?: string | undefined };
@@ -49,6 +50,8 @@ export async function diagnose(
     ...(await diagnoseDisk(configuration)),
     ...(await diagnoseTooLate(configuration)),
     ...(redisUrl === undefined ? [] : await diagnoseRedis(redisUrl, configuration)),
+    ...(await diagnoseVersioning('BLOB_STORE', configuration.bucket)),
+    ...(await diagnoseVersioning('SNAPSHOT_STORE', configuration.snapshotBucket)),
   ];
 }
 

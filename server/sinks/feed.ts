@@ -2,6 +2,7 @@
  * O10. `GET /events/<sink>?after=` serves a sink's events at any replica, under the caller's rights: a page as NDJSON,
  * or all that come as server-sent events. The reader keeps the cursor. One that is too old gets HISTORY_UNAVAILABLE.
  */
+
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Principal } from '../../access/principal.ts';
@@ -22,6 +23,7 @@ import type { Definitions } from '../../definitions/definitions.ts';
 import { ageOf, type Timers } from '../../replica/environment/timers.ts';
 import type { EventCursor, SinkEvent } from '../../replica/events.ts';
 import type { Replica } from '../../replica/replica.ts';
+import { awaitedErasures } from '../../replica/tombstones.ts';
 import { isOpenTo } from '../../resolvers/open-collections.ts';
 import { acceptedTypes, eventStream } from '../http/accept.ts';
 import { beginEventStream, ping } from '../http/event-stream.ts';
@@ -114,6 +116,8 @@ export class Feed implements FeedHandler {
       return answerError(response, 'NOT_FOUND', 'there is no such sink, or its option `read` does not name you');
     }
     if (!replica.status.ready) throw new StoreUnavailableError('this replica is not ready');
+    const awaited = awaitedErasures(replica.watches.reader);
+    if (awaited !== undefined) throw new StoreUnavailableError(awaited, {}, 'read');
     const parameters = searchOf(request);
     const limit = limitIn(parameters.get('limit'));
     const markOf = wantsMarks(parameters.get('marks')) ? await openMarks(replica, random) : undefined;

@@ -1,10 +1,11 @@
 /** A hub that is restored from a backup, and a spoke that has followed its erasure. */
+import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { temporaryFolder } from '../../replica/replicas.ts';
 import { freePort } from '../../servers/free-port.ts';
 import { openHub } from '../../servers/sites.ts';
 import { tracesOf } from '../../servers/traces.ts';
-import { restoredCopyOf } from '../sites/restored-copy.ts';
+import { restoredCopyOf, restoreInto } from '../sites/restored-copy.ts';
 import { environment, eraseAda, idsAt, put, reaches, run, stored, system } from './site.ts';
 
 function closedLater<Part extends AsyncDisposable>(part: Part): Part {
@@ -12,7 +13,7 @@ function closedLater<Part extends AsyncDisposable>(part: Part): Part {
   return part;
 }
 
-async function restoredFrom(backup: 'before' | 'after' | 'after, with the spoke away') {
+async function restoredFrom(backup: 'before' | 'before, with the erasure' | 'after' | 'after, with the spoke away') {
   const { path } = closedLater(await temporaryFolder());
   const settings = { ...environment, PORT: `${await freePort()}` };
   const first = await openHub({ environment: settings, system });
@@ -21,7 +22,7 @@ async function restoredFrom(backup: 'before' | 'after' | 'after, with the spoke 
   await put(spoke, { messages: [{ _id: 'm', author: 'ada', text: 'Bernoulli' }] });
   await put(spoke, { notes: [{ about: 'ada', text: 'Ockham' }] });
   await expect.poll(() => idsAt(first, 'messages')).toEqual(['m']);
-  const earlier = backup === 'before' ? await restoredCopyOf(first, path) : undefined;
+  const earlier = backup.startsWith('before') ? await restoredCopyOf(first, path) : undefined;
   const isAway = backup.endsWith('away');
   if (isAway) spoke.link.cut();
   await put(spoke, {
@@ -31,7 +32,11 @@ async function restoredFrom(backup: 'before' | 'after' | 'after, with the spoke 
   if (!isAway) await expect.poll(() => idsAt(first, 'messages')).toContain('own');
   await run(first, eraseAda);
   await reaches(first, isAway ? 'WAITING' : 'DONE');
-  const DATA_DIR = earlier ?? (await restoredCopyOf(first, path));
+  let DATA_DIR = earlier ?? (await restoredCopyOf(first, path));
+  if (backup === 'before, with the erasure') {
+    DATA_DIR = join(path, 'carried');
+    await restoreInto({ ...first.environment, DATA_DIR }, path, [first.dataFolder]);
+  }
   await first[Symbol.asyncDispose]();
   const hub = closedLater(await openHub({ environment: { ...settings, DATA_DIR }, system }));
   spoke.link.heal();
@@ -57,6 +62,10 @@ async function restoredFrom(backup: 'before' | 'after' | 'after, with the spoke 
 
 it.for(['after', 'after, with the spoke away'] as const)('X9: goes on from a backup from %s', async (backup) => {
   await (await restoredFrom(backup)).expectErased();
+});
+
+it('X17: goes on from an older backup if the restore has carried the erasure', async () => {
+  await (await restoredFrom('before, with the erasure')).expectErased();
 });
 
 it.for([false, true])('X9: pauses after an older backup until it erases again, with a recall: %s', async (recalls) => {

@@ -1,4 +1,5 @@
 /** Backs a running site up, and restores it. */
+
 import { join } from 'node:path';
 import { backUp } from '../../../cli/site/backup.ts';
 import { BackupSource } from '../../../cli/site/backup-source.ts';
@@ -8,6 +9,7 @@ import { readConfiguration } from '../../../server/config/configuration.ts';
 import { adminSecret } from '../../server/identity/tokens.ts';
 import { silentLogger } from '../../servers/silent-logger.ts';
 import type { Site } from '../../servers/sites.ts';
+import type { Environment } from '../../servers/tideline.ts';
 
 const options = { timers, logger: silentLogger, allowsIncomplete: false, signal: new AbortController().signal };
 
@@ -23,6 +25,10 @@ export async function restoredCopyOf(
     server: new BackupSource(`${url}/graphql`, adminSecret, options.signal),
     configuration: () => readConfiguration({ ...environment, DATA_DIR: dataFolder }, 'test', folder),
   });
-  await restore(readConfiguration({ ...environment, ...moved, DATA_DIR }, 'test', folder), backups, options);
+  await restoreInto({ ...environment, ...moved, DATA_DIR }, folder);
   return DATA_DIR;
 }
+
+/** Restores the backup that `restoredCopyOf` has made in a folder. */
+export const restoreInto = (environment: Environment, folder: string, erasuresFrom: readonly string[] = []) =>
+  restore(readConfiguration(environment, 'test', folder), join(folder, 'backups'), { ...options, erasuresFrom });
