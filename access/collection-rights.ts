@@ -9,7 +9,7 @@ import { definedFields, rootOf } from '../definitions/values.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, isWithin, overlaps, type Path } from '../replica/values/keypath.ts';
 import { equalValues } from '../replica/values/value.ts';
-import { everything } from './judgement.ts';
+import { everything, nothing } from './judgement.ts';
 import { type Account, mayNot, Refusal, type Refused } from './refusals.ts';
 import type { MaskRule, RuleFilter } from './rule-filter.ts';
 import {
@@ -45,12 +45,19 @@ export class CollectionRights {
   readonly #definition: CollectionDefinition | undefined;
   readonly #rules: AccessRules;
   readonly #holder: Holder;
+  readonly #retired: readonly Path[];
   #compiled: Lists | undefined;
 
-  constructor(definition: CollectionDefinition | undefined, rules: AccessRules, holder: Holder) {
+  constructor(
+    definition: CollectionDefinition | undefined,
+    rules: AccessRules,
+    holder: Holder,
+    retired: readonly Path[],
+  ) {
     this.#definition = definition;
     this.#rules = rules;
     this.#holder = holder;
+    this.#retired = retired;
     this.visible = filterOfRules(rules.read, holder);
     this.history = rules.history && filterOfRules(rules.history, holder);
     const hidden: Path[] = [];
@@ -66,6 +73,8 @@ export class CollectionRights {
         masks.set(name, { filter, paths: [...(masks.get(name)?.paths ?? []), ...paths] });
       else hidden.push(...paths);
     }
+    // A40. Unlike a hidden field, a mask refuses no query, so `hasConflicts` and the map around the field stay usable.
+    if (retired.length > 0) masks.set('retired', { filter: nothing, paths: retired });
     this.hidden = hidden;
     this.masks = [...masks.values()];
   }
@@ -75,6 +84,7 @@ export class CollectionRights {
    * @throws {ForbiddenError}
    */
   former(document: StoredDocument, written: () => readonly Path[], referred: Referred): Former {
+    this.checkNotRetired(written);
     const passed = [...this.#lists.update.passedBy(document, referred)];
     for (const { field, path } of this.#writtenFields(written)) {
       const allowing = field.rules.passedBy(document, referred);
@@ -88,9 +98,22 @@ export class CollectionRights {
   /** @throws {ForbiddenError} */
   checkWrite(judged: Judged): void {
     const action = judged.former ? 'update' : 'create';
-    for (const { field, path } of this.#writtenFields(() => judged.writes().map(({ path }) => path)))
+    const written = () => judged.writes().map(({ path }) => path);
+    this.checkNotRetired(written);
+    for (const { field, path } of this.#writtenFields(written))
       if (!field.rules.allows(judged)) throw this.#fieldRefusal(action, field, path, judged);
     this.#check(action, judged);
+  }
+
+  /** A40. @throws {ForbiddenError} */
+  checkNotRetired(written: () => readonly Path[]): void {
+    if (this.#retired.length === 0) return;
+    const paths = written();
+    const field = this.#retired.find((retired) => paths.some((path) => isWithin(path, retired)));
+    if (field === undefined) return;
+    throw new ForbiddenError(
+      `you may not write ${formatKeypath(field)}, which had a read rule and is not defined here: leave it out, or define it again`,
+    );
   }
 
   /** @throws {ForbiddenError} */

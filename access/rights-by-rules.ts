@@ -15,21 +15,22 @@ import type { MaskRule, RuleFilter } from './rule-filter.ts';
 import type { Former, Holder, Judged } from './rule-list.ts';
 import { shortHash, textOf } from './text.ts';
 import type { Referred } from './verdicts.ts';
-import { differences, type Write, writesOf } from './writes.ts';
+import { differences, leavesSetBy, type Write, writesOf } from './writes.ts';
 
 /** The part of rights that is the same for all principals. */
-export type Reach = Pick<Rights, 'followsReferences' | 'defined' | 'waysBack'>;
+export type Reach = Pick<Rights, 'followsReferences' | 'defined' | 'waysBack' | 'retired'>;
 
 export class RightsByRules implements Rights {
   readonly isUnlimited = false;
   readonly followsReferences: boolean;
   readonly defined: readonly string[];
   readonly waysBack: Rights['waysBack'];
+  readonly retired: Rights['retired'];
   readonly decisions: Decisions | undefined;
   readonly #definitions: Definitions;
   readonly #fingerprint: string;
   readonly #holder: Holder;
-  /** By collection; those without a definition share the name ''. */
+  /** By collection; those without a definition or a retired field share the name ''. */
   readonly #collections = new Map<string, CollectionRights>();
   #key: string | undefined;
 
@@ -41,6 +42,7 @@ export class RightsByRules implements Rights {
     this.followsReferences = reach.followsReferences;
     this.defined = reach.defined;
     this.waysBack = reach.waysBack;
+    this.retired = reach.retired;
   }
 
   get key(): string {
@@ -84,6 +86,7 @@ export class RightsByRules implements Rights {
   }
 
   checkUpdate(former: Former, after: StoredDocument, operations: readonly UpdateOperation[], referred: Referred): void {
+    this.#in(after.collection).checkNotRetired(() => operations.flatMap(leavesSetBy));
     this.#checkWrite({ former, document: after, writes: () => writesOf(operations), referred });
   }
 
@@ -112,11 +115,12 @@ export class RightsByRules implements Rights {
 
   #in(collection: string): CollectionRights {
     const definition = this.#definitions.get(collection);
-    const name = definition?.name ?? '';
+    const name = definition !== undefined || this.retired(collection).length > 0 ? collection : '';
     let rights = this.#collections.get(name);
     if (rights === undefined) {
       const rules = definition === undefined ? this.#definitions.otherRules : (definition.access ?? noRules);
-      rights = new CollectionRights(definition, rules, this.#holder);
+      const retired = this.retired(collection).map(({ path }) => path);
+      rights = new CollectionRights(definition, rules, this.#holder, retired);
       this.#collections.set(name, rights);
     }
     return rights;

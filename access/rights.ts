@@ -9,6 +9,7 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { ValueObject } from '../replica/values/value.ts';
 import type { Decisions } from './decisions.ts';
+import type { GuardedField } from './guarded-fields.ts';
 import type { Refusal } from './refusals.ts';
 import type { MaskRule, RuleFilter } from './rule-filter.ts';
 import type { Former } from './rule-list.ts';
@@ -34,6 +35,8 @@ export interface Rights {
   hidden(collection: string): readonly Path[];
   /** A15. The fields that exist only in some documents of a collection. */
   masks(collection: string): readonly MaskRule[];
+  /** A40. The fields that were guarded, and have left the definition. One of the masks hides them. */
+  retired(collection: string): readonly GuardedField[];
   /** R3. The references that lead back from a document of the collection to those whose read rule depends on it. */
   waysBack(collection: string): readonly (readonly Link[])[];
   /**
@@ -75,6 +78,7 @@ export const allRights: Rights = {
   hidden: () => nothing,
   waysBack: () => nothing,
   masks: () => nothing,
+  retired: () => nothing,
   former: (document) => ({ document, passed: nothing }),
   checkUpsert: allowed,
   checkUpdate: allowed,

@@ -7,6 +7,7 @@ import { claimAt } from '../definitions/claims.ts';
 import type { Definitions, FieldDefinition, FieldDefinitions } from '../definitions/definitions.ts';
 import { impliedByCollection } from '../definitions/implied-defaults.ts';
 import { waysBack } from '../definitions/rule-reach.ts';
+import type { GuardedField } from './guarded-fields.ts';
 import type { Principal } from './principal.ts';
 import { allRights, type Rights } from './rights.ts';
 import { type Reach, RightsByRules } from './rights-by-rules.ts';
@@ -14,14 +15,27 @@ import type { Holder } from './rule-list.ts';
 import { shortHash, textOf } from './text.ts';
 import { followsReferences, usedBy } from './used.ts';
 
-/** Compiles rights once for all principals for whom the rules have the same effect, and caches the most recent ones. */
-export function rightsByRules(definitions: Definitions): (principal: Principal) => Rights {
+/**
+ * Compiles rights once for all principals for whom the rules have the same effect, and caches the most recent ones.
+ * @param retired A40. The fields that were guarded, and that the definitions lack
+ */
+export function rightsByRules(
+  definitions: Definitions,
+  retired: readonly GuardedField[] = [],
+): (principal: Principal) => Rights {
   const admin = everyRight(definitions);
   const { roles, claims } = usedBy(definitions);
   const ways = waysBack(definitions.collections);
+  const retiredByCollection = new Map<string, GuardedField[]>();
+  for (const field of retired) {
+    const fields = retiredByCollection.get(field.collection) ?? [];
+    fields.push(field);
+    retiredByCollection.set(field.collection, fields);
+  }
   const reach: Reach = {
     followsReferences: followsReferences(definitions),
-    defined: definitions.collections.map(({ name }) => name),
+    defined: [...new Set([...definitions.collections.map(({ name }) => name), ...retiredByCollection.keys()])],
+    retired: (name) => retiredByCollection.get(name) ?? [],
     waysBack: (name) => ways.get(name) ?? [],
   };
   const known = new LRUCache<string, Rights>({ max: limits.rightsKept });
@@ -49,8 +63,12 @@ export function rightsByRules(definitions: Definitions): (principal: Principal) 
 }
 
 /** On an open server, rules apply only to those as whom somebody acts, who so sees what keys would change. */
-export function rightsOnOpenServer(definitions: Definitions): (principal: Principal) => Rights {
-  const [open, byRules] = [everyRight(definitions), rightsByRules(definitions)];
+export function rightsOnOpenServer(
+  definitions: Definitions,
+  retired: readonly GuardedField[] = [],
+): (principal: Principal) => Rights {
+  const open = everyRight(definitions);
+  const byRules = rightsByRules(definitions, retired);
   return (principal) => (principal.viewed ? byRules(principal) : open);
 }
 

@@ -49,6 +49,8 @@ export function versionJudge(sight: Sight, document: DocumentName): VersionJudge
   const referred = last ? verdictsAt(last, judged) : reader;
   if (!isVisible(rights, judged, referred) || (isRestricted && present === undefined)) return undefined;
   if (rule && !predicateOf(rule)(judged, referred)) return undefined;
+  // H9. A retired field keeps hiding the author whom it names.
+  const hidesAuthor = isRestricted || rights.retired(document.collection).some(({ namesAuthor }) => namesAuthor);
   return (version) => {
     const change = wholeVersion(version);
     const verdicts = verdictsAt(version, change.after ?? change.before ?? judged);
@@ -57,7 +59,7 @@ export function versionJudge(sight: Sight, document: DocumentName): VersionJudge
     const sides = seenSides(rights, change, judgeOf(version, verdicts, versions), rule);
     const seen = (sides.before ?? sides.after) && seenPastChange(rights, change, sides);
     const hidden = [sides.before, sides.after].flatMap((side) => side?.hidden ?? []);
-    return seen && { ...seen, hidden, subject: isRestricted ? undefined : version.subject };
+    return seen && { ...seen, hidden, subject: hidesAuthor ? undefined : version.subject };
   };
 }
 

@@ -49,6 +49,10 @@ export const leavesOf = (fields: ValueObject, above: Path = []): readonly Path[]
     return isValueObject(value) && Object.keys(value).length > 0 ? leavesOf(value, path) : [path];
   });
 
+/** The keypaths within an object that an operation sets. */
+export const leavesSetBy = (operation: UpdateOperation): readonly Path[] =>
+  operation.kind === 'set' && isValueObject(operation.value) ? leavesOf(operation.value, operation.path) : [];
+
 /**
  * The number of concurrent values that a field keeps beside the shown one. Writing the shown value again drops them.
  */

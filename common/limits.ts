@@ -742,6 +742,8 @@ const serverLimits = /* @__PURE__ */ computed(() => ({
     /** A replica that has missed a request for so long counts as retired: containers do not come back. */
     retiredMilliseconds: 7 * 24 * 60 * 60_000,
   },
+  /** A41. Between two attempts to record the guarded fields: well within the time between two deploys. */
+  guardedFieldsRetryMilliseconds: 5_000,
   /** P101. The start from a copy. */
   seed: {
     /** How long the peer may wait for its next checkpoint, which usually takes a second. */

@@ -32,6 +32,7 @@ import { restHandler } from './rest/rest.ts';
 import { commandsHandler } from './sinks/commands.ts';
 import { Feed } from './sinks/feed.ts';
 import type { Sinks } from './sinks/sinks.ts';
+import type { SiteRights } from './site-rights.ts';
 import { AttachmentRoutes } from './sites/attachment-routes.ts';
 import type { HubFiles } from './sites/hub-files.ts';
 import type { Sites } from './sites.ts';
@@ -65,6 +66,7 @@ export interface ApiParts extends AttachmentParts {
   readonly heap: HeapWatch;
   readonly tracing: Tracing | undefined;
   readonly rightsOf: (principal: Principal) => Rights;
+  readonly siteRights: Pick<SiteRights, 'start' | 'onNarrowed'>;
 }
 
 export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): Router {
@@ -141,6 +143,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     warns: isDevelopment(policy),
     slowMilliseconds: configuration.slowOperationMilliseconds,
   });
+  parts.siteRights.onNarrowed(() => restartSubscriptions(execution, dismissals));
   const inspected = { replica, execution, deprecations, failures, schedules: jobs.schedules, links: sites.links };
   const inspector = new Inspector({ ...system, ...parts, ...inspected });
   closers.push(async () => inspector[Symbol.dispose]());
@@ -219,6 +222,12 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     isReady: () => attachments.isReady && sites.awaited() === undefined,
     linkProblem: () => sites.misfit() ?? sites.awaited(),
   });
+}
+
+/** A42. A subscription keeps the rights with which it began, so its client must connect again. */
+function restartSubscriptions({ subscriptions }: Execution, dismissals: Dismissals): void {
+  for (const topic of subscriptions.topics()) topic.freeze();
+  dismissals.dismiss(1);
 }
 
 function policyOf({ corsOrigins, publicUrl, trustedHops, hasTls, isOnLoopback }: Configuration): AccessPolicy {

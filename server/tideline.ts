@@ -1,6 +1,5 @@
 /** One server without a port: opens the adapters, the replica and what answers requests, and closes them in reverse. */
 
-import { rightsByRules, rightsOnOpenServer } from '../access/rules.ts';
 import { StoreUnavailableError } from '../common/errors.ts';
 import { indexesOfConflicts } from '../definitions/conflicts.ts';
 import type { Definitions } from '../definitions/definitions.ts';
@@ -35,6 +34,7 @@ import { AuditLog } from './operation/audit-log.ts';
 import { PersistedDocuments } from './operation/persisted-documents.ts';
 import { openPresence } from './presence.ts';
 import { readEndpoints } from './sinks/sinks.ts';
+import { SiteRights } from './site-rights.ts';
 import { withOwnJobs } from './sites/own-jobs.ts';
 import { openSites, type Sites } from './sites.ts';
 import { openStoreWithBuckets } from './snapshot-store.ts';
@@ -91,8 +91,10 @@ async function open(configuration: Configuration, given: Definitions, system: Sy
   const store = await openWatchedStore(configuration, definitions, system, deliveries, heap, closers);
   if (store.openTraceChannel) tracing?.writes.connect(store.openTraceChannel);
   const base = { configuration, definitions, system, store, identity, tracing, deliveries, heap };
-  const rightsOf = identity.isOpen ? rightsOnOpenServer(definitions) : rightsByRules(definitions);
-  const parts = { ...base, schema, documents, audit, rightsOf, ...(await openAttachments(base, closers)) };
+  const siteRights = new SiteRights({ definitions, replica: store.replica, isOpen: identity.isOpen, timers, logger });
+  closers.push(async () => siteRights[Symbol.dispose]());
+  const rightsOf = siteRights.of;
+  const parts = { ...base, schema, documents, audit, rightsOf, siteRights, ...(await openAttachments(base, closers)) };
   const jobs = openJobs(parts, endpoints);
   closers.push(() => jobs.close());
   const dismissals = new Dismissals();
@@ -194,7 +196,8 @@ function startOnceReady(
     // A replica that is closed during its start never becomes ready, and does not report it in any other way.
     if (isClosing) throw new StoreUnavailableError('this replica is stopping');
     if (!identity.isOpen || definitions.spokes) watchEndedSessions(replica, identity);
-    await sites.start();
+    // S13. `sites.start` must not wait for a write: until it begins, a new spoke would answer without documents.
+    await Promise.all([parts.siteRights.start(), sites.start()]);
     await startJobs();
     if (isClosing) throw new StoreUnavailableError('this replica is stopping');
     await attachments.start();

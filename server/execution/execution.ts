@@ -315,12 +315,13 @@ export class Execution {
     const runner = this.#runner;
     this.#checkServing(operation);
     spending?.admit(operation, request);
-    const key = sharingKey(operation, request, rightsOf(request.principal));
+    const rights = rightsOf(request.principal);
+    const key = sharingKey(operation, request, rights);
     this.#subscriptions.check(key, reader.connection);
     const tokens = this.#awaitedBy(request);
     if (tokens.length > 0) await this.#waitFor(tokens);
     if (request.extensions?.afterLive === true) await this.#watched.caughtUp(reader);
-    const alike = executionKey(operation, request, rightsOf(request.principal));
+    const alike = executionKey(operation, request, rights);
     const bytes = waitingBytesOf(key.length + JSON.stringify(request.extensions ?? null).length);
     const admitted = admissions?.enter({ client: request.client, group: alike ?? key, bytes });
     if (admitted !== undefined) {
@@ -335,6 +336,8 @@ export class Execution {
     if (!('source' in events)) return events;
     using _ = events.source;
     if (!reader.isWaiting()) return {};
+    // A42. A field was retired while the subscription waited.
+    if (rightsOf(request.principal).key !== rights.key) return await this.#subscribe(prepared, reader);
     // Others may have started while this result was read.
     this.#subscriptions.check(key, reader.connection);
     const [compressUnless, showsMerged] = [this.#secretsFor(prepared), /\bmerged\b/.test(request.query)];

@@ -25,7 +25,7 @@ export class Sink {
   readonly definition: SinkDefinition;
   readonly records: SinkRecords;
   readonly #options: SinkOptions;
-  readonly #rights: Rights;
+  readonly #principal: Principal;
   readonly #parents: ParentWrites;
   readonly #counters: DeliveryCounters = { delivered: 0, failures: 0, missed: 0 };
   #couriers = 0;
@@ -34,7 +34,7 @@ export class Sink {
     this.definition = definition;
     this.records = new SinkRecords(options.replica, definition.name);
     this.#options = options;
-    this.#rights = options.rightsOf(actorOfSink(definition).principal);
+    this.#principal = actorOfSink(definition).principal;
     const { name, collections, role, read } = definition;
     const tested = testedInParents(
       collections.flatMap((collection) => options.definitions.get(collection) ?? []),
@@ -70,9 +70,10 @@ export class Sink {
     return status;
   }
 
-  /** One for each event, before the sink's filter. @param rights in the place of the sink's own */
-  *show(events: readonly SinkEvent[], rights = this.#rights): Steps<readonly ShownEvent[]> {
+  /** One for each event, before the sink's filter. @param ofReader rights in the place of the sink's own */
+  *show(events: readonly SinkEvent[], ofReader?: Rights): Steps<readonly ShownEvent[]> {
     const { replica, definitions } = this.#options;
+    const rights = ofReader ?? this.#options.rightsOf(this.#principal);
     using view = replica.read();
     const reader = new GuardedReader(view, rights, undefined);
     const [first] = events;
@@ -82,7 +83,7 @@ export class Sink {
       definitions,
       reader,
       parentsAt: (event, change) => this.#parents.at(event, change, view),
-      learnsAllErasures: rights === this.#rights,
+      learnsAllErasures: ofReader === undefined,
     };
     const shown: ShownEvent[] = [];
     for (const event of events) {

@@ -1,4 +1,5 @@
 /** S22. Decides which spoke stands behind a request to a hub, what its scope is, and for how long. */
+import { guardedFieldsFor } from '../../access/guarded-fields.ts';
 import { anonymous, type Principal } from '../../access/principal.ts';
 import { scopeOf } from '../../access/spoke-scope.ts';
 import { ForbiddenError, StoreUnavailableError, UnauthenticatedError } from '../../common/errors.ts';
@@ -73,7 +74,8 @@ export class Admission {
     const { definitions, replica } = this.#options;
     await (decides ? enrol(replica, spoke.name, writtenKeys(definitions, spoke.scope)) : dismiss(replica, spoke.name));
     const scope = decides ? scopeWithKeys(definitions, spoke) : spoke.scope;
-    const gained = await enrolForErasures(replica, spoke.name, erases);
+    const forErasures = await enrolForErasures(replica, spoke.name, erases);
+    const gained = [...forErasures, guardedFieldsFor(spoke.scope)];
     return { ...spoke, scope: [...scope, ...gained], ...(!erases && { horizons: horizonsOf(replica, spoke.name) }) };
   }
 

@@ -72,6 +72,7 @@ export class Topic implements SubscribedTopic {
   #newest: unknown;
   #ending: Subscription['ending'];
   #isClosed = false;
+  #isFrozen = false;
   /** False while such an execution runs, so that they cannot pile up. */
   #executesUnread: boolean;
   /** The number of events so far. */
@@ -134,7 +135,14 @@ export class Topic implements SubscribedTopic {
     this.#joining?.delete(subscription);
   }
 
+  /** A42. The topic makes no more events and takes no more readers. Its readers wait until they are dismissed. */
+  freeze(): void {
+    this.#isFrozen = true;
+    this.#host.closed(this);
+  }
+
   first(after: string | undefined): SharedEvent | undefined {
+    if (this.#isFrozen) return undefined;
     // L64. A source learns what to watch by executing its first event, so an earlier source's execution is of no use.
     const name = `${this.#number} ${this.count} ${after ?? ''}`;
     // Keep it beyond this turn only if there are other subscribers, who may resume with the same token.
@@ -151,7 +159,8 @@ export class Topic implements SubscribedTopic {
   }
 
   unchanged(): SharedEvent | undefined {
-    if (this.hasEnded || this.operation === undefined || !takesToken(this.operation)) return undefined;
+    if (this.hasEnded || this.#isFrozen || this.operation === undefined || !takesToken(this.operation))
+      return undefined;
     const event = this.#source.unchanged?.();
     return event === undefined ? undefined : this.#shared(event);
   }
@@ -159,7 +168,7 @@ export class Topic implements SubscribedTopic {
   /** Merges all events from `missed` on into one. @param before the number of events before it */
   since(missed: unknown, before: number): SharedEvent | undefined {
     const { merging } = this.#source;
-    if (merging === undefined || typeof missed !== 'object' || missed === null) return undefined;
+    if (this.#isFrozen || merging === undefined || typeof missed !== 'object' || missed === null) return undefined;
     const { count } = this;
     const token = this.#host.token();
     this.#caughtUp ??= new WeakMap();
@@ -180,6 +189,7 @@ export class Topic implements SubscribedTopic {
   }
 
   #next(event: unknown): void {
+    if (this.#isFrozen) return;
     this.count += 1;
     this.#newest = event;
     const { size } = this.#members;
@@ -212,7 +222,9 @@ export class Topic implements SubscribedTopic {
   ) {
     const { connection } = subscription;
     const reading = begin({
-      next: (event) => connection.offer(subscription, this.#shared(event)),
+      next: (event) => {
+        if (!this.#isFrozen) connection.offer(subscription, this.#shared(event));
+      },
       joined: () => {
         this.stop(subscription);
         if (!subscription.isOver) this.#members.add(subscription);

@@ -85,7 +85,12 @@ export interface Watching extends AsyncDisposable {
 }
 
 /** Subscribes over a socket of its own. */
-export function watch(server: EmbeddedServer, who: Headers, query: string, variables: Record<string, unknown> = {}) {
+export function watch(
+  server: Pick<EmbeddedServer, 'socketUrl'>,
+  who: Headers,
+  query: string,
+  variables: Record<string, unknown> = {},
+) {
   const client = createClient({
     url: server.socketUrl,
     webSocketImpl: WebSocket,
