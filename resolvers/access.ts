@@ -1,6 +1,8 @@
 /** Resolvers that show the admin the rules, and whose sessions were ended. */
 
 import { endedAtMilliseconds, endedAtSpokeCollection } from '../access/ended-sessions.ts';
+import { type Exposure, exposureOf } from '../access/exposure.ts';
+import { guardedFieldIn, guardedFieldsCollection } from '../access/guarded-fields.ts';
 import { type ListedCollection, listedRules } from '../access/listed-rules.ts';
 import { usedBy } from '../access/used.ts';
 import type { MaybePromise, Steps } from '../replica/environment/turns.ts';
@@ -27,6 +29,12 @@ export function accessRules(_: unknown, __: unknown, context: Context): AccessRu
   checkAdmin(context, 'accessRules');
   const { roles, claims } = usedBy(context.definitions);
   return { roles, claims: claims.map((path) => formatKeypath(path)), collections: listedRules(context.definitions) };
+}
+
+/** Only the admin reaches the parent of this field. */
+export function exposure(_: unknown, __: unknown, { definitions, reader }: Context): Exposure {
+  const records = [...reader.matching(guardedFieldsCollection, undefined)].flat();
+  return exposureOf(definitions, records.map(guardedFieldIn));
 }
 
 /** @throws {ForbiddenError} @throws {BadUserInputError} */

@@ -10,7 +10,7 @@ const isNarrowed = ({ description }: GraphQLSchema): boolean => description?.end
 export function genericChanges(before: GraphQLSchema, after: GraphQLSchema): readonly Change[] {
   if (isNarrowed(before) === isNarrowed(after)) return [];
   const place = { plural: 'api', field: 'generic' };
-  if (isNarrowed(before)) return [{ ...place, effect: 'additive', what: 'is on, and users get the generic fields' }];
+  if (isNarrowed(before)) return [{ ...place, effect: 'wider', what: 'is on, and users get the generic fields' }];
   const steps = [
     '1. Let no client of a user name a generic field, such as documents. The adapters and tideline/client may go on.',
     '2. Deploy this change when no older client is in use.',

@@ -4,8 +4,11 @@ import { renameIn } from '../../definitions/names.ts';
 import { collectionsIn, type ShownCollection, type ShownField } from './shown-collections.ts';
 
 export interface Change {
-  /** Clients keep working: always (`additive`), if it is deployed in the steps (`twoSteps`), or never (`breaking`). */
-  readonly effect: 'additive' | 'twoSteps' | 'breaking';
+  /**
+   * Clients keep working: always (`additive`), if it is deployed in the steps (`twoSteps`), or never (`breaking`).
+   * Somebody may see more: because the definitions say so (`wider`), or because a rule gets lost (`leak`).
+   */
+  readonly effect: 'additive' | 'twoSteps' | 'breaking' | 'wider' | 'leak';
   /** The plural root field of the collection, in the new schema if it is there. */
   readonly plural: string;
   /** The keypath in the API; undefined if the change is about the collection as a whole. */

@@ -4,12 +4,20 @@ import type { Change } from './definition-changes.ts';
 import type { Finding } from './stored-findings.ts';
 
 const titles: Readonly<Record<Change['effect'], string>> = {
+  leak: 'Leak: guarded data would show',
+  wider: 'Wider access: somebody may see more than before',
   breaking: 'Breaking: clients fail until they are changed, too',
   twoSteps: 'To be deployed in two steps, so that clients keep working',
   additive: 'Additive: clients keep working',
 };
 
-const effects = ['breaking', 'twoSteps', 'additive'] as const;
+const effects = ['leak', 'breaking', 'twoSteps', 'wider', 'additive'] as const;
+
+/** A report that names wider access must not read like an all-clear. */
+function titleOf(effect: Change['effect'], changes: readonly Change[]): string {
+  const showsMore = changes.some((change) => change.effect === 'wider' || change.effect === 'leak');
+  return effect === 'additive' && showsMore ? 'Other changes: clients keep working' : titles[effect];
+}
 
 const nameOf = ({ plural, field }: Pick<Finding, 'plural'> & Partial<Finding>): string =>
   field === undefined ? plural : `${plural}.${field}`;
@@ -26,7 +34,7 @@ export function reportOf(changes: readonly Change[], findings: readonly Finding[
   };
   const sections = effects.flatMap((effect) => {
     const lines = changes.filter((change) => change.effect === effect).map(lineOf);
-    return lines.length === 0 ? [] : [[titles[effect], ...lines].join('\n')];
+    return lines.length === 0 ? [] : [[titleOf(effect, changes), ...lines].join('\n')];
   });
   const others = findings.filter((finding) => !places.has(nameOf(finding)));
   const stored = others.map((finding) => `  ${nameOf(finding)}: ${described(finding)}.`);

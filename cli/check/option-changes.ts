@@ -11,7 +11,7 @@ import { movedKeys } from './stored-keys.ts';
 import { tighteningsOf } from './tightenings.ts';
 
 /** By the names of the collections. */
-type Deployed = ReadonlyMap<string, ShownDefinition | null>;
+export type Deployed = ReadonlyMap<string, ShownDefinition | null>;
 
 const answerType = z.object({
   collections: z.array(z.object({ name: z.string(), definition: z.custom<ShownDefinition>(isRecord).nullable() })),

@@ -37,7 +37,7 @@ export function scopeChanges(before: Scope, after: Scope): readonly Change[] {
   return [...new Set([...before, ...after].map(({ kind }) => kind))].flatMap((kind): readonly Change[] => {
     const ofKind = (all: Scope) => all.filter((share) => share.kind === kind);
     const [was, is, plural] = [ofKind(before), ofKind(after), `spokes.${kind}`];
-    if (was.length === 0) return [{ plural, effect: 'additive', what: 'is new' }];
+    if (was.length === 0) return [{ plural, effect: 'wider', what: 'is new' }];
     if (is.length === 0) return [{ plural, ...removedKind }];
     const ofCollections = [...new Set([...was, ...is].map(({ collection }) => collection))].flatMap((field) => {
       const named = (scope: Scope) => scope.find(({ collection }) => collection === field);
@@ -54,7 +54,7 @@ const removedKind: Difference = {
 };
 
 const newlyShared: Difference = {
-  effect: 'additive',
+  effect: 'wider',
   what: 'is newly shared',
   steps: [
     'Deploy the hub first. At a spoke that has documents of its own in it, this collection waits for a start with --adopt; the others go on.',
@@ -81,11 +81,11 @@ function differences(was: DescribedShare | undefined, is: DescribedShare | undef
   const what = `has ${documentsOf(is)}, and had ${documentsOf(was)}`;
   if (hasFurther(is, was))
     found.push(breaking(what, 'Spokes drop the documents outside the new filter, and refuse further writes to them.'));
-  else if (hasFurther(was, is)) found.push({ effect: 'additive', what });
+  if (hasFurther(was, is)) found.push({ effect: 'wider', what });
   return found;
 }
 
-/** A filter is known to be wider only if it drops conditions. */
+/** A further condition may take documents away, and a dropped condition may add some. */
 const hasFurther = (one: DescribedShare, other: DescribedShare): boolean =>
   one.conditions.some((condition) => !other.conditions.includes(condition));
 

@@ -9,11 +9,13 @@ import type { Definitions } from '../../definitions/definitions.ts';
 import { ruleWarnings } from '../../definitions/rule-warnings.ts';
 import { parseKeypath } from '../../replica/values/keypath.ts';
 import { buildSchema } from '../../schema/schema.ts';
+import { accessChanges } from '../check/access-changes.ts';
 import { genericChanges, withLeftOutDocuments } from '../check/api-changes.ts';
 import { argumentChanges } from '../check/argument-changes.ts';
 import { type Change, definitionChanges } from '../check/definition-changes.ts';
 import { reportOf } from '../check/definition-report.ts';
-import { deployedDefinitions, withOptionChanges } from '../check/option-changes.ts';
+import { deployedExposure } from '../check/deployed-exposure.ts';
+import { type Deployed, deployedDefinitions, withOptionChanges } from '../check/option-changes.ts';
 import { deployedScopeChanges } from '../check/scope-changes.ts';
 import { type Finding, findingsIn } from '../check/stored-findings.ts';
 import { adminSecretIn, interruptedExitCode, stopOnInterrupt, urlOption } from '../client/command-line.ts';
@@ -21,12 +23,18 @@ import { isRecord, Server, UnusableServerError } from '../client/server.ts';
 import { countMatches } from '../client/write-many.ts';
 import { serverDefinitions } from '../site/settings.ts';
 
+interface Options {
+  readonly url: string;
+  readonly failOnWiderAccess?: boolean;
+}
+
 export const command = new Command('check')
   .description(
-    'Compares your definitions with the schema and the documents of a running server, before you deploy them.',
+    'Compares your definitions with the schema, the rules and the documents of a running server, before you deploy them.',
   )
   .addOption(urlOption())
-  .action(async ({ url }: { readonly url: string }) => {
+  .option('--fail-on-wider-access', 'also exit with 1 if somebody may see more than before')
+  .action(async ({ url, failOnWiderAccess }: Options) => {
     const stopped = stopOnInterrupt();
     const server = new Server({ url, bearer: adminSecretIn(process.env), stopped });
     try {
@@ -39,8 +47,11 @@ export const command = new Command('check')
         ...argumentChanges(before, after),
         ...genericChanges(before, after),
       ];
+      const deployed = await deployedDefinitions(server, warn);
+      const ofAccess = await deployedAccessChanges(server, before, deployed, definitions);
       const found = [
-        ...withOptionChanges(shown, await deployedDefinitions(server, warn), definitions),
+        ...(ofAccess ?? []),
+        ...withOptionChanges(shown, deployed, definitions),
         ...(await deployedScopeChanges(server, definitions, warn)),
       ];
       const findings = await allFindings(server, definitions, found, stopped);
@@ -52,7 +63,9 @@ export const command = new Command('check')
       );
       if (names.length > 0)
         console.log(`\nAfter the deploy, run migrate over these documents: npx tideline migrate ${names.join(' ')}`);
-      process.exitCode = changes.every(({ effect }) => effect === 'additive') ? 0 : 1;
+      const isHarmful = changes.some(({ effect }) => effect !== 'additive' && effect !== 'wider');
+      const mayBeWider = ofAccess === undefined || changes.some(({ effect }) => effect === 'wider');
+      process.exitCode = isHarmful || (failOnWiderAccess && mayBeWider) ? 1 : 0;
     } catch (error) {
       if (!stopped.aborted) throw error;
       process.exitCode = interruptedExitCode;
@@ -60,6 +73,20 @@ export const command = new Command('check')
   });
 
 const warn = (warning: string): void => console.log(`Warning: ${warning}.\n`);
+
+/** Undefined if the server does not tell its rules. */
+async function deployedAccessChanges(
+  server: Server,
+  schema: GraphQLSchema,
+  deployed: Deployed | undefined,
+  definitions: Definitions,
+): Promise<readonly Change[] | undefined> {
+  const exposure = await deployedExposure(server, schema, warn);
+  if (exposure === undefined) return undefined;
+  if (exposure.sinks === null && definitions.sinks?.length)
+    warn('feeds and webhooks were not compared: upgrade the server with its present definitions first');
+  return accessChanges(exposure, deployed ?? new Map(), definitions);
+}
 
 async function deployedSchema(server: Server, url: string): Promise<GraphQLSchema> {
   const data = await server.ask(getIntrospectionQuery({ schemaDescription: true, inputValueDeprecation: true }), {});

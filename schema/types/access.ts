@@ -33,6 +33,11 @@ export function addAccess(builder: Builder): void {
         type: ['CollectionAccessRules'],
         description: 'In the order of the definitions.',
       }),
+      exposure: t.field({
+        type: 'JSON',
+        description: 'The rules, the sinks and the guarded fields that the site remembers, for `tideline check`.',
+        resolve: access.exposure,
+      }),
     }),
   });
 

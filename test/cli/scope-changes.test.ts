@@ -33,7 +33,7 @@ it.each([
     'shop: {',
     'shop: { notes: { write: true },',
     0,
-    /spokes.shop.notes is newly shared.\n.*hub first.*--adopt/,
+    /^Wider access.*\n {2}spokes.shop.notes is newly shared.\n.*hub first.*--adopt/,
   ],
   [
     'a removed collection',
@@ -57,8 +57,14 @@ it.each([
     1,
     /spokes.shop.orders has .*item = 'tea'.*\n.*Spokes drop/,
   ],
-  ['a wider filter', `where: { ${ofStore} },`, '', 0, /spokes.shop.orders has all documents, and had .*store = /],
-  ['another claim', "claim('store')", "claim('shop')", 1, /spokes.shop needs the claim shop/],
+  [
+    'a wider filter',
+    `where: { ${ofStore} },`,
+    '',
+    0,
+    /^Wider access.*\n {2}spokes.shop.orders has all documents, and had .*store = /,
+  ],
+  ['another claim', "claim('store')", "claim('shop')", 1, /spokes.shop needs the claim shop.*Wider access/s],
   ['a renamed kind', 'region:', 'area:', 1, /spokes.region is not defined any more.*spokes.area is new/s],
 ])('S54: check judges %s', async (_, from, to, code, said) => {
   expect(await check(from, to)).toEqual({ code, stdout: expect.stringMatching(said), stderr: '' });

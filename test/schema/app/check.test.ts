@@ -32,7 +32,7 @@ it.each([
   ['additive title becomes non-null', jobs(), jobs({ api: { nonNull: true } })],
   ['twoSteps title was non-null, and may be null', jobs({ api: { nonNull: true } }), jobs()],
   ['twoSteps generic is off, and users lose the generic fields', jobs(), jobs({ api: { generic: false } })],
-  ['additive generic is on, and users get the generic fields', jobs({ api: { generic: false } }), jobs()],
+  ['wider generic is on, and users get the generic fields', jobs({ api: { generic: false } }), jobs()],
   ['twoSteps title becomes non-null in the input of a creation', jobs({}, { migrate: () => undefined }), jobs()],
   ['twoSteps createJob is removed', jobs({ extend }), jobs()],
 ])('reports: %s', (said, before, after) => {
