@@ -105,7 +105,7 @@ export class SequenceSplitter implements Splitter {
     const indent = text.search(/\S/);
     if (indent === -1) return;
     const first = text.charAt(indent);
-    if (this.#open !== undefined && this.#breaksOff(this.#open, first, indent)) pieces.push(this.#close(this.#open));
+    if (this.#open !== undefined && this.#breaksOff(this.#open, text, indent)) pieces.push(this.#close(this.#open));
     if (this.#open !== undefined) {
       if (this.#open.layout !== 'indented') this.#open.layout = indent > this.#open.indent ? 'indented' : 'flat';
     } else if (indent > this.#margin) {
@@ -121,10 +121,13 @@ export class SequenceSplitter implements Splitter {
     this.#scan(text, indent, pieces);
   }
 
-  /** Whether a line that begins so cannot continue the open document. */
-  #breaksOff({ indent: margin, last, layout }: Open, first: string, indent: number): boolean {
+  /** Whether a line cannot continue the open document. */
+  #breaksOff({ indent: margin, last, layout }: Open, text: string, indent: number): boolean {
     if (indent > margin) return false;
-    if (layout === 'line') return !'"}],'.includes(first) && (this.#hasLines || last !== '[');
+    const first = text.charAt(indent);
+    // GeoJSON may have its first feature on the line of the wrapper, and each other feature on a line of its own.
+    const continuesList = last === '[' || (last === ',' && text.trimEnd().endsWith(','));
+    if (layout === 'line') return !'"}],'.includes(first) && (this.#hasLines || !continuesList);
     return first === '{' && (layout === 'indented' || !'[,:'.includes(last));
   }
 

@@ -126,6 +126,13 @@ it.each([
   expect(await inferred(tableOf(cells))).toMatchObject({ idField: undefined, offeredId });
 });
 
+it('asks for --list if the items of a wrapped list begin on its first line', async () => {
+  const json = '{"features":[{"a":1},\n{"a":2},\n{"a":3}],"bbox":[0]}';
+
+  await expect(inferred(json)).rejects.toThrow('--list features');
+  expect((await inferred(json, { list: ['features'] })).documents).toEqual([{ a: 1 }, { a: 2 }, { a: 3 }]);
+});
+
 describe('a header', () => {
   it.each([
     ['Phone,Type,Phone', ['phone', 'type', 'phone2'], { Phone: 1, Type: 2, Phone2: 3 }],
