@@ -1,4 +1,4 @@
-/** In CSV, `""` is an empty text for some programs, and a missing value for others. A wrong guess must blank nothing. */
+/** Some programs write `""` for an empty text, and others for a missing value. A wrong guess must blank nothing. */
 import { limits } from '../../common/limits.ts';
 import { printable } from '../../common/printable.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';

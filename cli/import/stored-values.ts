@@ -1,4 +1,4 @@
-/** Asks a server what a collection holds, so that an import neither mixes the kinds of a field nor blanks its values. */
+/** Asks a server what a collection holds, so that an import neither mixes kinds in a field nor blanks values. */
 import { limits } from '../../common/limits.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
 import type { Document, StoredValues } from '../client/reading.ts';
