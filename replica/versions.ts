@@ -110,7 +110,7 @@ export interface Versions {
   ofCollection(collection: string, kind?: DocumentVersion['kind'], below?: number): Iterable<DocumentVersion>;
   /** Oldest first: the later versions of the same document. */
   laterThan(version: DocumentVersion): Iterable<DocumentVersion>;
-  /** A document as it was just before the version with a number or, if it did not exist then, as it was created next. */
+  /** A document as it was just before a version or, if it did not exist then, as it was created next. */
   documentAt(document: DocumentName, number: number): StoredDocument | undefined;
   /** In the order of the transaction's documents. Undefined if the transaction is unknown, or partly dropped. */
   ofTransaction(transaction: string): Iterable<DocumentVersion> | undefined;

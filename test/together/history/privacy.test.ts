@@ -106,10 +106,10 @@ async function openClinic(options: object = { history }, variables = {}) {
 }
 
 describe.each([
-  ['H10: the history', { history }, textsInHistory],
-  ['O35: a feed on a site without history', { sinks }, textsInFeed],
+  ['the history', { history }, textsInHistory],
+  ['a feed on a site without history', { sinks }, textsInFeed],
 ])('%s', (_, options, texts) => {
-  it('hides from the next ward what the dependents of a chart said before its move, at any replica', async () => {
+  it('H10, O35: hides from the next ward what the dependents of a chart said before its move, at any replica', async () => {
     const redis = await startRedisWithLog();
     onTestFinished(async () => await redis[Symbol.asyncDispose]());
     const site = await openClinic(options, { REDIS_URL: redis.url });
