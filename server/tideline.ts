@@ -66,6 +66,9 @@ export const openTideline = (
 
 async function open(configuration: Configuration, given: Definitions, system: System, closers: Closers) {
   const { timers, elapsed, logger } = system;
+  const { bun } = process.versions;
+  if (bun !== undefined)
+    logger.warn({}, `Bun ${bun} is not supported, and devices may never sync: start the server with Node`);
   const definitions = withOwnJobs(given, configuration.hub !== undefined, logger);
   const endpoints = readEndpoints(definitions, system.environment ?? {});
   const schema = buildSchema(definitions, tokenIssuer(configuration.identity, timers.now));
