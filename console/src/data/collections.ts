@@ -26,12 +26,13 @@ export function useCollections() {
   return { collections: data?.replica.collections, duplicates: data?.replica.duplicates ?? [], error, reload };
 }
 
-const namesQuery = operation<{ collections: readonly { name: string }[] }>(
-  'query ConsoleCollectionNames { collections(includeEmpty: true) { name } }',
+const namesQuery = operation<{ collections: readonly { name: string; documentCount: number }[] }>(
+  'query ConsoleCollectionNames { collections(includeEmpty: true) { name documentCount } }',
 );
 
-/** Also of the defined collections that have no documents. */
+/** Also of the defined collections that have no documents. A page opens on `usual`, which prefers a filled one. */
 export function useCollectionNames() {
   const { data, ...rest } = useRequest(namesQuery, {});
-  return { names: data?.collections.map(({ name }) => name), ...rest };
+  const usual = data?.collections.find(({ documentCount }) => documentCount > 0) ?? data?.collections[0];
+  return { names: data?.collections.map(({ name }) => name), usual: usual?.name ?? '', ...rest };
 }

@@ -1,4 +1,4 @@
-/** Shows what an erasure takes along, and starts it once the admin has typed the id. */
+/** Shows what an erasure takes along, and starts it once the admin has typed the document's name. */
 import { Button, Group, Stack, Text, TextInput } from '@mantine/core';
 import { type FormEvent, useState } from 'react';
 import { usersCollection } from '../access/id-input.tsx';
@@ -8,6 +8,7 @@ import { operation } from '../api/operation.ts';
 import { Dialog } from '../components/dialog.tsx';
 import { Failure, Loading } from '../components/states.tsx';
 import type { DocumentName } from '../document/operations.ts';
+import { useDocumentName } from './document-name.ts';
 import { type Extent, ExtentList } from './erasures.tsx';
 
 const previewQuery = operation<{ erasurePreview: Extent & { exists: boolean; warning: string | null } }, DocumentName>(`
@@ -20,6 +21,9 @@ const erase = operation<unknown, DocumentName & { subject: string | null }>(`
   mutation ConsoleErase($collection: String!, $id: ID!, $subject: String) {
     erase(collection: $collection, id: $id, subject: $subject) { ... on Erasure { outOfReach { remedy } } }
   }`);
+
+/** An input takes no line breaks, the page shows no control characters, and an accent has two encodings. */
+const typable = (text: string): string => text.normalize().replace(/[\s\p{C}]/gu, '') || text;
 
 interface EraseDialogProps extends DocumentName {
   /** Also after a failure: the erasure may have begun. */
@@ -34,8 +38,8 @@ export function EraseDialog({ collection, id, onAnswer, onClose }: EraseDialogPr
   const [typed, setTyped] = useState('');
   const [subject, setSubject] = useState(collection === usersCollection ? id : '');
   const [sent, setSent] = useState<{ error?: unknown }>();
-  // An input takes no line breaks, and the page does not show all spaces.
-  const isTyped = typed.replace(/\s/g, '') === id.replace(/\s/g, '');
+  const name = useDocumentName({ collection, id });
+  const isTyped = name !== undefined && typable(typed) === typable(name);
   const mayErase = preview !== undefined && isTyped && (sent === undefined || 'error' in sent);
   function submit(event: FormEvent) {
     event.preventDefault();
@@ -51,8 +55,13 @@ export function EraseDialog({ collection, id, onAnswer, onClose }: EraseDialogPr
       <Text size="sm">
         This erases{' '}
         <b>
-          <bdi>{id}</bdi>
+          <bdi>{name ?? id}</bdi>
         </b>{' '}
+        {name !== undefined && name !== id && (
+          <>
+            (<bdi>{id}</bdi>){' '}
+          </>
+        )}
         of <bdi>{collection}</bdi> and its dependents, with their versions and files. <b>It cannot be undone.</b> Ids
         remain, and so does a subject as the author of other documents’ versions.
       </Text>
@@ -79,7 +88,11 @@ export function EraseDialog({ collection, id, onAnswer, onClose }: EraseDialogPr
           onChange={({ target }) => setSubject(target.value)}
         />
         <TextInput
-          label="Type the id to confirm"
+          label={
+            <>
+              Type “<bdi>{name ?? '…'}</bdi>” to confirm
+            </>
+          }
           autoComplete="off"
           data-autofocus
           value={typed}

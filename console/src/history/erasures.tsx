@@ -1,5 +1,5 @@
 /** The progress and the reports of erasures. The site stores them, so a reload and any replica show the same. */
-import { Anchor, Badge } from '@mantine/core';
+import { Anchor, Badge, Text } from '@mantine/core';
 import { useEffect } from 'react';
 import { useRequest } from '../api/hooks.ts';
 import { operation } from '../api/operation.ts';
@@ -11,6 +11,7 @@ import { Time } from '../components/time.tsx';
 import type { DocumentName } from '../document/operations.ts';
 import { DataLink, historyUrl } from '../document/references/links.tsx';
 import { Problem, Row, Rows } from '../site/rows.tsx';
+import classes from './history.module.css';
 
 export interface Extent {
   readonly counts: readonly { readonly collection: string; readonly erased: number; readonly cleared: number }[];
@@ -45,8 +46,6 @@ const states = {
   WAITING: { color: 'orange', children: 'Waiting' },
   DONE: { color: 'teal', children: 'Erased' },
 };
-
-const linesOf = (places: Places) => places.map(({ place, remedy }) => `${place}: ${remedy}`);
 
 const pollMilliseconds = 1_000;
 
@@ -87,12 +86,29 @@ export function Erasures({ collection, id, onState }: DocumentName & { onState?(
           >
             {problem && <Problem>{problem}</Problem>}
             {isOne && <ExtentList {...extent} />}
-            <Lines title="Not reached yet" lines={linesOf(pending)} />
-            {isOne && <Lines title="Out of reach: these are left to you" lines={linesOf(outOfReach)} />}
+            <PlaceList title="Not reached yet" places={pending} />
+            {isOne && <PlaceList title="Out of reach: these are left to you" places={outOfReach} />}
           </Row>
         ))}
       </Rows>
     </Section>
+  );
+}
+
+function PlaceList({ title, places }: { readonly title: string; readonly places: Places }) {
+  if (places.length === 0) return null;
+  return (
+    <div>
+      <Text fw={600}>{title}</Text>
+      <dl className={classes.places}>
+        {places.map(({ place, remedy }) => (
+          <div key={place + remedy}>
+            <dt>{place}</dt>
+            <dd>{remedy}</dd>
+          </div>
+        ))}
+      </dl>
+    </div>
   );
 }
 

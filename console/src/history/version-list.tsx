@@ -19,7 +19,7 @@ const historyQuery = operation<
 >(`query ConsoleHistory($collection: String!, $id: ID, $kind: VersionKind, $perTransaction: Int, $after: String) {
   history(collection: $collection, id: $id, kind: $kind, perTransaction: $perTransaction, first: 20, after: $after) {
     nodes {
-      transaction transactionSize time writtenAt subject kind collection documentId paths before after
+      transaction transactionSize time writtenAt subject authorKind kind collection documentId paths before after
       undoes isUndone isFromHub conflicts { path retained { value } }
     }
     pageInfo { hasNextPage endCursor }

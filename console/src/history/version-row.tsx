@@ -9,7 +9,7 @@ import { Time } from '../components/time.tsx';
 import { type Field, nameAt, rootOf } from '../document/edits/fields.ts';
 import { isEqual, type JsonMap, valueAt } from '../document/edits/json.ts';
 import { DataLink, historyUrl } from '../document/references/links.tsx';
-import { labelOf } from '../document/references/references.ts';
+import { nameOf } from '../document/references/references.ts';
 import { Row } from '../site/rows.tsx';
 import { Comparison } from './comparison.tsx';
 import { excerptOf } from './differences.ts';
@@ -20,6 +20,8 @@ export interface Version {
   readonly time: string;
   readonly writtenAt: string;
   readonly subject: string | null;
+  /** Null while the admin views as a user. */
+  readonly authorKind: keyof typeof authors | null;
   readonly kind: keyof typeof badges;
   readonly collection: string;
   readonly documentId: string;
@@ -38,6 +40,19 @@ const badges = {
   REMOVED: { color: 'red', children: 'Removed' },
 };
 
+const authors = { USER: 'By a user', ADMIN: 'By the admin', VISITOR: 'By a visitor', JOB: 'By a job' };
+
+function Author({ subject, authorKind, isFromHub }: Version) {
+  if (subject !== null)
+    return (
+      <b>
+        By <bdi>{subject}</bdi>
+      </b>
+    );
+  if (isFromHub) return 'From the hub';
+  return authorKind === null ? 'Author not shown' : authors[authorKind];
+}
+
 /** The write of a device that is online arrives a moment later, too. */
 const offlineMilliseconds = 2_000;
 const mostPaths = 8;
@@ -52,9 +67,8 @@ interface VersionRowProps {
 }
 
 export function VersionRow({ version, definition, isDetailed, children }: VersionRowProps) {
-  const { collection, documentId, kind, before, after, time, writtenAt, subject, paths, transactionSize } = version;
+  const { collection, documentId, kind, before, after, time, writtenAt, paths, transactionSize } = version;
   const root = rootOf(definition);
-  const label = valueAt(after ?? before, readKeypath(labelOf(definition ?? undefined)));
   const written = paths.slice(0, mostPaths).map((path) => nameAt(root, readKeypath(path)));
   const name = (
     <>
@@ -62,7 +76,7 @@ export function VersionRow({ version, definition, isDetailed, children }: Versio
         <Badge {...badges[kind]} />
         {!isDetailed && (
           <Anchor component={DataLink} href={historyUrl(collection, { document: documentId })} title={documentId}>
-            <bdi>{(typeof label === 'string' && label.slice(0, 100).trim()) || documentId}</bdi>
+            <bdi>{nameOf(definition, after ?? before) ?? documentId}</bdi>
           </Anchor>
         )}
         {kind === 'UPDATED' && <bdi>{written.join(', ') + (paths.length > mostPaths ? ', …' : '')}</bdi>}
@@ -73,17 +87,7 @@ export function VersionRow({ version, definition, isDetailed, children }: Versio
         {version.isUndone && <Badge color="gray">Undone</Badge>}
       </Group>
       <Text size="xs" c="dimmed" mt={4}>
-        {subject === null ? (
-          version.isFromHub ? (
-            'From the hub'
-          ) : (
-            'No subject'
-          )
-        ) : (
-          <b>
-            By <bdi>{subject}</bdi>
-          </b>
-        )}
+        <Author {...version} />
         {' · '}
         {Date.parse(time) - Date.parse(writtenAt) > offlineMilliseconds && (
           <>

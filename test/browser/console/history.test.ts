@@ -43,7 +43,7 @@ describe('the versions of a document', () => {
     await poll(() => rowsOf(page).allTextContents()).toEqual([
       expect.stringMatching(/By bob · written offline .*, arrived .*title lost to a later edit.*"In the tunnel"/),
       expect.stringMatching(/^UpdatedtitleBy ann · \d/),
-      expect.stringMatching(/^Created30 documents/),
+      expect.stringMatching(/^Created30 documents.*By the admin/),
     ]);
     expect(await marksOf(rowsOf(page).nth(1))).toEqual(['Fix the login page', '<b>Ann</b>']);
     expect(await faultsOf(page, 'versions')).toEqual([]);
@@ -81,17 +81,19 @@ describe('the versions of a document', () => {
 });
 
 describe('erasure', () => {
-  it('previews the dependents, asks for the id, and reports after a reload', async () => {
+  it('previews the dependents, asks for the name, and reports after a reload', async () => {
     await upsert('guests', { _id: 'guest', name: 'Zelda' });
     await upsert('visits', { guest: 'guest' }, { guest: 'guest' });
     const page = await stage.open('/data/guests?document=guest');
     await page.getByRole('link', { name: 'Erase' }).click();
     await page.getByRole('dialog').getByText('2 documents of visits').waitFor();
-    await page.keyboard.type('gues\n');
+    const confirmation = page.getByLabel('Type “Zelda” to confirm');
+    await confirmation.pressSequentially('guest\n');
     expect(await faultsOf(page, 'erase')).toEqual([]);
     expect(await countOf('visits')).toBe(2);
 
-    await page.keyboard.type('t\n');
+    await confirmation.clear();
+    await page.keyboard.type('Zelda\n');
     const report = page.getByRole('region', { name: 'Erasure' });
     await report.waitFor();
     await page.getByText('Zelda').first().waitFor({ state: 'detached' });
@@ -99,9 +101,25 @@ describe('erasure', () => {
 
     await report.getByText('Erased', { exact: true }).waitFor({ timeout: 90_000 });
     expect(await report.textContent()).toMatch(/2 documents of visits.*Out of reach.*backup/i);
+    expect(await page.getByRole('main').textContent()).not.toMatch(/`|no such version|Open the document|Erase…/);
     expect(await faultsOf(page, 'erased')).toEqual([]);
     expect(await countOf('visits')).toBe(0);
   }, 120_000);
+
+  it('names a removed document by its last version, and erases an id again that is written again', async () => {
+    for (const name of ['Yann', 'Xena']) {
+      await upsert('guests', { _id: 'former', name });
+      await write('remove(collection: "guests", id: "former")');
+      const page = await stage.open('/history?collection=guests&document=former');
+
+      await button(page, 'Erase…').click();
+      await page.getByLabel(`Type “${name}” to confirm`).pressSequentially(`${name}\n`);
+
+      await button(page, 'Erase…').waitFor({ state: 'detached', timeout: 90_000 });
+      await page.getByText('Erased', { exact: true }).waitFor({ timeout: 90_000 });
+      expect(await page.getByRole('main').textContent()).not.toContain(name);
+    }
+  }, 240_000);
 
   it('warns that an email address stays as an id', async () => {
     await using server = await openServer({});
@@ -128,7 +146,7 @@ describe('erasure', () => {
 
     await page.getByLabel('Document id').pressSequentially('eve\n');
     await button(page, 'Erase…').click();
-    await page.getByLabel('Type the id').fill('eve');
+    await page.getByLabel('Type “eve”').fill('eve');
     await button(page, 'Erase for good').click();
 
     await page.getByText('Erased', { exact: true }).waitFor();

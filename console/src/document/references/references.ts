@@ -1,7 +1,8 @@
 /** What definitions say about references. */
 import type { ShownDefinition, ShownField } from '../../../../definitions/shown-types.ts';
-import { formatKeypath } from '../../../../replica/values/keypath.ts';
+import { formatKeypath, readKeypath } from '../../../../replica/values/keypath.ts';
 import { definedFields, nameAt, rootOf } from '../edits/fields.ts';
+import { type JsonMap, valueAt } from '../edits/json.ts';
 
 /** A field whose documents refer to those of another collection. */
 export interface Referrer {
@@ -37,8 +38,32 @@ export const isLabel = (name: string): boolean => /^(name|title|label|displayNam
 
 /** The keypath of the text by which users know a document. */
 export function labelOf(definition: ShownDefinition | undefined): string {
-  const texts = Object.entries(definition?.fields ?? {}).filter(([, { kind }]) => kind === 'string');
-  const named = texts.find(([key, { renamed = key }]) => isLabel(renamed));
-  if (named) return formatKeypath([named[0]]);
-  return definition?.search[0] ?? formatKeypath([texts[0]?.[0] ?? '_id']);
+  const fields = Object.entries(definition?.fields ?? {});
+  const named = fields.filter(([key, { renamed = key }]) => isLabel(renamed));
+  const path = firstText(named) ?? named.flatMap(textWithin)[0];
+  if (path) return formatKeypath(path);
+  return definition?.search[0] ?? formatKeypath(firstText(fields) ?? ['_id']);
+}
+
+type Member = readonly [key: string, field: ShownField];
+
+function firstText(members: readonly Member[]): readonly string[] | undefined {
+  const found = members.find(([, { kind }]) => kind === 'string');
+  return found && [found[0]];
+}
+
+/** A name may have parts, such as `name.common`. */
+function textWithin([key, { fields = {} }]: Member): readonly (readonly string[])[] {
+  const inner = firstText(Object.entries(fields));
+  return inner ? [[key, ...inner]] : [];
+}
+
+const longestName = 100;
+
+/** The text by which users know this document; undefined if it has only its id. */
+export function nameOf(definition: ShownDefinition | null | undefined, value: JsonMap | null): string | undefined {
+  const path = definition ? readKeypath(labelOf(definition)) : [Object.keys(value ?? {}).find(isLabel) ?? '_id'];
+  const label = valueAt(value, path);
+  if (typeof label !== 'string' || path[0] === '_id') return undefined;
+  return label.slice(0, longestName).trim() || undefined;
 }
