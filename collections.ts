@@ -1,5 +1,5 @@
 /**
- * The sample collections, which `npm start` serves by default; COLLECTIONS names another file.
+ * The sample collections, which `npm run dev` and `npm start` serve by default; COLLECTIONS names another file.
  * The rules in `access` apply once the server knows tokens: docs/guide/access.md.
  */
 import {
@@ -21,7 +21,7 @@ import {
   string,
 } from 'tideline';
 
-export default defineCollections({
+const collections = {
   people: collection(
     'Person',
     {
@@ -111,4 +111,11 @@ export default defineCollections({
       },
     },
   ),
+};
+
+declare const process: { readonly env: { readonly TIDELINE_DEV?: string } };
+
+export default defineCollections(collections, {
+  // History shows readers former values, so a deployment must ask for it: remove the condition. docs/guide/history.md
+  history: process.env.TIDELINE_DEV ? { days: 30 } : undefined,
 });

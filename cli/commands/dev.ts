@@ -6,7 +6,7 @@
 import { type ChildProcess, execFile, type StdioOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, type FSWatcher, watch } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Command } from 'commander';
@@ -74,9 +74,9 @@ function startServer(): void {
 /** The change of the file restarts the server, like every other change. */
 async function saved(proposal: unknown): Promise<Saved> {
   try {
-    await saveProposal(proposal, definitionsFile, schema, readSchema);
-    say(`the console has added a collection to ${definitionsFile}`);
-    return { file: basename(definitionsFile) };
+    const change = await saveProposal(proposal, definitionsFile, schema, readSchema);
+    if (!change.isPreview) say(`the console has added a collection to ${definitionsFile}`);
+    return change;
   } catch (error) {
     return { problem: messageOf(error) };
   }
@@ -142,6 +142,8 @@ export const command = new Command('dev')
   .addOption(adoptOption())
   .action(async (options: AdoptOptions) => {
     applyAdopt(options);
+    // Definitions may ask for this, as those of the sample do.
+    process.env.TIDELINE_DEV = 'true';
     onEndingSignal(() => {
       isEnding = true;
       if (server === undefined) process.exit(0);

@@ -1,5 +1,6 @@
 /** Adds a collection to the text of a definitions file. It only inserts: each character of the user's code stays. */
 import { createJiti } from 'jiti';
+import type { FileChange } from '../../definitions/file-change.ts';
 import { shown } from '../client/notation.ts';
 import { collectionSource, importSource } from './source.ts';
 import type { ProposedFields } from './survey.ts';
@@ -110,8 +111,37 @@ export interface Addition {
   readonly taken: readonly string[];
 }
 
+export interface Extended {
+  readonly text: string;
+  readonly lines: FileChange['lines'];
+}
+
+/** @returns the new text, with its new and changed lines */
+export function withInsertions(source: string, insertions: readonly Insertion[]): Extended {
+  const lineEnd = source.includes('\r\n') ? '\r\n' : '\n';
+  const changed = new Set<number>();
+  let text = '';
+  let copied = 0;
+  let number = 1;
+  for (const [at, part] of insertions.toSorted(([one], [other]) => one - other)) {
+    const kept = source.slice(copied, at);
+    number += kept.split('\n').length - 1;
+    const pieces = part.split('\n');
+    for (const [index, piece] of pieces.entries()) {
+      const isWholeLine = index > 0 && index < pieces.length - 1;
+      if (isWholeLine || piece.trim() !== '') changed.add(number + index);
+    }
+    number += pieces.length - 1;
+    text += kept + pieces.join(lineEnd);
+    copied = at;
+  }
+  text += source.slice(copied);
+  const lines = text.split(/\r?\n/).map((line, index) => ({ number: index + 1, text: line }));
+  return { text, lines: lines.filter((line) => changed.has(line.number)) };
+}
+
 /** @throws {Error} the file has no place for it, or has the collection already */
-export function withCollection(source: string, filename: string, { collection, fields, taken }: Addition): string {
+export function withCollection(source: string, filename: string, { collection, fields, taken }: Addition): Extended {
   const insertions = withParsed(source, filename, (file): readonly Insertion[] | undefined => {
     const object = collectionsIn(file);
     if (object === undefined) return undefined;
@@ -133,8 +163,5 @@ export function withCollection(source: string, filename: string, { collection, f
     const place = 'export default defineCollections({ … })';
     throw new Error(`${filename} has an error, or no ${place}: copy the definition into it`);
   }
-  const lineEnd = source.includes('\r\n') ? '\r\n' : '\n';
-  return insertions
-    .toSorted(([one], [other]) => one - other)
-    .reduceRight((text, [at, part]) => text.slice(0, at) + part.replaceAll('\n', lineEnd) + text.slice(at), source);
+  return withInsertions(source, insertions);
 }

@@ -136,4 +136,8 @@ export const extend: SiteOptions<Collections>['extend'] = (builder, { asAdmin, i
   }));
 };
 
-export default defineCollections(collections, { api: { generic: false, nonNull: true }, extend });
+export default defineCollections(collections, {
+  api: { generic: false, nonNull: true },
+  history: { days: 30 },
+  extend,
+});

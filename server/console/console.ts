@@ -11,6 +11,7 @@ import { type ConsoleAccess, consolePage, unbuiltPage } from './page.ts';
 
 export const consolePath = '/console';
 const assetsPath = `${consolePath}/assets/`;
+const samplePath = `${assetsPath}countries.json`;
 
 /** A name has no slash and begins with no dot, so it cannot leave the folder. */
 const assetName = /^\w[\w.-]{0,200}$/;
@@ -26,12 +27,29 @@ const mediaTypes: Readonly<Record<string, string>> = {
 const builtFolder = () =>
   join(dirname(createRequire(import.meta.url).resolve('tideline/package.json')), 'console/dist');
 
+/** The data for the sample definitions. A clone has the package, and so has the folder of the tour. */
+function sampleFile(): string | undefined {
+  try {
+    return createRequire(import.meta.url).resolve('world-countries/countries.json');
+  } catch {
+    return undefined;
+  }
+}
+
+async function answerSample(response: ServerResponse, file: string): Promise<void> {
+  const body = await readFile(file);
+  response.writeHead(200, { 'Content-Type': 'application/json', 'Content-Length': body.length }).end(body);
+}
+
 /**
  * The files hold no data, so everybody gets them; the API checks the secret. They are read for each request, as a build
  * may end after the server has started.
  */
 export function consoleHandler(access: ConsoleAccess, folder = builtFolder, isDev = false) {
   const read = (name: string) => readFile(join(folder(), name)).catch(unlessMissing);
+  // A server with keys sends strangers no file of this size.
+  const sample = access === 'open' ? sampleFile() : undefined;
+  const served = { access, isDev, hasSample: sample !== undefined };
 
   async function answerAsset(request: IncomingMessage, response: ServerResponse, name: string): Promise<void> {
     const type = mediaTypes[extname(name)];
@@ -52,9 +70,10 @@ export function consoleHandler(access: ConsoleAccess, folder = builtFolder, isDe
   }
 
   return async (request: IncomingMessage, response: ServerResponse, path: string): Promise<void> => {
+    if (path === samplePath && sample !== undefined) return answerSample(response, sample);
     if (path.startsWith(assetsPath)) return answerAsset(request, response, path.slice(assetsPath.length));
     const template = await read('index.html');
-    const { status, headers, html } = template ? consolePage(String(template), path, access, isDev) : unbuiltPage;
+    const { status, headers, html } = template ? consolePage(String(template), path, served) : unbuiltPage;
     response.writeHead(status, {
       ...headers,
       'Content-Type': 'text/html; charset=utf-8',

@@ -4,6 +4,13 @@ import { randomBytes } from 'node:crypto';
 /** Who may use the console: everybody, whoever has ADMIN_SECRET, or nobody, as there is no such secret. */
 export type ConsoleAccess = 'open' | 'secret' | 'closed';
 
+/** What the page learns about its server: console/src/api/served.ts. */
+interface Served {
+  readonly access: ConsoleAccess;
+  readonly isDev: boolean;
+  readonly hasSample: boolean;
+}
+
 export interface Page {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
@@ -29,7 +36,7 @@ const policyFor = (nonce: string): string =>
  * Its addresses are relative, as a proxy or an application may have taken a prefix off the path.
  * @param template console/index.html as it was built @param path of the request
  */
-export function consolePage(template: string, path: string, access: ConsoleAccess, isDev: boolean): Page {
+export function consolePage(template: string, path: string, { access, isDev, hasSample }: Served): Page {
   const nonce = randomBytes(18).toString('base64');
   // A browser would have resolved backslashes and dots, so the slashes tell the depth.
   const root = '../'.repeat(Math.min(path.split('/').length - 2, deepestPath)) || './';
@@ -38,7 +45,8 @@ export function consolePage(template: string, path: string, access: ConsoleAcces
     .replaceAll('{nonce}', nonce)
     .replace('{root}', root)
     .replace('{access}', access)
-    .replace('{dev}', String(isDev));
+    .replace('{dev}', String(isDev))
+    .replace('{sample}', String(hasSample));
   const headers = { 'Content-Security-Policy': policyFor(nonce), 'Cross-Origin-Opener-Policy': 'same-origin' };
   return { status: 200, headers, html };
 }
@@ -57,7 +65,7 @@ export const unbuiltPage: Page = {
   <title>Tideline</title>
   <main>
     <h1>The console is not built yet</h1>
-    <p><code>npm start</code> builds it in the background, and this page then shows it.</p>
+    <p><code>npm run dev</code> or <code>npm start</code> builds it in the background, and this page then shows it.</p>
     <p>If that takes over a minute, run <code>npm run build:console</code> in Tideline's folder: it says what is wrong.</p>
   </main>
 </html>

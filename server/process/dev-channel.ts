@@ -4,9 +4,10 @@ import type { Saved, SaveProposal } from '../http/proposed-collections.ts';
 
 export const devFlag = '--started-by-dev';
 
-/** Undefined unless `tideline dev` has started the process. No setting can open the channel. */
+/** Undefined unless `tideline dev` has started the process outside production. No setting can open the channel. */
 export function devChannel(): SaveProposal | undefined {
   if (!process.argv.includes(devFlag) || process.send === undefined) return undefined;
+  if (process.env.NODE_ENV === 'production') return undefined;
   let last: Promise<unknown> = Promise.resolve();
   const ask = async (proposal: unknown): Promise<Saved> => {
     if (!process.connected) return { problem: 'tideline dev has ended: start it again' };

@@ -1,15 +1,18 @@
 /** How `tideline dev` saves a definition that the console proposes. */
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { type IncomingMessage, request } from 'node:http';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { withCollection } from '../../cli/infer/insertion.ts';
 import type { ProposedFields } from '../../cli/infer/survey.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
+import { isFromOwnMachine } from '../../server/http/proposed-collections.ts';
 import { temporaryFolder } from '../replica/replicas.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../server/identity/tokens.ts';
 import { startChild } from '../servers/child.ts';
 import { freePort } from '../servers/free-port.ts';
-import { clientOf, openServer } from '../servers/tideline.ts';
+import { clientOf, startServer, urlOf } from '../servers/tideline.ts';
 import { root } from '../tidy/source-files.ts';
 
 let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -52,7 +55,7 @@ describe('a collection is added to a file', () => {
       "import type { RowOf } from 'tideline';\nexport default { notes: { type: 'Note', fields: { n: { kind: 'int' } } } };",
     ],
   ])('%s, of which each character stays', async (_, source) => {
-    const after = withCollection(source, 'collections.ts', flights);
+    const { text: after, lines } = withCollection(source, 'collections.ts', flights);
     await writeFile(join(folder.path, 'added.ts'), after);
 
     const { collections } = await loadDefinitions(join(folder.path, 'added.ts'));
@@ -62,13 +65,16 @@ describe('a collection is added to a file', () => {
       { name: 'flights', fields: { 'Flight Date': { kind: 'date' } } },
     ]);
     expect(isWithin(source, after)).toBe(true);
+    const unlisted = after.split(/\r?\n/).filter((_, index) => !lines.some(({ number }) => number === index + 1));
+    expect(unlisted.filter((line) => !source.includes(line))).toEqual([]);
   });
 
   it('in its layout, with a type that is free', () => {
     const file = (helpers: string, more: string) =>
       `import {\n  collection,\n${helpers}} from 'tideline';\n\nexport default defineCollections({\n  ${notes},\n${more}});\n`;
     expect(
-      withCollection(file('  defineCollections,\n  int,\n', ''), 'collections.ts', { ...flights, taken: ['Flight'] }),
+      withCollection(file('  defineCollections,\n  int,\n', ''), 'collections.ts', { ...flights, taken: ['Flight'] })
+        .text,
     ).toBe(
       file(
         '  date,\n  defineCollections,\n  int,\n  string,\n',
@@ -88,14 +94,42 @@ describe('a collection is added to a file', () => {
 
 const json = { 'content-type': 'application/json' };
 
+/** Unlike fetch, it sends a Host header as it is given. */
 async function post(url: string, body: object, headers: Readonly<Record<string, string>>) {
-  const response = await fetch(`${url}/dev/collections`, { method: 'POST', headers, body: JSON.stringify(body) });
-  return `${response.status} ${await response.text()}`;
+  const response = await new Promise<IncomingMessage>((answered, failed) => {
+    request(`${url}/dev/collections`, { method: 'POST', headers }, answered)
+      .on('error', failed)
+      .end(JSON.stringify(body));
+  });
+  return `${response.statusCode} ${await text(response)}`;
 }
 
-it('has no route without `tideline dev`', async () => {
-  await using server = await openServer();
+it('has no route under `npm start`, where the sample definitions keep no history', async () => {
+  await using server = await startServer();
+
   expect(await post(server.url, flights, json)).toMatch(/^404 /);
+  expect((await server.ask('{ historyStatus { days } }')).data).toEqual({ historyStatus: null });
+});
+
+it('has no route under `tideline dev` in production', async () => {
+  await using app = await temporaryFolder();
+  const env = { PORT: '0', NODE_ENV: 'production' };
+  const dev = startChild(process.execPath, [join(root, 'scripts/cli.js'), 'dev'], { cwd: app.path, env });
+  await using _ = { [Symbol.asyncDispose]: () => dev.end('SIGTERM') };
+
+  expect(await post(await urlOf(dev), flights, json)).toMatch(/^404 /);
+  expect(await readdir(app.path)).toEqual(['data']);
+});
+
+it.each([
+  ['127.0.0.1', 'localhost:4000', true],
+  ['::1', '[::1]:4000', true],
+  ['::ffff:127.0.0.1', '127.0.0.1:4000', true],
+  ['192.0.2.1', 'localhost:4000', false],
+  ['127.0.0.1', 'localhost.example:4000', false],
+  ['127.0.0.1', undefined, false],
+])('a request from %s for the host %s may save: %s', (address, host, expected) => {
+  expect(isFromOwnMachine(address, { host })).toBe(expected);
 });
 
 it('takes only data, from the admin on its own page, and changes the file only if it loads afterwards', async () => {
@@ -118,6 +152,10 @@ export default t.defineCollections({ ...more, notes: t.collection('Note', { n: t
     [flights, { ...json, ...bearer(await tokenOf({ sub: 'ann' })) }, /^401 /],
     [flights, { ...admin, origin: 'https://app.example' }, /^403 /],
     [flights, { ...admin, origin: 'http://127.0.0.1:1', 'sec-fetch-site': 'same-site' }, /^403 /],
+    [flights, { ...admin, host: 'app.example', origin: 'http://app.example' }, /^403 .*own machine/],
+    [flights, { ...admin, 'x-forwarded-for': '192.0.2.1' }, /^403 .*own machine/],
+    [flights, { ...admin, forwarded: 'for=192.0.2.1' }, /^403 .*own machine/],
+    [{ ...flights, isPreview: true }, admin, /^200 .*flights: t.collection/],
     [flights, { ...admin, 'content-type': 'text/plain' }, /^403 /],
     [{ collection: 'a', fields: [['x', { kind: 'process.exit' }]] }, admin, /^400 .*no proposal/],
     [{ fields, collection: 'a: process.exit(), b' }, admin, /^400 .*cannot be defined/],

@@ -87,6 +87,10 @@ it.each(['../beside.js', '..%2Fbeside.js', '..\\beside.js', 'a/../../beside.js',
   },
 );
 
+it('a server with a secret does not serve the sample data', async () => {
+  expect((await ask('/console/assets/countries.json')).status).toBe(404);
+});
+
 it('without a build the page says how to make one, and looks again', async () => {
   await rm(join(folder, 'index.html'));
 

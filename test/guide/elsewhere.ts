@@ -3,7 +3,7 @@
  * them or the reason.
  */
 export const elsewhere: readonly (readonly [part: string, reason: string])[] = [
-  ['npm ci && npm start', 'test/scripts/start.test.ts starts the server so'],
+  ['npm ci && npm run dev', 'test/package/first-minute.test.ts runs this block in a fresh clone'],
   ['npm ci && npm test', 'it is this run'],
   ["32 characters' npx tideline", 'test/guide/tour.test.ts opens a server with the same key'],
   ['npm run example:shops', 'test/browser/shops.test.ts starts the example, and tries its page'],

@@ -84,24 +84,24 @@ it('The console defines a file with one click, after its import or before it', a
   const dialog = page.getByRole('dialog');
   const click = (name: string) => dialog.getByRole('button', { name, exact: true }).click();
   const choose = async (file: string) => {
-    const button = page.getByRole('button', { name: /^Import/ });
+    const button = page.getByRole('button', { name: /^(Import|Choose a file)$/ });
     const [chooser] = await Promise.all([page.waitForEvent('filechooser'), button.click()]);
     await chooser.setFiles(dataSet(file));
   };
 
   await choose('birdstrikes.csv');
-  await click('Import');
+  await click('Import only');
   await dialog.getByText(/^10,000 documents imported/).waitFor();
-  await click('Save definition');
-  await dialog.getByText('Saved in collections.ts. The typed API of birdstrikes is live.').waitFor();
   await click('Done');
+  await page.getByRole('button', { name: 'Define' }).click();
+  await dialog.getByText('{ history: { days: 30 } }').waitFor();
+  await click('Save definition');
+  await page.getByRole('region', { name: 'Live query' }).getByText('"birdstrikes"').waitFor();
   await choose('airports.csv');
-  await dialog.getByText('export default defineCollections').waitFor();
+  await dialog.getByText("airports: collection('Airport'").waitFor();
   expect(await faultsOf(page, 'definition-proposed')).toEqual([]);
-  await click('Save definition');
-  await dialog.getByText('The typed API of airports is live.').waitFor();
-  await click('Import');
-  await click('Done');
+  await click('Save and import');
+  await dialog.waitFor({ state: 'detached' });
 
   await page.getByRole('grid', { name: 'airports' }).getByText('Thigpen').waitFor();
   await choose('airports.csv');

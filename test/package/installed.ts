@@ -2,7 +2,19 @@
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { lstat, mkdir, mkdtemp, readdir, readFile, realpath, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import {
+  cp,
+  lstat,
+  mkdir,
+  mkdtemp,
+  readdir,
+  readFile,
+  realpath,
+  rename,
+  rm,
+  symlink,
+  writeFile,
+} from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -93,6 +105,13 @@ export async function bytesIn(folder: string): Promise<number> {
 export function nodeBinary(major: number): string {
   if (major === 20 || major === 22 || major === 24) return program(`node${major}`);
   throw new Error(`add Node ${major} to test/servers/programs.ts`);
+}
+
+/** Copies the files that a clone has. Unlike `git clone`, it takes uncommitted changes along. */
+export async function cloneInto(folder: string): Promise<void> {
+  const listed = await run('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], { cwd: root });
+  const paths = listed.stdout.split('\0').filter((path) => path !== '' && existsSync(join(root, path)));
+  for (const path of paths) await cp(join(root, path), join(folder, path));
 }
 
 export interface App extends AsyncDisposable {

@@ -1,6 +1,6 @@
 /** The command of the installed package in an empty folder, on each version of Node that it supports. */
 import { existsSync } from 'node:fs';
-import { cp, readdir, readFile, realpath, symlink } from 'node:fs/promises';
+import { readdir, readFile, realpath, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { createClient } from 'graphql-ws';
@@ -10,7 +10,16 @@ import { resumablePath } from '../../uploads/records/attachments.ts';
 import { type Child, startChild } from '../servers/child.ts';
 import { eventually } from '../servers/wait.ts';
 import { root } from '../tidy/source-files.ts';
-import { createApp, emptyFolder, installed, installMilliseconds, nodeBinary, npmInstall, run } from './installed.ts';
+import {
+  cloneInto,
+  createApp,
+  emptyFolder,
+  installed,
+  installMilliseconds,
+  nodeBinary,
+  npmInstall,
+  run,
+} from './installed.ts';
 
 beforeAll(installed, installMilliseconds);
 
@@ -94,10 +103,7 @@ it('The package serves GraphiQL and resumes an upload, with libraries that it co
 
 /** Commits the working tree as it is now to a new repository. */
 async function commitCopy(folder: string): Promise<void> {
-  const listed = await run('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], { cwd: root });
-  for (const file of listed.stdout.split('\0').filter((name) => name !== '' && existsSync(join(root, name)))) {
-    await cp(join(root, file), join(folder, file));
-  }
+  await cloneInto(folder);
   // The build needs a few types of these many packages. It still installs those of the console, by the same script.
   const libraries = 'test/clients/node_modules';
   await symlink(await realpath(join(root, libraries)), join(folder, libraries));

@@ -11,5 +11,8 @@ export const access = meta('name=tideline-access')?.content;
 /** Whether `tideline dev` has started the server, which can then save definitions. */
 export const isDev = meta('name=tideline-dev')?.content === 'true';
 
+/** Whether the server has the countries of the sample. */
+export const hasSample = meta('name=tideline-sample')?.content === 'true';
+
 /** The content security policy admits only style elements that have it. */
 export const nonce = meta('property=csp-nonce')?.nonce ?? '';

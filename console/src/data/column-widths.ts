@@ -34,7 +34,8 @@ function valuesWidth(key: string, field: ShownField | undefined, examples: reado
   const font = key === '_id' ? `12px ${familyOf('-monospace')}` : `13px ${familyOf('')}`;
   const texts = field?.values ?? examples.map((value) => (typeof value === 'string' ? value : JSON.stringify(value)));
   if (texts.length === 0) return isNumber ? 0 : 100;
-  const sorted = texts.map((text) => measured(text, font)).sort((a, b) => a - b);
+  // Cells have tabular figures, which a canvas lacks: each digit and hyphen is as wide as the widest digit.
+  const sorted = texts.map((text) => measured(text.slice(0, 100).replace(/[\d-]/g, '4'), font)).sort((a, b) => a - b);
   // One long text does not widen its column. A number that is cut says nothing, and later ones may be larger.
   const usual = sorted[isNumber || field?.values ? sorted.length - 1 : Math.floor(0.9 * sorted.length)] ?? 0;
   return usual + (isNumber || field?.values || key === '_id' ? 16 : 0);

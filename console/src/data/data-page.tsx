@@ -1,22 +1,24 @@
 /** The collections, and the table of one. */
-import { Button, Group } from '@mantine/core';
+import { Button } from '@mantine/core';
 import { useDisclosure } from '@mantine/hooks';
-import { Braces, Database, History, Plus } from 'lucide-react';
+import { Braces, History, Plus, Radio } from 'lucide-react';
 import { lazy, Suspense } from 'react';
 import { Redirect } from 'wouter';
 import type { ShownDefinition } from '../../../definitions/shown-types.ts';
 import { useViewAs } from '../access/view-as.tsx';
 import { ViewAs } from '../api/api.tsx';
 import { Page } from '../components/page.tsx';
-import { Empty, Failure, Loading } from '../components/states.tsx';
+import { Failure, Loading } from '../components/states.tsx';
 import { useDefinitions } from '../document/definition.ts';
 import { DataLink, dataUrl, historyUrl } from '../document/references/links.tsx';
+import { LiveQuery } from '../examples/live-query.tsx';
 import { ImportZone } from '../transfer/imports.tsx';
 import { useAddress, useCollectionName } from './address.ts';
 import { CollectionList, NewCollection } from './collection-list.tsx';
 import { CollectionTable } from './collection-table.tsx';
 import { useCollections } from './collections.ts';
 import classes from './data.module.css';
+import { FirstScreen } from './first-screen.tsx';
 
 const DocumentDrawer = lazy(async () => ({
   default: (await import('../document/document-drawer.tsx')).DocumentDrawer,
@@ -50,26 +52,14 @@ export default function DataPage() {
       </div>
     );
   }
-  const first = collections && definitions && (collections[0]?.name ?? names[0]);
+  const first = collections?.[0]?.name;
   if (first !== undefined) return <Redirect to={`~${dataUrl(first)}`} replace />;
   return (
     <Page title="Data">
       {failure ? (
         <Failure error={failure} onRetry={reload} />
       ) : collections && definitions ? (
-        <Empty
-          icon={Database}
-          title="This site has no data yet"
-          action={
-            <Group gap="xs">
-              <Button onClick={adding.open}>New collection</Button>
-              <ImportZone size="sm">Import a file</ImportZone>
-            </Group>
-          }
-        >
-          Write a first document, drop a CSV, Excel or JSON file here, or define your collections in{' '}
-          <code>collections.ts</code>. What any client writes appears at once.
-        </Empty>
+        <FirstScreen definitions={definitions} onAdd={adding.open} />
       ) : (
         <Loading what="the collections" />
       )}
@@ -90,6 +80,8 @@ function CollectionPage(props: CollectionPageProps) {
   const user = useViewAs();
   const [isDefining, defining] = useDisclosure();
   const id = parameters.get('document') ?? undefined;
+  const isLive = parameters.has('live');
+  const toggleLive = () => change({ live: isLive ? undefined : '' });
   const actions = user === undefined && (
     <>
       {definition === null && (props.documentCount ?? 0) > 0 && (
@@ -97,6 +89,15 @@ function CollectionPage(props: CollectionPageProps) {
           Define
         </Button>
       )}
+      <Button
+        variant="default"
+        size="xs"
+        leftSection={<Radio size={14} aria-hidden />}
+        aria-expanded={isLive}
+        onClick={toggleLive}
+      >
+        Live query
+      </Button>
       <Button
         component={DataLink}
         href={historyUrl(collection, { kind: 'REMOVED' })}
@@ -116,6 +117,7 @@ function CollectionPage(props: CollectionPageProps) {
     <Page title={collection} description={definition?.description} actions={actions} fill>
       <ViewAs user={user}>
         <CollectionTable {...props} isViewedAsUser={user !== undefined} />
+        {isLive && <LiveQuery collection={collection} onClose={toggleLive} />}
         {(id !== undefined || (parameters.has('new') && user === undefined)) && (
           <Suspense>
             <DocumentDrawer

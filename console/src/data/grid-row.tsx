@@ -62,6 +62,10 @@ interface CellsProps {
 /** A narrow column may cut a text. */
 const tipOf = (value: unknown) => (typeof value === 'string' && value.length > 8 ? value.slice(0, 500) : undefined);
 
+/** The UUIDs of an import share their beginning, so a narrow column shows their end. */
+const Id = ({ id }: { readonly id: string }) =>
+  /^[\da-f]{8}-[\da-f]{4}-7[\da-f-]{21}$/.test(id) ? `…${id.slice(-6)}` : id;
+
 /** Scrolling moves a row, and does not draw its values again. */
 export const Cells = memo(({ row, columns }: CellsProps) =>
   columns.map(({ key, field, isNumber }) =>
@@ -70,7 +74,7 @@ export const Cells = memo(({ row, columns }: CellsProps) =>
         {row.conflicts.length > 0 && (
           <GitMerge className={classes.conflict} size={13} role="img" aria-label="Has conflicts" />
         )}
-        {row._id}
+        <Id id={row._id} />
       </td>
     ) : (
       <td key={key} data-number={isNumber || undefined} title={tipOf(row.value[key])}>

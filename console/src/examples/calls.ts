@@ -14,7 +14,7 @@ export interface Endpoint {
   readonly needsToken: boolean;
 }
 
-const isLive = ({ query }: Example): boolean => query.startsWith('subscription');
+export const isLive = ({ query }: Example): boolean => query.startsWith('subscription');
 
 export const variablesOf = ({ variables }: Example): string => JSON.stringify(JSON.parse(variables), undefined, 2);
 

@@ -2,8 +2,6 @@
 import { Alert, Box, Button, Code, Group, NativeSelect, SegmentedControl, SimpleGrid, Text } from '@mantine/core';
 import { ArrowUpRight, CodeXml } from 'lucide-react';
 import { useRequest } from '../api/hooks.ts';
-import { operation } from '../api/operation.ts';
-import { access, serverUrl } from '../api/served.ts';
 import { Copy } from '../components/copy.tsx';
 import { Page, Section } from '../components/page.tsx';
 import { Empty, Failure, Loading } from '../components/states.tsx';
@@ -11,13 +9,7 @@ import { useAddress } from '../data/address.ts';
 import { useCollectionNames } from '../data/collections.ts';
 import { useDefinition } from '../document/definition.ts';
 import { clientCall, clientSetup, curlCall, type Example, graphiqlUrl, variablesOf } from './calls.ts';
-
-const examplesQuery = operation<{ replica: { inspection: { examples: readonly Example[] } } }, { collection: string }>(`
-query ConsoleExamples($collection: String!) {
-  replica { inspection { examples(collection: $collection) { title query variables notes isForAdmin } } }
-}`);
-
-const endpoint = { url: new URL('graphql', serverUrl).href, needsToken: access !== 'open' };
+import { endpoint, examplesQuery } from './examples.ts';
 
 const description = `Operations to copy. The writes share one document, “example”.${
   endpoint.needsToken ? ' In GraphiQL, add your token under Headers.' : ''
@@ -25,8 +17,8 @@ const description = `Operations to copy. The writes share one document, “examp
 
 export default function ExamplesPage() {
   const [parameters, change] = useAddress();
-  const { names, ...listed } = useCollectionNames();
-  const collection = parameters.get('collection') ?? names?.[0] ?? '';
+  const { names, usual, ...listed } = useCollectionNames();
+  const collection = parameters.get('collection') ?? usual;
   const { data, error, isLoading, reload } = useRequest(examplesQuery, { collection }, { skip: collection === '' });
   const { definition } = useDefinition(collection);
   const examples = data?.replica.inspection.examples ?? [];

@@ -1,4 +1,5 @@
 /** Imports a file that the browser holds, with the readers and the requests of `tideline import`. */
+import type { Field } from '../../../cli/client/fields.ts';
 import type { Document, DocumentFile } from '../../../cli/client/reading.ts';
 import { Server } from '../../../cli/client/server.ts';
 import { type Batch, Batcher, type BatcherOptions, outgoingOf, type Rejection } from '../../../cli/import/batcher.ts';
@@ -17,6 +18,8 @@ export interface FileImport {
   readonly file: File;
   readonly collection: string;
   readonly typed: Typed;
+  /** For a preview: the definition that the collection is about to get. */
+  readonly proposed?: Field | undefined;
 }
 
 /** What is known of an import so far. The functions below change it. */
@@ -42,9 +45,9 @@ export const newReport = (): Report => ({
   bytesRead: 0,
 });
 
-async function open({ api, file, collection, typed }: FileImport, report: Report, stopped: AbortSignal) {
+async function open({ api, file, collection, typed, proposed }: FileImport, report: Report, stopped: AbortSignal) {
   const flags = flagsOf(typed);
-  const definition = await fieldsOf(api, collection, stopped);
+  const definition = proposed ?? (await fieldsOf(api, collection, stopped));
   const warn = (topic: string, message: string) => report.warnings.set(topic, report.warnings.get(topic) ?? message);
   const source = sourceOf(file, (bytes) => {
     stopped.throwIfAborted();

@@ -3,13 +3,25 @@ import { Button, type ButtonProps, FileButton } from '@mantine/core';
 import { useWindowEvent } from '@mantine/hooks';
 import { Upload } from 'lucide-react';
 import { lazy, Suspense, useEffect, useRef, useState } from 'react';
+import type { Typed } from './flags.ts';
 import classes from './transfer.module.css';
 
 const ImportDialog = lazy(() => import('./import-dialog.tsx'));
 
-let begin: ((files: readonly File[]) => void) | undefined;
+export interface ChosenFile {
+  readonly file: File;
+  /** The collection whose table is open. */
+  readonly collection: string | undefined;
+  /** The options with which the dialog begins. */
+  readonly typed?: Typed;
+}
+
+let begin: ((files: readonly ChosenFile[]) => void) | undefined;
 /** The collection of the `ImportZone` that is shown. */
 let shownCollection: string | undefined;
+
+/** Opens the dialog. */
+export const offerImport = (chosen: ChosenFile): void => begin?.([chosen]);
 
 interface ImportZoneProps extends ButtonProps {
   /** Without it, the file's name is offered as that of a new collection. */
@@ -27,7 +39,7 @@ export function ImportZone({ collection, children = 'Import', ...button }: Impor
     };
   }, [collection]);
   const chosen = (file: File | null) => {
-    if (file !== null) begin?.([file]);
+    if (file !== null) offerImport({ file, collection });
     // So that the same file can be chosen again.
     reset.current?.();
   };
@@ -49,10 +61,10 @@ const isFree = () => document.querySelector('[aria-modal=true]') === null;
 
 /** Takes files that are dropped anywhere, and shows the dialog for each in turn. The app has one. */
 export function Imports() {
-  const [[chosen, ...waiting], setChosen] = useState<readonly { file: File; collection: string | undefined }[]>([]);
+  const [[chosen, ...waiting], setChosen] = useState<readonly ChosenFile[]>([]);
   const [isOver, setIsOver] = useState(false);
   useEffect(() => {
-    begin = (files) => setChosen(files.map((file) => ({ file, collection: shownCollection })));
+    begin = setChosen;
   }, []);
   // A browser would leave the page to show a file that nothing takes.
   useWindowEvent('dragover', (event) => {
@@ -66,7 +78,7 @@ export function Imports() {
     setIsOver(false);
     if (files.length === 0) return;
     event.preventDefault();
-    if (isFree()) begin?.(files);
+    if (isFree()) setChosen(files.map((file) => ({ file, collection: shownCollection })));
   });
   return (
     <>

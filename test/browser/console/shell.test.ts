@@ -14,7 +14,7 @@ import { adminSecret, bearer, jwtSecret, tokenOf } from '../../server/identity/t
 import { startProxy } from '../../servers/proxy.ts';
 import { openServer } from '../../servers/tideline.ts';
 import { root } from '../../tidy/source-files.ts';
-import { faultsOf, openStage, type Stage } from './stage.ts';
+import { drop, faultsOf, openStage, type Stage } from './stage.ts';
 
 let stage: Stage;
 beforeAll(async () => {
@@ -28,15 +28,6 @@ const button = (page: Page, name: string | RegExp) => page.getByRole('button', {
 async function signIn(page: Page, secret: string): Promise<void> {
   await page.getByLabel('Admin secret').fill(secret);
   await page.keyboard.press('Enter');
-}
-
-async function drop(page: Page, name: string, content: string | Buffer): Promise<void> {
-  await page.evaluate(`{
-    const dataTransfer = new DataTransfer();
-    const bytes = Uint8Array.from(atob('${Buffer.from(content).toString('base64')}'), (byte) => byte.charCodeAt(0));
-    dataTransfer.items.add(new File([bytes], '${name}'));
-    document.querySelector('main').dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true, cancelable: true }));
-  }`);
 }
 
 /** An application that has Tideline below /db, and can start it again with other options. */
@@ -236,14 +227,32 @@ describe('import and export', () => {
     await expect.poll(stored).toEqual({ issue });
   });
 
-  it('make a new collection of a file that does not fit the first page, and open its table, live', async () => {
+  it('load the sample data from the first screen, and run a live query of it', async () => {
     await using server = await openServer({ COLLECTIONS: join(root, 'collections.ts') });
     const page = await stage.visit(`${server.url}/console`);
+
+    await button(page, 'Load the sample data').click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Import' }).click();
+    await page.getByText(/^250 documents imported into countries, 0 rejected/).waitFor();
+    await button(page, 'Done').click();
+    await button(page, 'Live query').click();
+
+    const result = page.getByRole('region', { name: 'Live query' }).getByLabel('Result');
+    await expect.poll(() => result.textContent()).toMatch(/"countries".*"totalCount": 250.*"_id": "ABW"/s);
+    await page.goto(`${server.url}/console/history?collection=countries&document=PER&erase`);
+    await page.getByLabel('Type “Peru” to confirm').waitFor();
+  });
+
+  it('make a new collection of a file that does not fit the open one, and open its table, live', async () => {
+    await using server = await openServer({ COLLECTIONS: join(root, 'collections.ts') });
+    const page = await stage.visit(`${server.url}/console/data/cars`);
     await page.getByRole('heading', { name: 'cars' }).waitFor();
 
     await drop(page, 'harvests.csv', 'year,crop,tons\n2024,Barley,1.5\n');
     await button(page, 'Use cars anyway').waitFor();
     await page.getByText('numbers with a decimal point: "tons"').waitFor();
+    await page.getByText('another import of this file would add them again').waitFor();
+    await page.getByText('npm run dev').waitFor();
     await page.getByRole('dialog').getByRole('button', { name: 'Import' }).click();
     await button(page, 'Done').click();
 
@@ -252,7 +261,7 @@ describe('import and export', () => {
     await page.getByRole('grid').getByText('Rye').waitFor();
     await button(page, 'Define').click();
     await page.getByText('crop: string(),').waitFor();
-    expect(await page.getByRole('dialog').textContent()).toMatch(/copy it into collections.ts.*tons: float\(\),/s);
+    expect(await page.getByRole('dialog').textContent()).toMatch(/npm run dev.*tons: float\(\),/s);
     expect(await button(page, 'Save definition').count()).toBe(0);
     expect(await faultsOf(page, 'stored-definition')).toEqual([]);
     await page.keyboard.press('Escape');
@@ -266,6 +275,20 @@ describe('import and export', () => {
       expect(await page.getByRole('textbox', { name: 'Collection' }).inputValue()).toBe(offered);
       await button(page, 'Cancel').click();
     }
+  });
+
+  it('let the user choose between a column as the id and the order of the file', async () => {
+    const page = await stage.open('/data/users');
+    await button(page, 'Import').waitFor();
+
+    await drop(page, 'steps.csv', 'id,step\nz,Boil\na,Pour\n');
+    await button(page, 'Keep the file’s order').click();
+    await button(page, 'Use id as the _id').click();
+    await button(page, 'Keep the file’s order').click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Import' }).click();
+    await button(page, 'Done').click();
+
+    await expect.poll(() => page.getByRole('grid', { name: 'steps' }).textContent()).toMatch(/Boil.*Pour/);
   });
 
   it('read the chosen sheet of a workbook, which a worker parses once', async () => {

@@ -103,6 +103,15 @@ function tabsOf(browser: Browser, usual: TestServer): Pick<Stage, 'open' | 'visi
   };
 }
 
+export async function drop(page: Page, name: string, content: string | Buffer): Promise<void> {
+  await page.evaluate(`{
+    const dataTransfer = new DataTransfer();
+    const bytes = Uint8Array.from(atob('${Buffer.from(content).toString('base64')}'), (byte) => byte.charCodeAt(0));
+    dataTransfer.items.add(new File([bytes], '${name}'));
+    document.querySelector('main').dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true, cancelable: true }));
+  }`);
+}
+
 const wide = { width: 1280, height: 800 };
 const narrow = { width: 390, height: 800 };
 
