@@ -7,14 +7,17 @@ import type { StoredDocument } from './stored-document.ts';
 
 type Keys = readonly string[];
 
+/** Q70. What a partial document is made of. */
+export interface Part {
+  /** The top-level keys to decode; undefined for all. */
+  readonly keys: Keys | undefined;
+  readonly implied: readonly ImpliedField[];
+}
+
 export class ImpliedValues {
   readonly #fieldsByCollection: ReadonlyMap<string, readonly ImpliedField[]>;
   /** Readers tell an unchanged document by the identity of its state. */
   readonly #shownByStored = new WeakMap<DocumentState, DocumentState>();
-  /** A partial decoder is cached by the identity of its keys. */
-  readonly #withAliases = memoized((fields: readonly ImpliedField[]) =>
-    memoized((keys: Keys) => withAliases(fields, keys)),
-  );
 
   constructor(fieldsByCollection: ReadonlyMap<string, readonly ImpliedField[]>) {
     this.#fieldsByCollection = fieldsByCollection;
@@ -34,10 +37,10 @@ export class ImpliedValues {
     return { collection, id, state };
   }
 
-  /** Q70. The top-level keys that a partial document needs to show these. Undefined stands for all. */
-  keysFor(collection: string, keys: Keys | undefined): Keys | undefined {
+  /** @param keys those that a selection reads */
+  partFor(collection: string, keys: Keys | undefined): Part {
     const fields = this.#fieldsByCollection.get(collection);
-    return fields && keys ? this.#withAliases(fields)(keys) : keys;
+    return fields && keys ? partsBy(fields)(keys) : { keys, implied: [] };
   }
 }
 
@@ -45,8 +48,13 @@ export class ImpliedValues {
 export const impliedAt = (fields: readonly ImpliedField[], keys: readonly (string | undefined)[]) =>
   fields.filter(({ key, aliases }) => [key, ...aliases].some((name) => keys.includes(name)));
 
-const withAliases = (fields: readonly ImpliedField[], keys: Keys): Keys => [
-  ...new Set([...keys, ...impliedAt(fields, keys).flatMap(({ key, aliases }) => [key, ...aliases])]),
-];
+/** A partial decoder is cached by the identity of its keys. */
+const partsBy = /* @__PURE__ */ memoized((fields: readonly ImpliedField[]) =>
+  memoized((keys: Keys): Part => {
+    const implied = impliedAt(fields, keys);
+    const names = implied.flatMap(({ key, aliases }) => [key, ...aliases]);
+    return { keys: [...new Set([...keys, ...names])], implied };
+  }),
+);
 
 export const nothingImplied = /* @__PURE__ */ new ImpliedValues(new Map());

@@ -90,8 +90,8 @@ export class PrefixDocuments implements States {
     if (known !== undefined) return ifMatch(this.implied.document(collection, id, known.state), selection);
     const bytes = this.table.get(collection, id);
     if (bytes === undefined) return undefined;
-    const part = partlyDecoded(collection, id, bytes, this.implied.keysFor(collection, selection.fields));
-    const match = ifMatch(this.implied.document(collection, id, part ?? decoded(collection, id, bytes)), selection);
+    const part = partlyDecoded(collection, id, bytes, this.implied.partFor(collection, selection.fields));
+    const match = ifMatch(part ?? this.implied.document(collection, id, decoded(collection, id, bytes)), selection);
     if (match === undefined || !selection.isWhole) return match;
     if (part !== undefined) return this.implied.document(collection, id, this.state(collection, id));
     this.#recent.set(collection, id, storedState(match.state));
@@ -111,15 +111,17 @@ export class PrefixDocuments implements States {
 
   #rangeAtRest(range: IdRange, selection: Selection): MatchesInRange {
     const { collection } = range;
-    const keys = this.implied.keysFor(collection, selection.fields);
+    const part = this.implied.partFor(collection, selection.fields);
     const stored: StoredDocument[] = [];
     const last = walkRange(this.table, range, (id, bytes) => {
       if (this.#unwritten(collection, id)) return;
-      const state =
-        partlyDecoded(collection, id, bytes, keys) ??
-        this.#recent.peek(collection, id)?.state ??
-        decoded(collection, id, bytes);
-      const document = this.implied.document(collection, id, state);
+      const document =
+        partlyDecoded(collection, id, bytes, part) ??
+        this.implied.document(
+          collection,
+          id,
+          this.#recent.peek(collection, id)?.state ?? decoded(collection, id, bytes),
+        );
       if (document) stored.push(document);
     });
     // After the walk, because a test may read other documents.

@@ -4,6 +4,9 @@ import { memoized } from '../../../common/memoized.ts';
 import { decodeDocument } from '../../codec/document-codec.ts';
 import { PartialDecoder } from '../../codec/partial-decoder.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
+import { stateWithImplied } from '../../crdt/implied.ts';
+import type { Part } from '../../query/implied-values.ts';
+import type { StoredDocument } from '../../query/stored-document.ts';
 import type { DocumentTable } from '../../table/table.ts';
 import { type IdRange, isUpTo } from './states.ts';
 
@@ -52,15 +55,16 @@ export function decoded(collection: string, id: string, bytes: Uint8Array): Docu
 
 const decoderOf = memoized((fields: readonly string[]) => new PartialDecoder(fields));
 
-/** @see PartialDecoder.decode @param fields undefined: all, so there is no partial document */
+/** @see PartialDecoder.decode @returns undefined also if the part has all keys */
 export function partlyDecoded(
   collection: string,
   id: string,
   bytes: Uint8Array,
-  fields: readonly string[] | undefined,
-): DocumentState | undefined {
+  { keys, implied }: Part,
+): StoredDocument | undefined {
   try {
-    return fields && decoderOf(fields).decode(bytes);
+    const state = keys && decoderOf(keys).decode(bytes);
+    return state && { collection, id, state: stateWithImplied(state, implied) };
   } catch (error) {
     throw undecodable(collection, id, error);
   }

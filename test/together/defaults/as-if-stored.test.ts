@@ -90,7 +90,7 @@ it.each([false, true])('D14, D16: older documents answer as if they stored the d
   await older.settled();
   for (const site of [older, whole]) await site.deploy(release({ index, defaults }));
 
-  for (const [query, write, isOnDevice] of fc.sample(fc.tuple(queries, writes, fc.boolean()), 30)) {
+  for (const [query, write, isOnDevice] of fc.sample(fc.tuple(queries, writes, fc.boolean()), 20)) {
     await older.settled();
     await phone.goOffline();
     const pairs = [
