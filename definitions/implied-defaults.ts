@@ -1,4 +1,4 @@
-/** D14. The defaults that documents read without storing them, and what writes owe to these. docs/internals/defaults.md */
+/** D14. The defaults that documents read without storing them. docs/internals/defaults.md */
 import { memoized } from '../common/memoized.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import { type ImpliedField, objectWithImplied, stateWithImplied } from '../replica/crdt/implied.ts';

@@ -126,8 +126,8 @@ export interface SiteOptions<Sources extends CollectionSources = CollectionSourc
     /** False: it has no generic and no admin fields. The console, the commands and the adapters work all the same. */
     readonly generic?: boolean | undefined;
     /**
-     * True: required fields are non-null in outputs. A document that lacks one reads its default, or else is left out of
-     * typed reads.
+     * True: required fields are non-null in outputs. A document that lacks one reads its default, or else is left out
+     * of typed reads.
      */
     readonly nonNull?: boolean | undefined;
   };

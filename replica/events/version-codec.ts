@@ -17,7 +17,19 @@ import { versionKeys } from './version-index.ts';
 import { encodeSight } from './version-sight.ts';
 
 export interface StoredVersion
-  extends Omit<DocumentVersion, 'number' | 'firstNumber' | 'before' | 'after' | 'sight' | 'isOutlived' | 'isIdle'> {
+  extends Omit<
+    DocumentVersion,
+    | 'number'
+    | 'firstNumber'
+    | 'before'
+    | 'after'
+    | 'stateBefore'
+    | 'stateAfter'
+    | 'documentOf'
+    | 'sight'
+    | 'isOutlived'
+    | 'isIdle'
+  > {
   /** Among the versions of its transaction. */
   readonly index: number;
   readonly isErased: boolean;

@@ -64,7 +64,7 @@ const changes = fc.constantFrom(
   'priority: 4',
   'priority: null',
   'label: "plain valve"',
-  'place: { town: "Bergen" }',
+  'place: { town: "Bergen", zone: "north" }',
   'place: { zone: "south" }',
   'place: { zone: null }',
   'place: null',

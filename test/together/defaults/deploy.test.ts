@@ -118,6 +118,19 @@ it('D14: writes that a device has queued before the deploy arrive, and beat the 
   });
 });
 
+it('D17: a map may be written without a member that the document does not store', async () => {
+  await using site = await openTeam([{ _id: 'a', place: { town: 'Oslo' } }, { _id: 'b' }]);
+  await site.deploy(release({ defaults }));
+  const phone = await site.user('ann').device({ sync: [{ collection: 'tasks' }] });
+  await phone.goOffline();
+  const move =
+    'mutation ($id: ID!) { updateTask(id: $id, set: { place: { town: "Bergen" } }) { task { place { zone } } } }';
+
+  const moved = { updateTask: { task: { place: { zone: 'north' } } } };
+  expect(await dataOf(site.admin.execute(move, { id: 'a' }))).toEqual(moved);
+  expect(await dataOf(phone.execute(move, { id: 'b' }))).toEqual(moved);
+});
+
 it('D16: a device loses its rows when the default of a membership stops granting them', async () => {
   await using site = await openTeam([{ _id: 'a' }]);
   await site.deploy(release({ defaults }));
