@@ -1,4 +1,4 @@
-/** Plugins ask for a later attempt by the status 429 or 503. Clients need that in the error, as a socket has no status. */
+/** Plugins ask for a later attempt by the status 429 or 503. A socket has no status, so the error says it. */
 import { GraphQLError, type GraphQLErrorExtensions } from 'graphql';
 import { retryOf } from '../../common/errors.ts';
 import { isGraphQLError } from '../operation/graphql-errors.ts';
