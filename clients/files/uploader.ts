@@ -167,7 +167,7 @@ export class Uploader {
     for (const document of documents) {
       if (!isUnused() || !store.entries.get(id)?.own?.discardedFor) break;
       const path = `uploads/${id}?collection=${encodeURIComponent(document.collection)}&id=${encodeURIComponent(document.id)}`;
-      const headers = token === undefined ? {} : { 'causality-token': token };
+      const headers: Record<string, string> = token === undefined ? {} : { 'causality-token': token };
       const { status, failure } = await this.#send(id, { method: 'DELETE', path, headers });
       if (status === 401 || status === 429 || status >= 500) throw failure();
       if (status === 204) await cache.drop(id, ({ own }) => isUnused() && (!own || own.discardedFor !== undefined));

@@ -53,5 +53,6 @@ export const elsewhere: readonly (readonly [part: string, reason: string])[] = [
   ['mutation Accept {', 'it needs a spoke; test/server/sites/status.test.ts sends this block to one'],
   ['docker ', 'no container engine in tests; see test/compose.test.ts and test/package/image/'],
   ['FROM ', 'no container engine in tests'],
+  ['"subject": "ada", "requestedAt"', 'test/together/erasure/restore.test.ts restores with this list'],
   ['mutation TakeBack', 'test/together/sites/restored-hub.test.ts'],
 ];

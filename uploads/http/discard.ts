@@ -7,7 +7,7 @@ import type { Principal } from '../../access/principal.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import { answerError } from '../../common/http/answers.ts';
 import type { DocumentName } from '../../replica/crdt/delta.ts';
-import { stampsInNode, updatedAt } from '../../replica/crdt/document.ts';
+import { updatedAt } from '../../replica/crdt/document.ts';
 import { nodeAt } from '../../replica/crdt/node.ts';
 import { erasedFilesCollection, statesOf, tombstoneAt } from '../../replica/tombstones.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
@@ -58,8 +58,8 @@ function discard(writer: DocumentWriter, attachment: string, erasure: string, { 
   if (subject !== undefined) {
     const note = writer.stored(uploadsCollection, uploadId(attachment, subject));
     // The admin and the hub leave no note, so the user's upload must have made the record.
-    const stamps = stampsInNode(nodeAt(record.state.root, ['sha256']));
-    if (note === undefined || stamps.some(({ time }) => time !== updatedAt(note.state))) return;
+    const hashes = nodeAt(record.state.root, ['sha256'])?.registers ?? [];
+    if (note === undefined || hashes.some(({ stamp }) => stamp.time !== updatedAt(note.state))) return;
     writer.remove(uploadsCollection, note.id);
   }
   putRecord(writer, erasedFilesCollection, attachment, { erasure, isLate: true, isDiscarded: true });
