@@ -1,6 +1,7 @@
 /** Sends results as JSON: a small one in one write, a large one compressed and in pieces. */
 import type { ServerResponse } from 'node:http';
-import { pipeline, type Writable } from 'node:stream';
+import type { Writable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
 import { constants, createGzip, gzipSync } from 'node:zlib';
 import { ServerBusyError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
@@ -137,14 +138,16 @@ async function sendLarge(response: ServerResponse, headers: HeaderList, sent: Se
   const secrets = secretsFor(response, sent);
   const isCompressed = secrets !== undefined && !(await turns.run(secrets.areInPieces(pieces())));
   response.writeHead(sent.status, headersFor(sent, isCompressed ? withGzip(headers) : headers));
-  await writePieces(isCompressed ? compressorOf(response) : response, pieces());
+  await (isCompressed ? writeCompressed : writePieces)(response, pieces());
 }
 
-function compressorOf(response: ServerResponse): Writable {
+/** Waits for the response's end, as Yoga answers a response that is still open once more. */
+async function writeCompressed(response: ServerResponse, pieces: Iterable<string>): Promise<void> {
   const gzip = createGzip(gzipOptions);
   // A client that leaves destroys both streams, which ends the writing.
-  pipeline(gzip, response, () => undefined);
-  return gzip;
+  const sent = pipeline(gzip, response).catch(() => undefined);
+  await writePieces(gzip, pieces);
+  await sent;
 }
 
 function headersFor({ mediaType, token }: Sent, headers: HeaderList): string[] {
