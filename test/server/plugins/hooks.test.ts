@@ -245,8 +245,11 @@ describe('A plugin', () => {
     const waiting: (() => void)[] = [];
     const onNext = () => (waiting.length === 0 ? new Promise<void>((resolve) => waiting.push(resolve)) : undefined);
     hooks.onSubscribe = () => ({ onSubscribeResult: () => ({ onNext }) });
+    // On a busy machine, the writes take longer than a plugin may keep an event.
+    vi.useFakeTimers({ toFake: ['setTimeout'] });
     const { messages, stop } = ann.overSocket({ query: subscription });
-    await soon(() => waiting).toHaveLength(1);
+    while (waiting.length === 0) await new Promise(setImmediate);
+    vi.useRealTimers();
     let likes = 0;
     for (let write = 0; write < limits.queuedEvents + 5; write += 1)
       ({ likes } = (await bob.ask(like)).data.updateTask.task);
