@@ -19,6 +19,9 @@ export interface SinkSelection {
 /** A place between two events of a sink: opaque, safe in a URL, and the same at every replica. */
 export type EventCursor = string;
 
+/** How many events of its sink are before a cursor. @param cursor as the replica gave it */
+export const countOf = (cursor: EventCursor): number => Number.parseInt(cursor, 10);
+
 export interface EventChange {
   readonly collection: string;
   readonly id: string;

@@ -9,8 +9,7 @@ import { millisecondsOf } from '../../replica/crdt/clock.ts';
 import { keyOf } from '../../replica/crdt/delta.ts';
 import type { Stamp } from '../../replica/crdt/stamp.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
-import { placeOf } from '../../replica/events/place.ts';
-import type { EventChange, EventCursor, SinkEvent } from '../../replica/events.ts';
+import { countOf, type EventChange, type EventCursor, type SinkEvent } from '../../replica/events.ts';
 import { withoutHidden } from '../../replica/query/hidden-fields.ts';
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
@@ -31,8 +30,6 @@ interface Run {
   /** By parent, oldest write first. The parent that was noted last comes last. */
   readonly writes: Map<string, ParentWrite[]>;
 }
-
-const countOf = (cursor: EventCursor): number => placeOf(cursor).count;
 
 const writesBefore = (writes: readonly ParentWrite[], count: number): number =>
   partitionPoint(0, writes.length, (place) => (writes[place]?.count ?? count) < count);
