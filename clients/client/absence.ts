@@ -53,7 +53,7 @@ export class Absence {
     return user;
   }
 
-  /** Keeps a mutation that the absent user's device would have queued. Any other, such as a sign-in, may hold a secret. */
+  /** Keeps a mutation that the user's device would have queued. Any other, such as a sign-in, may hold a secret. */
   async keep(known: User | undefined, request: ClientRequest, errors: readonly GraphQLAnswerError[]): Promise<void> {
     if (!tokenlessCodes.includes(errors[0]?.extensions?.code)) return;
     const user = await this.begin(known);
@@ -71,7 +71,8 @@ export class Absence {
   }
 
   /**
-   * Ends the absence. If another user has come, the mutations may be either's, and are dropped: their callers had errors.
+   * Ends the absence. If another user has come, the mutations may be either's. They are then dropped, as their
+   * callers have had the errors.
    * @param take stores the mutations for the user who has returned
    */
   async end(user: User, take: (failed: readonly FailedMutation[]) => Promise<void>): Promise<void> {

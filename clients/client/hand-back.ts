@@ -1,6 +1,6 @@
 /**
- * V26. Lists for a user who has returned the mutations that were refused in their absence. A visitor may have made them,
- * so those that still wait are sent without a token, and only `retry` sends any as the user.
+ * V26. Lists for a user who has returned the mutations that were refused in their absence. A visitor may have made
+ * them, so those that still wait are sent without a token, and only `retry` sends any as the user.
  */
 import { attachmentIdsIn, type RecordFields } from '../../uploads/records/attachments.ts';
 import { anySignal } from '../connection/signals.ts';

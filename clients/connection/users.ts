@@ -122,7 +122,7 @@ export class Users {
     }).finally(() => done.abort());
   }
 
-  /** V25. For a cache that answers synchronously. Listeners hear of another user afterwards, as React may be rendering. */
+  /** V25. For a synchronous cache. Listeners hear of another user afterwards, as React may be rendering. */
   glance(): Glance {
     const latest = this.#latest;
     if (latest === undefined || this.#isAsync) return 'unknown';

@@ -126,7 +126,9 @@ describe('TanStack DB', () => {
     };
 
     account.token = undefined;
-    await expect(page.collection.insert(noteOf(ann, 'no token')).isPersisted.promise).rejects.toThrow();
+    await expect(page.collection.insert(noteOf(ann, 'no token')).isPersisted.promise).rejects.toMatchObject({
+      code: 'FORBIDDEN',
+    });
 
     expect(await refusedFor(bob)).toEqual([]);
     expect(await refusedFor(ann)).toMatchObject([{ rows: [{ after: { text: 'no token' } }] }]);
