@@ -5,7 +5,7 @@ import { type Flag, flags, type Typed, withControls } from './flags.ts';
 
 const ownZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
-/** The flags that a message has named. They stay listed after their answer, so that no control moves under the cursor. */
+/** The flags that a message has named. They stay after their answer, so that no control moves under the cursor. */
 export function useAskedFlags(messages: readonly string[], chosen: Typed): readonly Flag[] {
   const [asked, setAsked] = useState<readonly Flag[]>([]);
   const text = messages.map(withControls).join();

@@ -10,9 +10,8 @@ import { Failure } from '../components/states.tsx';
 import { useCollectionName } from '../data/address.ts';
 import { withControls } from './flags.ts';
 import { type FileImport, importFile, newReport, type Report } from './import-file.ts';
-import { type Accepted, Offer } from './import-offer.tsx';
+import { type Accepted, type ChosenFile, Offer } from './import-offer.tsx';
 import { Findings } from './import-tables.tsx';
-import type { ChosenFile } from './imports.tsx';
 
 /** Whether the outcome has something to say that the offer did not. */
 function hasNews({ progress, warnings }: Report, { seenWarnings }: Accepted): boolean {

@@ -11,12 +11,19 @@ import { FlagFields, useAskedFlags } from './flag-fields.tsx';
 import { flags, type Typed, withControls } from './flags.ts';
 import type { FileImport } from './import-file.ts';
 import { Findings, PreviewTable } from './import-tables.tsx';
-import type { ChosenFile } from './imports.tsx';
 import { ProposedDefinition } from './proposal.tsx';
 import { type Target, targetOf } from './target.ts';
 import classes from './transfer.module.css';
 import { usePreview, useProposalOf } from './use-reading.ts';
 import { useSaving } from './use-saving.ts';
+
+export interface ChosenFile {
+  readonly file: File;
+  /** The collection whose table is open. */
+  readonly collection: string | undefined;
+  /** The options with which the dialog begins. */
+  readonly typed?: Typed;
+}
 
 export interface Accepted {
   readonly work: FileImport;

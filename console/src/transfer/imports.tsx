@@ -3,18 +3,10 @@ import { Button, type ButtonProps, FileButton } from '@mantine/core';
 import { useWindowEvent } from '@mantine/hooks';
 import { Upload } from 'lucide-react';
 import { lazy, Suspense, useEffect, useRef, useState } from 'react';
-import type { Typed } from './flags.ts';
+import type { ChosenFile } from './import-offer.tsx';
 import classes from './transfer.module.css';
 
 const ImportDialog = lazy(() => import('./import-dialog.tsx'));
-
-export interface ChosenFile {
-  readonly file: File;
-  /** The collection whose table is open. */
-  readonly collection: string | undefined;
-  /** The options with which the dialog begins. */
-  readonly typed?: Typed;
-}
 
 let begin: ((files: readonly ChosenFile[]) => void) | undefined;
 /** The collection of the `ImportZone` that is shown. */
