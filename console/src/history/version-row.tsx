@@ -3,6 +3,7 @@ import { Anchor, Badge, Group, Text } from '@mantine/core';
 import type { ReactNode } from 'react';
 import type { Json, ShownDefinition } from '../../../definitions/shown-types.ts';
 import { overlaps, readKeypath } from '../../../replica/values/keypath.ts';
+import { access } from '../api/served.ts';
 import { formatCount } from '../components/formats.ts';
 import { Lines } from '../components/lines.tsx';
 import { Time } from '../components/time.tsx';
@@ -40,7 +41,13 @@ const badges = {
   REMOVED: { color: 'red', children: 'Removed' },
 };
 
-const authors = { USER: 'By a user', ADMIN: 'By the admin', VISITOR: 'By a visitor', JOB: 'By a job' };
+const authors = {
+  USER: 'By a user',
+  ADMIN: 'By the admin',
+  // An open server identifies nobody, not even the console.
+  VISITOR: access === 'open' ? 'By the admin (everybody, on this open server)' : 'By a visitor',
+  JOB: 'By a job',
+};
 
 function Author({ subject, authorKind, isFromHub }: Version) {
   if (subject !== null)
