@@ -78,7 +78,8 @@ export class Drafts extends DocumentMap<Draft> {
       for (const [id, { draft }] of this.ofCollection(collection)) {
         const { operations, former, state } = draft;
         if (operations.length === 0) continue;
-        const [before, after] = [former, state].map((each) => implied.document(collection, id, each));
+        const before = implied.document(collection, id, former);
+        const after = implied.document(collection, id, state);
         yield { collection, before, after };
       }
   }

@@ -117,7 +117,8 @@ export function reaches({ kind, writes }: DocumentVersion, asked: readonly Write
 
 /** H38. A removal that has left a version's entries had not seen it. Its completion takes what the undo restores. */
 function withoutMissed(later: DocumentVersion, version: DocumentVersion): readonly Write[] {
-  const [dot, left] = [version.stateAfter()?.lastStamp, later.stateAfter()?.root];
+  const dot = version.stateAfter()?.lastStamp;
+  const left = later.stateAfter()?.root;
   return writesOf(later).filter(({ kind, path }) => {
     const node = kind === 'remove' && nodeAt(left, path);
     return !(node && dot && stampsInNode(node).some((stamp) => compareDots(stamp, dot) === 0));
@@ -130,7 +131,8 @@ function writesOf(version: DocumentVersion): readonly Write[] {
   if (!version.isFromHub) return version.writes;
   // A remnant leaves a spoke's scope, though nobody has removed it.
   if (version.kind === 'removed') return isWhole(version.stateBefore()) ? [{ kind: 'remove', path: [] }] : [];
-  const [before, after] = [version.stateBefore()?.root, version.stateAfter()?.root];
+  const before = version.stateBefore()?.root;
+  const after = version.stateAfter()?.root;
   const isCount = (path: Path) => countedBetween(nodeAt(before, path), nodeAt(after, path)) !== undefined;
   return version.writes.map(({ kind, path }) => ({ kind: isCount(path) ? 'increment' : kind, path }));
 }

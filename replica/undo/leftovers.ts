@@ -62,7 +62,9 @@ export class Leftovers {
 
   /** Takes the undos of a document oldest first. */
   add(undo: DocumentVersion, undone: DocumentVersion): void {
-    const [before, mistaken, restored] = [undone.stateBefore(), undone.stateAfter(), undo.stateAfter()];
+    const before = undone.stateBefore();
+    const mistaken = undone.stateAfter();
+    const restored = undo.stateAfter();
     if (!restored) return;
     const [dot, mistake] = [restored.lastStamp, mistaken?.lastStamp];
     const hasSeenMistake = !!mistake && (this.#removal.covers(mistake) || this.#seenDots.has(nameOf(mistake)));

@@ -40,7 +40,8 @@ export function reordered(
     }, state);
   let [before, after] = [removal.stateBefore(), completed(removal.stateAfter())];
   for (const { undo, undone } of pairs) {
-    const [original, mistaken] = [undone.stateBefore(), undone.stateAfter()];
+    const original = undone.stateBefore();
+    const mistaken = undone.stateAfter();
     const restored = withoutRivals(undo.stateAfter(), removal);
     const left = completed(restored);
     if (!before && !after) {
