@@ -104,6 +104,8 @@ export interface LocalEngine {
   footprintOf(operation: QueuedOperation): Footprint | undefined;
   /** V24. The documents that an operation writes, and those that they then refer to, as far as the device can tell. */
   namedBy(operation: QueuedOperation): readonly string[];
+  /** V26. The response keys of removals and writes by filter, which pass over a hidden document without an error. */
+  lenientKeysOf(request: LocalRequest): readonly string[];
   /** For a query or subscription. Calls the listener at once, and then with each other answer. @returns its end */
   watch(request: LocalRequest, listener: (answer: LocalAnswer) => void): () => void;
 }

@@ -95,6 +95,14 @@ export class Engine implements LocalEngine {
     return run instanceof MutationRun ? namedIn(this.#ground, run.touched().writes) : [];
   }
 
+  lenientKeysOf(request: LocalRequest): readonly string[] {
+    const plan = this.#planOf(request);
+    if (!(plan instanceof Plan)) return [];
+    const { collections } = this.#ground.api.definitions;
+    const lenient = collections.flatMap(({ type, names }) => [`remove${type}`, names.removeMany, names.updateMany]);
+    return plan.fields.filter(({ name }) => lenient.includes(name)).map(({ key }) => key);
+  }
+
   watch(request: LocalRequest, listener: Listener): () => void {
     const watch = new Watch(this.#planOf(request));
     this.#watches.set(watch, listener);

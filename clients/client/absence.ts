@@ -5,12 +5,13 @@
 import { limits } from '../../common/shared-limits.ts';
 import { Engine, type OptimisticFunctions } from '../../device/engine.ts';
 import { newKey } from '../connection/random.ts';
-import type { GraphQLAnswerError } from '../connection/request-error.ts';
+import { finalErrors, type GraphQLAnswerError } from '../connection/request-error.ts';
 import { isSomebody, type User } from '../connection/users.ts';
 import type { DeviceStorage, Entries } from '../storage/storage.ts';
 import { storedManifest } from './confirmed-copy.ts';
 import type { OperationBody } from './operation-queue.ts';
 import type { ClientRequest } from './requests.ts';
+import type { Result } from './types.ts';
 import { absenceKey, lastUserKey, partOf } from './user-storage.ts';
 
 export interface FailedMutation {
@@ -30,6 +31,16 @@ const absenceIn = (found: Entries) => found.get(absenceKey) as StoredAbsence | u
 
 /** The codes that the lack of a token can cause. */
 const tokenlessCodes: readonly unknown[] = ['UNAUTHENTICATED', 'FORBIDDEN', 'DOCUMENT_NOT_FOUND', 'NOT_SYNCED'];
+
+const foundNothing = 'the mutation ran without a token, and may have found none of your documents: retry it';
+
+/** Whether a payload lists no written document, or does not select them. */
+const listsNothing = (payload: unknown): boolean =>
+  Object.values(payload ?? {}).every((member) => !Array.isArray(member) || member.length === 0);
+
+/** A quick test, as the exact answer needs the absent user's schema. */
+export const mayLackToken = ({ body }: ClientRequest, { errors }: Result): boolean =>
+  errors ? tokenlessCodes.includes(errors[0]?.extensions?.code) : /remove|update/i.test(body.query);
 
 /** Each method throws StorageError. */
 export class Absence {
@@ -54,15 +65,16 @@ export class Absence {
   }
 
   /** Keeps a mutation that the user's device would have queued. Any other, such as a sign-in, may hold a secret. */
-  async keep(known: User | undefined, request: ClientRequest, errors: readonly GraphQLAnswerError[]): Promise<void> {
-    if (!tokenlessCodes.includes(errors[0]?.extensions?.code)) return;
+  async keep(known: User | undefined, request: ClientRequest, result: Result): Promise<void> {
     const user = await this.begin(known);
     const hashed = user === undefined ? undefined : await storedManifest(partOf(this.#storage, user));
     if (hashed === undefined) return;
     const seed = newKey();
     const writtenAt = Date.now();
-    const trial = new Engine(hashed.manifest, this.#optimistic).attempt({ ...request, seed, writtenAt });
-    if (trial.kind === 'direct') return;
+    const engine = new Engine(hashed.manifest, this.#optimistic);
+    if (engine.attempt({ ...request, seed, writtenAt }).kind === 'direct') return;
+    if (!result.errors && !engine.lenientKeysOf(request).some((key) => listsNothing(result.data?.[key]))) return;
+    const errors = result.errors ?? finalErrors('UNAUTHENTICATED', foundNothing);
     const body = { ...request.body, extensions: { ...request.body.extensions, device: { seed } } };
     await this.#change((absence) => {
       if (absence.user !== user || absence.failed.length >= limits.sync.tokenlessFailures) return absence;
@@ -72,7 +84,7 @@ export class Absence {
 
   /**
    * Ends the absence. If another user has come, the mutations may be either's. They are then dropped, as their
-   * callers have had the errors.
+   * callers have had the results.
    * @param take stores the mutations for the user who has returned
    */
   async end(user: User, take: (failed: readonly FailedMutation[]) => Promise<void>): Promise<void> {

@@ -15,7 +15,7 @@ import { Outbox } from '../outbox/outbox.ts';
 import { nothingSeen } from '../outbox/outbox-write.ts';
 import { memoryStorage } from '../storage/memory-storage.ts';
 import type { DeviceStorage } from '../storage/storage.ts';
-import { Absence } from './absence.ts';
+import { Absence, mayLackToken } from './absence.ts';
 import { ClientFiles } from './client-files.ts';
 import { adoptFormerWrites } from './former-writes.ts';
 import { HandBack } from './hand-back.ts';
@@ -218,7 +218,7 @@ export class DeviceClient {
     await this.#storage.close?.();
   }
 
-  /** V26. A mutation that fails without a token is kept for the user who was signed in last. */
+  /** V26. A mutation that fails or finds nothing without a token is kept for the user who was signed in last. */
   async #mutate(request: ClientRequest, basedOn: string | undefined): Promise<Result> {
     const former = this.#lastSignedIn;
     let maker: User | undefined;
@@ -228,8 +228,8 @@ export class DeviceClient {
     };
     const result = await this.#present().then(run).catch(failure);
     const mayBeFormer = !isSomebody(maker) && former === this.#lastSignedIn && this.connection.hasUsers;
-    if (result.errors === undefined || !mayBeFormer || this.#closing) return result;
-    const kept = this.#absence.keep(former, request, result.errors).catch(ignore);
+    if (!mayBeFormer || !mayLackToken(request, result) || this.#closing) return result;
+    const kept = this.#absence.keep(former, request, result).catch(ignore);
     // `close` waits for the line.
     this.#line = this.#line.then(() => kept);
     await kept;

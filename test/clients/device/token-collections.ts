@@ -8,14 +8,14 @@ export default defineCollections(
     notes: collection(
       'Note',
       { text: string(), owner: string({ onCreate: claim('sub'), required: true }) },
-      { access: { read: mine, create: signedIn, update: mine } },
+      { access: { read: mine, create: signedIn, update: mine, remove: mine } },
     ),
     tasks: collection(
       'Task',
       { text: string(), photo: attachment() },
       { access: { read: signedIn, create: signedIn } },
     ),
-    greetings: collection('Greeting', { text: string() }, { access: { read: anyone, create: anyone } }),
+    greetings: collection('Greeting', { text: string() }, { access: { read: anyone, create: anyone, remove: anyone } }),
   },
   {
     extend(builder) {

@@ -111,6 +111,35 @@ describe('W38: a token function that fails', () => {
 });
 
 describe('V26: a mutation without a token', () => {
+  it.each([
+    'mutation ($text: ID!) { removeNote(id: $text) { ids } }',
+    'mutation ($text: String) { gone: removeNotes(where: { text: { eq: $text } }) { __typename } }',
+    'mutation ($text: String) { updateNotes(where: { text: { eq: $text } }, set: { text: "" }) { notes { _id } } }',
+  ])("is listed if it finds none of the user's documents: %s", async (mutation) => {
+    await client.execute(`mutation { upsertNote(note: { _id: "${text}", text: "${text}" }) { __typename } }`);
+    await client.synced();
+    await signIn(undefined);
+    expect((await client.execute(mutation, { text })).errors).toBeUndefined();
+    await restart();
+
+    await signIn(ann);
+    expect([listed(), await committed('notes')]).toEqual([[text], only({ text })]);
+    await client.status.get().refused[0]?.retry();
+    await client.synced();
+
+    expect([listed(), await committed('notes')]).toEqual([[], only()]);
+  });
+
+  it('is not listed if it removes what a visitor may remove', async () => {
+    await signIn(undefined);
+    await client.execute(greet, { text });
+    await client.execute(`mutation { removeGreetings(where: { text: { eq: "${text}" } }) { ids } }`);
+
+    await signIn(ann);
+
+    expect([listed(), await committed('greetings')]).toEqual([[], only()]);
+  });
+
   it.each(['refused', 'unsent'])('is listed only for the former user, if it is %s at a restart', async (state) => {
     await signIn(undefined);
     if (state === 'unsent') device.goOffline();
