@@ -33,7 +33,10 @@ const readsPlugins = (operation: Operation, request: OperationRequest): boolean 
 /** @param rights the rights of the subscriber */
 export function sharingKey(operation: Operation, request: OperationRequest, rights: Rights): string {
   const { query, principal } = request;
-  if (readsPlugins(operation, request)) return keyOf(randomUUID(), operation, request, rights);
+  // A36. No token tells two visitors apart, and a one-time code must not reach both.
+  const isVisitor = principal.subject === undefined && !rights.isUnlimited;
+  const isAlone = (isVisitor && operation.runsForEachToken) || readsPlugins(operation, request);
+  if (isAlone) return keyOf(randomUUID(), operation, request, rights);
   const readsPrincipal =
     operation.runsCustomResolvers || (operation.definition.operation === 'query' && viewer.test(query));
   const isPersonal = readsPrincipal || (!rights.isUnlimited && signedUrl.test(query)) || ownWrites.test(query);

@@ -1,15 +1,24 @@
 /** A36. Which custom fields serve several members with one result. */
 import { expect, it } from 'vitest';
+import { anonymous } from '../../../access/principal.ts';
 import { rightsByRules } from '../../../access/rules.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
-import { claim, collection, defineCollections, reference, signedIn, string } from '../../../definitions/language.ts';
+import {
+  anyone,
+  claim,
+  collection,
+  defineCollections,
+  reference,
+  signedIn,
+  string,
+} from '../../../definitions/language.ts';
 import { openApi } from '../../schema/api.ts';
 import { operator, person } from '../rights.ts';
 
 const ofMyTeam = signedIn({ team: { is: { seats: { some: { user: { eq: claim('sub') } } } } } });
 
 /** Each call of a custom field gives the next number, as for a one-time code. */
-function withTickets() {
+function withTickets(isPublic: boolean) {
   let issued = 0;
   const resolve = () => ++issued;
   const extensions = { shared: true };
@@ -17,7 +26,11 @@ function withTickets() {
     {
       teams: collection('Team', { name: string() }),
       seats: collection('Seat', { user: string(), team: reference('teams', { reverse: 'seats' }) }),
-      notes: collection('Note', { title: string(), team: reference('teams') }, { access: { read: ofMyTeam } }),
+      notes: collection(
+        'Note',
+        { title: string(), team: reference('teams') },
+        { access: { read: isPublic ? anyone : ofMyTeam } },
+      ),
     },
     {
       extend(builder) {
@@ -37,9 +50,9 @@ function withTickets() {
   );
 }
 
-/** The values of `code` that two members get in their first two events. */
-async function codesOf(selection: string): Promise<readonly number[]> {
-  const definitions = checkDefinitions(withTickets());
+/** The values of `code` that two members, or two visitors, get in their first two events. */
+async function codesOf(selection: string, areVisitors = false): Promise<readonly number[]> {
+  const definitions = checkDefinitions(withTickets(areVisitors));
   await using api = await openApi(definitions, { rightsOf: rightsByRules(definitions) });
   await api.as(operator).run(`mutation {
     upsertTeam(team: { _id: "red" }) { __typename }
@@ -48,9 +61,9 @@ async function codesOf(selection: string): Promise<readonly number[]> {
     upsertNote(note: { _id: "a", team: "red" }) { __typename }
   }`);
   const query = `subscription { notes { nodes { title ${selection} } } }`;
-  const ann = await api.as(person('ann')).subscribe(query);
+  const ann = await api.as(areVisitors ? anonymous : person('ann')).subscribe(query);
   const events = [await ann.next()];
-  const bob = await api.as(person('bob')).subscribe(query);
+  const bob = await api.as(areVisitors ? anonymous : person('bob')).subscribe(query);
   events.push(await bob.next());
 
   await api.as(operator).run('mutation { updateNote(id: "a", set: { title: "new" }) { __typename } }');
@@ -66,6 +79,11 @@ it.each([
   ['that is shared, but reads the principal', 'code: mine'],
 ])('A36: a custom field %s runs for each token', async (_, selection) => {
   expect(new Set(await codesOf(selection)).size).toBe(4);
+});
+
+it('A36: visitors share only a shared custom field', async () => {
+  expect(new Set(await codesOf('code: ticket', true)).size).toBe(4);
+  expect(new Set((await codesOf('code: common', true)).slice(2)).size).toBe(1);
 });
 
 it('A36: a shared custom field runs once for each event', async () => {
