@@ -9,8 +9,25 @@ const historyIsOff: Finding = advice(
   'The site keeps no history, so a wrong write cannot be undone: add history: { days: 30 } to the options of defineCollections',
 );
 
-export function judgeHistoryRules({ history, collections, otherRules }: Definitions): readonly Finding[] {
-  if (history === undefined) return [historyIsOff];
+export const judgeHistoryRules = (definitions: Definitions): readonly Finding[] =>
+  definitions.history ? [...missingRules(definitions), ...feedsBesideRules(definitions)] : [historyIsOff];
+
+/** H11. A feed has former values too, and a rule of its own. */
+function feedsBesideRules(definitions: Definitions): readonly Finding[] {
+  return (definitions.sinks ?? []).flatMap(({ name, collections, read }) => {
+    const isLimited = (collection: string) =>
+      definitions
+        .get(collection)
+        ?.access?.history?.every(({ grantee, where }) => where !== undefined || grantee.to === 'roles');
+    const limited = collections.filter(isLimited);
+    if (read === undefined || read.to === 'roles' || limited.length === 0) return [];
+    return advice(
+      `The sink ${name} shows its readers former values of ${limited.join(', ')}, whatever access.history says: give its option read a role, or take these collections out`,
+    );
+  });
+}
+
+function missingRules({ collections, otherRules }: Definitions): readonly Finding[] {
   const names = [...collections, { name: 'otherCollections', access: otherRules }]
     .filter(({ access }) => access !== undefined && access.read.length > 0 && access.history === undefined)
     .map(({ name }) => name);

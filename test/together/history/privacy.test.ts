@@ -260,6 +260,18 @@ describe('H11: access.history', () => {
     expect(JSON.stringify(await next())).not.toContain('CREATED');
   });
 
+  it('does not govern a feed that users pull, of which doctor warns', () => {
+    const { tips, pages } = sources;
+    const sinks = {
+      open: feed({ collections: ['tips', 'pages'], read: signedIn }),
+      closed: feed({ collections: ['tips'] }),
+    };
+
+    expect(judgeHistoryRules(checkDefinitions(defineCollections({ tips, pages }, { history, sinks })))).toEqual([
+      { kind: 'advice', text: expect.stringMatching(/sink open .* of tips,/) },
+    ]);
+  });
+
   it('judges each version', async () => {
     const site = await openClinic();
     await write(site, put('charts/c', 'text: "internal"'), put('posts/b', 'ward: "b", user: "ann", rank: "doctor"'));
