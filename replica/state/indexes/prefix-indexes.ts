@@ -11,7 +11,7 @@ import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Steps } from '../../environment/turns.ts';
 import { versionsShape } from '../../events/version-index.ts';
 import type { DocumentKey, DocumentRecord } from '../../log/log.ts';
-import type { ImpliedValues } from '../../query/implied-values.ts';
+import { type ImpliedValues, nothingImplied } from '../../query/implied-values.ts';
 import { attachmentsShape, documentsIn, keyOfText } from '../../query/indexes/attachment-index.ts';
 import type { QueryNote } from '../../query/indexes/document-reader.ts';
 import {
@@ -39,7 +39,7 @@ import { TouchIndexes, touchShape } from './touch-indexes.ts';
 export interface IndexOptions extends IndexStoreOptions {
   /** Besides those on `_id`. */
   readonly indexes: readonly IndexOption[];
-  readonly implied: ImpliedValues;
+  readonly implied?: ImpliedValues | undefined;
 }
 
 export interface DocumentsInOrder {
@@ -80,7 +80,7 @@ export class PrefixIndexes {
   #splitting: Steps<void> | undefined;
 
   constructor(table: DocumentTable, options: IndexOptions) {
-    this.#implied = options.implied;
+    this.#implied = options.implied ?? nothingImplied;
     for (const option of options.indexes) {
       const { collection } = option;
       const shape = shapeOfOption(option);

@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { documentValue } from '../../../replica/crdt/document.ts';
+import { nothingImplied } from '../../../replica/query/implied-values.ts';
 import type { DocumentReader } from '../../../replica/query/indexes/document-reader.ts';
 import { CurrentReader, Views } from '../../../replica/state/views.ts';
 import { PrivateView } from '../../../replica/transactions/private-view.ts';
@@ -17,6 +18,7 @@ function setUp() {
   const store = new Store([path]);
   const read = { documents: 0 };
   const states = {
+    implied: nothingImplied,
     state(collection: string, id: string) {
       read.documents += 1;
       return store.get(collection, id)?.state;

@@ -7,9 +7,9 @@ import { Scope } from '../../../replica/sites/hub/scope.ts';
 import { withFields } from '../../../replica/sites/records.ts';
 import { shadowsOf } from '../../../replica/values/collections.ts';
 import { scopeWithKeys } from '../../../server/deciders/key-scope.ts';
-import { asAdmin, closedSite, upsert } from '../../clients/adapters/members.ts';
 import { bearer, tokenOf } from '../../server/identity/tokens.ts';
 import { openHub } from '../../servers/sites.ts';
+import { asAdmin, closedSite, upsert } from '../adapters/members.ts';
 
 const present = join(import.meta.dirname, 'shops.ts');
 const former = join(import.meta.dirname, 'former-shops.ts');
