@@ -245,7 +245,8 @@ export class AttachmentService implements Attachments {
   /** X7. Also deletes what a download has left. @throws {StoreUnavailableError} */
   async eraseBlob(sha256: string, erasedAtMilliseconds: number): Promise<void> {
     const { blobs } = this.#options;
-    await this.#transfer?.drop(sha256);
+    // X18. A restored site erases before this service starts.
+    await this.#started?.transfer?.drop(sha256);
     if ((await blobs.partialSize(sha256)) !== undefined) await (await blobs.openPartial(sha256)).discard();
     if (this.#holds.has(sha256)) throw new StoreUnavailableError('an upload of the erased file is under way');
     // Another replica may have taken a new upload of the same bytes since.
