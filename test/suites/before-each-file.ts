@@ -1,4 +1,5 @@
 /** Vitest runs this before each test file. */
+import { statSync } from 'node:fs';
 import fc from 'fast-check';
 import { afterAll, beforeEach, expect, inject, vi } from 'vitest';
 import { scaled, seed, times } from '../seed.ts';
@@ -9,6 +10,10 @@ declare module 'vitest' {
     isIsolated: boolean;
   }
 }
+
+// Node follows no link in a module's path while its last `stat` was of a socket, as after the removal of a data folder.
+// The client libraries would then load a second graphql.
+statSync('.');
 
 fc.configureGlobal({ seed, numRuns: scaled(100) });
 
