@@ -11,6 +11,7 @@ import { digitsOf } from '../client/exact-json.ts';
 import { type Notation, shown } from '../client/notation.ts';
 import type { Document, FileColumn } from '../client/reading.ts';
 import { isRecord } from '../client/server.ts';
+import { CountedTimes } from './counted-times.ts';
 import { type IdCandidate, idCandidates } from './id-candidates.ts';
 import { Spellings } from './spellings.ts';
 
@@ -115,6 +116,7 @@ class Shape {
   readonly #room: { left: number };
   readonly #notation: Notation | undefined;
   #spellings: Spellings | undefined;
+  readonly #countedTimes = new CountedTimes();
 
   constructor(room: { left: number }, notation: Notation | undefined) {
     this.#room = room;
@@ -141,6 +143,8 @@ class Shape {
       this.#spellings ??= new Spellings(this.#notation, this.isCell);
       this.#spellings.see(value, place);
     }
+    if (this.#notation !== undefined && own.includes('decimal'))
+      this.#countedTimes.see(Number(isRecord(value) ? value.$number : value), place);
     const [best] = this.#kinds;
     if (best === 'enumeration' && this.#texts.add(String(value)).size > limits.infer.enumerationValues)
       this.#kinds = ['string'];
@@ -177,6 +181,13 @@ class Shape {
     if (this.#spellings === undefined || (best !== 'string' && best !== 'dateTime')) return;
     const { kind } = this.#field();
     yield { path, spellings: this.#spellings, staysText: kind === 'string', isConverted: kind !== best };
+  }
+
+  /** The warnings of numbers that may be dates, in this field or those within it. */
+  *possibleDates(path: Path): Generator<string> {
+    for (const [key, member] of this.members) yield* member.possibleDates([...path, key]);
+    const warning = this.#countedTimes.warningFor(path.join('.'));
+    if (warning !== undefined && this.#kinds?.includes('decimal')) yield warning;
   }
 
   #field(): ProposedField {
@@ -256,6 +267,7 @@ export class Survey {
         : spellings.losses.map((loss) => `${name}: ${loss}`);
       for (const message of messages) this.#warn(message, message);
     }
+    for (const message of this.#root.possibleDates([])) this.#warn(message, message);
     const converted = [...this.conversions(), ...this.#columns.filter(({ needsDefinition }) => needsDefinition)];
     const convertedKeys = [...new Set(converted.map(({ path }) => path.join('.')))];
     const idField = this.#ids?.find(({ key, isLikely }) => isLikely && !convertedKeys.includes(key))?.key;

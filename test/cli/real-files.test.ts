@@ -29,6 +29,21 @@ const rowsOf = (values: readonly unknown[]) => values.map((a) => ({ a, n: 1 }));
 const ten = '2026-03-25T10:00:00.000Z';
 const days = ['2026-03-25', '2026-11-02'];
 
+it.each<[string, number[], string, RegExp]>([
+  ['Order Date', [46106, 46328], 'int', /^Order Date: line 2: 46106 may be 2026-03-25.*format the column as dates/],
+  ['paidAt', [46106.5], 'float', /may be 2026-03-25/],
+  ['created', [1774432800], 'int', /may be 2026-03-25.*dateTime.*--epoch seconds/],
+  ['TIMESTAMP', [1774432800000], 'int64', /may be 2026-03-25.*--epoch milliseconds/],
+  ['salary', [46106], 'int', /^$/],
+  ['candidate', [46106], 'int', /^$/],
+  ['day', [46106, 3], 'int', /^$/],
+])('warns if the numbers of %s, %j, may be dates', async (name, numbers, kind, warning) => {
+  const rows = [[name, 'n'], ...numbers.map((number) => [number, 1])];
+
+  for (const content of [rows.join('\n'), workbookOf({ A: rows })])
+    expect(await inferred(content)).toMatchObject({ kinds: { [name]: kind }, said: expect.stringMatching(warning) });
+});
+
 describe('a column', () => {
   it.each<[string[], string, unknown[], FileOptions?]>([
     [['2026-03-25 10:00:00+00', '2026-03-25T12:00:00+02:00'], 'dateTime', [ten, ten]],
