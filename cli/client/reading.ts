@@ -29,6 +29,8 @@ export interface FileOptions extends Omit<Notation, 'warn' | 'marksNumbers'> {
   readonly columns?: readonly string[] | undefined;
   /** The columns without a definition that hold text, whatever their cells look like. */
   readonly text?: readonly string[] | undefined;
+  /** The columns without a definition that hold numbers or booleans, although their cells may be text. */
+  readonly values?: readonly string[] | undefined;
   /** Whether a cell `""` writes an empty text, or nothing. */
   readonly empty?: (typeof emptyReadings)[number] | undefined;
   /** The name of a workbook's sheet. */
@@ -62,6 +64,8 @@ export interface Reading extends FileOptions, Notation {
   readonly from: number;
   readonly stopped: AbortSignal;
   readonly stored?: StoredValues | undefined;
+  /** For `tideline import`: nobody sees a preview or a warning before the documents are written. */
+  readonly isUnattended?: boolean | undefined;
   /** For `tideline infer`: a column such as `PM2.5` is one key, as it will be with the proposed definition. */
   readonly keepsDottedNames?: boolean | undefined;
 }

@@ -63,7 +63,7 @@ export async function importFile(work: FileImport): Promise<number> {
     const server = new Server({ url, bearer, stopped, onAway: (problem) => report.say(problem) });
     const definition = await definitionOf(server, collection, (message) => warn('fields', message));
     const stored = storedValuesOf(server, collection);
-    const file = await readDocuments(source, { ...work, definition, stored, warn });
+    const file = await readDocuments(source, { ...work, definition, stored, warn, isUnattended: true });
     await checkEmptyTexts(file, stored);
     read = file;
     using rejections = new Rejections(file.unit, work.verbose === true, (line) => report.say(line));

@@ -44,6 +44,7 @@ export const withReadingOptions = (command: Command): Command =>
     .option('--header <line>', 'tables: the line with the names of the columns', line)
     .option('--columns <names>', 'tables: the names of the columns, such as a,b,c, if no line has them', names)
     .option('--text <names>', 'tables: the columns without a definition that hold text, such as a,b', names)
+    .option('--values <names>', 'tables: the columns without a definition that hold numbers or booleans', names)
     .option('--null <cells>', 'tables: what stands for a missing number, date or boolean, such as -,?', names)
     .addOption(
       new Option('--empty <reading>', 'CSV: whether "" writes an empty text or nothing').choices(emptyReadings),

@@ -2,6 +2,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Command } from 'commander';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { jsonObject } from '../../cli/client/command-line.ts';
 import { definitionOf } from '../../cli/client/definition.ts';
@@ -10,10 +11,12 @@ import { unknownPathIn } from '../../cli/client/unknown-paths.ts';
 import { exportPages, pageReaderOf } from '../../cli/export/export-collection.ts';
 import { asCsv } from '../../cli/export/spooled-csv.ts';
 import { type FileImport, importFile } from '../../cli/import/import-file.ts';
+import { withReadingOptions } from '../../cli/import/reading-options.ts';
 import { idOf } from '../../uploads/records/attachments.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../server/identity/tokens.ts';
 import { openServer, type TestServer } from '../servers/tideline.ts';
 import { collect } from './collect.ts';
+import { workbookOf } from './workbooks.ts';
 
 const definitions = `
 import { claim, collection, counter, dateTime, decimal, defineCollections, email, int64, map, reference, role, signedIn, string } from 'tideline';
@@ -49,7 +52,7 @@ const stopped = new AbortController().signal;
 const clientOf = (secret = adminSecret) =>
   new Server({ url: `${server.url}/graphql`, bearer: secret, stopped, onAway: () => {} });
 
-async function importText(collection: string, text: string, options: Partial<FileImport> = {}) {
+async function importText(collection: string, text: string | Buffer, options: Partial<FileImport> = {}) {
   const path = join(folder, 'file');
   await writeFile(path, text);
   const said: string[] = [];
@@ -280,7 +283,7 @@ it.each([
   const { code, said } = await importText(collection, nightly);
 
   expect(code).toBe(1);
-  expect(said.join()).toMatch(/price: .*--decimal comma.*--text.*\n.*qty: .*--null n\/a.*--text/);
+  expect(said.join()).toMatch(/--values 'price,qty'.*--text 'price,qty'/s);
   expect(await stored(collection)).toEqual(before);
   await importText(collection, nightly, { decimal: 'comma', text: ['qty'] });
   expect((await stored(collection))[1]).toEqual({ _id: '2', price: 4.5, qty: '5' });
@@ -288,11 +291,65 @@ it.each([
   expect((await stored(collection))[1]).toEqual({ _id: '2', price: '4,50', qty: 5 });
 });
 
+/** The flags at the end of a message's line, as the command reads them. */
+function flagsAfter(label: string, said: readonly string[]): Partial<FileImport> {
+  const [, flags = ''] = new RegExp(`${label}: (--.*)`).exec(said.join('\n')) ?? [];
+  const words = Array.from(flags.matchAll(/'([^']*)'|\S+/g), ([word, inner]) => inner ?? word);
+  return withReadingOptions(new Command()).parse(words, { from: 'user' }).opts();
+}
+
+it.each([
+  ['1d97a457', { 'Net, EUR': 3.17, part: 1.1, qty: 'n/a', paid: 'true' }],
+  ['0697735b', { 'Net, EUR': '3,17', part: '1.10', qty: null, paid: true }],
+  ['booleans', { 'Net, EUR': 3.17, part: 1.1, qty: null, paid: true }],
+  ['text', { 'Net, EUR': '3,17', part: '1.10', qty: 'n/a', paid: 'true' }],
+])('stops at the doubtful columns of an empty collection, and gives all flags for %s', async (label, first) => {
+  const collection = `fresh_${label}`;
+  const table = '_id,"Net, EUR",part,qty,paid,kg\n1,"3,17",1.10,n/a,true,2.5\n2,"4,50",1.9,5,NA,1\n3,1,2,NaN,false,1\n';
+
+  const { code, said } = await importText(collection, table);
+
+  expect(code).toBe(1);
+  expect(await stored(collection)).toEqual([]);
+  expect((await importText(collection, table, flagsAfter(label, said))).code).toBe(0);
+  expect((await stored(collection))[0]).toEqual({ _id: '1', ...first, kg: 2.5 });
+});
+
+it('repeats the columns that a flag names already, as only its last use counts', async () => {
+  const { said } = await importText('halves', nightly, { values: ['price'] });
+
+  expect(flagsAfter('booleans', said)).toEqual({ values: ['price', 'qty'] });
+});
+
+it.each<[string, string | Buffer, object, Partial<FileImport>?]>([
+  ['text in both releases', 'a,n\n"3,17",1\nn/a,1', { a: '3,17' }],
+  ['named as versions', 'version,n\n1.10,1', { version: '1.10' }],
+  ['in a workbook', workbookOf({ A: [['a'], [5], ['n/a']] }), { a: 5 }],
+  ['beside one with the text flag', 'a,n\n5,1\nn/a,1', { a: 5, n: '1' }, { text: ['n'] }],
+])('only warns of a doubtful column that is %s', async (name, content, first, flags) => {
+  const collection = name.replaceAll(' ', '_');
+
+  expect(await importText(collection, content, flags)).toEqual({ code: 0, said: [expect.stringMatching(/^warning/)] });
+
+  expect((await stored(collection))[0]).toMatchObject(first);
+});
+
+it.each<[Partial<FileImport>, RegExp]>([
+  [{ values: ['a'] }, /line 3: a: "many" .*--values/],
+  [{ values: ['b'] }, /--values names no column/],
+  [{ values: ['n'], text: ['n'] }, /both name "n"/],
+])('stores nothing if %j does not fit the table', async (flags, problem) => {
+  const outcome = await importText('misfits', 'a,n\n5,1\nmany,1', flags);
+
+  expect(outcome).toEqual({ code: 1, said: [expect.stringMatching(problem)] });
+  expect(await stored('misfits')).toEqual([]);
+});
+
 it('stops before it makes stored numbers of likely versions or sizes', async () => {
   await importText('parts', '{"version":1.9,"size":40}');
 
-  expect((await importText('parts', 'version,n\n1.10,1')).said.join()).toMatch(/--decimal point.*--text/);
-  expect((await importText('parts', 'size,n\n"36,38",1')).said.join()).toMatch(/--decimal comma.*--text/);
+  expect((await importText('parts', 'version,n\n1.10,1')).said.join()).toMatch(/--values version.*--text version/s);
+  expect((await importText('parts', 'size,n\n"36,38",1')).said.join()).toMatch(/--values size.*--text size/s);
   expect(await stored('parts')).toHaveLength(1);
 });
 

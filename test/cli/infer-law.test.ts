@@ -172,7 +172,8 @@ async function importInto(server: TestServer, collection: string, path: string, 
   using printed = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   using _ = vi.spyOn(console, 'log').mockImplementation(() => {});
   const work = { collection, path, idField, url: `${server.url}/graphql`, batchDocuments: 100, from: 1, stopped };
-  const code = await importFile({ ...work, header: 1, commandFrom: () => '' });
+  // With --text, an import reads a doubtful column as `infer` does, and asks nothing.
+  const code = await importFile({ ...work, header: 1, text: [], commandFrom: () => '' });
   expect(code, `${collection}: ${printed.mock.calls.join()}`).toBe(0);
 }
 

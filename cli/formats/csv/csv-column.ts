@@ -1,24 +1,17 @@
 /** Looks at all cells of a column before any is read: a later one may show what an earlier one means. */
 
+import { printable } from '../../../common/printable.ts';
 import { JsonProblem } from '../../client/exact-json.ts';
 import type { Field } from '../../client/fields.ts';
-import {
-  type DateOrder,
-  type DecimalMark,
-  Doubt,
-  listed,
-  type Notation,
-  quoted,
-  shown,
-} from '../../client/notation.ts';
+import { type DateOrder, type DecimalMark, Doubt, type Notation, shown } from '../../client/notation.ts';
 import type { FileColumn, Question, Reading } from '../../client/reading.ts';
 import { isPlainNumber, numberReadings, withoutPercent } from '../spelled-numbers.ts';
 import { timeReadings } from '../spelled-times.ts';
 import { isNumeric, isText, isTime, takesEmptyText } from '../spelled-values.ts';
 import { guessed, isNull, isTruthValue, jsonOfCell, valueOfCell, valueOfNumber } from './csv-cells.ts';
 import type { Heading } from './csv-header.ts';
-import { storedKindAt } from './csv-kinds.ts';
-import { Marks, Versions } from './csv-numbers.ts';
+import { type OpenKind, storedKindAt } from './csv-kinds.ts';
+import { Marks, namesVersions, Versions } from './csv-numbers.ts';
 import type { CellKind } from './csv-rows.ts';
 
 /** The notations that some cell of the file can only be in. */
@@ -51,6 +44,10 @@ interface ColumnOptions {
   readonly isId: boolean;
   /** Whether the user says that it holds text. */
   readonly holdsText: boolean;
+  /** Whether the user says that it holds numbers or booleans. */
+  readonly holdsValues: boolean;
+  /** Whether the import may be a job of release 1d97a457, which guessed other kinds than its successor. */
+  readonly mayBeOlderJob: boolean;
   readonly usualMarks: readonly DecimalMark[];
 }
 
@@ -121,7 +118,7 @@ export class Column {
     return this.#odd === undefined ? 'text' : `text, as line ${this.#odd.line} has ${shown(this.#odd.cell)}`;
   }
 
-  /** @param cell is not blank */
+  /** @param cell is not blank @throws {Error} the cell contradicts `--values` */
   see(cell: string, line: number, kind: CellKind | undefined): void {
     const { field, isJson } = this.heading;
     if (isJson || isNull(cell, field, this.#given)) return;
@@ -150,7 +147,7 @@ export class Column {
 
   #seeUndefined(cell: string, line: number, kind: CellKind | undefined): void {
     if (!this.#options.isId && isNull(cell, guessed.number, this.#given)) {
-      if (this.#given.null?.includes(cell)) this.#hasValues = true;
+      if (this.#options.holdsValues || this.#given.null?.includes(cell)) this.#hasValues = true;
       else this.#missing ??= { line, cell };
       return;
     }
@@ -160,6 +157,10 @@ export class Column {
       if (!this.#hasOnlyNumbers && this.#hasValues) this.#odd = { line, cell };
     }
     this.#hasValues = true;
+    if (this.#options.holdsValues && this.field === guessed.text) {
+      const problem = `${shown(cell)} makes the column text: correct the cell, or take the column out of --values`;
+      throw new Error(`line ${line}: ${printable(this.heading.name)}: ${problem}`);
+    }
   }
 
   #seeCurrency(text: string, line: number): void {
@@ -186,19 +187,20 @@ export class Column {
   }
 
   /**
-   * Decides on the kind of a column without a definition. If its cells allow two kinds, the stored values decide. In a
-   * new collection, cells that may be something else than numbers stay text.
+   * Decides on the kind of a column without a definition. If its cells allow two kinds, the stored values decide.
+   * Otherwise cells that may be something else than numbers stay text, unless an older job may expect another kind.
    * @returns what the user must decide
    */
-  async settleKind(provenMarks: ReadonlySet<DecimalMark>): Promise<string | undefined> {
+  async settleKind(provenMarks: ReadonlySet<DecimalMark>): Promise<OpenKind | undefined> {
     const { name, path, field } = this.heading;
-    if (field !== undefined || this.field === guessed.text) return undefined;
+    if (field !== undefined || this.field === guessed.text || this.#options.holdsValues) return undefined;
     const lookalike = this.#lookalike(provenMarks);
-    const isDoubtful = this.#hasValues && (lookalike !== undefined || this.#missing !== undefined);
-    const stored = isDoubtful ? await storedKindAt(this.#given.stored, path) : 'new';
-    if (stored === 'unknown' || (stored === 'values' && lookalike?.isLikely)) return this.#askForKind(lookalike);
+    const open = this.#openKind(lookalike);
+    const stored = open && (await storedKindAt(this.#given.stored, path));
+    if (stored === 'values' && lookalike?.isLikely) return open;
+    if (stored === undefined && this.#isDisputed(open, lookalike)) return open;
     if (stored === 'text' || !this.#hasValues) this.#keepText();
-    else if (stored === 'new' && lookalike !== undefined) {
+    else if (stored === undefined && lookalike !== undefined) {
       const { cell, other, mark } = lookalike;
       const problem = `${name}: ${shown(cell)} may be ${other}, so the column stays text`;
       this.#given.warn?.(`kind of ${name}`, `${problem}: give --decimal ${mark} if it holds numbers`);
@@ -224,19 +226,28 @@ export class Column {
     return cell === undefined ? undefined : { cell, other: 'a version', mark: 'point', isLikely: true };
   }
 
-  #askForKind(lookalike: Lookalike | undefined): string {
-    const { name } = this.heading;
-    const cells = [lookalike, this.#missing].flatMap((example) => example?.cell ?? []);
-    const flags: string[] = [];
-    if (lookalike !== undefined) flags.push(`--decimal ${lookalike.mark}`);
-    if (this.#missing !== undefined) flags.push(`--null ${quoted(this.#missing.cell)}`);
-    const choices = `${this.field.kind}s (${flags.join(' ')}) or text (--text ${quoted(name)})`;
-    return `${name}: with ${listed(cells)} it may hold ${choices}, and the stored values do not decide: say which`;
+  /** Undefined if the cells allow only one kind. */
+  #openKind(lookalike: Lookalike | undefined): OpenKind | undefined {
+    const example = lookalike ?? this.#missing;
+    if (example === undefined || !this.#hasValues) return undefined;
+    return {
+      name: this.heading.name,
+      cell: example.cell,
+      older: this.#missing === undefined ? 'values' : 'text',
+      newer: lookalike === undefined ? 'values' : 'text',
+    };
+  }
+
+  /** Whether either kind would harm the jobs of one release. No job wants its version 1.10 to be 1.1. */
+  #isDisputed(open: OpenKind | undefined, lookalike: Lookalike | undefined): boolean {
+    if (open === undefined || !this.#options.mayBeOlderJob) return false;
+    const wasWrong = lookalike?.other === 'a version' && namesVersions(open.name);
+    return open.older !== open.newer && !wasWrong;
   }
 
   #markBy({ shownMarks, provenMarks, hasComma }: Evidence): DecimalMark | undefined {
     const own = this.marks;
-    if (own === undefined || own.hasWeakComma(provenMarks)) return undefined;
+    if (own === undefined || (own.hasWeakComma(provenMarks) && !this.#options.holdsValues)) return undefined;
     if (own.shown.size > 0) return only(own.shown);
     const isPointLikely = this.#options.usualMarks.includes('point') || shownMarks.has('point');
     if (own.hasPoint && isPointLikely && !shownMarks.has('comma')) return 'point';

@@ -10,6 +10,7 @@ import { isNumeric, isTime } from '../spelled-values.ts';
 import { Column } from './csv-column.ts';
 import { headingOf } from './csv-header.ts';
 import { headingsOf } from './csv-headings.ts';
+import { nameInFlag } from './csv-kinds.ts';
 import { hasEscapes, isBlank, type Row } from './csv-rows.ts';
 import { type ColumnTable, emptyTextsOf, misfitOf, surveyed } from './csv-survey.ts';
 import { type Table, valueRows } from './csv-table.ts';
@@ -54,7 +55,8 @@ function withColumns(table: Table, reading: Reading): ColumnTable {
     const keypath = formatKeypath(headingOf(name, reading.definition).path);
     const found =
       among.find((heading) => heading && formatKeypath(heading.path) === keypath) ??
-      among.find((heading) => heading && looseName(heading.name) === looseName(name));
+      among.find((heading) => heading && looseName(heading.name) === looseName(name)) ??
+      among.find((heading) => heading && nameInFlag(heading.name) === name);
     if (found === undefined)
       throw new Error(`line ${header.line}: ${flag} names no column: there is no ${shown(name)}`);
     return found;
@@ -62,10 +64,16 @@ function withColumns(table: Table, reading: Reading): ColumnTable {
   const plain = headings.filter((heading) => heading?.path.length === 1);
   const id = reading.idField === undefined ? undefined : named('--id', reading.idField, plain);
   const texts = new Set(reading.text?.map((name) => named('--text', name)));
-  const columns = headings.map(
-    (heading) =>
-      heading && new Column(heading, reading, { isId: heading === id, holdsText: texts.has(heading), usualMarks }),
-  );
+  const values = new Set(reading.values?.map((name) => named('--values', name)));
+  // Release 1d97a457 read no workbook, and had no --text.
+  const mayBeOlderJob = reading.isUnattended === true && table.dialect !== undefined && reading.text === undefined;
+  const columns = headings.map((heading) => {
+    if (heading === undefined) return undefined;
+    const holdsText = texts.has(heading);
+    const holdsValues = values.has(heading);
+    if (holdsText && holdsValues) throw new Error(`--text and --values both name ${shown(heading.name)}: choose one`);
+    return new Column(heading, reading, { isId: heading === id, holdsText, holdsValues, mayBeOlderJob, usualMarks });
+  });
   return { ...table, columns, id: id && columns[headings.indexOf(id)], isNumbered: false };
 }
 

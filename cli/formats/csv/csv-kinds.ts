@@ -1,25 +1,63 @@
 /**
  * Decides on a column without a definition that may hold text or other values, such as `3,17`, or `5` beside `n/a`.
  * Releases differ on such columns, so an import that runs again and again keeps the kind that it has stored.
+ * If no stored value decides, the user does.
  */
+import { printable } from '../../../common/printable.ts';
 import type { Path } from '../../../replica/values/keypath.ts';
 import { digitsOf } from '../../client/exact-json.ts';
-import type { StoredValues } from '../../client/reading.ts';
+import { quoted, shown } from '../../client/notation.ts';
+import type { Reading, StoredValues } from '../../client/reading.ts';
 import { guessed, isNull } from './csv-cells.ts';
 
-/**
- * `values`: numbers or booleans. `unknown`: the field has both these and texts, or neither. `new`: the collection has
- * no documents, so the cells alone decide.
- */
-export type StoredKind = 'text' | 'values' | 'unknown' | 'new';
+/** `values`: numbers or booleans. */
+type Kind = 'text' | 'values';
 
-export async function storedKindAt(stored: StoredValues | undefined, path: Path): Promise<StoredKind> {
-  if (stored === undefined || (await stored.isEmpty())) return 'new';
+/** A column whose kind the user must name. */
+export interface OpenKind {
+  readonly name: string;
+  /** The cell that allows both kinds. */
+  readonly cell: string;
+  /** What release 1d97a457 made of the column. */
+  readonly older: Kind;
+  /** What release 0697735b made of the column. */
+  readonly newer: Kind;
+}
+
+/** @returns undefined if the field has both kinds, or neither */
+export async function storedKindAt(stored: StoredValues | undefined, path: Path): Promise<Kind | undefined> {
+  if (stored === undefined || (await stored.isEmpty())) return undefined;
   const sample = await stored.sampleAt(path);
   const hasTexts = sample.some((value) => typeof value === 'string' && !isNull(value, guessed.number));
-  if (hasTexts === sample.some(isNumberOrBoolean)) return 'unknown';
+  if (hasTexts === sample.some(isNumberOrBoolean)) return undefined;
   return hasTexts ? 'text' : 'values';
 }
 
 const isNumberOrBoolean = (value: unknown): boolean =>
   typeof value === 'number' || typeof value === 'boolean' || digitsOf(value) !== undefined;
+
+/** Commas separate the names in a flag, so a name goes without its own. */
+export const nameInFlag = (name: string): string => name.replaceAll(',', '');
+
+/** One question for all columns. Each answer repeats the names that the user gave, as a flag counts only once. */
+export function questionOfKinds(columns: readonly OpenKind[], given: Reading): string {
+  const answer = (label: string, kindOf: (column: OpenKind) => Kind) => {
+    const flags = (['values', 'text'] as const).flatMap((kind) => {
+      const added = columns.filter((column) => kindOf(column) === kind).map(({ name }) => nameInFlag(name));
+      const names = [...(given[kind] ?? []), ...added];
+      return names.length === 0 ? [] : `--${kind} ${quoted(names.join())}`;
+    });
+    return `  ${label}: ${flags.join(' ')}`;
+  };
+  const examples = columns.map(({ name, cell }) => `${printable(name)} has ${shown(cell)}`);
+  const lines = [
+    `${examples.join(', ')}: such a column may hold text or not, and no stored value decides. Say which:`,
+    answer('for numbers or booleans', () => 'values'),
+    answer('for text', () => 'text'),
+  ];
+  if (given.isUnattended) {
+    lines.push(answer('as in release 1d97a457', ({ older }) => older));
+    lines.push(answer('as in release 0697735b', ({ newer }) => newer));
+  }
+  return lines.join('\n');
+}

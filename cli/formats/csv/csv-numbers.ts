@@ -95,6 +95,9 @@ export class Marks {
   }
 }
 
+export const namesVersions = (name: string): boolean =>
+  /(?:^|[^a-z])(?:version|release)s?$/i.test(name) || /[a-z]Version$/.test(name);
+
 /** Tells versions and section numbers from fractions: as a number, `1.10` would be `1.1`. */
 export class Versions {
   /** The cells like `1.1` and `1.10`, of which there are 1,300. Undefined once a cell is like `1.05` or `4.99`. */
@@ -109,7 +112,7 @@ export class Versions {
 
   /** @param name of the column @returns a cell whose last zero counts */
   example(name: string): string | undefined {
-    if (/(?:^|[^a-z])(?:version|release)s?$/i.test(name) || /[a-z]Version$/.test(name)) return this.#withZero;
+    if (namesVersions(name)) return this.#withZero;
     const cells = this.#cells ?? new Set();
     const hasNeighbour = (cell: string) =>
       cells.has(cell.slice(0, -1)) || (cell.endsWith('.10') && cells.has(`${cell.slice(0, -2)}9`));

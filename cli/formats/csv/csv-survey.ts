@@ -5,6 +5,7 @@ import type { Question, Reading } from '../../client/reading.ts';
 import { isTotal } from './csv-cells.ts';
 import type { Column } from './csv-column.ts';
 import { endOfJoinedRows, isShort } from './csv-damage.ts';
+import { type OpenKind, questionOfKinds } from './csv-kinds.ts';
 import { isValue } from './csv-layout.ts';
 import { endsInEscape, isBlank, type Row } from './csv-rows.ts';
 import { type Table, valueRows } from './csv-table.ts';
@@ -85,7 +86,7 @@ export async function surveyed(table: ColumnTable, reading: Reading): Promise<Su
   const { columns, isNumbered } = unnamed.settle(reading);
   const open = new Map<string, string>();
   const kept = columns.filter((each) => each !== undefined);
-  const openKinds = await settleKinds(kept);
+  const openKinds = await settleKinds(kept, reading);
   const questions = settle(kept);
   for (const { line, column, doubt } of questions) {
     if (!open.has(doubt.flag)) open.set(doubt.flag, `line ${line}: ${printable(column.name)}: ${doubt.message}`);
@@ -113,14 +114,14 @@ const marksIn = (columns: readonly Column[], which: 'shown' | 'proven') =>
   new Set(columns.flatMap(({ marks }) => [...(marks?.[which] ?? [])]));
 
 /** The kinds come first: a column that stays text is no evidence for the others. @returns what remains open */
-async function settleKinds(columns: readonly Column[]): Promise<readonly string[]> {
+async function settleKinds(columns: readonly Column[], reading: Reading): Promise<readonly string[]> {
   const proven = marksIn(columns, 'proven');
-  const problems: string[] = [];
+  const open: OpenKind[] = [];
   for (const column of columns) {
-    const problem = await column.settleKind(proven);
-    if (problem !== undefined) problems.push(printable(problem));
+    const kind = await column.settleKind(proven);
+    if (kind !== undefined) open.push(kind);
   }
-  return problems;
+  return open.length === 0 ? [] : [questionOfKinds(open, reading)];
 }
 
 function settle(columns: readonly Column[]): readonly Question[] {
