@@ -33,6 +33,7 @@ export const flags: readonly Flag[] = [
   { name: '--id', label: 'Field of the _id', ...text('email', always, (idField) => ({ idField })) },
   { name: '--sheet', label: 'Sheet', ...text('Sheet2', always, (sheet) => ({ sheet })) },
   { name: '--text', label: 'Text columns', ...text('a,b', always, (names) => ({ text: names.split(',') })) },
+  { name: '--values', label: 'Columns of values', ...text('a,b', always, (names) => ({ values: names.split(',') })) },
   { name: '--dates', label: 'Order of dates', ...choice(dateOrders, (dates) => ({ dates })) },
   { name: '--decimal', label: 'Decimal mark', ...choice(decimalMarks, (decimal) => ({ decimal })) },
   { name: '--time-zone', label: 'Time zone', ...text('Europe/Berlin', isTimeZone, (timeZone) => ({ timeZone })) },

@@ -3,9 +3,11 @@ import type { Field } from '../../../cli/client/fields.ts';
 import type { Document, DocumentFile } from '../../../cli/client/reading.ts';
 import { Server } from '../../../cli/client/server.ts';
 import { type Batch, Batcher, type BatcherOptions, outgoingOf, type Rejection } from '../../../cli/import/batcher.ts';
+import { checkEmptyTexts } from '../../../cli/import/empty-texts.ts';
 import { importDocuments, type Progress } from '../../../cli/import/import-documents.ts';
 import { ascendingIds } from '../../../cli/import/new-ids.ts';
 import { readDocuments } from '../../../cli/import/read-documents.ts';
+import { storedValuesOf } from '../../../cli/import/stored-values.ts';
 import { limits } from '../../../common/limits.ts';
 import type { Api } from '../api/client.ts';
 import { serverUrl } from '../api/served.ts';
@@ -54,12 +56,16 @@ async function open({ api, file, collection, typed, proposed }: FileImport, repo
     report.bytesRead = bytes;
   });
   const from = report.progress.next?.number ?? 1;
-  const reading = { idField: undefined, ...flags, definition, from, stopped, warn };
+  const url = new URL('graphql', serverUrl).href;
+  const server = new Server({ url, bearer: api.secret, stopped, onAway: (problem) => warn('away', problem) });
+  const stored = storedValuesOf(server, collection);
+  const reading = { idField: undefined, ...flags, definition, stored, from, stopped, warn };
   const documents = await readDocuments(source, reading);
+  await checkEmptyTexts(documents, stored);
   report.unit = documents.unit;
   report.shareGiven = documents.shareGiven;
   report.choices = documents.choices ?? [];
-  return { ...documents, warn, keptCounters: flags.keepCounters ? definition : undefined };
+  return { ...documents, server, warn, keptCounters: flags.keepCounters ? definition : undefined };
 }
 
 const previewDocuments = 5;
@@ -88,18 +94,16 @@ export async function importFile(
   stopped: AbortSignal,
   onProgress: () => void,
 ): Promise<void> {
-  const { api, collection } = work;
+  const { collection } = work;
   const onRejected = (rejection: Rejection) => {
     if (report.rejections.length < limits.consoleRejections) report.rejections.push(rejection);
   };
   try {
     const file = await open(work, report, stopped);
-    const url = new URL('graphql', serverUrl).href;
-    const server = new Server({ url, bearer: api.secret, stopped, onAway: (problem) => file.warn('away', problem) });
     const batches = batchesOf({ ...file, batchDocuments: limits.importDocuments });
     // A browser sends a request from another process.
     const whenSent = async () => {};
-    const { keptCounters } = file;
+    const { server, keptCounters } = file;
     const parts = { server, collection, batches, keptCounters, stopped, whenSent, onRejected, onProgress };
     await importDocuments(parts, report.progress);
   } catch (error) {

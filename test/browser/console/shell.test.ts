@@ -291,6 +291,31 @@ describe('import and export', () => {
     await expect.poll(() => page.getByRole('grid', { name: 'steps' }).textContent()).toMatch(/Boil.*Pour/);
   });
 
+  it('keep the kinds that a collection stores, and ask before "" blanks a text', async () => {
+    const page = await stage.open('/data/users');
+    const dialog = page.getByRole('dialog');
+    const importButton = dialog.getByRole('button', { name: 'Import' });
+    await button(page, 'Import').waitFor();
+    await drop(page, 'stock.csv', '_id,price,size,note\na,1.5,40,kept\nb,n/a,40,x\n');
+    await importButton.click();
+    await button(page, 'Done').click();
+    await page.getByRole('grid', { name: 'stock' }).waitFor();
+
+    await drop(page, 'stock.csv', '_id,price,size,note\na,"3,17","38,40",""\n');
+    const questions = dialog.getByRole('group', { name: 'Open questions' });
+    await questions.getByLabel('Columns of values').fill('size');
+    await dialog.getByText('may keep the stored value of "a"').waitFor();
+    expect(await importButton.isDisabled()).toBe(true);
+    await questions.getByLabel('Empty quotes').selectOption('skip');
+    await importButton.click();
+    await button(page, 'Done').click();
+
+    const fields = 'price: at(path: "price") size: at(path: "size") note: at(path: "note")';
+    expect(await stage.run(`{ documents(collection: "stock", first: 1) { nodes { ${fields} } } }`)).toEqual({
+      documents: { nodes: [{ price: 3.17, size: 38.4, note: 'kept' }] },
+    });
+  });
+
   it('read the chosen sheet of a workbook, which a worker parses once', async () => {
     // The library would unpack a sheet of this size in a worker from a blob, which the policy forbids.
     const Notes = [['note'], ...Array(40).fill(['long '.repeat(4_000)])];
