@@ -13,8 +13,15 @@ import { isJoin, type Join, joinsOf, pathOfJoin, plainFilter, type RuleFilter, w
 import type { ChangeSide, PastJudge } from './seen-change.ts';
 import { predicateOf } from './sight.ts';
 
-/** A document as it was on one side of a change; `unknown` if it has changed since, and the site has not kept how. */
-export type FormerParents = (parent: DocumentName, side: ChangeSide) => StoredDocument | undefined | 'unknown';
+/**
+ * A document as it was on one side of a change.
+ * @returns `unknown` if the tested fields may have changed since, and the site has not kept how
+ */
+export type FormerParents = (
+  parent: DocumentName,
+  side: ChangeSide,
+  testedKeys: readonly string[],
+) => StoredDocument | undefined | 'unknown';
 
 export const judgeByParents =
   (today: PastVerdicts, parents: FormerParents): PastJudge =>
@@ -30,34 +37,34 @@ function allowedThen(
   parents: FormerParents,
   side: ChangeSide,
 ): boolean {
-  // Below `not`, an unknown parent would allow the document.
-  let isKnown = true;
-  const holds = (join: Join, id: string): boolean => {
+  const holds = (join: Join, id: string, isNegated: boolean): boolean => {
     if (!canMove(join)) return today.holds(join, id);
-    const parent = parents({ collection: join.collection, id }, side);
-    if (parent === 'unknown') isKnown = false;
-    if (parent === 'unknown' || parent === undefined) return false;
-    return allows(withMembersOf(today.target(join.collection, id) ?? parent, join.filter), parent);
+    const parent = parents({ collection: join.collection, id }, side, testedKeys(join.filter));
+    if (parent === undefined) return false;
+    // An unknown parent counts against the reader.
+    if (parent === 'unknown') return isNegated;
+    return allows(withMembersOf(today.target(join.collection, id) ?? parent, join.filter), parent, isNegated);
   };
-  const testOf = (join: Join): Filter => ({
+  const testOf = (join: Join, isNegated: boolean): Filter => ({
     kind: 'passes',
     path: pathOfJoin(join),
-    test: (id) => typeof id === 'string' && holds(join, id),
+    test: (id) => typeof id === 'string' && holds(join, id, isNegated),
   });
-  const allows = (part: RuleFilter, document: StoredDocument): boolean =>
-    compileFilter(withoutJoins(today.ruleFor(document, part), testOf))(document);
-  return allows(rule, judged) && isKnown;
+  const allows = (part: RuleFilter, document: StoredDocument, isNegated: boolean): boolean =>
+    compileFilter(withoutJoins(today.ruleFor(document, part), testOf, isNegated))(document);
+  return allows(rule, judged, false);
 }
 
-/** Whether a join depends on more than the id and the members of a parent. */
-const canMove = memoized((join: Join): boolean => join.kind === 'is' && testsValues(join.filter));
+const canMove = (join: Join): boolean => join.kind === 'is' && testedKeys(join.filter).length > 0;
 
-function testsValues(rule: RuleFilter): boolean {
-  if (isJoin(rule)) return rule.kind === 'is';
-  if ('filters' in rule) return rule.filters.some(testsValues);
-  if (rule === unsettled || isTestOfMembers(rule)) return false;
-  return 'filter' in rule ? testsValues(rule.filter) : !isIdPath(rule.path);
-}
+/** The fields that a rule tests in a document, except its id and its members. */
+const testedKeys = memoized((rule: RuleFilter): readonly string[] => {
+  if (isJoin(rule)) return rule.kind === 'is' ? [String(rule.path[0])] : [];
+  if ('filters' in rule) return rule.filters.flatMap((part) => testedKeys(part));
+  if (rule === unsettled || isTestOfMembers(rule)) return [];
+  if ('filter' in rule) return testedKeys(rule.filter);
+  return isIdPath(rule.path) ? [] : [String(rule.path[0])];
+});
 
 /** The rule with its tests of members decided by a document. */
 function withMembersOf(document: StoredDocument, rule: RuleFilter): RuleFilter {

@@ -84,10 +84,15 @@ export function joinsOf(rule: RuleFilter): readonly Join[] {
 }
 
 /** The rule with a filter in the place of each of its joins. */
-export function withoutJoins(rule: RuleFilter, filterOf: (join: Join) => Filter): Filter {
-  if (isJoin(rule)) return filterOf(rule);
-  if ('filters' in rule) return { ...rule, filters: rule.filters.map((member) => withoutJoins(member, filterOf)) };
-  return 'filter' in rule ? { ...rule, filter: withoutJoins(rule.filter, filterOf) } : rule;
+export function withoutJoins(
+  rule: RuleFilter,
+  filterOf: (join: Join, isNegated: boolean) => Filter,
+  isNegated = false,
+): Filter {
+  if (isJoin(rule)) return filterOf(rule, isNegated);
+  const inPart = (part: RuleFilter) => withoutJoins(part, filterOf, rule.kind === 'not' ? !isNegated : isNegated);
+  if ('filters' in rule) return { ...rule, filters: rule.filters.map(inPart) };
+  return 'filter' in rule ? { ...rule, filter: inPart(rule.filter) } : rule;
 }
 
 /** The ids in a reference, or in a set of them, as it is shown, and as each creator left it (R2). */

@@ -1,4 +1,6 @@
 /** The events that a site stores for its sinks, and how far each sink has got. docs/internals/events.md. */
+import type { DocumentName } from './crdt/delta.ts';
+import type { Stamp } from './crdt/stamp.ts';
 import type { StoredDocument } from './query/stored-document.ts';
 
 /** What the site stores for a sink. */
@@ -119,6 +121,10 @@ export interface Events {
   read(sink: string, after: EventCursor, limit: EventLimit): readonly SinkEvent[] | undefined;
   /** A place before all stored events from a time on; undefined if the site has no such sink. */
   cursorAt(sink: string, milliseconds: number): EventCursor | undefined;
+  /** A document as the newest event left it, so without the writes that are only in the journal. */
+  document(name: DocumentName): StoredDocument | undefined;
+  /** O36. Since when a sink stores the changes of a collection: from its start, from a transaction on, or not yet. */
+  selectedSince(sink: string, collection: string): Stamp | 'always' | 'never';
   consumer(sink: string): EventConsumer;
   /**
    * Sets the sink's cursor, back or forth. Consumers at all replicas continue there.

@@ -110,8 +110,11 @@ export interface Versions {
   ofCollection(collection: string, kind?: DocumentVersion['kind'], below?: number): Iterable<DocumentVersion>;
   /** Oldest first: the later versions of the same document. */
   laterThan(version: DocumentVersion): Iterable<DocumentVersion>;
-  /** A document as it was just before a version or, if it did not exist then, as it was created next. */
-  documentAt(document: DocumentName, number: number): StoredDocument | undefined;
+  /**
+   * A document as it was just before a version or, if it did not exist then, as it was created next.
+   * @returns `unknown` if the document was erased since
+   */
+  documentAt(document: DocumentName, number: number): StoredDocument | undefined | 'unknown';
   /** In the order of the transaction's documents. Undefined if the transaction is unknown, or partly dropped. */
   ofTransaction(transaction: string): Iterable<DocumentVersion> | undefined;
   /** The `firstNumber` of a transaction. Its time tells it from a request that has used its idempotency key again. */

@@ -6,13 +6,14 @@
 import { TidelineError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
+import type { DocumentName } from '../crdt/delta.ts';
 import { Backoff, pause, type Timers } from '../environment/timers.ts';
 import type { SinkSelection } from '../events.ts';
 import { historyFormat, orderedFormat } from '../log/formats.ts';
 import type { Replica } from '../replica.ts';
 import { historySink } from '../versions.ts';
-import { sendCommands } from './commands.ts';
-import { declarationOf, type SinkCommand, selectionOf } from './sink-state.ts';
+import { additionOf, sendCommands } from './commands.ts';
+import { declarationOf, type SinkCommand, selectionOf, selects } from './sink-state.ts';
 import type { StoredEvents } from './stored-events.ts';
 
 export interface RegistrarOptions {
@@ -94,6 +95,13 @@ export class Registrar {
     return !signal.aborted && untidy.some(([name, { oldest }]) => events.sinks.get(name)?.oldest !== oldest);
   }
 
+  #additionsBy(command: SinkCommand): readonly DocumentName[] {
+    const sink = this.#options.state.prefix.events.sinks.get(command.sink);
+    if (sink === undefined || command.kind !== 'declare') return [];
+    const added = command.selection.collections?.filter((collection) => !selects(sink, collection)) ?? [];
+    return added.map((collection) => additionOf(command.sink, collection));
+  }
+
   /** @returns why the site cannot take them now; undefined if they are durable */
   async #send(commands: readonly SinkCommand[]): Promise<string | undefined> {
     if (commands.length === 0) return undefined;
@@ -102,7 +110,8 @@ export class Registrar {
       // O1. A replica that derives no events would write snapshots without them.
       const needed = commands.some(({ sink }) => sink === historySink) ? historyFormat : orderedFormat;
       for (let asked = format.askFor(needed); asked && !signal.aborted; asked = format.askFor(needed)) await asked;
-      await sendCommands(replica, commands);
+      const additions = commands.flatMap((command) => this.#additionsBy(command));
+      await sendCommands(replica, commands, additions);
       return undefined;
     } catch (error) {
       if (error instanceof TidelineError) return error.message;

@@ -1,13 +1,16 @@
 /** The `Events` of a running replica: reads them from its prefix, and changes sinks by transactions. */
 import { HistoryUnavailableError } from '../../common/errors.ts';
+import type { DocumentName } from '../crdt/delta.ts';
+import type { Stamp } from '../crdt/stamp.ts';
 import type { EventConsumer, EventCursor, EventLimit, Events, SinkSelection } from '../events.ts';
+import type { StoredDocument } from '../query/stored-document.ts';
 import { historySink } from '../versions.ts';
-import { sendCommands } from './commands.ts';
+import { additionOf, sendCommands } from './commands.ts';
 import { Consumer } from './consumer.ts';
 import { cursorOf, type Place, placeOf } from './place.ts';
 import { eventsAfter, placeAt, statusOf } from './reading.ts';
 import { Registrar, type RegistrarOptions } from './registrar.ts';
-import type { SinkState } from './sink-state.ts';
+import { type SinkState, selects } from './sink-state.ts';
 import type { StoredEvents } from './stored-events.ts';
 
 interface Watch {
@@ -59,6 +62,16 @@ export class ReplicaEvents implements Events {
   cursorAt(name: string, milliseconds: number): EventCursor | undefined {
     const sink = this.#stored.sinks.get(name);
     return sink && cursorOf(placeAt(this.#stored, sink, milliseconds));
+  }
+
+  document(name: DocumentName): StoredDocument | undefined {
+    return this.#stored.document(name);
+  }
+
+  selectedSince(name: string, collection: string): Stamp | 'always' | 'never' {
+    const sink = this.#stored.sinks.get(name);
+    if (sink === undefined || !selects(sink, collection)) return 'never';
+    return this.document(additionOf(name, collection))?.state.lastStamp ?? 'always';
   }
 
   consumer(name: string): EventConsumer {

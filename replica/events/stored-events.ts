@@ -7,7 +7,7 @@ import { isUndecodable } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
 import type { ChunkRecord } from '../codec/chunk-codec.ts';
 import { millisecondsOf } from '../crdt/clock.ts';
-import type { Delta, WireOperation } from '../crdt/delta.ts';
+import type { Delta, DocumentName, WireOperation } from '../crdt/delta.ts';
 import { existingState } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { Position } from '../crdt/version.ts';
@@ -16,6 +16,7 @@ import type { Steps } from '../environment/turns.ts';
 import { nameOf } from '../event-id.ts';
 import type { DocumentRecord } from '../log/log.ts';
 import type { ImpliedValues } from '../query/implied-values.ts';
+import type { StoredDocument } from '../query/stored-document.ts';
 import { isSystemCollection } from '../values/collections.ts';
 import { emptyUndoKey } from '../versions.ts';
 import { commandsIn } from './commands.ts';
@@ -53,6 +54,7 @@ interface Applied {
 
 export class StoredEvents {
   readonly implied: ImpliedValues;
+  readonly #documents: RecordDocuments;
   readonly #records: EventRecords;
   #sinks: Map<string, SinkState>;
   /** O3. What was loaded has the effects of the log up to here. */
@@ -61,6 +63,7 @@ export class StoredEvents {
   /** @param changed learns each record that is written @throws {MalformedBytesError} @throws {UnknownFormatError} */
   constructor(documents: RecordDocuments, changed: (record: DocumentRecord) => void) {
     this.implied = documents.implied;
+    this.#documents = documents;
     this.#records = new EventRecords(documents, changed);
     this.#sinks = this.#records.sinks();
   }
@@ -72,6 +75,11 @@ export class StoredEvents {
   /** @param count that of the place after it @throws {MalformedBytesError} it is damaged */
   event(sink: SinkState, count: number): EventRecord {
     return this.#records.event(sink, count);
+  }
+
+  /** A document as the newest event left it, so without the writes that are only in the journal. */
+  document({ collection, id }: DocumentName): StoredDocument | undefined {
+    return this.implied.document(collection, id, this.#documents.peek(collection, id));
   }
 
   /** Whether a place is one of a sink's history. That is taken for granted where its events are dropped. */

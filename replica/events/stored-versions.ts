@@ -98,13 +98,14 @@ export class StoredVersions implements Versions {
       yield* this.#versions([at]);
   }
 
-  documentAt({ collection, id }: DocumentName, number: number): StoredDocument | undefined {
+  documentAt({ collection, id }: DocumentName, number: number): StoredDocument | undefined | 'unknown' {
     const key = versionKeys.document({ collection, id });
     for (let at = this.#beside(key, number, 0); at !== undefined; at = this.#next(key, at)) {
       const version = this.#version(at);
-      if (!version?.isIdle) return version?.before() ?? version?.after();
+      if (version === undefined) return 'unknown';
+      if (!version.isIdle) return version.before() ?? version.after();
     }
-    return this.#prefix.events.implied.document(collection, id, this.#prefix.documents.peek(collection, id));
+    return this.#prefix.events.document({ collection, id });
   }
 
   ofTransaction(transaction: string): Iterable<DocumentVersion> | undefined {

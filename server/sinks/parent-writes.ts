@@ -5,19 +5,18 @@
 import type { FormerParents } from '../../access/former-parents.ts';
 import { HistoryUnavailableError } from '../../common/errors.ts';
 import { limits } from '../../common/limits.ts';
-import { millisecondsOf } from '../../replica/crdt/clock.ts';
 import { keyOf } from '../../replica/crdt/delta.ts';
 import type { Stamp } from '../../replica/crdt/stamp.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
 import { countOf, type EventChange, type EventCursor, type SinkEvent } from '../../replica/events.ts';
 import { withoutHidden } from '../../replica/query/hidden-fields.ts';
-import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { partitionPoint } from '../../replica/values/binary-search.ts';
 import { parseKeypath } from '../../replica/values/keypath.ts';
+import { isUnchanged, precedes } from './unstored-writes.ts';
 
-/** An update of tested fields, or a removal. Neither side is known if the event was too large (O12). */
+/** An update of tested fields, or a removal. Neither side is known if the event was too large (O12), or is erased. */
 interface ParentWrite extends Pick<EventChange, 'before' | 'after'> {
   /** The place of the event in the sink. */
   readonly count: number;
@@ -62,26 +61,33 @@ export class ParentWrites {
       if (end === undefined || countOf(end) + 1 >= run.firstCount) run.firstCount = count;
       else earlier = this.#read(end) ?? [];
     }
-    for (; ; yield) {
-      const end = this.#note(run, this.#read(run.end) ?? []);
-      if (end === undefined) return;
-      run.end = end;
-    }
+    while (this.#extend(run)) yield;
   }
 
-  /** @param event must be covered @param present is not newer than the covered events */
-  at(event: SinkEvent, change: EventChange, present: DocumentReader): FormerParents {
-    return (parent, side) => {
+  /** @param event must be covered @throws {HistoryUnavailableError} */
+  at(event: SinkEvent, change: EventChange): FormerParents {
+    const { events } = this.#replica;
+    return (parent, side, testedKeys) => {
+      // The log may have moved the parent since `cover`.
+      while (this.#run && this.#extend(this.#run));
       const writes = this.#run?.writes.get(keyOf(parent)) ?? [];
       const place = writesBefore(writes, countOf(event.cursor) + (side === 'after' ? 1 : 0));
-      const written = writes[place - 1]?.after;
-      if (written !== undefined) return written;
       const next = writes[place];
-      const document = next ? next.before : present.get(parent.collection, parent.id);
-      if (document === undefined) return next && 'unknown';
-      // The sink lacks the writes that are only in the journal, and those from before it selected the parents.
-      return this.#stampsIn(document).some((stamp) => isLater(stamp, event, change)) ? 'unknown' : document;
+      const document = next ? next.before : events.document(parent);
+      const isEarlier = (stamp: Stamp) => precedes(stamp, event, change, side);
+      const since = events.selectedSince(this.#sink, parent.collection);
+      if (since === 'never' || (since !== 'always' && !isEarlier(since)))
+        return document && isUnchanged(document, testedKeys, isEarlier) ? document : 'unknown';
+      if (next === undefined) return document;
+      return document ?? writes[place - 1]?.after ?? 'unknown';
     };
+  }
+
+  /** @returns false if the run already reaches the newest event */
+  #extend(run: Run): boolean {
+    const end = this.#note(run, this.#read(run.end) ?? []);
+    run.end = end ?? run.end;
+    return end !== undefined;
   }
 
   /** Undefined if the replica has loaded another log since. */
@@ -112,11 +118,10 @@ export class ParentWrites {
       for (const change of changes.filter((change) => this.#writesTested(change))) {
         const ofParent = writes.get(keyOf(change)) ?? [];
         writes.delete(keyOf(change));
-        if (change.isErased) continue;
         const place = writesBefore(ofParent, count);
         const write = { count, before: this.#testedPart(change.before), after: this.#testedPart(change.after) };
         if (ofParent[place]?.count !== count) ofParent.splice(place, 0, write);
-        ofParent.splice(0, writesBefore(ofParent, dropped));
+        ofParent.splice(0, change.isErased ? place : writesBefore(ofParent, dropped));
         writes.set(keyOf(change), ofParent);
       }
     }
@@ -136,18 +141,8 @@ export class ParentWrites {
     const tested = this.#tested.get(document.collection);
     const keys = [...(document.state.root.map?.keys() ?? [])];
     const others = keys.filter((key) => !tested?.has(key)).map((key) => [key]);
-    return withoutHidden(document, others);
+    const part = withoutHidden(document, others);
+    if (part !== document) part.state.root.map?.setLastWriter(document.state.lastStamp);
+    return part;
   }
-
-  #stampsIn({ collection, state }: StoredDocument): readonly Stamp[] {
-    const fields = [...(this.#tested.get(collection) ?? [])].flatMap((key) => state.root.map?.get(key) ?? []);
-    return fields.flatMap(({ registers, map }) => [...registers.map(({ stamp }) => stamp), ...(map?.presence ?? [])]);
-  }
-}
-
-/** A replica that was cut off logs its changes late, so the time alone does not tell. */
-function isLater(stamp: Stamp, { time }: SinkEvent, { before, after }: EventChange): boolean {
-  const last = (after ?? before)?.state.lastStamp;
-  const isLoggedEarlier = last !== undefined && stamp.log === last.log && stamp.position <= last.position;
-  return !isLoggedEarlier && millisecondsOf(stamp.time) > time;
 }

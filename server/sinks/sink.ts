@@ -82,7 +82,7 @@ export class Sink {
       sink: this.definition,
       definitions,
       reader,
-      parentsAt: (event, change) => this.#parents.at(event, change, view),
+      parentsAt: (event, change) => this.#parents.at(event, change),
       learnsAllErasures: ofReader === undefined,
     };
     const shown: ShownEvent[] = [];

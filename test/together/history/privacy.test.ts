@@ -37,7 +37,7 @@ const sources = {
     { ward: reference('wards'), text: string(), carers: setOf(id()), isSealed: boolean() },
     { access: { read: signedIn(inMyWard), update: signedIn(inMyWard), history: signedIn(asDoctor) } },
   ),
-  notes: onChart({ read: signedIn({ chart: { is: inMyWard } }) })('Note'),
+  notes: onChart({ read: signedIn({ or: [{ chart: { is: inMyWard } }, { text: { eq: 'public' } }] }) })('Note'),
   visits: onChart({ read: signedIn({ chart: { is: { carers: { contains: claim('sub') } } } }) })('Visit'),
   letters: onChart({ read: signedIn({ not: { chart: { is: { isSealed: { eq: true } } } } }) })('Letter'),
   bills: collection(
@@ -61,6 +61,11 @@ function put(name: string, fields = '') {
   return `upsert(collection: "${collection}", document: { _id: "${id}", ${fields} }) { __typename }`;
 }
 const remove = (name: string) => `remove(collection: "${name.replace('/', '", id: "')}") { ids }`;
+const unseal = 'update(collection: "charts", id: "c", operations: [{ remove: { path: "isSealed" } }]) { __typename }';
+const unsealings = [
+  ['its seal', unseal],
+  ['the chart', remove('charts/c')],
+];
 const write = (site: Site, ...fields: string[]) =>
   site.run(`mutation { ${fields.map((field, place) => `m${place}: ${field}`).join(' ')} }`);
 const historyOf = (name: string, fields: string) =>
@@ -143,13 +148,7 @@ describe.each([
     for (const name of ['notes/n', 'visits/v']) expect(await texts(site, name, bob)).toEqual(['>old']);
   });
 
-  it.each([
-    [
-      'its seal',
-      'update(collection: "charts", id: "c", operations: [{ remove: { path: "isSealed" } }]) { __typename }',
-    ],
-    ['the chart', remove('charts/c')],
-  ])('hides what was written under a sealed chart after the removal of %s', async (_, removal) => {
+  it.each(unsealings)('hides what was written under a sealed chart after the removal of %s', async (_, removal) => {
     const site = await openClinic(options);
     await write(site, put('charts/c', 'isSealed: true'), put('letters/l', 'chart: "c", text: "internal"'));
     await write(site, put('letters/l', 'text: "clean"'));
@@ -158,6 +157,33 @@ describe.each([
     await write(site, put('letters/l', 'text: "later"'));
 
     expect(await texts(site, 'letters/l', bob)).toEqual(['clean>later']);
+  });
+
+  it('hides what needs the values of an erased chart, and nothing else', async () => {
+    const site = await openClinic(options);
+    await write(site, put('charts/c', 'isSealed: true'), put('letters/l', 'chart: "c", text: "internal"'));
+    await write(site, put('letters/l', 'text: "clean"'), put('notes/n', 'chart: "c", text: "public"'));
+
+    await write(site, 'erase(collection: "charts", id: "c") { __typename }');
+    const next = watch(site, '{ chart(id: "c") { _id } }', admin);
+    while ((await next()).data.chart !== null);
+    await write(site, put('letters/l', 'text: "later"'));
+
+    expect(await texts(site, 'letters/l', bob)).toEqual(['clean>later']);
+    expect(await texts(site, 'notes/n', bob)).toEqual(['>public']);
+  });
+
+  it('neither shows nor hides the past for a write that waits in the journal', async () => {
+    const redis = await startRedisWithLog();
+    onTestFinished(async () => await redis[Symbol.asyncDispose]());
+    const site = await openClinic(options, { REDIS_URL: redis.url });
+    await write(site, put('charts/s', 'isSealed: true'), put('letters/l', 'chart: "s", text: "internal"'));
+    await write(site, put('notes/n', 'chart: "c", text: "own"'));
+
+    await redis.stop();
+    await write(site, unseal.replace('"c"', '"s"'), 'updateChart(id: "c", set: { ward: "a" }) { __typename }');
+
+    expect([await texts(site, 'letters/l', bob), await texts(site, 'notes/n', ann)]).toEqual([[], ['>own']]);
   });
 
   it('shows a ward exactly the values that a note had while the chart was in that ward', async () => {
@@ -184,20 +210,42 @@ describe.each([
   });
 });
 
-it('O35: a feed hides the events before a move that it has not stored', async () => {
-  const unjudged = { all: feed({ collections: ['notes'], before: true }) };
-  const former = await openClinic({ sinks: unjudged });
-  await write(former, put('charts/d', 'ward: "b"'), put('notes/stays', 'chart: "d", text: "own"'));
-  await write(former, put('notes/moves', 'chart: "c", text: "internal"'));
-  await write(former, put('charts/c', 'ward: "b"'));
-  await former.close();
+describe('O36: a feed that began to store the charts later', () => {
+  const unjudged = { all: feed({ collections: ['notes', 'letters'], before: true }) };
 
-  const site = await openSite(defineCollections(sources, { sinks }), { DATA_DIR: former.dataFolder });
-  await write(site, 'updateChart(id: "d", set: { ward: "b" }) { __typename }');
-  await write(site, 'updateChart(id: "c", set: { ward: "b" }) { __typename }');
+  async function afterDeploy(...transactions: string[][]) {
+    const former = await openClinic({ sinks: unjudged });
+    for (const fields of transactions) await write(former, ...fields);
+    await former.close();
+    return openSite(defineCollections(sources, { sinks }), { DATA_DIR: former.dataFolder });
+  }
 
-  expect(await textsInFeed(site, 'notes/moves', bob)).toEqual([]);
-  expect(await textsInFeed(site, 'notes/stays', bob)).toEqual(['>own']);
+  it('hides the events before a move, and not those before another edit', async () => {
+    const site = await afterDeploy(
+      [put('charts/d', 'ward: "b"'), put('notes/stays', 'chart: "d", text: "own"')],
+      [put('notes/moves', 'chart: "c", text: "internal"')],
+      [put('charts/c', 'ward: "b"'), put('notes/moves', 'text: "clean"'), put('charts/d', 'text: "edit"')],
+    );
+    await write(site, 'updateChart(id: "d", set: { ward: "b" }) { __typename }');
+    await write(site, 'updateChart(id: "c", set: { ward: "b" }) { __typename }');
+
+    expect(await textsInFeed(site, 'notes/moves', bob)).toEqual(['>clean']);
+    expect(await textsInFeed(site, 'notes/stays', bob)).toEqual(['>own']);
+  });
+
+  it.each(unsealings)('hides the events before the removal of %s', async (_, removal) => {
+    const site = await afterDeploy(
+      [put('charts/c', 'isSealed: true, text: "untested"'), put('letters/sealed', 'chart: "c", text: "internal"')],
+      [put('charts/d'), put('letters/open', 'chart: "d", text: "public"'), put('letters/sealed', 'text: "clean"')],
+      [removal],
+    );
+    await write(site, put('letters/sealed', 'text: "later"'));
+
+    expect(await textsInFeed(site, 'letters/sealed', bob)).toEqual(['clean>later']);
+    expect(await textsInFeed(site, 'letters/open', bob)).toEqual(['>public']);
+    await write(site, put('charts/c', 'isSealed: false'));
+    expect(await textsInFeed(site, 'letters/sealed', bob)).toEqual(['clean>later']);
+  });
 });
 
 describe('H11: without a rule for the history', () => {
