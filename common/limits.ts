@@ -458,6 +458,8 @@ const serverLimits = /* @__PURE__ */ computed(() => ({
   liveAggregateBytes: 64 * mebibyte,
   /** Changes since a resuming reader's token, which are applied in one turn. After more, it gets the whole result. */
   resumedChanges: 4_000,
+  /** Writes to one collection that are checked for lost rights at a cache's hit. After more, the query is cheaper. */
+  cachedResultChanges: 200,
   /**
    * Closed logs that are not ancestors, in a manifest. No dot refers to one, so old ones can be dropped; a replica that
    * followed one of these no longer finds it.

@@ -228,8 +228,11 @@ export interface Replica {
   /** Tell of changes that may concern a filter, in the same turn as live queries. */
   readonly watches: Pick<Watches, 'add' | 'delete' | 'reader'>;
 
-  /** L36. The changes of a collection since the version of a token; undefined if the replica cannot tell (L37). */
-  changesSince(collection: string, token: string): readonly DocumentChange[] | undefined;
+  /**
+   * L36. The changes of a collection since the version of a token; undefined if the replica cannot tell (L37).
+   * @param most how many writes the caller will look at
+   */
+  changesSince(collection: string, token: string, most?: number): readonly DocumentChange[] | undefined;
 
   /** Like `live`, for groups of documents. No document stays in memory. */
   liveAggregate(

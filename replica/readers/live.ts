@@ -171,10 +171,11 @@ export function changesSince(
   { state, standing }: Pick<Durable, 'standing' | 'state'>,
   collection: string,
   after: string,
+  most: number = limits.resumedChanges,
 ): readonly DocumentChange[] | undefined {
   const token = decodeToken(after, 'after');
   const isPart = token.progress?.place !== undefined;
   if (isPart || token.journaled.size > 0 || token.evicted || !standing.isReached(token)) return undefined;
-  if (state.prefix.recent.touchesSince(collection, token.position) > limits.resumedChanges) return undefined;
+  if (state.prefix.recent.touchesSince(collection, token.position) > most) return undefined;
   return state.changesSince(collection, token.position);
 }

@@ -209,8 +209,8 @@ class RunningReplica implements Replica {
     return readers.live.documents.prepare(definition, () => state.durableViews.open(state.token));
   }
 
-  changesSince(collection: string, token: string): ReturnType<Replica['changesSince']> {
-    return changesSince(this.#check(), collection, token);
+  changesSince(collection: string, token: string, most?: number): ReturnType<Replica['changesSince']> {
+    return changesSince(this.#check(), collection, token, most);
   }
 
   get watches(): Replica['watches'] {

@@ -148,7 +148,7 @@ export class Reports implements ErasureReports {
   }
 
   #outOfReach(leftSnapshots: string | undefined): readonly ErasurePlace[] {
-    const { configuration, replica } = this.#options;
+    const { configuration, definitions, replica } = this.#options;
     const sinks = replica.events.sinks().join(', ');
     const places: readonly (readonly [applies: unknown, place: string, remedy: string])[] = [
       [
@@ -169,6 +169,11 @@ export class Reports implements ErasureReports {
       ],
       [true, 'snapshots of disks', 'If your provider takes any, delete the older ones there.'],
       [configuration.auditFile, 'the audit log', 'It keeps subjects, addresses and ids until you rotate it.'],
+      [
+        definitions.plugins,
+        'the stores of plugins, such as a response cache',
+        "Delete the cache's entries in its store, or restart each replica if they are in memory. Also delete what plugins have logged or sent elsewhere.",
+      ],
       [sinks, `the receivers of sinks (${sinks})`, 'They must delete their copies when a change is marked as erased.'],
       [
         true,

@@ -4,9 +4,11 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { ExecutionResult } from 'graphql';
+import { mayHaveLostSight } from '../../access/lost-sight.ts';
 import type { Rights } from '../../access/rights.ts';
 import { shortHash } from '../../access/text.ts';
 import { TidelineError } from '../../common/errors.ts';
+import { limits } from '../../common/limits.ts';
 import { memoized } from '../../common/memoized.ts';
 import { ApiNames } from '../../definitions/api-names.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -15,6 +17,7 @@ import { erasuresCollection, hubTombstonesCollection, tombstonesCollection } fro
 import { tokensOf } from '../operation/causality.ts';
 import { type Operation, selects } from '../operation/operation-cache.ts';
 import { actsAsAdmin, type OperationRequest } from '../operation/request.ts';
+import { hasEntityTag } from './entity-tags.ts';
 
 /** Members of `extensions` that no client gets. Replicas of different releases may share a cache. */
 type Mark = {
@@ -27,8 +30,9 @@ interface Making {
   readonly id: string;
   /** Rights leave out the roles that only custom resolvers read. */
   readonly roles: string;
-  /** Of the version that a query has read. */
+  /** Of the version that the result shows. */
   readonly token: string | undefined;
+  readonly isQuery: boolean;
   readonly isVolatile: boolean;
 }
 
@@ -58,16 +62,21 @@ const erasureCollections = [erasuresCollection, tombstonesCollection, hubTombsto
 export class ResultMarks {
   readonly #replica: Replica;
   readonly #request: OperationRequest;
+  readonly #rights: Rights;
   readonly #caller: string;
   readonly #roles: string;
   /** The console and the commands act on what they read. */
   readonly #isAdmin: boolean;
-  #ownId: string | undefined;
+  /** A result that has passed as a hit must not fail its request because of a write in the meantime. */
+  readonly #verdictsByToken = new Map<string, boolean>();
+  /** Of the latest result that this request has made. */
+  #own: Required<Mark> | undefined;
 
   constructor(replica: Replica, request: OperationRequest, rights: Rights) {
     const { principal, extensions } = request;
     this.#replica = replica;
     this.#request = request;
+    this.#rights = rights;
     this.#caller = shortHash(JSON.stringify([principal.subject, rights.key, extensions?.viewAs, extensions?.asAdmin]));
     this.#roles = JSON.stringify(principal.roles);
     this.#isAdmin = principal.isAdmin || actsAsAdmin(request, rights);
@@ -75,26 +84,36 @@ export class ResultMarks {
 
   /** The results so far are outdated. */
   renew(): void {
-    this.#ownId = undefined;
+    this.#own = undefined;
+    this.#verdictsByToken.clear();
   }
 
   marked(result: ExecutionResult, operation: Operation, token: string | undefined): ExecutionResult {
     const isQuery = operation.definition.operation === 'query';
-    this.#ownId ??= randomUUID();
+    const id = this.#own?.madeBy.id ?? randomUUID();
     const isVolatile = isQuery && (selectsVolatile(operation) || (token === undefined && !operation.isIntrospection));
-    const mark: Mark = {
-      madeFor: this.#caller,
-      madeBy: { id: this.#ownId, roles: this.#roles, token: isQuery ? token : undefined, isVolatile },
-    };
-    return { ...result, extensions: { ...result.extensions, ...mark } };
+    this.#own = { madeFor: this.#caller, madeBy: { id, roles: this.#roles, token, isQuery, isVolatile } };
+    return this.withMark(result);
+  }
+
+  /** A result without a mark gets that of this request's execution, from which a plugin has derived it. */
+  withMark(result: ExecutionResult): ExecutionResult {
+    if (this.#own === undefined || result.extensions?.madeFor !== undefined) return result;
+    return { ...result, extensions: { ...result.extensions, ...this.#own } };
   }
 
   /** Whether the caller must not see the result. */
   isForbidden({ extensions }: ExecutionResult): boolean {
     const { madeFor, madeBy }: Mark = extensions ?? {};
     if (madeFor === undefined || this.#isOwn(madeBy)) return false;
-    const token = madeBy?.token;
-    return madeFor !== this.#caller || (token !== undefined && !isCertain(() => this.#hasNoErasureSince(token)));
+    if (madeFor !== this.#caller) return true;
+    if (madeBy?.token === undefined) return false;
+    const { token, isQuery } = madeBy;
+    const mayShow =
+      this.#verdictsByToken.get(token) ??
+      isCertain(() => this.#hasNoErasureSince(token) && (!isQuery || this.#hasKeptSightSince(token)));
+    this.#verdictsByToken.set(token, mayShow);
+    return !mayShow;
   }
 
   /** Whether the operation has to run, although a plugin offers this result. */
@@ -102,14 +121,22 @@ export class ResultMarks {
     const { madeFor, madeBy }: Mark = result.extensions ?? {};
     if (madeFor === undefined || this.#isOwn(madeBy)) return false;
     if (madeBy === undefined || madeBy.isVolatile || this.#request.extensions?.live === true) return true;
-    if (madeBy.roles !== this.#roles || this.isForbidden(result)) return true;
+    if (madeFor !== this.#caller || madeBy.roles !== this.#roles) return true;
+    // Without `invalidateViaMutation`, the cache stores mutations too. Other plugins repeat a result to prevent a write.
+    if (!madeBy.isQuery) return hasEntityTag(result);
     const { token } = madeBy;
     if (token === undefined) return false;
-    return this.#isAdmin || !isCertain(() => tokensOf(this.#request).every((awaited) => includes(token, awaited)));
+    if (this.#isAdmin || this.isForbidden(result)) return true;
+    return !isCertain(() => tokensOf(this.#request).every((awaited) => includes(token, awaited)));
   }
 
   #isOwn(making: Making | undefined): boolean {
-    return making !== undefined && making.id === this.#ownId;
+    return making !== undefined && making.id === this.#own?.madeBy.id;
+  }
+
+  #hasKeptSightSince(token: string): boolean {
+    const changesIn = (name: string) => this.#replica.changesSince(name, token, limits.cachedResultChanges);
+    return !mayHaveLostSight(this.#rights, this.#replica.watches.reader, changesIn);
   }
 
   #hasNoErasureSince(token: string): boolean {

@@ -7,6 +7,8 @@ import { handled } from '../../common/handled.ts';
 import type { Logger } from '../../common/logger.ts';
 import { pluginFaults, pluginHooks } from '../../definitions/check-plugins.ts';
 import { inTime } from '../../schema/extension.ts';
+import type { ResultMarks } from './cached-results.ts';
+import { notModified } from './entity-tags.ts';
 import type { Outcome } from './passage.ts';
 
 export interface Guarding {
@@ -14,8 +16,7 @@ export interface Guarding {
   readonly logger: Logger;
   /** Gets each guarded plugin, also those that others add. */
   readonly all: Set<Plugin>;
-  /** @see ResultMarks.isMiss */
-  isMiss(context: object, result: ExecutionResult): boolean;
+  marksOf(context: object): ResultMarks;
 }
 
 type Payload = Readonly<Record<string, unknown>>;
@@ -74,15 +75,43 @@ export function guarded(plugin: object, name: string, guarding: Guarding): Plugi
     ['instrumentation', Reflect.get(plugin, 'instrumentation')],
   ]);
   skipMisses(own, guarding);
+  keepMarks(own, guarding);
   all.add(own);
   return own;
 }
 
+/** An earlier plugin may have dropped the extensions, and a cache must not store the result without its mark. */
+function keepMarks(plugin: Plugin, { marksOf }: Guarding): void {
+  const { onExecute } = plugin;
+  if (onExecute === undefined) return;
+  plugin.onExecute = async (payload) => {
+    const hooks = await onExecute(payload);
+    if (!hooks?.onExecuteDone) return undefined;
+    return {
+      onExecuteDone(done) {
+        if (!done.result || isAsyncIterable(done.result)) return hooks.onExecuteDone?.(done);
+        const result = marksOf(payload.context).withMark(done.result);
+        done.setResult(result);
+        return hooks.onExecuteDone?.({ ...done, result });
+      },
+    };
+  };
+}
+
 /** If a plugin answers with a cached result that does not fit, the operation goes on as if it had not answered. */
-function skipMisses(plugin: Plugin, { isMiss }: Guarding): void {
-  const { onParams, onExecute } = plugin;
+function skipMisses(plugin: Plugin, { marksOf }: Guarding): void {
+  const { onRequest, onParams, onExecute } = plugin;
   const fits = (context: object, outcome: Outcome) =>
-    !outcome || isAsyncIterable<ExecutionResult>(outcome) || !isMiss(context, outcome);
+    !outcome || isAsyncIterable<ExecutionResult>(outcome) || !marksOf(context).isMiss(outcome);
+  if (onRequest)
+    plugin.onRequest = (payload) =>
+      onRequest({
+        ...payload,
+        endResponse(response) {
+          // Nothing tells which result the client has: `revalidated` decides once the answer is known.
+          if (response.status !== notModified) payload.endResponse(response);
+        },
+      });
   if (onParams)
     plugin.onParams = (payload) =>
       onParams({

@@ -35,6 +35,7 @@ import type { OperationRequest } from '../operation/request.ts';
 import type { Answer } from '../operation/result.ts';
 import { Subscription } from '../subscriptions/subscription.ts';
 import { allRoughBytes } from '../traffic/json-pieces.ts';
+import { revalidated } from './entity-tags.ts';
 import { httpHooksOf, type Processor, parametersOf, sendResponse, setHead, streamHead } from './fetch-api.ts';
 import { isTemporaryStatus } from './later.ts';
 import { PluggedOperation, type PluginServices, type Stream } from './operations.ts';
@@ -115,7 +116,8 @@ export class PluggedHttp implements GraphQLHandler {
       // The plugins learn of the end, too.
       stream?.start(stream.events);
       const secrets = answers?.every((answer) => answer.compressUnless) ? answers[0]?.compressUnless : undefined;
-      await sendResponse(res, response, secrets);
+      const sent = await revalidated(response, answers ?? [], req.headers['if-none-match'], plugins.fetchAPI);
+      await sendResponse(res, sent, secrets);
     } finally {
       progress.release?.();
       await held.uploads?.[Symbol.asyncDispose]();

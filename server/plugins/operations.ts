@@ -38,7 +38,7 @@ export interface Stream {
 }
 
 const forbidden =
-  'a plugin puts in a result that was made for another caller, or before an erasure: read its cache in onParams or onExecute';
+  'a plugin puts in a result that was made for another caller, or before an erasure or a loss of rights: read its cache in onParams or onExecute';
 
 export class PluggedOperation {
   readonly #services: PluginServices;

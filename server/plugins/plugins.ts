@@ -23,8 +23,8 @@ export class Plugins {
   /** @throws {DefinitionError} a plugin fails, or asks for what the server cannot do */
   constructor(given: readonly unknown[], schema: GraphQLSchema, logger: Logger) {
     const all = new Set<Plugin>();
-    const isMiss: Guarding['isMiss'] = (context, result) => this.#passageOf(context).marks.isMiss(result);
-    const guarding = { schema, logger, all, isMiss };
+    const marksOf: Guarding['marksOf'] = (context) => this.#passageOf(context).marks;
+    const guarding = { schema, logger, all, marksOf };
     const own = given.flatMap((one, at) => (one ? [guarded(one, `plugins[${at}]`, guarding)] : []));
     const log =
       (level: keyof Logger) =>
