@@ -59,8 +59,6 @@ export default defineConfig(({ command }) => ({
           groups: [
             // What every page loads compresses better as one file.
             { name: 'start', tags: ['$initial'] },
-            // Each of these brings the same stand-in for Buffer, which one file has only once when it is compressed.
-            { name: 'csv', test: /node_modules.csv-/ },
             // Small files compress badly, so the parts that load later come as two.
             { name: 'pages', test: /-(?:page|drawer)\.tsx$/ },
             { name: 'transfer', test: /src.transfer.[\w-]+\.tsx?$/ },
