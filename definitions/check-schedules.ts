@@ -30,6 +30,8 @@ export function checkSchedules(source: unknown, faults: string[]): readonly Sche
 
 const isCallback = (value: unknown): value is Callback => typeof value === 'function';
 
+const patternRemedy = "write minute, hour, day, month and weekday, such as '0 3 * * *'";
+
 const optionNames = ['timeZone', 'timeoutSeconds', 'runsAt'];
 
 /** @throws {DefinitionError} */
@@ -52,6 +54,7 @@ function checkSchedule(name: string, source: unknown): ScheduleDefinition {
   return {
     name,
     pattern: `${pattern} ${timeZone}`,
+    warning: warningOf(pattern),
     runsAt: checkRunsAt(options.runsAt, 'hub'),
     run,
     timeoutMilliseconds: timeoutSeconds * 1_000,
@@ -62,17 +65,22 @@ function checkSchedule(name: string, source: unknown): ScheduleDefinition {
 
 /** @throws {DefinitionError} */
 function cronOf(pattern: string, timezone: string): Cron {
-  const refusal = (problem: string) =>
-    new DefinitionError(`its pattern ${problem}: write minute, hour, day, month and weekday, such as '0 3 * * *'`);
-  const foreign = foreignMeaning(pattern);
-  if (foreign !== undefined) throw refusal(foreign);
+  const refusal = (problem: string) => new DefinitionError(`its pattern ${problem}: ${patternRemedy}`);
   const validation = Cron.validate(pattern, { timezone });
-  if (!validation.valid) throw refusal(`is not valid (${validation.message.replace(/^Cron\w+: |\.$/g, '')})`);
+  if (!validation.valid)
+    throw refusal(foreignMeaning(pattern) ?? `is not valid (${validation.message.replace(/^Cron\w+: |\.$/g, '')})`);
   // croner takes an instant, too.
   if (pattern.includes(':')) throw refusal('is an instant');
   const cron = new Cron(pattern, { timezone });
   if (cron.nextRun(new Date(0)) === null) throw refusal('is never due');
   return cron;
+}
+
+/** Released programs have such patterns, so a refusal would stop their servers. */
+function warningOf(pattern: string): string | undefined {
+  const foreign = foreignMeaning(pattern);
+  if (foreign === undefined) return undefined;
+  return `its pattern ${foreign}. It runs as '${pattern.replaceAll('?', '*')}': write that to keep these times, or ${patternRemedy}`;
 }
 
 /** Why a pattern of another dialect would be due at other times here. croner reads `?` as `*` in any place. */

@@ -1,4 +1,4 @@
-/** Rules that are valid, and most likely allow more than their author means. */
+/** Rules and schedules that are valid, and most likely do something other than their author means. */
 import type { Path } from '../replica/values/keypath.ts';
 import { nameOf } from './check-conditions.ts';
 import type { Definitions } from './definitions.ts';
@@ -15,7 +15,7 @@ import {
 
 /** One sentence for each cause, with its remedy. */
 export function ruleWarnings(definitions: Definitions): readonly string[] {
-  const { collections, otherRules } = definitions;
+  const { collections, otherRules, schedules = [] } = definitions;
   const memberships = membershipsIn(collections);
   return [
     ...collections.flatMap(({ name, access = noRules, fieldRules }) =>
@@ -26,6 +26,7 @@ export function ruleWarnings(definitions: Definitions): readonly string[] {
     ),
     ...warningsOf({ access: otherRules }).map((text) => `otherCollections: ${text}`),
     ...unsharedTargets(definitions),
+    ...schedules.flatMap(({ name, warning }) => (warning ? [`schedule ${JSON.stringify(name)}: ${warning}`] : [])),
   ];
 }
 

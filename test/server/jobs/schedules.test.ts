@@ -2,6 +2,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { limits } from '../../../common/limits.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import { collection, counter, defineCollections, type ScheduleTools, schedule } from '../../../definitions/language.ts';
+import { ruleWarnings } from '../../../definitions/rule-warnings.ts';
 import type { ScheduleOptions } from '../../../definitions/schedule-language.ts';
 import { quiet } from '../../replica/replicas.ts';
 import { startRedis } from '../../servers/redis.ts';
@@ -192,11 +193,23 @@ describe('the definition of a schedule', () => {
   });
 
   it.each([
+    ['0 12 * * ? *', '2026-01-01T00:12Z', /ends with a year, as at AWS.* runs as '0 12 \* \* \* \*'/],
+    ['0 10 ? * 2 *', '2026-02-01T00:10Z', /ends with a year, as at AWS/],
+    ['0 ? * * *', '2026-01-01T01:00Z', /^schedule "job": its pattern has \? in another place/],
+  ])('keeps the times that 1d97a457 gave %s, with a warning', (pattern, due, warning) => {
+    const definitions = checked(schedule(pattern, () => {}));
+
+    expect(definitions.schedules?.[0]?.dueAfter(Date.parse('2026-01-01T00:00Z'))).toBe(Date.parse(due));
+    expect(ruleWarnings(definitions)).toEqual([expect.stringMatching(warning)]);
+  });
+
+  it('gets no warning for ? as the weekday', () => {
+    expect(ruleWarnings(checked(schedule('0 12 * * ?', () => {})))).toEqual([]);
+  });
+
+  it.each([
     [schedule('61 * * * *', () => {}), 'Invalid value for minute: 61'],
-    [schedule('0 12 * * ? *', () => {}), 'ends with a year, as at AWS'],
-    [schedule('0 10 ? * 2 *', () => {}), 'ends with a year, as at AWS'],
     [schedule('cron(0 18 ? * MON-FRI 2030)', () => {}), 'ends with a year, as at AWS'],
-    [schedule('0 ? * * *', () => {}), 'has ? in another place'],
     [schedule('0 0 30 2 *', () => {}), 'is never due'],
     [schedule('2030-01-01T00:00:00', () => {}), 'is an instant'],
     [schedule('0 3 * * *', () => {}, { timeZone: 'Mars/Olympus' }), 'Mars/Olympus is not a time zone'],
