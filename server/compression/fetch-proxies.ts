@@ -5,12 +5,15 @@
 import type { IncomingMessage } from 'node:http';
 
 const scriptRuntime = /^(?:node|undici|bun|deno|next\.js)\b/i;
-const proxyHeaders = ['forwarded', 'via', 'x-forwarded-for'];
+const proxyHeaders = ['forwarded', 'via', 'x-forwarded-for', 'x-real-ip'];
+/** Browsers and tools capitalise these names. Each `fetch` passes on at least one of a browser's in lower case. */
+const respelledNames = ['user-agent', 'sec-fetch-mode', 'sec-fetch-site'];
 
 export function mayBeOfFetchProxy({ headers, rawHeaders }: IncomingMessage): boolean {
-  if (scriptRuntime.test(headers['user-agent'] ?? '')) return true;
-  // Browsers send this header, and Node's `fetch` adds it to the headers of any client.
-  if (headers['sec-fetch-mode'] === undefined) return false;
-  // `fetch` passes on a browser's headers in lower case, but a further proxy may capitalise them again.
-  return !rawHeaders.includes('Sec-Fetch-Site') || proxyHeaders.some((name) => name in headers);
+  const agent = headers['user-agent'];
+  // Every `fetch` adds both headers.
+  if (agent === undefined || headers.accept === undefined) return false;
+  // Browsers and tools begin with `Host`, and no `fetch` does. A further proxy hides that sign.
+  if (rawHeaders[0] !== 'Host' || proxyHeaders.some((name) => name in headers)) return true;
+  return scriptRuntime.test(agent) || respelledNames.some((name) => rawHeaders.includes(name));
 }

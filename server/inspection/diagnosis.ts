@@ -33,7 +33,7 @@ export type Examined = Configuration & { readonly definitionsFile?: string | und
 const fullMemoryShare = 0.8;
 
 const compressionIsPartial = advice(
-  'Node, and browsers behind a proxy, get large responses uncompressed: set COMPRESSION=http, unless a proxy passes them on with fetch',
+  'Node, and most clients behind a proxy, get large responses uncompressed: set COMPRESSION=http, unless a proxy passes them on with fetch',
 );
 
 export async function diagnose(

@@ -1,5 +1,6 @@
 /** What is compressed, over HTTP and WebSockets, for a member under a rule. */
-import { afterAll, describe, expect, it } from 'vitest';
+import { ServerResponse } from 'node:http';
+import { afterAll, describe, expect, it, vi } from 'vitest';
 import type { ClientOptions } from 'ws';
 import { openBrowser } from '../../browser/browser.ts';
 import { asAdmin, upsert } from '../../clients/adapters/members.ts';
@@ -108,6 +109,18 @@ describe.each(['long', 'huge'] as const)('a %s result', (id) => {
     expect((await overHttp({ query })).coding).toBeNull();
     expect((await overSocket(all, query)).isCompressed).toBe(false);
   });
+});
+
+it('answers a GET with a huge result only once', async () => {
+  using writeHead = vi.spyOn(ServerResponse.prototype, 'writeHead');
+
+  const response = await fetch(`${usual.url}/graphql?${new URLSearchParams({ query: post('huge') })}`, {
+    headers: ann,
+  });
+  await response.json();
+
+  expect(response.headers.get('content-encoding')).toBe('gzip');
+  expect(writeHead).toHaveBeenCalledOnce();
 });
 
 it('compresses no short response, and none with COMPRESSION=off', async () => {

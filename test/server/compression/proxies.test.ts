@@ -93,14 +93,43 @@ it('Chromium gets gzip if it connects directly', async () => {
   expect(await askInBrowser(server.url, await listen(servePage))).toEqual({ coding: 'gzip', data });
 });
 
+/** @param names of the request's headers, in the spelling and order of a real client */
+async function codingFor(url: string, names: string, agent = 'curl/8.5.0'): Promise<string | undefined> {
+  const values: Record<string, string> = {
+    host: new URL(url).host,
+    accept: '*/*',
+    'accept-encoding': 'gzip',
+    'user-agent': agent,
+  };
+  const given = Object.fromEntries(names.split(' ').map((name) => [name, values[name.toLowerCase()]]));
+  const sent = request(`${url}/graphql`, { method: 'POST', headers: { ...given, ...post.headers } });
+  const [response] = await once(sent.end(post.body), 'response');
+  return response.resume().headers['content-encoding'];
+}
+
 it.each([
-  ['okhttp/4.12.0', 'gzip'],
-  ['Bun/1.2.0', undefined],
-  ['node-fetch', undefined],
-])('Behind a load balancer, %s gets the coding %s', async (agent, coding) => {
-  const headers = { ...post.headers, 'accept-encoding': 'gzip', 'user-agent': agent };
-
-  const [response] = await once(request(await loadBalancer(), { method: 'POST', headers }).end(post.body), 'response');
-
-  expect(response.resume().headers['content-encoding']).toBe(coding);
+  ['Bun', 'Accept Accept-Encoding Host User-Agent'],
+  ['Deno', 'accept user-agent accept-encoding host'],
+  ['node-fetch', 'accept accept-encoding host user-agent'],
+])("%s gets a plain response if it passes on curl's headers", async (_, names) => {
+  expect(await codingFor(server.url, names)).toBeUndefined();
+  expect(await codingFor(await loadBalancer(), names)).toBeUndefined();
 });
+
+it.each([
+  ['Bun/1.2.0', 'Host User-Agent Accept Accept-Encoding'],
+  ['curl/8.5.0', 'Host accept accept-encoding user-agent'],
+])('A fetch as %s gets a plain response through a proxy that only moves Host to the front', async (agent, names) => {
+  expect(await codingFor(server.url, names, agent)).toBeUndefined();
+});
+
+it('curl gets gzip if it connects directly', async () => {
+  expect(await codingFor(server.url, 'Host User-Agent Accept Accept-Encoding')).toBe('gzip');
+});
+
+it.each(['Host Accept-Encoding User-Agent', 'accept accept-encoding'])(
+  'A client that sends only %s is no fetch, and gets gzip behind a load balancer',
+  async (names) => {
+    expect(await codingFor(await loadBalancer(), names)).toBe('gzip');
+  },
+);
