@@ -6,6 +6,7 @@
  * W37. A tab may end right after a commit, so it announces new writes within their transaction. What the other tabs
  * read then waits for that transaction.
  */
+
 import { newKey } from '../connection/connection.ts';
 import { WritableStore } from '../connection/store.ts';
 import { type DeviceStorage, type Entries, type StorageError, storageErrorOf } from '../storage/storage.ts';
@@ -81,7 +82,8 @@ export class WriteStore {
   /** @param lack why the storage is only a stand-in */
   constructor(storage: DeviceStorage, tellTabs: (keys: readonly string[]) => void, lack?: StorageError) {
     this.#lack = lack;
-    this.error.set(lack);
+    // A program in Node that only reads, as for server-side rendering, risks nothing. Its first write reports the lack.
+    if ('document' in globalThis) this.error.set(lack);
     this.#storage = storage;
     this.#tellTabs = tellTabs;
     storage.onEnd((end) => (end === 'lost' ? this.put([...this.#writes.values()]) : this.clear()));

@@ -1,5 +1,5 @@
 /** A database of copies of the server's data. An adapter goes on without it, so its failures are only reported. */
-import { Database, type Layout, type Work } from './database.ts';
+import { Database, hasIndexedDb, type Layout, type Work } from './database.ts';
 import { type StorageError, storageErrorOf } from './storage.ts';
 
 /** @param error undefined once the storage takes changes again */
@@ -30,7 +30,8 @@ export class CacheDatabase {
 
   /** @param work may run again after it has failed @returns undefined if it fails */
   async transact<Mode extends IDBTransactionMode, Result>(mode: Mode, work: Work<Mode, Result>) {
-    if (this.#isDeleted) return undefined;
+    // The store of the writes reports a missing IndexedDB.
+    if (this.#isDeleted || !hasIndexedDb()) return undefined;
     try {
       const result = await this.#database.transact(mode, work);
       if (mode === 'readwrite') {

@@ -101,6 +101,19 @@ it('sends no write to an address for which it was not made', async () => {
   expect(await issue(`${team.id} here`)).toBeUndefined();
 });
 
+it('W35: reads without IndexedDB and without an error in Node, as in server-side rendering', async () => {
+  vi.stubGlobal('indexedDB', undefined);
+  const tab = team.tab(ann);
+  const onError = vi.fn();
+
+  const issues = await issuesOf(tab, { onError });
+  const editor = await tab.load();
+
+  expect(issues.has(team.id)).toBe(true);
+  expect([issues.utils, editor, tab.connection].flatMap(({ status }) => status.get().error ?? [])).toEqual([]);
+  expect(onError).not.toHaveBeenCalled();
+});
+
 it('W35: says that there is no IndexedDB, and sends all the same', async () => {
   vi.stubGlobal('indexedDB', undefined);
   const [tab, onError] = [team.tab(ann), vi.fn()];
