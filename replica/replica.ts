@@ -1,5 +1,6 @@
 /** The interface of a replica of the document store, for the folders above. */
 
+import type { WithAdded } from '../common/added-members.ts';
 import type { ChangesPage, ChangesRequest } from './changes-page.ts';
 import type { RecordedResult } from './crdt/delta.ts';
 import type { Write } from './crdt/written-paths.ts';
@@ -140,7 +141,31 @@ export interface ShownKeys {
   watch(client: string, listener: KeyListener): Disposable;
 }
 
-export interface Replica {
+export interface Replica extends WithAdded<WholeReplica, Exclude<keyof WholeReplica, FirstMember>> {}
+
+/** The members that the type has had in every release. */
+type FirstMember =
+  | 'id'
+  | 'status'
+  | 'counters'
+  | 'watchStatus'
+  | 'ready'
+  | 'token'
+  | 'read'
+  | 'begin'
+  | 'beginOnce'
+  | 'commit'
+  | 'writesBy'
+  | 'waitFor'
+  | 'live'
+  | 'prepareLive'
+  | 'liveAggregate'
+  | 'prepareLiveAggregate'
+  | 'changes'
+  | 'transactions'
+  | 'close';
+
+export interface WholeReplica {
   /** The replica's origin: name, a dot, eight random characters. */
   readonly id: string;
   readonly status: ReplicaStatus;

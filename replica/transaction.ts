@@ -1,5 +1,6 @@
 /** One mutation operation as a transaction: requests that run now over a private view, and again at commit. */
 
+import type { WithAdded } from '../common/added-members.ts';
 import { type NotUniqueError, PayloadTooLargeError, TransactionConflictError } from '../common/errors.ts';
 import { limits } from '../common/shared-limits.ts';
 import type { Intent } from './crdt/delta.ts';
@@ -57,7 +58,12 @@ export interface Undoing {
 }
 
 /** Reads and writes the transaction's private view. Reads include its own writes. */
-export interface DocumentWriter extends DocumentReader {
+export interface DocumentWriter extends WithAdded<WholeWriter, Exclude<keyof WholeWriter, FirstMember>> {}
+
+/** The members of the type's first release. */
+type FirstMember = keyof DocumentReader | 'stored' | 'upsert' | 'update' | 'remove' | 'evict';
+
+export interface WholeWriter extends DocumentReader {
   /** The time of this run. Its writes get it, unless they were made earlier. */
   readonly time: Time;
   /** Whether the transaction was made earlier. */

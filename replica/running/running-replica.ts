@@ -24,6 +24,7 @@ import type {
   OpenLiveQuery,
   Replica,
   TransactionListener,
+  WholeReplica,
   WriteRange,
 } from '../replica.ts';
 import type { IndexStatus, ReplicaCounters, ReplicaStatus } from '../status.ts';
@@ -38,7 +39,7 @@ import { countersOf } from './counters.ts';
 import { Participation } from './participation.ts';
 import { type Parts, putTogether } from './wiring.ts';
 
-class RunningReplica implements Replica {
+class RunningReplica implements WholeReplica {
   readonly ready: Promise<void>;
   readonly turns: Turns;
   readonly #options: RunningOptions;

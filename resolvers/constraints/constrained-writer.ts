@@ -8,7 +8,7 @@ import { memberAt } from '../../definitions/required.ts';
 import { haveUniqueKeys } from '../../definitions/unique-keys.ts';
 import { valueAt } from '../../replica/crdt/document.ts';
 import type { UpdateOperation } from '../../replica/crdt/writes.ts';
-import type { DocumentWriter, Requests } from '../../replica/transaction.ts';
+import type { DocumentWriter, Requests, WholeWriter } from '../../replica/transaction.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import { Constraints } from './constraints.ts';
 import type { OwnSite } from './key-requests.ts';
@@ -33,7 +33,7 @@ export function constraining(definitions: Definitions, site: OwnSite): (requests
   });
 }
 
-const constrainedWriter = (writer: DocumentWriter, constraints: Constraints): DocumentWriter => ({
+const constrainedWriter = (writer: DocumentWriter, constraints: Constraints): WholeWriter => ({
   upsert(collection, id, fields, strategy, isCounter, defaults) {
     const keys = constraints.keysOf(collection);
     if (keys === undefined) return writer.upsert(collection, id, fields, strategy, isCounter, defaults);

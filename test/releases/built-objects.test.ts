@@ -1,6 +1,7 @@
 /** Objects that programs built against the types of a release still compile. The type check runs these tests. */
 import { expect, expectTypeOf, it } from 'vitest';
 import { collection, defineCollections, type ScheduleTools, schedule, string } from '../../definitions/language.ts';
+import type { DocumentReader, DocumentWriter, Replica, View } from '../../replica/store/library.ts';
 import type { EmbeddedTideline } from '../../server/embedded.ts';
 
 const collections = { notes: collection('Note', { title: string() }) };
@@ -47,6 +48,23 @@ it('A schedule takes handlers with the exported type, with a type of their own, 
       inferred: schedule('0 3 * * *', ({ count }) => expectTypeOf(count('notes')).toEqualTypeOf<Promise<number>>()),
     },
   });
+});
+
+it('A view, a writer and a replica need only the members of 2786244', () => {
+  type OfWriter = 'stored' | 'upsert' | 'update' | 'remove' | 'evict';
+  type OfState = 'id' | 'status' | 'counters' | 'watchStatus' | 'ready' | 'token' | 'waitFor' | 'close';
+  type OfRequests = 'read' | 'begin' | 'beginOnce' | 'commit' | 'writesBy' | 'changes' | 'transactions';
+  type OfLive = 'live' | 'prepareLive' | 'liveAggregate' | 'prepareLiveAggregate';
+
+  expectTypeOf<DocumentReader & Disposable & Pick<View, 'token' | 'close'>>().toExtend<View>();
+  expectTypeOf<DocumentReader & Pick<DocumentWriter, OfWriter>>().toExtend<DocumentWriter>();
+  expectTypeOf<Pick<Replica, OfState | OfRequests | OfLive>>().toExtend<Replica>();
+});
+
+it('A program reads their later members without a check', () => {
+  expectTypeOf<DocumentWriter['time']>().toEqualTypeOf<number>();
+  expectTypeOf<Replica['isWhole']>().toEqualTypeOf<boolean>();
+  expectTypeOf<ReturnType<View['changedIds']>>().toEqualTypeOf<Iterable<string>>();
 });
 
 it('An embedded server that a test built for 2786244 needs no drain', () => {
