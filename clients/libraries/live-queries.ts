@@ -159,7 +159,7 @@ export class LiveQueries<Sent extends Request> {
 
   /** Calls back once a query shows data, or is no longer used. */
   whenShown(query: LiveQuery<Sent>, call: () => void): void {
-    if (query.users === 0 || query.shown[0]?.result.data) call();
+    if (query.users === 0 || (query.shown[0]?.result.data && !this.isOutdated())) call();
     else this.#deliveries.push(() => this.whenShown(query, call));
   }
 

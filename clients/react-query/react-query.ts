@@ -3,10 +3,12 @@
  * data. A query subscribes while a component shows it. Its data stays cached, and the next component resumes from it.
  */
 import {
+  hashKey,
   type OmitKeyof,
   type QueryClient,
   type QueryFunction,
   type QueryFunctionContext,
+  type QueryKey,
   type QueryKeyWithDataTag,
   queryOptions,
   type UseMutationOptions,
@@ -18,6 +20,7 @@ import type { Query } from '../connection/documents.ts';
 import type { Waiting } from '../connection/endpoint.ts';
 import { BlockedError } from '../connection/request-error.ts';
 import { expectAnswer } from '../connection/retry-after.ts';
+import { throwIfAborted } from '../connection/signals.ts';
 import { statusOf } from '../connection/status.ts';
 import { liveDocument, wholeDocument } from './live-document.ts';
 
@@ -59,19 +62,40 @@ export function connect(client: QueryClient, options: ConnectOptions): Connectio
   return connection;
 }
 
-/** The connections whose users are watched. */
-const watched = new WeakSet<Connection>();
+const allLive = { queryKey: ['tideline'] };
 
-/** Empties the live queries in the cache whenever another user signs in, and loads those again that components show. */
-function resetForEachUser(client: QueryClient, connection: Connection): void {
-  if (watched.has(connection)) return;
-  watched.add(connection);
+/** Empties the live queries in the cache, and loads those again that components show. */
+function reset(client: QueryClient): void {
+  for (const query of client.getQueryCache().findAll(allLive)) subscriptions.get(query)?.stop();
+  void client.resetQueries(allLive);
+}
+
+const userChecks = new WeakMap<Connection, () => void>();
+
+/** V25. Resets the live queries for each new user. @returns a function that looks for a new user at once */
+function resetForEachUser(client: QueryClient, connection: Connection): () => void {
+  const known = userChecks.get(connection);
+  if (known !== undefined) return known;
+  let isReset = false;
+  const checkUser = () => {
+    if (isReset || connections.get(client) !== connection || connection.glance() !== 'other') return;
+    isReset = true;
+    reset(client);
+  };
   connection.onUser((_, former) => {
-    if (former === undefined) return;
-    const live = { queryKey: ['tideline'] };
-    for (const query of client.getQueryCache().findAll(live)) subscriptions.get(query)?.stop();
-    void client.resetQueries(live);
+    if (former !== undefined && !isReset) reset(client);
+    isReset = false;
   });
+  // Of all options, only this function runs before a hook or `getQueryData` reads the cache.
+  const defaults = client.getQueryDefaults(allLive.queryKey);
+  const hash = defaults.queryKeyHashFn ?? client.getDefaultOptions().queries?.queryKeyHashFn ?? hashKey;
+  const queryKeyHashFn = (key: QueryKey) => {
+    checkUser();
+    return hash(key);
+  };
+  client.setQueryDefaults(allLive.queryKey, { ...defaults, queryKeyHashFn });
+  userChecks.set(connection, checkUser);
+  return checkUser;
 }
 
 function connectionOf(client: QueryClient): Connection {
@@ -156,10 +180,12 @@ async function watch<Data extends object>(
   if (typeof window === 'undefined') {
     return live.after(undefined, await connection.first<Data>(sent, variables));
   }
-  resetForEachUser(client, connection);
+  const checkUser = resetForEachUser(client, connection);
   const cache = client.getQueryCache();
   const query = cache.find<Data>({ queryKey, exact: true });
   if (query === undefined) throw new Error('the query was removed from the cache');
+  // The search has hashed keys, and so may have reset the query.
+  throwIfAborted(signal);
   const { data: cached } = query.state;
   // The data of a query that never ran here was rendered by a server, or restored from a disk.
   const isReceived = cached !== undefined && (!subscriptions.has(query) || received.has(cached));
@@ -183,6 +209,8 @@ async function watch<Data extends object>(
 
   await new Promise<void>((resolve, reject) => {
     const next = (event: Data) => {
+      checkUser();
+      if (ending.signal.aborted) return;
       answered();
       status.set({ loading: undefined, error: undefined });
       data = live.after(data, event);

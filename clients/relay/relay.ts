@@ -71,6 +71,12 @@ class LiveEnvironment extends relay.Environment {
     return this.#queries.isOutdated() ? { status: 'missing' } : super.check(operation);
   }
 
+  /** V25. A hook reads without `check` if an equal hook is mounted. React is rendering, so the others are told later. */
+  override lookup(selector: Parameters<Environment['lookup']>[0]): ReturnType<Environment['lookup']> {
+    if (selector.owner.node.params.operationKind === 'query' && this.#queries.isOutdated()) this.#empty();
+    return super.lookup(selector);
+  }
+
   /** Relay does not say to which query a page of `usePaginationFragment` belongs. Its cursor does. */
   override execute(config: Parameters<Environment['execute']>[0]): Observable<GraphQLResponse> {
     const request = queryOf(config.operation);
@@ -150,6 +156,12 @@ class LiveEnvironment extends relay.Environment {
   }
 
   #forget(): void {
+    this.#empty();
+    // This makes a new root, which tells the hooks.
+    this.commitUpdate((store) => void store.getRoot());
+  }
+
+  #empty(): void {
     // A hook whose data are missing suspends only while its query is under way. Otherwise it renders `undefined`.
     const options = { networkCacheConfig: { metadata: { awaitsNextUser: true } } };
     for (const { request } of this.#queries.all()) {
@@ -160,8 +172,6 @@ class LiveEnvironment extends relay.Environment {
     }
     const source = this.getStore().getSource();
     if (source instanceof relay.RecordSource) source.clear();
-    // This makes a new root, which tells the hooks.
-    this.commitUpdate((store) => void store.getRoot());
   }
 }
 
