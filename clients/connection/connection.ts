@@ -103,6 +103,11 @@ export class Connection {
     return this.#lifetime.signal;
   }
 
+  /** The user of the last token that the app has given. */
+  get lastSignedIn(): User | undefined {
+    return this.#users.lastSignedIn;
+  }
+
   /** Whether the app has users who sign in. */
   get hasUsers(): boolean {
     return this.#options.accessToken !== undefined;

@@ -57,6 +57,7 @@ export const longestLook = { usual: 2_000, connected: 5_000, stalled: 100 };
 export class Users {
   /** A look was given up, and none has been quick since. */
   isStalled = false;
+  lastSignedIn: User | undefined;
   readonly #options: UsersOptions;
   /** Each with the user whom it was told last. */
   readonly #listeners = new Map<Listener, User | undefined>();
@@ -174,6 +175,7 @@ export class Users {
     this.#ended = number;
     if (performance.now() - begunAt < longestLook.usual) this.isStalled = false;
     this.#latest = { accessToken, user };
+    if (user !== nobody) this.lastSignedIn = user;
     if (user !== former?.user) {
       this.#options.changed();
       this.#wake();

@@ -1,6 +1,7 @@
 import { deleteDB } from 'idb';
 import { databaseNames, fullNameOf } from '../storage/database.ts';
 import { clearSharedMarks } from '../storage/shared-mark.ts';
+import { storeLastUser } from './last-user.ts';
 import { clearParked } from './parked-writes.ts';
 import { forgetNotes } from './released-notes.ts';
 
@@ -13,6 +14,7 @@ export async function clearStored(offline: string): Promise<void> {
   const isNamed = (place: string) => place.slice(place.indexOf(' ') + 1) === offline;
   forgetNotes(isNamed);
   clearParked(offline);
+  storeLastUser(offline, undefined);
   const own = (await databaseNames()).filter((name) => name === offline || isNamed(placeOf(name)));
   await Promise.all(own.map((name) => deleteDB(fullNameOf(name))));
   clearSharedMarks(isNamed);

@@ -12,6 +12,7 @@ import type { Waiting } from '../connection/endpoint.ts';
 import { BlockedError, isServerFault, RequestError } from '../connection/request-error.ts';
 import { anySignal, throwIfAborted } from '../connection/signals.ts';
 import type { SiteClock } from '../connection/site-clock.ts';
+import { nobody } from '../connection/users.ts';
 import {
   type Causality,
   idempotencyKeyOf,
@@ -132,7 +133,10 @@ export class Delivery {
     const { connection, clock } = options;
     const { key, user: owner } = late ?? this.#write;
     const ended = new AbortController();
-    const [signal, user] = [anySignal([options.signal, ended.signal]), owner ?? undefined];
+    const signal = anySignal([options.signal, ended.signal]);
+    // W40. A request without a user would take the token of whoever signs in.
+    const isReserved = owner === null && this.#write.formerUser !== undefined;
+    const user = isReserved ? nobody : (owner ?? undefined);
     let [client, timesBehind, faults] = ['', 0, 0];
     let verdict: Verdict | RequestError | undefined;
     const waiting: Waiting = (error, attempt) => {
@@ -146,6 +150,8 @@ export class Delivery {
       const isRetry = isOperation(request) && client !== '';
       const fresh = isRetry ? undefined : await clock.read({ user, signal, waiting });
       const since = mayRepeat ? undefined : (this.#since ?? fresh);
+      // If the former user is back, the look gives them the write, and the claim fails.
+      if (isReserved) await connection.user();
       const claim = await options.claim({ since, generation });
       if (claim === undefined) return void ended.abort();
       if (this.#since === undefined && since !== undefined) await late?.storeStamp(since);

@@ -60,7 +60,7 @@ export interface OutboxWrite {
   readonly ids: readonly string[];
   /** Null until somebody signs in. */
   readonly user: User | null;
-  /** W39. For a write of `nobody`: who was signed in before, and may only have lacked their token. */
+  /** W39, W40. For a write without a token: who was signed in before, and may only have lacked their token. */
   readonly formerUser?: User | undefined;
   /** The first release stored no user. */
   readonly isOwnerUnknown?: boolean;

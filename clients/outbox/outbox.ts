@@ -11,6 +11,7 @@ import { SiteClock } from '../connection/site-clock.ts';
 import { statusOf } from '../connection/status.ts';
 import { isSomebody, type User } from '../connection/users.ts';
 import type { Claim } from './delivery.ts';
+import { mayInherit } from './last-user.ts';
 import { isJudged, isOperation, type OutboxWrite } from './outbox-write.ts';
 import { forgetNotes, isNote, notedWrites } from './released-notes.ts';
 import { Sender, type SenderHost } from './sender.ts';
@@ -268,17 +269,21 @@ export class Outbox implements SenderHost {
       const own = waits && (this.#ownStores.has(store) || isForSite(write)) ? write : undefined;
       for (const [user, sender] of this.#senders) sender.set(key, own?.user === user ? own : undefined);
       this.#time = Math.max(this.#time, own?.made.last ?? 0, store.answer?.at ?? 0);
-      if (own?.user === null && this.#ownStores.has(store)) unowned.push(key);
+      if (own?.user === null && this.#ownStores.has(store) && mayInherit(this.#user, own.formerUser)) unowned.push(key);
     }
     const user = isSomebody(this.#user) ? this.#user : null;
-    // The first user who signs in gets the writes that were made before.
+    // W40. The writes without a user go to the user who returns, or those of a visitor to the first who signs in.
     if (user !== null && unowned.length > 0) {
       const give = (writes: readonly OutboxWrite[]) =>
-        new Map(writes.map((write) => [write.key, { ...write, user: write.user ?? user }]));
+        new Map(writes.map((write) => [write.key, { ...write, user: write.user ?? user, formerUser: undefined }]));
       void store.update(unowned, give).finally(this.hold());
     }
     const isUnattended = (write: OutboxWrite) => !write.needsSource && isForSite(write) && !this.#isOpen(write);
-    this.#status.update(changes, (write) => write.user === user && isUnattended(write));
+    const isListed = (write: OutboxWrite) =>
+      write.formerUser === undefined || isOperation(write.request)
+        ? write.user === user
+        : write.formerUser === this.connection.lastSignedIn;
+    this.#status.update(changes, (write) => isListed(write) && isUnattended(write));
     this.wake();
   }
 }

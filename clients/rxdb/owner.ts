@@ -7,6 +7,7 @@ import type { RxCollection } from 'rxdb';
 import type { Connection } from '../connection/connection.ts';
 import { BlockedError, finalErrors } from '../connection/request-error.ts';
 import { isSomebody, type User } from '../connection/users.ts';
+import { lastUserOf, mayInherit, storeLastUser } from '../outbox/last-user.ts';
 import { isEdited } from './edits.ts';
 import type { LocalCopy } from './local-copy.ts';
 import { Records } from './records.ts';
@@ -22,8 +23,10 @@ export interface OwnerOptions {
 }
 
 interface Stored {
-  /** Null after the collection was removed. */
+  /** Null before a user has claimed the collection, and after it was removed. */
   readonly user: User | null;
+  /** W40. Who was signed in last when the collection was edited without a user. */
+  readonly formerUser?: User;
   /** How often the collection has changed hands. */
   readonly takeovers: number;
 }
@@ -32,6 +35,8 @@ interface Stored {
 const longestLook = 100;
 
 export const ownerKeyOf = ({ name }: RxCollection): string => `tideline owner ${name}`;
+
+export const storeNameOf = ({ database }: RxCollection): string => `rxdb ${database.name}`;
 
 export class Owner {
   readonly #options: OwnerOptions;
@@ -51,6 +56,7 @@ export class Owner {
     const meet = (user: User) => {
       if (!isSomebody(user) || this.#first !== undefined || closed.aborted) return;
       this.#first = user;
+      storeLastUser(storeNameOf(collection), user);
       // If the storage fails, so does the replication, which reports it.
       this.#claimed = this.#claim(user).catch(() => undefined);
     };
@@ -70,11 +76,21 @@ export class Owner {
       collection.preRemove(check, false);
     }
     collection.onRemove.push(() => this.#write(null));
+    collection.onRemove.push(() => storeLastUser(storeNameOf(collection), undefined));
   }
 
   /** Undefined while nobody has signed in. */
   get user(): User | undefined {
-    return this.#stored?.user ?? this.#first;
+    return this.#stored?.user ?? (this.#first && (this.formerUser ?? this.#first));
+  }
+
+  get formerUser(): User | undefined {
+    return this.#stored?.formerUser;
+  }
+
+  /** Who may have made the edits. Null for a visitor. */
+  get author(): User | null {
+    return this.user ?? this.formerUser ?? null;
   }
 
   get takeovers(): number {
@@ -90,7 +106,7 @@ export class Owner {
     const { copy, betweenSteps } = this.#options;
     await this.load();
     if (this.#stored?.user === user) return;
-    if (this.#stored?.user == null) return await this.#write(user);
+    if (this.#stored?.user == null && mayInherit(user, this.formerUser)) return await this.#write(user);
     await betweenSteps(async () => {
       let hasEdits = false;
       await copy.scan(null, async (documents) => {
@@ -107,15 +123,29 @@ export class Owner {
     const user = await connection.user(longestLook);
     await this.#claimed;
     await this.load();
-    if (!isSomebody(user) || this.user === undefined || user === this.user) return;
+    if (this.user === undefined) return await this.#reserve();
+    if (!isSomebody(user) || user === this.user) return;
     const problem = `the collection ${collection.name} of the database ${collection.database.name} belongs to another user`;
     throw new BlockedError(finalErrors('UNAUTHENTICATED', `${problem}: give each user a database of their own`));
+  }
+
+  /** W40. Keeps an edit without a token from all but the user who was signed in last. */
+  async #reserve(): Promise<void> {
+    const { collection, connection } = this.#options;
+    const formerUser = lastUserOf(connection, storeNameOf(collection));
+    if (formerUser === undefined || this.formerUser !== undefined) return;
+    // A slow token may be that of the next user, who has opened a database of their own.
+    if (isSomebody(await connection.presentUser())) return;
+    await this.#records.write(this.#key, (stored) =>
+      stored?.user ? stored : { user: null, takeovers: 0, formerUser, ...stored },
+    );
+    await this.load();
   }
 
   /** If another tab writes at the same time, one of the two counts. */
   async #write(user: User | null): Promise<void> {
     await this.#records.write(this.#key, (former) => {
-      const isTakeover = former?.user != null && former.user !== user;
+      const isTakeover = (former?.user ?? former?.formerUser ?? user) !== user;
       return { user, takeovers: (former?.takeovers ?? 0) + Number(isTakeover) };
     });
     await this.load();

@@ -100,7 +100,10 @@ export class Placeholders implements WriteSource {
     const writes = documents.map(([id, made, isJustRemoved]) => ({
       seen: isJustRemoved ? shownTokens(this.#options.connection) : undefined,
       ...{ ...common, key: this.#keyOf(id), ids: [id], made },
-      ...{ user: this.#user, needsSource: true, lease: undefined },
+      user: this.#user,
+      formerUser: this.#options.owner.formerUser,
+      needsSource: true,
+      lease: undefined,
     }));
     this.#store.put(writes.filter(({ key, made }) => made.last > (this.#own.get(key)?.made.last ?? -1)));
   }

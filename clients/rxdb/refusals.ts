@@ -49,7 +49,7 @@ export class Refusals<Row> {
   /** @param id is the same if a crash repeats this */
   async add(id: string, row: PushedRow, error: RequestError): Promise<void> {
     const [rows, { errors }] = [refusedRowsOf<Row>([unlessErased(row, error)]), error];
-    await this.#records.write(this.#prefix + id, () => ({ id, rows, errors, user: this.#options.owner.user ?? null }));
+    await this.#records.write(this.#prefix + id, () => ({ id, rows, errors, user: this.#options.owner.author }));
     // It is shown before its document stops waiting.
     this.#refresh(async () => [this.#prefix + id]);
     await this.#turn;
@@ -69,7 +69,7 @@ export class Refusals<Row> {
         else this.#stored.set(key, stored);
       }
       await owner.load();
-      const own = [...this.#stored.values()].filter(({ user }) => user === null || user === owner.user);
+      const own = [...this.#stored.values()].filter(({ user }) => user === null || user === owner.author);
       this.#shown.replace(own.map((refusal) => ({ ...refusal, collection: name })));
     };
     this.#turn = this.#turn.then(() => (closed.aborted ? undefined : refresh())).catch(failed);

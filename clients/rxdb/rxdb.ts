@@ -16,7 +16,7 @@ import { exclusively } from '../storage/tabs.ts';
 import { checkpoint } from './checkpoint.ts';
 import { countersIn } from './counters.ts';
 import { LocalCopy } from './local-copy.ts';
-import { Owner } from './owner.ts';
+import { Owner, storeNameOf } from './owner.ts';
 import { Placeholders } from './placeholders.ts';
 import { Ledger } from './progress.ts';
 import { Receiving } from './receiving.ts';
@@ -120,7 +120,7 @@ export function replicateTideline<Collection extends RxCollection>(
     waiting: failed,
   });
   const placeholders = new Placeholders({
-    ...{ connection, collection: name, name: place, store: `rxdb ${database.name}`, owner, copy, closed, failed },
+    ...{ connection, collection: name, name: place, store: storeNameOf(collection), owner, copy, closed, failed },
     status: status.part(),
     changed() {
       receiving.wake();

@@ -8,7 +8,8 @@ import { refusedRowsOf } from '../connection/refused-writes.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';
 import { shownTokens } from '../connection/shown-tokens.ts';
 import type { Status } from '../connection/status.ts';
-import { isSomebody, nobody, type User } from '../connection/users.ts';
+import { isSomebody, type User } from '../connection/users.ts';
+import { lastUserOf, storeLastUser } from '../outbox/last-user.ts';
 import { Outbox } from '../outbox/outbox.ts';
 import type { OutboxWrite } from '../outbox/outbox-write.ts';
 import type { Verdict } from '../outbox/transitions.ts';
@@ -71,7 +72,6 @@ export class CollectionWrites<Row extends Identified> implements WriteSource {
   readonly #entering = new Set<Promise<void>>();
   #report: Waiting;
   #user: User | null = null;
-  #lastSignedIn: User | undefined;
   #state: 'stopped' | 'starting' | 'showing' = 'stopped';
   #unsubscribe: (() => void) | undefined;
 
@@ -86,6 +86,10 @@ export class CollectionWrites<Row extends Identified> implements WriteSource {
     this.#report = reports.waiting();
     this.#ownStatus = reports.status.part();
     this.#storedStatus = new WriteStatus(reports.status.part(), (key) => this.#outbox.dismiss(key));
+  }
+
+  get lastUser(): User | undefined {
+    return lastUserOf(this.#options.connection, this.#options.offline);
   }
 
   run(ended: AbortSignal): void {
@@ -109,7 +113,7 @@ export class CollectionWrites<Row extends Identified> implements WriteSource {
   /** From now on, the status tells of this user's writes. @param user undefined if the collection has had none */
   present(user: User | undefined): void {
     [this.#user, this.#state] = [user ?? null, 'starting'];
-    if (isSomebody(user)) this.#lastSignedIn = user;
+    if (isSomebody(user)) storeLastUser(this.#options.offline, user);
     this.#ownStatus.set({ error: undefined });
     this.#outbox.serve(this.#user);
     this.#changed(new Map(this.#store.writes), false);
@@ -136,9 +140,9 @@ export class CollectionWrites<Row extends Identified> implements WriteSource {
     this.#given.set(write.key, rows);
     this.#subscribe();
     const release = outbox.hold(time);
-    const formerUser = this.#lastSignedIn;
+    const formerUser = this.lastUser;
     const entering = maker.then((user) => {
-      this.#store.put([{ ...write, user: user ?? null, ...(user === nobody && { formerUser }) }]);
+      this.#store.put([{ ...write, user: user ?? null, ...(!isSomebody(user) && { formerUser }) }]);
       this.#entering.delete(entering);
       this.#ownStatus.set({ waiting: this.#entering.size });
       outbox.serve(user ?? null);
@@ -163,6 +167,7 @@ export class CollectionWrites<Row extends Identified> implements WriteSource {
   async send({ write, post }: Turn): Promise<Verdict | undefined> {
     const isLater = (other: OutboxWrite) =>
       other.user === write.user &&
+      other.formerUser === write.formerUser &&
       other.state !== 'refused' &&
       inOrder(write, other) < 0 &&
       shareDocuments(write, other);
@@ -189,7 +194,12 @@ export class CollectionWrites<Row extends Identified> implements WriteSource {
   readonly #isOwn = (write: OutboxWrite | undefined): write is RowWrite<Row> => write?.source === this.name;
 
   readonly #isPresent = (write: OutboxWrite | undefined): write is RowWrite<Row> =>
-    this.#isOwn(write) && (write.user === this.#user || this.#isHandedBack(write));
+    this.#isOwn(write) && !this.#isWithheld(write) && (write.user === this.#user || this.#isHandedBack(write));
+
+  /** W40. Whether another user has signed in since a write was made without a token. */
+  #isWithheld({ formerUser }: OutboxWrite): boolean {
+    return formerUser !== undefined && formerUser !== this.lastUser;
+  }
 
   /** W39. Whether the present user may have made a write that was refused without a token. */
   #isHandedBack({ state, user, formerUser }: OutboxWrite): boolean {
@@ -246,7 +256,8 @@ export class CollectionWrites<Row extends Identified> implements WriteSource {
   async #handOver(write: RowWrite<Row>, error: RequestError): Promise<void> {
     const { key, request, contains, isReported } = write;
     const given = this.#given.get(key);
-    if (isReported || (given === undefined && (this.#state === 'stopped' || !this.#isPresent(write)))) return;
+    if (isReported || this.#isWithheld(write)) return;
+    if (given === undefined && (this.#state === 'stopped' || !this.#isPresent(write))) return;
     const report = () => this.#options.reports.refused(refusedRowsOf((!contains && given) || request.body.rows), error);
     if (given !== undefined) report();
     else if (this.#foreign.has(key)) await new Promise((resolve) => setTimeout(resolve, reportDelay));

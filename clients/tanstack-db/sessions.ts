@@ -7,6 +7,7 @@ import type { Renamed } from '../connection/renamed.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';
 import { type Status, statusOf } from '../connection/status.ts';
 import { isSomebody, nobody, type User } from '../connection/users.ts';
+import { mayInherit } from '../outbox/last-user.ts';
 import { rowOf } from './changes.ts';
 import type { CollectionWrites, Unsent } from './collection-writes.ts';
 import type { Copies } from './copies.ts';
@@ -96,7 +97,8 @@ export class Sessions<Row extends Identified> {
     };
     const first = async () => {
       const [met, resident] = await Promise.all([connection.user(), copies.resident()]);
-      const user = isSomebody(met) ? met : resident;
+      const presumed = mayInherit(resident, writes.lastUser) ? resident : undefined;
+      const user = isSomebody(met) ? met : presumed;
       open(user);
       connection.onUser(meet, ended.signal);
       // The user may have changed while the storage was read.
@@ -157,9 +159,13 @@ export class Sessions<Row extends Identified> {
     const { connection, writes } = this.#options;
     const run = this.#run;
     const [sessions, shown] = [run?.sessions, run?.user];
-    const maker = connection
-      .user()
-      .then(async (seen) => (isSomebody(seen) ? seen : (this.#userAfter(await shown, seen) ?? (await run?.user))));
+    const { lastUser } = writes;
+    const maker = connection.user().then(async (seen) => {
+      if (isSomebody(seen)) return seen;
+      const user = this.#userAfter(await shown, seen) ?? (await run?.user);
+      // W40. Another user may have signed in during the look.
+      return user === nobody || mayInherit(user, lastUser) ? user : undefined;
+    });
     const unsent = writes.add(rows, basis, maker);
     // The collection has changed its user since the write was made, perhaps to the one who made it.
     void maker.then(() => (run?.sessions === sessions ? undefined : run?.showWrites()));

@@ -12,13 +12,14 @@ import { finalErrors, loadErrorOf, RequestError } from '../connection/request-er
 import { anySignal } from '../connection/signals.ts';
 import { Status, type SyncStatus, statusOf } from '../connection/status.ts';
 import { guarded, type Store } from '../connection/store.ts';
-import { isSomebody, type User } from '../connection/users.ts';
+import { isSomebody, nobody, type User } from '../connection/users.ts';
+import { mayInherit } from '../outbox/last-user.ts';
 import { joinRoom, type Room } from '../presence/room.ts';
 import { SharedAwareness } from './awareness.ts';
 import { Compactor } from './compaction.ts';
 import { type TextChange, TextCopy } from './text-copy.ts';
 import { type RefusedUpdate, type Texts, TextWrites } from './text-writes.ts';
-import { type Edit, isRefused, isWaiting } from './unsent-edits.ts';
+import { type Edit, formerUserOf, isRefused, isWaiting, ownerOf } from './unsent-edits.ts';
 import { beyond, initialUpdate, isEmpty, onlyTidiesFormats } from './updates.ts';
 
 export interface ProviderOptions extends Texts {
@@ -144,9 +145,10 @@ export class TidelineProvider {
     this.#reader.abort();
     this.#reader = new AbortController();
     const signal = anySignal([this.#destroyed.signal, this.#reader.signal]);
-    const copy = new TextCopy({ ...this.#options, user, stored: this.#writes.stored, status: this.#reading, signal });
+    const common = { ...this.#options, user: ownerOf(user) ?? nobody, signal };
+    const copy = new TextCopy({ ...common, stored: this.#writes.stored, status: this.#reading });
     const [fields, documents, gc] = [{ ...this.#fields, text }, copy.updates, this.doc.gc];
-    const compactor = new Compactor({ ...this.#options, user, fields, documents, gc, after: compactAfter, signal });
+    const compactor = new Compactor({ ...common, fields, documents, gc, after: compactAfter });
     const session = { user, copy, compactor, isOpen: false };
     this.#session = session;
     for (const update of this.#early.splice(0)) this.#add(session, update);
@@ -268,10 +270,20 @@ export class TidelineProvider {
 
   /** The document has what its user may read, and their edits. It cannot become another's. */
   #meet(seen: User): void {
-    const user = this.#session?.user;
-    if (!isSomebody(seen) || seen === user) return;
-    if (isSomebody(user)) this.#abandon();
-    else this.#open(seen);
+    const session = this.#session;
+    if (session === undefined || !isSomebody(seen) || seen === session.user) return;
+    if (this.#mayPassTo(seen, session)) this.#open(seen);
+    else this.#abandon();
+  }
+
+  /** W40. A visitor's document passes on, unless it has unsent content that may be another user's. */
+  #mayPassTo(next: User, { user, copy }: Session): boolean {
+    if (ownerOf(user) !== null) return false;
+    if (mayInherit(next, formerUserOf(user))) return true;
+    const known = [...copy.updates.values()];
+    const initial = this.#options.initial && initialUpdate(this.#options.initial);
+    const hasOnly = (updates: readonly Uint8Array[]) => beyond(this.doc, updates) === undefined;
+    return hasOnly(known) || (initial !== undefined && hasOnly([...known, initial]));
   }
 
   #abandon(): void {

@@ -11,6 +11,7 @@ import { RequestError } from '../connection/request-error.ts';
 import { sleep } from '../connection/retry-after.ts';
 import { type RefusedWrite, type Status, type SyncStatus, statusOf } from '../connection/status.ts';
 import { isSomebody, nobody, type User } from '../connection/users.ts';
+import { lastUserOf, mayInherit, storeLastUser } from '../outbox/last-user.ts';
 import { Outbox } from '../outbox/outbox.ts';
 import type { OutboxWrite } from '../outbox/outbox-write.ts';
 import { leasedFor, type Verdict } from '../outbox/transitions.ts';
@@ -25,6 +26,7 @@ import {
   editOf,
   ownerOf,
   UnsentEdits,
+  visitorAfter,
   writeOf,
 } from './unsent-edits.ts';
 import { merged, toBase64, typedIn } from './updates.ts';
@@ -78,7 +80,6 @@ export class TextWrites implements WriteSource {
   readonly #storageStatus: Status;
   #stored: StoredTexts | undefined;
   #user: User = nobody;
-  #lastSignedIn: User | undefined;
   #mergedKey: string | undefined;
   #lastSent = { text: '', at: 0 };
 
@@ -113,8 +114,10 @@ export class TextWrites implements WriteSource {
 
   /** To whom new edits belong. With stored texts, that is the last user while there is no token. */
   async user(): Promise<User> {
-    await Promise.all([this.#started, this.#texts.connection.user()]);
-    return this.#user;
+    const lastUser = this.#lastUser;
+    const [seen] = await Promise.all([this.#texts.connection.user(), this.#started]);
+    // W40. Another user may have signed in since the look.
+    return isSomebody(seen) || mayInherit(this.#user, lastUser) ? this.#user : visitorAfter(lastUser);
   }
 
   add(content: EditContent, replaced: readonly Edit[]): void {
@@ -144,7 +147,7 @@ export class TextWrites implements WriteSource {
   }
 
   waiting(owner: User | null, error: RequestError | undefined): void {
-    const user = owner ?? nobody;
+    const user = owner ?? visitorAfter(this.#lastUser);
     if (error?.message === this.#errors.get(user)?.message) return;
     this.#errors.set(user, error);
     for (const text of this.edits.texts(user)) this.#tell(user, text, []);
@@ -162,7 +165,7 @@ export class TextWrites implements WriteSource {
     }
     [this.#lastSent, this.#mergedKey] = [{ text, at: performance.now() }, undefined];
     const verdict = await post();
-    if (verdict?.kind === 'accepted') await this.#stored?.keepSent(user, text, write.key, update);
+    if (verdict?.kind === 'accepted') await this.#stored?.keepSent(write.user ?? nobody, text, write.key, update);
     return verdict;
   }
 
@@ -186,13 +189,23 @@ export class TextWrites implements WriteSource {
     return writeOf(content, time, { ...this.#outbox.queued(), key, source: this.name, collection });
   }
 
+  get #lastUser(): User | undefined {
+    return lastUserOf(this.#texts.connection, this.#texts.offline);
+  }
+
+  #claim(user: User): void {
+    if (this.#stored === undefined || ownerOf(user) === null) return;
+    storeLastUser(this.#texts.offline, user);
+    void this.#stored.claim(user);
+  }
+
   #openStored(): StoredTexts | undefined {
     if (this.#stored !== undefined || this.#texts.offline === undefined) return this.#stored;
     this.#stored = new StoredTexts(this.name, (error) => this.#storageStatus.set({ error }));
     void this.#stored.database.deleted.then(() => {
       this.#stored = undefined;
     });
-    if (isSomebody(this.#user)) void this.#stored.claim(this.#user);
+    this.#claim(this.#user);
     return this.#stored;
   }
 
@@ -202,28 +215,26 @@ export class TextWrites implements WriteSource {
     const common = { source: this.name, collection, address: connection.lastAddress };
     const adopted = stored && adoptReleasedEdits(stored.database, this.#store, common);
     const [resident] = await Promise.all([stored?.resident(), adopted, loaded]);
-    this.#meet(resident ?? nobody);
+    this.#meet(resident && mayInherit(resident, this.#lastUser) ? resident : nobody);
     connection.onUser((seen) => {
-      if (isSomebody(seen)) void this.#stored?.claim(seen);
+      this.#claim(seen);
       if (isSomebody(seen) || stored === undefined) this.#meet(seen);
     });
     await connection.user();
   }
 
-  #meet(user: User): void {
+  #meet(seen: User): void {
+    const user = isSomebody(seen) ? seen : visitorAfter(this.#lastUser);
     this.#user = user;
-    if (isSomebody(user)) {
-      if (user === (this.#lastSignedIn ?? user)) this.#handBack(user);
-      this.#lastSignedIn = user;
-    }
+    if (isSomebody(seen)) for (const visitor of [nobody, visitorAfter(user)]) this.#handBack(visitor, user);
     this.#outbox.serve(ownerOf(user));
     for (const text of new Set([...this.#statuses.keys(), ...this.edits.texts(user)])) this.#count(text);
   }
 
   /** W39. The outbox gives a user only those edits without a token that still wait. */
-  #handBack(user: User): void {
-    const refused = this.edits.texts(nobody).flatMap((text) => this.edits.refused(nobody, text));
-    this.#store.put(refused.map(({ write }) => ({ ...write, user })));
+  #handBack(visitor: User, user: User): void {
+    const refused = this.edits.texts(visitor).flatMap((text) => this.edits.refused(visitor, text));
+    this.#store.put(refused.map(({ write }) => ({ ...write, user, formerUser: undefined })));
   }
 
   #tell(user: User, text: string, added: readonly Edit[]): void {

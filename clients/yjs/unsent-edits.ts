@@ -1,10 +1,11 @@
 /** The outbox's writes to the texts of a collection, as Yjs updates by user and text. */
-import { isSomebody, nobody, type User } from '../connection/users.ts';
+import { nobody, type User } from '../connection/users.ts';
 import { nothingSeen, type OutboxWrite, pushRequest } from '../outbox/outbox-write.ts';
 import type { WriteChanges } from '../outbox/write-store.ts';
 import { fromBase64, toBase64 } from './updates.ts';
 
 export interface EditContent {
+  /** Without a token, the result of `visitorAfter`. */
   readonly user: User;
   readonly text: string;
   readonly update: Uint8Array;
@@ -24,8 +25,16 @@ export const isRefused = ({ write }: Edit): boolean => write.state === 'refused'
 
 export const isWaiting = (edit: Edit): boolean => !isRefused(edit);
 
-/** Edits without a user become those of the first who signs in. */
-export const ownerOf = (user: User): User | null => (isSomebody(user) ? user : null);
+const afterPrefix = `${nobody} after `;
+
+/** W40. Edits without a token are kept apart by who was signed in before, as they may be that user's. */
+export const visitorAfter = (formerUser: User | undefined): User => (formerUser ? afterPrefix + formerUser : nobody);
+
+export const formerUserOf = (user: User): User | undefined =>
+  user.startsWith(afterPrefix) ? user.slice(afterPrefix.length) : undefined;
+
+/** Null for a visitor, whose edits the outbox gives to a user later. */
+export const ownerOf = (user: User): User | null => (user.startsWith(nobody) ? null : user);
 
 export function writeOf(
   { user, text, update, fields }: EditContent,
@@ -38,12 +47,14 @@ export function writeOf(
     ...pushRequest(write.collection, { rows }, { basedOn: nothingSeen, writtenAt: time }),
     mayRepeat: true,
   };
-  return { ...write, request, ids: [text], user: ownerOf(user), made: { first: time, last: time }, needsSource: true };
+  const made = { first: time, last: time };
+  const formerUser = formerUserOf(user);
+  return { ...write, request, ids: [text], user: ownerOf(user), formerUser, made, needsSource: true };
 }
 
 export function editOf(write: OutboxWrite): Edit {
   const { _id, text, update, ...fields } = Object(write.request?.body).rows[0].newDocumentState;
-  return { write, user: write.user ?? nobody, text, update: fromBase64(update), fields };
+  return { write, user: write.user ?? visitorAfter(write.formerUser), text, update: fromBase64(update), fields };
 }
 
 export class UnsentEdits {

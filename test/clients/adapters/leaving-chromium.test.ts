@@ -33,7 +33,9 @@ async function addWhileBusy(page: Page, ...keys: readonly string[]) {
 
 const stored = (page: Page) => page.evaluate(() => app.stored());
 const hide = (page: Page) => page.evaluate(() => dispatchEvent(new Event('pagehide')));
-const items = (page: Page) => page.evaluate(() => Object.entries(localStorage));
+/** All but the name of the last user, which stays until `clearStored`. */
+const items = (page: Page) =>
+  page.evaluate(() => Object.entries(localStorage).filter(([name]) => name !== 'tideline user app'));
 const putBack = (page: Page, items: readonly [string, string][]) =>
   page.evaluate((items) => {
     for (const [name, value] of items) localStorage.setItem(name, value);
