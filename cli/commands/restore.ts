@@ -5,7 +5,7 @@ import { Command, Option } from 'commander';
 import { openSystem } from '../../server/system.ts';
 import { stopOnInterrupt } from '../client/command-line.ts';
 import { explained, linesOf } from '../site/backup-folder.ts';
-import type { LaterErasures } from '../site/later-erasures.ts';
+import { isRedisUrl, type LaterErasures } from '../site/later-erasures.ts';
 import { restore } from '../site/restore.ts';
 import { storageConfiguration } from '../site/settings.ts';
 
@@ -24,9 +24,9 @@ export const command = new Command('restore')
   .option('--name <name>', 'the backup, or the beginning of its name; by default the newest')
   .option('--allow-incomplete', 'restore the backup even if files of it are missing or damaged', false)
   .option(
-    '--erasures-from <path>',
-    'also repeat the erasures of this data folder or list; may be given several times',
-    (path: string, former: readonly string[] = []) => [...former, resolve(path)],
+    '--erasures-from <source>',
+    'also repeat the erasures of this data folder, Redis URL or list; may be given several times',
+    (source: string, former: readonly string[] = []) => [...former, isRedisUrl(source) ? source : resolve(source)],
   )
   .addOption(new Option('--skip-erasures', 'bring back what was erased after the backup').conflicts('erasuresFrom'))
   .action(async (source: string, { allowIncomplete, name, erasuresFrom, skipErasures }: Flags) => {
@@ -62,8 +62,9 @@ export const command = new Command('restore')
 
 function printErasures({ erased, notes }: LaterErasures): void {
   for (const note of notes) console.log(note);
-  console.log(erased.length > 0 ? 'The server repeats these erasures before it serves' : 'No later erasure was found');
+  if (erased.length > 0) console.log('The server repeats these erasures before it serves');
+  else console.log('No later erasure was found, so whatever was erased after the backup is back');
   console.log(
-    'This command cannot know of other erasures since the backup. If there were any, restore again with --erasures-from and the former data folder, or a list',
+    'This command cannot know of other erasures since the backup. If there were any, restore again with --erasures-from and the former Redis, data folder, or a list',
   );
 }

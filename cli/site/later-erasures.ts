@@ -4,7 +4,9 @@ import { basename, dirname, join } from 'node:path';
 import { asError } from '../../common/as-error.ts';
 import { ConfigurationError } from '../../common/errors.ts';
 import { copyStore, type FolderSummary, summaryOf } from '../../replica/lmdb/copy.ts';
-import { readSnapshot } from '../../replica/store/recover-store.ts';
+import { describeAddress, parseRedisUrl } from '../../replica/redis/connection/address.ts';
+import { openRedisSite } from '../../replica/redis/site.ts';
+import { readSnapshot, readStored } from '../../replica/store/recover-store.ts';
 import { tombstoneId } from '../../replica/tombstones.ts';
 import { type Backup, backupsIn, descriptionIn, findBackup } from '../../server/backup/backup-list.ts';
 import type { Place } from '../../server/backup/place-port.ts';
@@ -14,6 +16,7 @@ import { openBucket } from '../../uploads/blobs/open-bucket.ts';
 import type { Contents, CopyOptions } from './backup-folder.ts';
 import { openEmbedded } from './embedded-copy.ts';
 import { erasedIn, erasedInList } from './erasure-lists.ts';
+import { headOf } from './site-head.ts';
 import { fetchStore } from './verify.ts';
 
 export interface ErasureSearch extends CopyOptions {
@@ -23,7 +26,7 @@ export interface ErasureSearch extends CopyOptions {
   readonly contents: Contents;
   readonly dataFolder: string;
   readonly snapshotBucket: BucketAddress | undefined;
-  /** The data folders and lists that the operator has named. */
+  /** The data folders, lists and Redis URLs that the operator has named. */
   readonly erasuresFrom?: readonly string[] | undefined;
   /** A folder with room for one more copy of the documents. */
   readonly work: string;
@@ -42,6 +45,8 @@ interface Source {
   /** @param scratch an empty folder */
   read(scratch: string): Promise<readonly Erased[]>;
 }
+
+export const isRedisUrl = (source: string): boolean => /^rediss?(?:\+\w+)?:\/\//.test(source);
 
 /** @throws {ConfigurationError} a named source cannot be read */
 export async function findLaterErasures(search: ErasureSearch): Promise<LaterErasures> {
@@ -81,8 +86,11 @@ function addTo(byDocument: Map<string, Erased>, erased: Erased): void {
 
 async function* sourcesOf(search: ErasureSearch): AsyncGenerator<Source> {
   const { erasuresFrom = [], snapshotBucket } = search;
-  for (const path of erasuresFrom)
-    yield { name: path, isNamed: true, read: (scratch) => inPath(path, scratch, search) };
+  for (const source of erasuresFrom) {
+    const name = isRedisUrl(source) ? `the Redis at ${describeAddress(parseRedisUrl(source))}` : source;
+    const readFrom = isRedisUrl(source) ? inRedis : inPath;
+    yield { name, isNamed: true, read: (scratch) => readFrom(source, scratch, search) };
+  }
   for (const folder of await foldersMovedAside(search.dataFolder))
     if (!erasuresFrom.includes(folder)) yield { name: folder, read: (scratch) => inReplaced(folder, scratch, search) };
   yield* newerBackups(search);
@@ -135,6 +143,21 @@ async function inPath(path: string, scratch: string, { contents }: ErasureSearch
 
 const inCopy = (folder: string, summary: FolderSummary): Promise<readonly Erased[]> =>
   openEmbedded(folder, summary, async (replica) => erasedIn(replica.watches.reader));
+
+async function inRedis(url: string, folder: string, search: ErasureSearch): Promise<readonly Erased[]> {
+  const { snapshotBucket, timers, logger } = search;
+  const { namespace } = search.contents;
+  using bucket = snapshotBucket && (await openBucket(snapshotBucket));
+  const site = openRedisSite({ url, namespace, logger });
+  try {
+    const { log, snapshots } = site;
+    const head = await headOf(log, timers);
+    if (head) return await readStored({ log, snapshots, bucket, folder, namespace, logger }, head, erasedIn);
+    throw new ConfigurationError([`it has no site of the namespace ${namespace}: name the former REDIS_URL`]);
+  } finally {
+    await site.close();
+  }
+}
 
 async function inSnapshots(address: BucketAddress, folder: string, search: ErasureSearch): Promise<readonly Erased[]> {
   const { contents, logger, signal } = search;

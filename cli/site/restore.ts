@@ -52,7 +52,8 @@ export async function restore(
   const hasSameDefinitions = (await definitionsKeyOf(configuration)) === backup.description.definitions;
   if (redisUrl !== undefined && (await siteHead(redisUrl, namespace, options)) !== undefined) {
     throw new ConfigurationError([
-      'REDIS_URL: that Redis has a site under this NAMESPACE already: stop its replicas and empty it, or name another Redis or database, as in redis://host:6379/1',
+      'REDIS_URL: that Redis has a site under this NAMESPACE already: stop its replicas, name another Redis or database, as in redis://host:6379/1, and pass the former URL as --erasures-from',
+      'If you empty it instead, first back the site up once more, and restore with --name. Otherwise whatever was erased after the backup may come back.',
     ]);
   }
   // The store comes last: a server finds all of the site, or none.

@@ -164,6 +164,42 @@ it('X17: refuses a bad list, names a backup that it cannot read, and skips erasu
   expect(idsAt(restored, 'users')).toEqual(['ada', 'bob']);
 });
 
+describe('a site whose Redis has the only record of an erasure', () => {
+  async function stoppedAfterErasure() {
+    const redis = await startRedis({ appendOnly: false });
+    onTestFinished(async () => await redis[Symbol.asyncDispose]());
+    const site = await backedUp({ REDIS_URL: redis.url });
+    await site.erase();
+    await site.stop();
+    return { ...site, redis };
+  }
+
+  it('X17: reads the former Redis', async () => {
+    const { redis, settings, restoreWith } = await stoppedAfterErasure();
+    const REDIS_URL = `${redis.url}/1`;
+    vi.stubEnv('REDIS_URL', REDIS_URL);
+    const empty = await restoreWith('--erasures-from', `${redis.url.replace('//', '//default:hunter2@')}/2`);
+    expect(empty).toMatchObject({ code: 1, stderr: expect.stringContaining('has no site') });
+    expect(empty.stderr).not.toContain('hunter2');
+
+    const { stdout } = await restoreWith('--erasures-from', redis.url);
+
+    expect(stdout).toContain('Found 1 later erasure in the Redis');
+    await using restored = await openServer({ ...settings, REDIS_URL }, system);
+    await expectErased(restored);
+  });
+
+  it('X17: says how to keep the erasures before Redis is emptied, and warns if it has read no later state', async () => {
+    const { redis, restoreWith } = await stoppedAfterErasure();
+    expect(await restoreWith()).toMatchObject({ code: 1, stderr: expect.stringContaining('--erasures-from') });
+    await redis.wipe();
+
+    const { code, stdout } = await restoreWith();
+
+    expect([code, stdout]).toEqual([0, expect.stringContaining('whatever was erased after the backup is back')]);
+  });
+});
+
 describe('a site in Redis that is lost with all its disks', () => {
   let bucket: BucketServer;
   beforeAll(async () => {
