@@ -2,6 +2,7 @@
 import { memoized } from '../common/memoized.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import { type ImpliedField, objectWithImplied, stateWithImplied } from '../replica/crdt/implied.ts';
+import { isImpliedSet } from '../replica/crdt/implied-sets.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import { asStored, type StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
@@ -26,13 +27,12 @@ function impliedAmong(fields: FieldDefinitions): readonly ImpliedField[] {
     const members = field.kind === 'map' ? impliedAmong(field.fields) : [];
     const value = impliedValue(field, members);
     if (value === undefined && members.length === 0) return [];
-    return { key, aliases: namesRead(key, field).slice(1), value, members };
+    return { key, aliases: namesRead(key, field).slice(1), value, members, isSet: field.kind === 'setOf' };
   });
 }
 
 function impliedValue(field: FieldDefinition, members: readonly ImpliedField[]): Value | undefined {
-  // A missing set reads as empty. Two first edits would each store the default's members, and undo the other's discard.
-  if (!field.required || field.kind === 'setOf') return undefined;
+  if (!field.required) return undefined;
   const value = defaultsOf({ field })?.field;
   return field.kind === 'map' && value !== undefined ? objectWithImplied(emptyObject(), members) : value;
 }
@@ -67,8 +67,11 @@ export function withoutImplied(document: StoredDocument, fields: ValueObject, ab
   const left = emptyObject();
   for (const [key, value] of Object.entries(fields)) {
     const path = [...above, key];
-    if (valueAt(stored.state, path) == null && equalValues(valueAt(document.state, path), value)) continue;
-    left[key] = isValueObject(value) ? withoutImplied(document, value, path) : value;
+    const isSet = isImpliedSet(document.state, path);
+    const isImplied = isSet || valueAt(stored.state, path) == null;
+    if (isImplied && equalValues(valueAt(document.state, path), value)) continue;
+    // D19. A set that the upsert makes has only the members that it is given.
+    left[key] = isValueObject(value) && !isSet ? withoutImplied(document, value, path) : value;
   }
   return left;
 }

@@ -114,6 +114,8 @@ function readItems(of: FieldDefinition, items: readonly Value[], check: Check | 
 function readSet(of: FieldDefinition, given: readonly Value[] | ValueObject, check: Check | undefined): Reading {
   const members: Value[] = [];
   for (const [key, value] of isValueObject(given) ? Object.entries(given) : given.entries()) {
+    // D19. A site without the default shows the discard of a default's member, and must take its documents back.
+    if (typeof key === 'string' && value === false && memberOfKey(key) !== undefined) continue;
     const member = typeof key === 'number' ? value : value === true ? memberOfKey(key) : undefined;
     if (member === undefined) return { problem: notMember, at: [key] };
     const read = member === null ? { problem: 'a set must not contain null' } : readAs(of, member, check);

@@ -12,7 +12,10 @@ export function fitsWhole(field: FieldDefinition, value: Value): boolean {
   const shown = readStored(field, value);
   if (shown === undefined) return false;
   if (field.kind === 'setOf' && Array.isArray(shown))
-    return shown.length === (isValueObject(value) ? Object.keys(value) : membersOf(value))?.length;
+    return (
+      shown.length ===
+      (isValueObject(value) ? Object.values(value).filter((one) => one !== false) : membersOf(value))?.length
+    );
   if (field.kind !== 'mapOf' || !isValueObject(value)) return true;
   return Object.values(value).every((member) => fitsWhole(field.of, member));
 }

@@ -41,6 +41,8 @@ interface Effects {
   conversions(definition: CollectionDefinition, before: StoredDocument): readonly UpdateOperation[];
   /** Whether it names a field, and leaves it without a value. */
   clears(path: Path, before: StoredDocument | undefined): boolean;
+  /** Whether it writes to the members of a field. */
+  writesWithin(path: Path): boolean;
 }
 
 export class DefinedWriter {
@@ -173,10 +175,13 @@ export class DefinedWriter {
   ): void {
     const { required } = definition;
     if (required === undefined) return;
-    // D17. An implied default does not excuse a write that clears its field, or drops a stored value.
+    // D17. An implied default does not excuse a write that clears its field, or drops another value.
     const stored = asStored(after);
-    const wasStored = (path: Path) => before !== undefined && valueAt(asStored(before).state, path) != null;
-    const demanded = stored === after ? [] : required.filter((path) => wasStored(path) || effects.clears(path, before));
+    const isDropped = (path: Path) => {
+      const former = before && valueAt(before.state, path);
+      return former != null && !effects.writesWithin(path) && !equalValues(former, valueAt(after.state, path));
+    };
+    const demanded = stored === after ? [] : required.filter((path) => isDropped(path) || effects.clears(path, before));
     const lost = fieldLost(required, before, after) ?? fieldLost(demanded, before, stored);
     if (lost === undefined) return;
     const name = formatKeypath(namedPath(rootOf(definition), lost));
@@ -198,19 +203,23 @@ const upsertEffects = (fields: ValueObject, merges: boolean): Effects => ({
     ];
   },
   clears: (path, before) => (merges || before === undefined) && memberAt(fields, path) === null,
+  writesWithin: (path) => isValueObject(memberAt(fields, path)),
 });
 
 const updateEffects = (operations: readonly UpdateOperation[]): Effects => ({
   conversions(definition, before) {
-    const changesPart = (field: Path) =>
-      operations.some(({ path }) => path.length > field.length && isWithin(path, field));
+    const changesPart = (field: Path) => writesWithin(operations, field);
     return [
       ...straysBeforeUpdate(definition, asStored(before), operations),
       ...impliedBeforeWrite(definition, before, changesPart),
     ];
   },
   clears: (path) => operations.some((operation) => clears(operation, path)),
+  writesWithin: (path) => writesWithin(operations, path),
 });
+
+const writesWithin = (operations: readonly UpdateOperation[], field: Path): boolean =>
+  operations.some(({ path }) => path.length > field.length && isWithin(path, field));
 
 function clears(operation: UpdateOperation, field: Path): boolean {
   const { kind, path } = operation;

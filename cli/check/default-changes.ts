@@ -13,12 +13,12 @@ export function defaultChanges(plural: string, before: ShownFields, after: Shown
 }
 
 function changeOf(was: ShownField, is: ShownField): string | undefined {
-  if (!was.required || was.default === undefined || was.kind === 'setOf') return undefined;
+  if (!was.required || was.default === undefined) return undefined;
   const older = 'documents that store no value';
   const former = JSON.stringify(was.default);
   if (!is.required) return `is optional: ${older} read null instead of ${former}`;
-  if (is.default === undefined)
-    return `loses its default: ${older} become incomplete, so write ${former} to them first`;
+  const fate = is.kind === 'setOf' ? 'lose its members' : 'become incomplete';
+  if (is.default === undefined) return `loses its default: ${older} ${fate}, so write ${former} to them first`;
   const present = JSON.stringify(is.default);
   return present === former ? undefined : `has another default: ${older} read ${present} instead of ${former}`;
 }

@@ -4,9 +4,9 @@
  *      bytes do not say so without the rules of merging, there is none, and the caller decodes the whole.
  */
 import { limits } from '../../common/limits.ts';
-import type { DocumentState } from '../crdt/document-node.ts';
 import { MapNode } from '../crdt/map-node.ts';
 import { makeStamp } from '../crdt/stamp.ts';
+import { memberOfKey } from '../values/sets.ts';
 import { emptyObject, type Value } from '../values/value.ts';
 import { skipCell } from './cell-codec.ts';
 import { allParts, checkDocumentFormat, loneRegister, mayBeVoided, parts, partsOfMaps } from './document-codec.ts';
@@ -39,7 +39,7 @@ export class PartialDecoder {
    * counter or concurrent values. It stops at the last of the fields, so only a checksum tells of damage.
    * @throws {MalformedBytesError} @throws {UnknownFormatError}
    */
-  decode(bytes: Uint8Array): DocumentState | undefined {
+  decode(bytes: Uint8Array): MapNode | undefined {
     checkDocumentFormat(bytes);
     if (mayBeVoided(bytes[0])) return undefined;
     const reader = this.#reader;
@@ -82,6 +82,8 @@ function readPlainMap(reader: SkippingReader, has: number, depth: number): Value
   const object = emptyObject();
   for (let left = countOf(reader, has & parts.children); left > 0; left--) {
     const key = readKey(reader.fork());
+    // D19. A value cannot say that its set lacks presence.
+    if ((has & parts.presence) === 0 && memberOfKey(key) !== undefined) return undefined;
     reader.skipString();
     const value = readPlainNode(reader, depth + 1);
     if (value === undefined) return undefined;

@@ -18,25 +18,57 @@ export interface ImpliedField {
   /** Undefined for a map that may be missing. */
   readonly value: Value | undefined;
   readonly members: readonly ImpliedField[];
+  readonly isSet: boolean;
 }
 
 const impliedStamp = /* @__PURE__ */ makeStamp(undefined, 0, '', 0, 0, true);
 
-const storedByShown = new WeakMap<DocumentState, DocumentState>();
+const storedKey = Symbol('stored');
+const fieldsKey = Symbol('fields');
+const shownKey = Symbol('shown');
+
+/** The links between a stored state and its shown state. In WeakMaps, they would make a scan half again as slow. */
+interface LinkedState extends DocumentState {
+  [storedKey]?: DocumentState;
+  [fieldsKey]?: readonly ImpliedField[];
+  [shownKey]?: LinkedState;
+}
 
 /** The same state if it lacks nothing. D15. A remnant gets no values: it would pass for a whole document. */
 export function stateWithImplied(state: DocumentState, fields: readonly ImpliedField[]): DocumentState {
   const { map } = state.root;
-  if (!map?.hasPresence) return state;
-  const shown = mapWithImplied(map, fields);
-  if (shown === map) return state;
+  if (fields.length === 0 || !map?.hasPresence) return state;
+  const filled = mapWithImplied(map, fields);
+  // R2. One of two creators may lack a value that the document has.
+  if (filled === map && (map.isUsual || map.presence.length === 1)) return state;
+  const shown: MapNode & LinkedState = filled === map ? map.copy() : filled;
   shown.setLastWriter(state.lastStamp);
-  storedByShown.set(shown, state);
+  shown[storedKey] = state;
+  shown[fieldsKey] = fields;
   return shown;
 }
 
+/** Like `stateWithImplied`, with the same result each time: readers tell an unchanged document by its identity. */
+export function cachedWithImplied(state: LinkedState, fields: readonly ImpliedField[]): DocumentState {
+  const cached = state[shownKey];
+  if (cached?.[fieldsKey] === fields) return cached;
+  const shown = stateWithImplied(state, fields);
+  if (shown !== state) state[shownKey] = shown;
+  return shown;
+}
+
+/** Q70. For a partial document that was just decoded. Nobody shares its root, so most values go into it in place. */
+export function partWithImplied(root: MapNode, fields: readonly ImpliedField[]): DocumentState {
+  for (const { key, aliases, value } of fields)
+    if (value !== undefined && aliases.length === 0 && root.slot(key) === undefined) root.setRegister(key, root, value);
+  return mapWithImplied(root, fields);
+}
+
 /** The inverse of `stateWithImplied`. Any other state stays as it is. */
-export const storedState = (state: DocumentState): DocumentState => storedByShown.get(state) ?? state;
+export const storedState = (state: LinkedState): DocumentState => state[storedKey] ?? state;
+
+/** The fields with which `stateWithImplied` has made a state. */
+export const impliedFieldsIn = (state: LinkedState): readonly ImpliedField[] => state[fieldsKey] ?? [];
 
 function mapWithImplied(map: MapNode, fields: readonly ImpliedField[]): MapNode {
   let copy: MapNode | undefined;
@@ -44,7 +76,7 @@ function mapWithImplied(map: MapNode, fields: readonly ImpliedField[]): MapNode 
     // Each read comes here, and nearly always finds a scalar.
     const slot = map.slot(field.key);
     if (slot !== undefined && typeof slot !== 'object') continue;
-    const key = keyOf(field, (name) => hasValue(map.get(name)), isLive(map.get(field.key)));
+    const key = field.aliases.length === 0 ? field.key : keyIn(map, field);
     const stored = map.get(key);
     const shown = nodeWithImplied(stored, field);
     if (shown === undefined || shown === stored) continue;
@@ -54,21 +86,40 @@ function mapWithImplied(map: MapNode, fields: readonly ImpliedField[]): MapNode 
   return copy ?? map;
 }
 
-const hasValue = (node: DocumentNode | undefined): boolean =>
+export const hasValue = (node: DocumentNode | undefined): boolean =>
   node !== undefined && isLive(node) && (shownType(node) !== 'REGISTER' || node.registers[0]?.value !== null);
 
 /** @param isAtKey whether anything is stored at the field's own key, even null */
 const keyOf = ({ key, aliases }: ImpliedField, hasValueAt: (alias: string) => boolean, isAtKey: boolean): string =>
   isAtKey ? key : (aliases.find(hasValueAt) ?? key);
 
+export const keyIn = (map: MapNode, field: ImpliedField): string =>
+  keyOf(field, (name) => hasValue(map.get(name)), isLive(map.get(field.key)));
+
 /** A null keeps its stamp, so it wins, loses and conflicts as it did. */
 function nodeWithImplied(node: DocumentNode | undefined, field: ImpliedField): DocumentNode | undefined {
   if (node === undefined || !isLive(node)) return field.value === undefined ? node : impliedNode(field);
   const { registers, map, counter } = node;
-  const shownMap = mapIsLive(map) ? mapWithImplied(map, field.members) : map;
+  let shownMap = map;
+  if (mapIsLive(map)) shownMap = field.isSet ? setWithImplied(map, field) : mapWithImplied(map, field.members);
   if (shownMap === map && registers.every(({ value }) => valueWithImplied(value, field) === value)) return node;
   const entries = registers.map(({ stamp, value }) => ({ stamp, value: valueWithImplied(value, field) }));
   return nodeOf(entries, shownMap, counter);
+}
+
+/** D19. A set without presence has the default's members too. A member that is stored as `false` was discarded. */
+function setWithImplied(set: MapNode, field: ImpliedField): MapNode {
+  const implied = impliedNode(field).map ?? [];
+  const discarded = [...(set.hasPresence ? implied : set)]
+    .map(([key]) => key)
+    .filter((key) => set.get(key)?.registers[0]?.value === false);
+  if (set.hasPresence && discarded.length === 0) return set;
+  const shown = set.copy();
+  for (const key of discarded) shown.deleteChild(key, livenessOf(set.get(key)));
+  if (set.hasPresence) return shown;
+  shown.setPresence([impliedStamp]);
+  for (const [key, member] of implied) if (!isLive(set.get(key))) shown.setChild(key, member, 0, livenessOf(member));
+  return shown;
 }
 
 /** Documents share the node, so an index sees at a glance that a write has left the field alone. */
@@ -84,16 +135,20 @@ function treeOf(value: Value): DocumentNode {
   return map;
 }
 
-const valueWithImplied = (value: Value, field: ImpliedField): Value =>
-  isValueObject(value) ? objectWithImplied(value, field.members) : (value ?? field.value ?? null);
+function valueWithImplied(value: Value, field: ImpliedField): Value {
+  if (isValueObject(value)) return objectWithImplied(value, field.members);
+  if (value !== null) return value;
+  // Somebody has emptied a set that is null.
+  return field.isSet ? emptyObject() : (field.value ?? null);
+}
 
 /** Like `stateWithImplied`, for an object that is stored whole. */
 export function objectWithImplied(object: ValueObject, fields: readonly ImpliedField[]): ValueObject {
   let shown = object;
   for (const field of fields) {
     const key = keyOf(field, (name) => object[name] != null, object[field.key] !== undefined);
-    const stored = object[key] ?? null;
-    const value = valueWithImplied(stored, field);
+    const stored = object[key];
+    const value = stored === undefined ? field.value : valueWithImplied(stored, field);
     if (value !== stored) shown = Object.assign(emptyObject(), shown, { [key]: value });
   }
   return shown;

@@ -8,6 +8,7 @@ import { emptyObject, equalValues, type Value, type ValueObject } from '../value
 import { counterValue } from './counter.ts';
 import { documentValue, type FieldConflict, type FieldVariant, listedConflicts } from './document.ts';
 import type { DocumentNode, DocumentState } from './document-node.ts';
+import { impliedFieldsIn, objectWithImplied } from './implied.ts';
 import { MapNode } from './map-node.ts';
 import { shownType } from './node.ts';
 import type { Stamp } from './stamp.ts';
@@ -56,8 +57,11 @@ export function creatorVariants(state: DocumentState): readonly FieldVariant[] {
   });
 }
 
+/** D14. A creator who left a field out has its implied value. */
 const objectsOfCreator = (state: DocumentState, creation: Stamp, creations: readonly Stamp[]): ValueObject[] =>
-  objectsOf(state.root.map, (field) => valuesOf(field, sideOf(creation, creations, field)));
+  objectsOf(state.root.map, (field) => valuesOf(field, sideOf(creation, creations, field))).map((object) =>
+    objectWithImplied(object, impliedFieldsIn(state)),
+  );
 
 const none: readonly never[] = [];
 const rivalsByState = new WeakMap<DocumentState, readonly DocumentState[]>();

@@ -2,7 +2,7 @@
 import { memoized } from '../../common/memoized.ts';
 import { documentExists } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
-import { type ImpliedField, stateWithImplied } from '../crdt/implied.ts';
+import { cachedWithImplied, type ImpliedField } from '../crdt/implied.ts';
 import type { StoredDocument } from './stored-document.ts';
 
 type Keys = readonly string[];
@@ -16,8 +16,6 @@ export interface Part {
 
 export class ImpliedValues {
   readonly #fieldsByCollection: ReadonlyMap<string, readonly ImpliedField[]>;
-  /** Readers tell an unchanged document by the identity of its state. */
-  readonly #shownByStored = new WeakMap<DocumentState, DocumentState>();
 
   constructor(fieldsByCollection: ReadonlyMap<string, readonly ImpliedField[]>) {
     this.#fieldsByCollection = fieldsByCollection;
@@ -31,10 +29,7 @@ export class ImpliedValues {
   document(collection: string, id: string, stored: DocumentState | undefined): StoredDocument | undefined {
     if (!documentExists(stored)) return undefined;
     const fields = this.#fieldsByCollection.get(collection);
-    if (fields === undefined) return { collection, id, state: stored };
-    const state = this.#shownByStored.get(stored) ?? stateWithImplied(stored, fields);
-    if (state !== stored) this.#shownByStored.set(stored, state);
-    return { collection, id, state };
+    return { collection, id, state: fields ? cachedWithImplied(stored, fields) : stored };
   }
 
   /** @param keys those that a selection reads */

@@ -10,6 +10,7 @@ import type { DocumentState } from '../crdt/document-node.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import type { Steps } from '../environment/turns.ts';
 import { sha1 } from '../log/sealed.ts';
+import type { ImpliedValues } from '../query/implied-values.ts';
 import type { HubCollections } from '../sites.ts';
 import { overlaps, type Path } from '../values/keypath.ts';
 import { assigning, type StateReader, withFields, withValuesAt } from './records.ts';
@@ -62,6 +63,7 @@ export const barring = (document: DocumentName, spoke: string, now: number): Doc
 /** What a transaction at a hub writes besides its own operations. */
 export function* departuresOf<Written extends DocumentOperations>(
   { testedPaths }: HubCollections,
+  implied: ImpliedValues,
   states: StateReader,
   written: readonly Written[],
   transitionOf: (document: Written) => Transition,
@@ -76,7 +78,9 @@ export function* departuresOf<Written extends DocumentOperations>(
     if (!documentExists(former)) continue;
     yield;
     // The new values count too: a concurrent write may hide them without having seen them.
-    const contents = [former, state].filter(documentExists).map((one) => testedFieldsOf(one, paths));
+    const contents = [former, state]
+      .flatMap((one) => implied.document(touched.collection, touched.id, one) ?? [])
+      .map((document) => testedFieldsOf(document.state, paths));
     if (contents[0] === contents[1]) continue;
     characters += contents.join('').length;
     if (characters > limits.sites.departureCharacters) break;

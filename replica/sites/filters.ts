@@ -1,6 +1,6 @@
 /** S1. The filters of a scope as text, which the hub tells its spoke. */
+import { type ImpliedField, stateWithImplied, storedState } from '../crdt/implied.ts';
 import { compileFilter, type Filter, type Predicate } from '../query/filters/filter.ts';
-import type { SharedCollection } from '../sites.ts';
 import type { Path } from '../values/keypath.ts';
 import type { Value } from '../values/value.ts';
 import type { Settings } from './records.ts';
@@ -11,11 +11,29 @@ export interface ScopeFilter {
   readonly fixed: readonly Path[];
 }
 
-export const filtersText = (scope: readonly Pick<SharedCollection, 'collection' | 'filter'>[]): string =>
-  JSON.stringify(
-    scope.map(({ collection, filter }) => [collection, filter]),
-    (_, value) => (typeof value === 'bigint' ? { $bigint: `${value}` } : value),
-  );
+export interface ToldFilter {
+  readonly collection: string;
+  /** Undefined for all documents. */
+  readonly filter: Filter | undefined;
+  /** D18. The hub's implied values in the fields that the filter tests. */
+  readonly implied: readonly ImpliedField[];
+}
+
+/** A spoke of release 0697735b or before reads only the first two members. */
+type Entry = readonly [collection: string, filter: Filter | null, implied?: readonly ImpliedField[]];
+
+const entryOf = ({ collection, filter, implied }: ToldFilter): Entry =>
+  implied.length === 0 ? [collection, filter ?? null] : [collection, filter ?? null, implied];
+
+/** D18. Tests a document with the hub's implied values, whichever it has at this site. */
+export function compileTold({ filter, implied }: Omit<ToldFilter, 'collection'>): Predicate {
+  const isMatch = compileFilter(filter);
+  return ({ collection, id, state }) =>
+    isMatch({ collection, id, state: stateWithImplied(storedState(state), implied) });
+}
+
+export const filtersText = (scope: readonly ToldFilter[]): string =>
+  JSON.stringify(scope.map(entryOf), (_, value) => (typeof value === 'bigint' ? { $bigint: `${value}` } : value));
 
 let last: { readonly text: string; readonly filters: ReadonlyMap<string, ScopeFilter> } | undefined;
 
@@ -25,13 +43,23 @@ export function filterOf({ filters: text }: Pick<Settings, 'filters'>, collectio
   return last.filters.get(collection);
 }
 
-/** By collection; null stands for all documents. */
-export const filtersIn = (text: string): ReadonlyMap<string, Filter | null> =>
-  new Map(JSON.parse(text, (_, value) => (typeof value?.$bigint === 'string' ? BigInt(value.$bigint) : value)));
+/** By collection. */
+export function filtersIn(text: string): ReadonlyMap<string, ToldFilter> {
+  const entries: readonly Entry[] = JSON.parse(text, (_, value) =>
+    typeof value?.$bigint === 'string' ? BigInt(value.$bigint) : value,
+  );
+  return new Map(
+    entries.map(([collection, filter, implied = []]) => [
+      collection,
+      { collection, filter: filter ?? undefined, implied },
+    ]),
+  );
+}
 
 function* parsed(text: string): Generator<readonly [string, ScopeFilter]> {
-  for (const [collection, filter] of filtersIn(text))
-    if (filter) yield [collection, { isMatch: compileFilter(filter), fixed: fixedBy(filter).map(({ path }) => path) }];
+  for (const [collection, told] of filtersIn(text))
+    if (told.filter)
+      yield [collection, { isMatch: compileTold(told), fixed: fixedBy(told.filter).map(({ path }) => path) }];
 }
 
 /** The comparisons with `eq` that all matches pass. */

@@ -4,14 +4,14 @@ import type { DocumentName, DocumentOperations } from '../crdt/delta.ts';
 import type { Steps } from '../environment/turns.ts';
 import { asStored } from '../query/stored-document.ts';
 import { departuresOf } from '../sites/departures.ts';
-import type { StateReader } from '../sites/records.ts';
 import type { HubCollections } from '../sites.ts';
+import type { Prefix } from '../state/prefix/prefix.ts';
 import { withoutErased } from '../tombstones.ts';
 import type { PrivateView } from './private-view.ts';
 
 export function* withDepartures(
   collections: HubCollections,
-  logged: StateReader,
+  logged: Prefix,
   view: Pick<PrivateView, 'time' | 'formerOf' | 'stored'>,
   written: readonly DocumentOperations[],
 ): Steps<readonly DocumentOperations[]> {
@@ -21,6 +21,7 @@ export function* withDepartures(
   };
   const departures = yield* departuresOf(
     collections,
+    logged.documents.implied,
     logged,
     withoutErased(written),
     transitionOf,

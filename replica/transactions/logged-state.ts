@@ -6,7 +6,7 @@ import { mayBeOf } from '../history/closed-logs.ts';
 import { withoutForm } from '../query/filters/fields.ts';
 import type { DocumentKey } from '../query/indexes/document-reader.ts';
 import type { IndexedPath, SortedIndex } from '../query/indexes/sorted-index.ts';
-import { asStored, type StoredDocument } from '../query/stored-document.ts';
+import type { StoredDocument } from '../query/stored-document.ts';
 import { filterOf } from '../sites/filters.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import type { ReplicaState } from '../state/state.ts';
@@ -37,7 +37,7 @@ export class LoggedState {
     if (!settings.shared.includes(document.collection)) return true;
     const filter = filterOf(settings, document.collection);
     const isFixed = (path: Path) => filter?.fixed.some((fixed) => equalValues(withoutForm(fixed), path));
-    return paths.some(isFixed) && filter?.isMatch(asStored(document)) === true;
+    return paths.some(isFixed) && filter?.isMatch(document) === true;
   }
 
   /** C25. Has an index built next. @returns false if it is whole, or is not being built */

@@ -3,6 +3,7 @@ import { DocumentNotFoundError, PreconditionFailedError } from '../../common/err
 import { seenState } from '../crdt/conditions.ts';
 import type { Condition, DocumentOperations, Intent } from '../crdt/delta.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
+import { updateOverImplied } from '../crdt/implied-sets.ts';
 import type { Earlier, Origin, Time, Writer } from '../crdt/version.ts';
 import { DraftWriter } from '../crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../crdt/writes.ts';
@@ -357,7 +358,7 @@ export class PrivateView extends RunNotes implements WholeWriter {
   ): StoredDocument {
     if (!this.get(collection, id)) throw new DocumentNotFoundError(collection, id);
     const { draft } = this.#draft(collection, id);
-    for (const operation of operations) draft.update(operation, isCounter);
+    updateOverImplied(draft, this.#base.implied.fieldsOf(collection), operations, isCounter);
     return this.#written(collection, id);
   }
 

@@ -7,6 +7,7 @@
 import { millisecondsOf } from '../crdt/clock.ts';
 import type { Intent } from '../crdt/delta.ts';
 import { listedConflicts, stampsInNode } from '../crdt/document.ts';
+import { isImpliedSet } from '../crdt/implied-sets.ts';
 import { isLive, nodeAt, sameNode } from '../crdt/node.ts';
 import { distinctDots, isAmong } from '../crdt/observed.ts';
 import { isRestored } from '../crdt/originals.ts';
@@ -177,7 +178,7 @@ export class DocumentUndo {
 
   #revert(path: Path, before: MaybeNode, after: MaybeNode, present: MaybeNode): void {
     if (sameNode(before, after) || !(isLive(before) || isLive(after))) return;
-    const isMap = typeOf(after) === 'MAP' && typeOf(present) === 'MAP';
+    const isMap = typeOf(after) === 'MAP' && typeOf(present) === 'MAP' && !this.#switchesDefault(path);
     if (isMap && typeOf(before) === 'MAP' && before?.registers.length === after?.registers.length) {
       const { length } = this.changes;
       this.#revertMembers(path, before, after, present);
@@ -209,6 +210,11 @@ export class DocumentUndo {
     // Others have added to a map that the transaction made, such as a set.
     else if (isMap && (valueIn(before) ?? null) === null) this.#revertMembers(path, undefined, after, present);
     else this.#leave(path);
+  }
+
+  /** D19. Whether a set builds on its default on only one side of the write. Its members alone do not undo that. */
+  #switchesDefault(path: Path): boolean {
+    return isImpliedSet(this.before?.state, path) !== isImpliedSet(this.after?.state, path);
   }
 
   /** H37. A removed map comes back member by member if others have only removed some of its members since. */

@@ -2,7 +2,7 @@
 
 import { textOf } from '../../access/text.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
-import { impliedFieldsOf, withImplied } from '../../definitions/implied-defaults.ts';
+import { impliedFieldsOf } from '../../definitions/implied-defaults.ts';
 import { haveUniqueKeys, keyedPath, type UniqueKey, uniqueKeysOf } from '../../definitions/unique-keys.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import { impliedAt } from '../../replica/query/implied-values.ts';
@@ -84,7 +84,7 @@ function shadowed(
   if (definition === undefined || parts.length === 0) return [];
   const fieldsOf = (document: StoredDocument) =>
     parts.flatMap(({ key, fixed }) => {
-      const values = heldValues(key.fields, withImplied(definition, document));
+      const values = heldValues(key.fields, document);
       if (!values || fixed.some((value, place) => value !== undefined && !equalValues(value, values[place]))) return [];
       const { fields } = shadowKeyOf(key);
       return shadowValues(key, values).map((value, place) => [String(fields[place]?.path[0]), value] as const);

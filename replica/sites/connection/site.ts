@@ -63,10 +63,9 @@ export async function appendDirectly(site: OwnSite, prefix: Prefix, deltas: read
 
 /** The matches of a range in the log's state, in the order of their ids. Each list is read when it is asked for. */
 export function* matchesIn(prefix: Prefix, range: IdRange, selection: Selection): Generator<readonly StoredDocument[]> {
-  // D14. Two sites may have different defaults, so they compare what they store.
-  const isMatch = (document: StoredDocument) => selection.isMatch(asStored(document));
   for (let { after } = range; ; ) {
-    const { matches, last } = prefix.documents.range({ ...range, after }, { ...selection, isMatch });
+    const { matches, last } = prefix.documents.range({ ...range, after }, selection);
+    // D14. Two sites may have different defaults, so they compare what they store.
     yield matches.map(asStored).sort((a, b) => compareStrings(a.id, b.id));
     if (last === undefined || last === range.upTo) return;
     after = last;

@@ -157,9 +157,16 @@ class Judge {
 
   /** S33, S35 */
   *#notesOf(written: readonly Written[], writer: Writer, delta: Delta): Steps<readonly DocumentOperations[]> {
-    const { collections, now } = this.#intake;
+    const { collections, prefix, now } = this.#intake;
     if (collections === undefined) return [];
-    const departures = yield* departuresOf(collections, this.#drafts, written, (document) => document, now);
+    const departures = yield* departuresOf(
+      collections,
+      prefix.documents.implied,
+      this.#drafts,
+      written,
+      (document) => document,
+      now,
+    );
     const notes = [...this.#drafted(departures, writer)];
     if (delta.undoes !== undefined) {
       const mayHaveCascaded = written.some(({ collection }) => collections.withDependents.has(collection));

@@ -4,12 +4,19 @@ import type { DocumentName, Listed } from '../../crdt/delta.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import { sha1 } from '../../log/sealed.ts';
 import { compileFilter, type Predicate } from '../../query/filters/filter.ts';
+import { pathsOfFilter } from '../../query/filters/selection.ts';
+import { type ImpliedValues, impliedAt, nothingImplied } from '../../query/implied-values.ts';
 import { storedDocument } from '../../query/stored-document.ts';
 import type { SharedCollection, Spoke } from '../../sites.ts';
 import { refusedCollection } from '../../values/collections.ts';
 import { compareStrings } from '../../values/value.ts';
-import { filtersText } from '../filters.ts';
+import { filtersText, type ToldFilter } from '../filters.ts';
 import { withFields } from '../records.ts';
+
+function toldOf({ collection, filter }: SharedCollection, implied: ImpliedValues): ToldFilter {
+  const keys = pathsOfFilter(filter).map(([key]) => key);
+  return { collection, filter, implied: impliedAt(implied.fieldsOf(collection), keys) };
+}
 
 export class Scope {
   readonly spoke: string;
@@ -18,13 +25,15 @@ export class Scope {
   readonly hash: string;
   readonly filters: string;
   readonly #byName: ReadonlyMap<string, SharedCollection & { readonly isMatch: Predicate }>;
+  readonly #implied: ImpliedValues;
 
-  constructor({ name, scope }: Spoke) {
+  constructor({ name, scope }: Spoke, implied = nothingImplied) {
     const filter = { kind: 'eq', path: ['spoke'], value: name } as const;
     const own = [refusedCollection, owedCollection].map((collection) => ({ collection, filter, mayWrite: false }));
     this.spoke = name;
     this.collections = [...scope, ...own].sort((a, b) => compareStrings(a.collection, b.collection));
-    this.filters = filtersText(this.collections);
+    this.#implied = implied;
+    this.filters = filtersText(this.collections.map((shared) => toldOf(shared, implied)));
     this.hash = sha1(this.filters + this.collections.map(({ shadows }) => shadows?.basis ?? '').join(''));
     this.#byName = new Map(
       this.collections.map((one) => [one.collection, { ...one, isMatch: compileFilter((one.shadows ?? one).filter) }]),
@@ -44,10 +53,16 @@ export class Scope {
     return this.sent(name, state) !== undefined;
   }
 
+  /** S33. @param noted has the implied values of its time already */
+  hasNoted({ collection, id }: DocumentName, noted: DocumentState | undefined): boolean {
+    const document = storedDocument(collection, id, noted);
+    return document !== undefined && this.#byName.get(collection)?.isMatch(document) === true;
+  }
+
   /** The state that the spoke gets; undefined if it gets none. */
   sent({ collection, id }: DocumentName, state: DocumentState | undefined): DocumentState | undefined {
     const shared = this.#byName.get(collection);
-    const document = storedDocument(shared?.shadows?.collection ?? collection, id, state);
+    const document = this.#implied.document(this.sourceOf(collection), id, state);
     if (document === undefined || !shared?.isMatch(document)) return undefined;
     if (shared.shadows === undefined) return state;
     const fields = this.has(document, state) ? [] : shared.shadows.fieldsOf(document);

@@ -67,7 +67,7 @@ export class Session implements SiteConnection {
 
   constructor({ site, spoke, socket, pace, watch }: SessionParts) {
     this.name = spoke.name;
-    this.scope = new Scope(spoke);
+    this.scope = new Scope(spoke, site.state.prefix.documents.implied);
     this.#site = site;
     this.#prefix = site.state.prefix;
     this.#wire = new Wire(socket, site.logger);

@@ -4,7 +4,7 @@ import { BadUserInputError } from '../../../common/errors.ts';
 import { limits } from '../../../common/limits.ts';
 import type { DocumentName } from '../../crdt/delta.ts';
 import { QueryIndex } from '../../query/live/query-index.ts';
-import { storedDocument } from '../../query/stored-document.ts';
+import { asStored } from '../../query/stored-document.ts';
 import type { HubCollections, SiteConnection, SiteSocket, Spoke, SpokeStatus, Spokes } from '../../sites.ts';
 import { isSpokeName, spokeOf } from '../../spoke-names.ts';
 import type { Prefix, PreparedTransaction } from '../../state/prefix/prefix.ts';
@@ -47,7 +47,7 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
 
   async mayFetch(spoke: Spoke, attachment: string, through: DocumentName): Promise<boolean> {
     const { state, turns, follower, link } = this.#site;
-    const scope = new Scope(spoke);
+    const scope = new Scope(spoke, state.prefix.documents.implied);
     const judge = () =>
       turns.inBackground(new SpokeAttachments(state.prefix, spoke, scope).mayFetch(attachment, through));
     if (await judge()) return true;
@@ -99,15 +99,21 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
     // S38. The spoke hears of a recall when it connects again.
     for (const { collection, id } of after)
       if (collection === recallsCollection) for (const session of this.#byName.get(id) ?? []) session.end();
+    const { implied } = this.#site.state.prefix.documents;
     const changes = after.map(({ collection, id, before, state }) => ({
-      ...{ collection, id, evicted: false },
-      ...{ before: storedDocument(collection, id, before), after: storedDocument(collection, id, state) },
+      collection,
+      id,
+      evicted: false,
+      before: implied.document(collection, id, before),
+      after: implied.document(collection, id, state),
     }));
     for (const [{ session, collection }, concerning] of this.#index.concerned(changes))
       for (const { id, before, after } of concerning) {
         const name = { collection, id };
-        const [wasIn, isIn] = [session.scope.has(name, before?.state), session.scope.has(name, after?.state)];
-        if (after && isIn) session.pages.writers.note(collection, after.state, !wasIn);
+        const state = after && asStored(after).state;
+        const wasIn = session.scope.has(name, before && asStored(before).state);
+        const isIn = session.scope.has(name, state);
+        if (state && isIn) session.pages.writers.note(collection, state, !wasIn);
         if (wasIn || isIn) session.pages.add(name);
       }
   }

@@ -105,7 +105,7 @@ export class WriteRights {
     const rankOf = ({ log = '' }: Stamp) => this.#logs.indexOf(log);
     const last = notesOn(this.#states, document)
       .toSorted((a, b) => rankOf(a.stamp) - rankOf(b.stamp) || a.stamp.position - b.stamp.position)
-      .findLast((note) => isBarOf(this.#spoke, note) || this.#scope.has(document, formerFieldsIn(note)));
+      .findLast((note) => isBarOf(this.#spoke, note) || this.#scope.hasNoted(document, formerFieldsIn(note)));
     if (last === undefined) return 'unknown';
     return isBarOf(this.#spoke, last) ? 'barred' : 'held';
   }

@@ -40,7 +40,7 @@ export function scopeWithout(welcome: Message<'welcome'>, heldBack: ReadonlySet<
   const isKept = (collection: string) => !heldBack.has(collection);
   const [shared, byName] = [welcome.shared.filter(isKept), filtersIn(welcome.filters)];
   const filters = filtersText(
-    shared.map((collection) => ({ collection, filter: byName.get(collection) ?? undefined })),
+    shared.map((collection) => byName.get(collection) ?? { collection, filter: undefined, implied: [] }),
   );
   return { ...welcome, shared, writable: welcome.writable.filter(isKept), filters, scope: sha1(filters) };
 }

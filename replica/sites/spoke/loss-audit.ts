@@ -10,13 +10,13 @@ import type { DocumentNode, DocumentState } from '../../crdt/document-node.ts';
 import { shownType } from '../../crdt/node.ts';
 import type { Origin } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
-import { compileFilter, type Filter } from '../../query/filters/filter.ts';
+import { compileFilter } from '../../query/filters/filter.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { isMissedIfLost } from '../../values/collections.ts';
 import type { Path } from '../../values/keypath.ts';
 import type { Value } from '../../values/value.ts';
 import { replayed } from '../effects.ts';
-import { filtersIn } from '../filters.ts';
+import { compileTold, filtersIn, type ToldFilter } from '../filters.ts';
 import type { ListedDocument } from '../messages.ts';
 import { withValuesAt } from '../records.ts';
 import { storedPage } from './refreshes.ts';
@@ -37,7 +37,7 @@ export class LossAudit {
   readonly copies: Map<string, DocumentName> | undefined;
   readonly #prefix: Prefix;
   /** By collection, those that chose the documents which the spoke has. */
-  readonly #filters: ReadonlyMap<string, Filter | null>;
+  readonly #filters: ReadonlyMap<string, ToldFilter>;
   readonly #revived = new Map<string, DocumentName>();
 
   /** False if the hub has the cursor. Then only writes that it had lost at an earlier cursor can revive something. */
@@ -90,7 +90,8 @@ export class LossAudit {
 
   /** Under a filter, a document that the spoke lacks may only have left its scope. */
   provesRemoval({ collection }: DocumentName): boolean {
-    return this.#filters.get(collection) === null;
+    const told = this.#filters.get(collection);
+    return told !== undefined && told.filter === undefined;
   }
 
   readonly #isKnown = ({ origin, number }: DotName): boolean => {
@@ -117,10 +118,11 @@ export class LossAudit {
 
   /** False for a document that a write after the cursor may have brought into the scope. */
   #wasInScope(name: DocumentName, state: DocumentState): boolean {
-    const filter = this.#filters.get(name.collection);
-    if (!filter) return filter === null;
+    const told = this.#filters.get(name.collection);
+    if (!told?.filter) return told !== undefined;
+    const { filter } = told;
     if ([state.lastWriter, ...stampsInNode(state.root)].every(this.#isKnown))
-      return compileFilter(filter)({ ...name, state });
+      return compileTold(told)({ ...name, state });
     if (!state.root.map?.presence.some(this.#isKnown)) return false;
     // R1. In a remnant of the old values, a condition on any other field is unknown.
     const remnant = withValuesAt(undefined, this.#knownValues(state.root, []));

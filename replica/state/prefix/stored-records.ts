@@ -4,7 +4,7 @@ import { memoized } from '../../../common/memoized.ts';
 import { decodeDocument } from '../../codec/document-codec.ts';
 import { PartialDecoder } from '../../codec/partial-decoder.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
-import { stateWithImplied } from '../../crdt/implied.ts';
+import { partWithImplied } from '../../crdt/implied.ts';
 import type { Part } from '../../query/implied-values.ts';
 import type { StoredDocument } from '../../query/stored-document.ts';
 import type { DocumentTable } from '../../table/table.ts';
@@ -64,7 +64,7 @@ export function partlyDecoded(
 ): StoredDocument | undefined {
   try {
     const state = keys && decoderOf(keys).decode(bytes);
-    return state && { collection, id, state: stateWithImplied(state, implied) };
+    return state && { collection, id, state: partWithImplied(state, implied) };
   } catch (error) {
     throw undecodable(collection, id, error);
   }

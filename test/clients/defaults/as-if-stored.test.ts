@@ -12,6 +12,7 @@ const tasks = fc.record({
   label: maybe('big pump', 'valve'),
   isSecret: maybe(true, false),
   cost: maybe(2, 8),
+  tags: fc.constantFrom<readonly string[] | undefined>(undefined, undefined, [], ['b', 'c']),
   place: fc.option(fc.record({ town: fc.constant('Oslo'), zone: maybe('east', 'west') }), { freq: 3 }),
 });
 
@@ -23,15 +24,17 @@ const withDefaults = (task: Task): Task => ({
   label: task.label ?? defaults.label,
   isSecret: task.isSecret ?? defaults.isSecret,
   cost: task.cost ?? defaults.cost,
+  tags: task.tags ?? defaults.tags,
   place: task.place && { ...task.place, zone: task.place.zone ?? defaults.zone },
 });
 
-const fields = '_id title priority label cost place { town zone } conflicts { path }';
+const fields = '_id title priority label cost tags place { town zone } conflicts { path }';
 const conditions = fc.constantFrom(
   ...['eq: 3', 'ne: 3', 'gt: 1', 'lt: 4', 'in: [3, 5]', 'exists: false'].map((test) => `{ priority: { ${test} } }`),
   '{ label: { eq: "plain pump" } }',
   '{ label: { startsWith: "p" } }',
   '{ cost: { eq: 5 } }',
+  '{ tags: { contains: "a" } }',
   '{ cost: { exists: false } }',
   '{ place: { zone: { eq: "north" } } }',
 );
@@ -68,6 +71,8 @@ const changes = fc.constantFrom(
   'place: { zone: "south" }',
   'place: { zone: null }',
   'place: null',
+  'place: { town: "Bergen" }',
+  'tags: []',
 );
 const writes = fc
   .tuple(fc.nat(count - 1), changes)

@@ -1,8 +1,8 @@
 /** A deploy adds required fields with defaults to collections that have documents. */
 import { expect, it } from 'vitest';
-import { createTestSite, type TestUser } from '../../../clients/testing/testing.ts';
+import { createTestSite } from '../../../clients/testing/testing.ts';
 import * as t from '../../../definitions/language.ts';
-import { dataOf, defaults, openTeam, release, store } from './releases.ts';
+import { dataOf, defaults, openTeam, release, store, undoLast } from './releases.ts';
 
 const required = true;
 
@@ -15,17 +15,7 @@ async function openNotes(documents: readonly object[], notes: t.CollectionSource
   return site;
 }
 
-type History = { readonly history: { readonly nodes: readonly { readonly transaction: string }[] } };
-
-async function undoLast(user: Pick<TestUser, 'execute'>, id: string): Promise<unknown> {
-  const { data } = await user.execute<History>(
-    `{ history(collection: "tasks", id: "${id}") { nodes { transaction } } }`,
-  );
-  const transaction = data?.history.nodes[0]?.transaction;
-  return dataOf(user.execute(`mutation { undo(transaction: "${transaction}") { restored skipped { reason } } }`));
-}
-
-it('D14: each kind reads its default, except a set and an optional field', async () => {
+it('D14: each kind reads its default, except an optional field', async () => {
   const notes = t.collection('Note', {
     price: t.decimal({ required, default: '1.5', index: true }),
     due: t.date({ required, default: '2030-01-31' }),
@@ -44,7 +34,7 @@ it('D14: each kind reads its default, except a set and an optional field', async
 
   const plain = { price: '1.5', due: '2030-01-31', serial: '9007199254740993', steps: ['read'], extra: { a: 1 } };
   expect(await dataOf(site.admin.execute(query))).toEqual({
-    notes: { nodes: [{ ...plain, look: { size: 12, font: null }, tags: [], mood: null }] },
+    notes: { nodes: [{ ...plain, look: { size: 12, font: null }, tags: ['new'], mood: null }] },
   });
 });
 
@@ -118,8 +108,14 @@ it('D14: writes that a device has queued before the deploy arrive, and beat the 
   });
 });
 
-it('D17: a map may be written without a member that the document does not store', async () => {
-  await using site = await openTeam([{ _id: 'a', place: { town: 'Oslo' } }, { _id: 'b' }]);
+it('D17: a map may be written without a member that has its default', async () => {
+  await using site = await openTeam([
+    { _id: 'a', place: { town: 'Oslo' } },
+    { _id: 'b' },
+    { _id: 'c', place: { town: 'Oslo' } },
+    { _id: 'd', place: { zone: 'north' } },
+    { _id: 'other', place: { zone: 'south' } },
+  ]);
   await site.deploy(release({ defaults }));
   const phone = await site.user('ann').device({ sync: [{ collection: 'tasks' }] });
   await phone.goOffline();
@@ -128,7 +124,13 @@ it('D17: a map may be written without a member that the document does not store'
 
   const moved = { updateTask: { task: { place: { zone: 'north' } } } };
   expect(await dataOf(site.admin.execute(move, { id: 'a' }))).toEqual(moved);
-  expect(await dataOf(phone.execute(move, { id: 'b' }))).toEqual(moved);
+  for (const id of ['b', 'c', 'd']) expect(await dataOf(phone.execute(move, { id }))).toEqual(moved);
+  const { errors } = await phone.execute(move, { id: 'other' });
+  await phone.goOnline();
+
+  expect(errors).toMatchObject([{ message: expect.stringContaining('zone is required') }]);
+  const query = '{ tasks(where: { place: { town: { eq: "Bergen" } } }) { totalCount } }';
+  expect(await dataOf(site.admin.execute(query))).toEqual({ tasks: { totalCount: 4 } });
 });
 
 it('D16: a device loses its rows when the default of a membership stops granting them', async () => {

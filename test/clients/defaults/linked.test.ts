@@ -2,10 +2,13 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { scopeOf } from '../../../access/spoke-scope.ts';
+import { impliedByCollection } from '../../../definitions/implied-defaults.ts';
 import { loadDefinitions } from '../../../definitions/load.ts';
+import { ImpliedValues } from '../../../replica/query/implied-values.ts';
 import { Scope } from '../../../replica/sites/hub/scope.ts';
 import { withFields } from '../../../replica/sites/records.ts';
 import { shadowsOf } from '../../../replica/values/collections.ts';
+import type { ValueObject } from '../../../replica/values/value.ts';
 import { scopeWithKeys } from '../../../server/deciders/key-scope.ts';
 import { bearer, tokenOf } from '../../server/identity/tokens.ts';
 import { openHub } from '../../servers/sites.ts';
@@ -14,9 +17,9 @@ import { asAdmin, closedSite, upsert } from '../adapters/members.ts';
 const present = join(import.meta.dirname, 'shops.ts');
 const former = join(import.meta.dirname, 'former-shops.ts');
 
-async function openSites() {
+async function openSites(atSpoke = former) {
   const hub = await openHub({ environment: { ...closedSite, COLLECTIONS: present } });
-  const spoke = await hub.openSpoke('shop-1', { environment: { COLLECTIONS: former } });
+  const spoke = await hub.openSpoke('shop-1', { environment: { COLLECTIONS: atSpoke } });
   const settle = async () => {
     spoke.link.heal();
     await hub.tideline.replica.waitFor(spoke.tideline.replica.token, 60_000);
@@ -25,7 +28,12 @@ async function openSites() {
   const close = async () => {
     for (const site of [spoke, hub]) await site[Symbol.asyncDispose]();
   };
-  return { hub, spoke, settle, [Symbol.asyncDispose]: close };
+  const storeOlder = (collection: string, id: string, fields: ValueObject = {}) => {
+    const transaction = hub.tideline.replica.begin();
+    transaction.request((writer) => writer.upsert(collection, id, fields, 'MERGE', () => false));
+    return hub.tideline.replica.commit(transaction);
+  };
+  return { hub, spoke, settle, storeOlder, [Symbol.asyncDispose]: close };
 }
 
 it('D17: a default that is read and written back loses to an earlier, concurrent value, and reaches no spoke', async () => {
@@ -81,7 +89,8 @@ it('D16: the shadow of an older document has the default, and a new default make
   async function scopeBy(file: string): Promise<Scope> {
     const definitions = await loadDefinitions(file);
     const spoke = { name: 'shop-1', scope: scopeOf(definitions.spokes, 'shop', { store: '1' }) };
-    return new Scope({ ...spoke, scope: scopeWithKeys(definitions, spoke) });
+    const implied = new ImpliedValues(impliedByCollection(definitions.collections));
+    return new Scope({ ...spoke, scope: scopeWithKeys(definitions, spoke) }, implied);
   }
   const scope = await scopeBy(present);
   const shadowOf = (fields: Readonly<Record<string, string>>) =>
@@ -90,4 +99,75 @@ it('D16: the shadow of an older document has the default, and a new default make
   expect(shadowOf({ store: '1' })).toBeDefined();
   expect(shadowOf({ store: '1' })).toEqual(shadowOf({ store: '1', series: 'A' }));
   expect(scope.hash).not.toBe((await scopeBy(former)).hash);
+});
+
+const editOffer = (id: string, edit: string) => `mutation { updateOffer(id: "${id}", ${edit}) { __typename } }`;
+
+it.each([
+  ['the same', present],
+  ['no', former],
+])('D18: a spoke with %s defaults gets and edits the documents that its scope has by a default', async (_, file) => {
+  await using sites = await openSites(file);
+  const { hub, spoke, settle, storeOlder } = sites;
+  await settle();
+  for (const id of ['kept', 'moved']) await storeOlder('offers', id);
+  await storeOlder('offers', 'foreign', { region: 'south' });
+  await settle();
+  await using late = await hub.openSpoke('shop-2', { environment: { COLLECTIONS: file } });
+  await late.tideline.replica.waitFor(hub.tideline.replica.token, 60_000);
+  for (const site of [spoke, late])
+    expect(await asAdmin(site, '{ offers { totalCount } }')).toEqual({ offers: { totalCount: 2 } });
+
+  spoke.link.cut();
+  await asAdmin(hub, editOffer('moved', 'set: { region: "south" }'));
+  for (const id of ['kept', 'moved']) await asAdmin(spoke, editOffer(id, 'set: { title: "Sale" }'));
+  await settle();
+
+  const query = '{ offers(where: { title: { eq: "Sale" } }) { nodes { _id } } }';
+  expect(await asAdmin(hub, query)).toEqual({ offers: { nodes: [{ _id: 'kept' }, { _id: 'moved' }] } });
+  expect(await asAdmin(spoke, query)).toEqual({ offers: { nodes: [{ _id: 'kept' }] } });
+});
+
+it('D19: the first edits of a set at two sites merge as if it stored its default', async () => {
+  await using sites = await openSites(present);
+  const { hub, spoke, settle, storeOlder } = sites;
+  const races = [
+    { id: '1', first: 'discard: { tags: ["a"] }', second: 'add: { tags: ["x"] }', tags: ['b', 'x'] },
+    { id: '2', first: 'add: { tags: ["a"] }', second: 'discard: { tags: ["a"] }', tags: ['a', 'b'] },
+    { id: '3', first: 'set: { tags: ["b"] }', second: 'add: { tags: ["x"] }', tags: ['b', 'x'] },
+    { id: '4', first: 'set: { tags: ["b"] }', second: 'discard: { tags: ["a"] }', tags: ['b'] },
+  ];
+  for (const { id } of races) await storeOlder('offers', id);
+  await settle();
+
+  spoke.link.cut();
+  for (const { id, first, second } of races) {
+    await asAdmin(hub, editOffer(id, first));
+    await asAdmin(spoke, editOffer(id, second));
+  }
+  await settle();
+
+  for (const site of [hub, spoke])
+    expect(await asAdmin(site, '{ offers { nodes { tags conflicts { path } } } }')).toEqual({
+      offers: { nodes: races.map(({ tags }) => ({ tags, conflicts: [] })) },
+    });
+});
+
+it('D14, R2: a creator who left a field out is judged by its default', async () => {
+  await using sites = await openSites();
+  const { hub, spoke, settle } = sites;
+  const seenBy = async (sub: string) =>
+    (await hub.ask('{ teams { totalCount } }', {}, bearer(await tokenOf({ sub })))).data;
+  await upsert(hub, 'teams', { _id: 'red' });
+  await settle();
+
+  spoke.link.cut();
+  for (const [user, role] of Object.entries({ ann: 'EDITOR', bob: 'GUEST' })) {
+    await upsert(hub, 'members', { _id: user, team: 'red', user, role });
+    await upsert(spoke, 'members', { _id: user, team: 'red', user });
+  }
+  await settle();
+
+  expect(await seenBy('ann')).toEqual({ teams: { totalCount: 1 } });
+  expect(await seenBy('bob')).toEqual({ teams: { totalCount: 0 } });
 });

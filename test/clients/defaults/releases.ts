@@ -3,7 +3,15 @@ import { expect } from 'vitest';
 import { createTestSite, type TestResult, type TestUser } from '../../../clients/testing/testing.ts';
 import * as t from '../../../definitions/language.ts';
 
-export const defaults = { priority: 3, label: 'plain pump', zone: 'north', cost: 5, role: 'EDITOR', isSecret: false };
+export const defaults = {
+  priority: 3,
+  label: 'plain pump',
+  zone: 'north',
+  cost: 5,
+  role: 'EDITOR',
+  isSecret: false,
+  tags: ['a', 'b'],
+};
 
 export interface Release {
   /** Without these, the fields are optional. */
@@ -28,6 +36,7 @@ export function release({ defaults: given, index = true, nonNull = true }: Relea
       label: t.string(filled(given?.label)),
       isSecret: t.boolean(filled(given?.isSecret)),
       cost: t.int({ ...filled(given?.cost), index, read: t.signedIn({ owner: me }) }),
+      tags: t.setOf(t.string(), { ...filled(given?.tags), index }),
       place: t.map({ town: t.string(), zone: t.string({ ...filled(given?.zone), index }) }),
     },
     {
@@ -83,3 +92,15 @@ export async function openTeam(tasks: readonly object[], membership: object = {}
   );
   return site;
 }
+
+type History = { readonly history: { readonly nodes: readonly { readonly transaction: string }[] } };
+
+export async function tryUndo(user: Pick<TestUser, 'execute'>, id: string): Promise<TestResult> {
+  const { data } = await user.execute<History>(
+    `{ history(collection: "tasks", id: "${id}") { nodes { transaction } } }`,
+  );
+  const transaction = data?.history.nodes[0]?.transaction;
+  return user.execute(`mutation { undo(transaction: "${transaction}") { restored skipped { reason } } }`);
+}
+
+export const undoLast = (user: Pick<TestUser, 'execute'>, id: string) => dataOf(tryUndo(user, id));

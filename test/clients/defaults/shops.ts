@@ -1,5 +1,5 @@
 /** A hub whose shops write orders and memberships. former-shops.ts has the release before the defaults. */
-import { claim, collection, defineCollections, id, int, reference, signedIn, string } from 'tideline';
+import { claim, collection, defineCollections, id, int, reference, setOf, signedIn, string } from 'tideline';
 
 export function shops(hasDefaults: boolean) {
   const filled = <Value>(value: Value) => (hasDefaults ? { required: true, default: value } : {});
@@ -16,6 +16,11 @@ export function shops(hasDefaults: boolean) {
         user: id(),
         role: string(filled('EDITOR')),
       }),
+      offers: collection('Offer', {
+        title: string(),
+        region: string(filled('north')),
+        tags: setOf(string(), filled(['a', 'b'])),
+      }),
       orders: collection(
         'Order',
         { store: string(), state: string(), series: string(filled('A')) },
@@ -28,6 +33,7 @@ export function shops(hasDefaults: boolean) {
         shop: {
           teams: { write: true },
           members: { write: true },
+          offers: { write: true, where: { region: { eq: 'north' }, tags: { contains: 'b' } } },
           orders: { write: true, where: { store: { eq: claim('store') }, state: { eq: 'open' } } },
         },
       },

@@ -1,0 +1,81 @@
+/**
+ * D19. Writes to the members of a set that builds on its default. They give the set no presence, and copy no member: a
+ * copy would bring back what somebody discards concurrently. docs/internals/defaults.md
+ */
+import type { Path } from '../values/keypath.ts';
+import { isValueObject } from '../values/value.ts';
+import type { DocumentNode, DocumentState } from './document-node.ts';
+import { hasValue, type ImpliedField, impliedFieldsIn, keyIn, storedState } from './implied.ts';
+import type { MapNode } from './map-node.ts';
+import { isLive, shownType } from './node.ts';
+import type { IsCounter } from './upsert-options.ts';
+import type { DocumentDraft, UpdateOperation } from './writes.ts';
+
+/** Updates a document that has these implied fields. */
+export function updateOverImplied(
+  draft: DocumentDraft,
+  fields: readonly ImpliedField[],
+  operations: readonly UpdateOperation[],
+  isCounter: IsCounter,
+): void {
+  // Each look at the state makes the next write copy the set, so a run of writes to one set looks once.
+  let run: { readonly set: ImpliedField; readonly isOnDefault: boolean } | undefined;
+  for (const operation of operations) {
+    const { kind, path } = operation;
+    const above = fieldsAlong(fields, path, path.length - 1);
+    const set = above.at(-1);
+    const isAddition = kind === 'set' && operation.value === true;
+    if (!set?.isSet || !(isAddition || kind === 'remove')) run = undefined;
+    else if (set !== run?.set) {
+      const missing = missingMaps(draft.state?.root.map, above);
+      for (const map of missing ?? []) draft.redo({ kind: 'makeMap', path: map, isDefault: false });
+      run = { set, isOnDefault: missing !== undefined };
+    }
+    if (run?.isOnDefault && (isAddition || isOfDefault(run.set, path))) {
+      // D20. A discard is default data, so that a concurrent addition wins.
+      draft.redo({ kind: 'assign', path, value: isAddition, floors: [], isDefault: !isAddition });
+    } else draft.update(operation, isCounter);
+  }
+}
+
+/** Whether a reader's state has a set at a keypath that builds on its default. */
+export function isImpliedSet(state: DocumentState | undefined, path: Path): boolean {
+  if (state === undefined) return false;
+  const along = fieldsAlong(impliedFieldsIn(state), path, path.length);
+  return along.at(-1)?.isSet === true && missingMaps(storedState(state).root.map, along) !== undefined;
+}
+
+const isOfDefault = ({ value }: ImpliedField, member: Path): boolean =>
+  isValueObject(value) && value[member.at(-1) ?? ''] === true;
+
+/** The fields of the first keys of a keypath; none unless each of these keys has a field. */
+function fieldsAlong(fields: readonly ImpliedField[], path: Path, depth: number): readonly ImpliedField[] {
+  const above: ImpliedField[] = [];
+  while (above.length < depth) {
+    const field = (above.at(-1)?.members ?? fields).find(({ key }) => key === path[above.length]);
+    if (field === undefined) return [];
+    above.push(field);
+  }
+  return above;
+}
+
+/**
+ * The implied maps around a set, which a write must make (M17). Undefined if the set does not build on its default.
+ * @param fields lead from the root to the set
+ */
+function missingMaps(root: MapNode | undefined, fields: readonly ImpliedField[]): readonly Path[] | undefined {
+  if (!root?.hasPresence) return undefined;
+  const keys = fields.map(({ key }) => key);
+  const missing: Path[] = [];
+  let map: MapNode | undefined = root;
+  for (const [depth, field] of fields.entries()) {
+    if (map && keyIn(map, field) !== field.key) return undefined;
+    const node: DocumentNode | undefined = map?.get(field.key);
+    map = node && shownType(node) === 'MAP' ? node.map : undefined;
+    if (map) continue;
+    if (field.isSet) return isLive(node) ? undefined : missing;
+    if (hasValue(node) || field.value === undefined) return undefined;
+    missing.push(keys.slice(0, depth + 1));
+  }
+  return map?.hasPresence ? undefined : missing;
+}
