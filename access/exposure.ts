@@ -18,6 +18,7 @@ export type ExposedSink = {
   readonly name: string;
   readonly collections: readonly string[];
   readonly before: boolean;
+  readonly keptMilliseconds: number;
   /** Who may pull the events. */
   readonly readers: Formula;
   /** Null unless the events leave for a URL. A null role has the rights of the admin. */
@@ -29,7 +30,8 @@ export type Exposure = {
   readonly collections: readonly { readonly name: string | null; readonly rules: readonly ExposedRule[] }[];
   /** Null if the server does not tell them. */
   readonly sinks: readonly ExposedSink[] | null;
-  readonly hasHistory: boolean;
+  /** 0 without a history. */
+  readonly historyDays: number;
   /** Whether a document that lacks a required field reads its default, also in rules. */
   readonly readsDefaults: boolean;
   /** The guarded fields that the site remembers. */
@@ -42,7 +44,7 @@ export const exposureOf = (definitions: Definitions, recorded: readonly GuardedF
     { name: null, rules: exposedRules({ access: definitions.otherRules }) },
   ],
   sinks: (definitions.sinks ?? []).map(exposedSink),
-  hasHistory: definitions.history !== undefined,
+  historyDays: definitions.history?.days ?? 0,
   readsDefaults: definitions.api.nonNull,
   recorded: recorded.map(({ collection, path }) => ({
     collection,
@@ -65,10 +67,19 @@ function exposedRules({ access = noRules, fieldRules = [] }: Ruled): readonly Ex
   );
 }
 
-const exposedSink = ({ name, collections, before, read, role, target }: SinkDefinition): ExposedSink => ({
+const exposedSink = ({
   name,
   collections,
   before,
+  keptMilliseconds,
+  read,
+  role,
+  target,
+}: SinkDefinition): ExposedSink => ({
+  name,
+  collections,
+  before,
+  keptMilliseconds,
   readers: read ? grantedTo(read) : nobody,
   webhook: target?.kind === 'webhook' ? { role: role ?? null } : null,
 });

@@ -31,7 +31,7 @@ export function accessChanges(before: Exposure, deployed: Deployed, definitions:
     return [
       ...documentChanges(compared, joinsApi),
       ...(name === null ? [] : fieldChanges(compared, name, before, definitions)),
-      ...(after.hasHistory ? historyChanges(compared, before.hasHistory) : []),
+      ...historyChanges(compared, before.historyDays, after.historyDays),
     ];
   });
   return [...ofCollections, ...indirectChanges(before, after, deployed, definitions), ...sinkChanges(before, after)];
@@ -86,18 +86,19 @@ function fieldChanges(
   return changes;
 }
 
-function historyChanges({ plural, was, is }: Compared, hadHistory: boolean): readonly Change[] {
+function historyChanges({ plural, was, is }: Compared, formerDays: number, days: number): readonly Change[] {
   const former = was.given('history');
   const rule = is.given('history');
   const readers = and([is.whoMay('read'), rule ?? everybody]);
   const wider = (what: string): readonly Change[] => [{ effect: 'wider', plural, what }];
-  if (implies(readers, nobody)) return [];
-  if (!hadHistory) return wider(`gets a history, which ${rule ? 'its rule shows to users' : 'all its readers see'}`);
+  if (days === 0 || implies(readers, nobody)) return [];
+  if (formerDays === 0)
+    return wider(`gets a history, which ${rule ? 'its rule shows to users' : 'all its readers see'}`);
   if (former && !implies(readers, former))
     return wider(rule ? 'has a history rule that may allow more' : 'loses its history rule');
   if (!former && rule && !implies(readers, isSignedIn))
     return wider('gets a history rule that shows authors and removed documents to visitors');
-  return [];
+  return days > formerDays ? wider(`shows its versions for ${days} days instead of ${formerDays}`) : [];
 }
 
 function sinkChanges({ sinks: before }: Exposure, { sinks: after }: Exposure): readonly Change[] {
@@ -122,6 +123,7 @@ function sinkWidenings(was: ExposedSink | undefined, is: ExposedSink): readonly 
   if (added.length > 0) found.push(`also shows the changes of ${added.join(', ')}`);
   if (is.before && !was.before) found.push('also shows the values before each change');
   if (!implies(is.readers, was.readers)) found.push('gets more readers');
+  if (is.keptMilliseconds > was.keptMilliseconds && !implies(is.readers, nobody)) found.push('keeps its events longer');
   const hadAllRights = was.webhook?.role === null;
   if (is.webhook && !hadAllRights && is.webhook.role !== was.webhook?.role)
     found.push(`sends what ${is.webhook.role === null ? 'the admin' : `the role ${is.webhook.role}`} sees`);

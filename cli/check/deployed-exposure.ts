@@ -52,11 +52,11 @@ async function exposureInWords(server: Server, schema: GraphQLSchema): Promise<E
   const selection = 'collections { name rules { action field users conditions } }';
   const { collections } = wordsType.parse(await accessRules(server, selection));
   const statusField = builtInField(schema, 'Query', 'historyStatus');
-  const history = statusField ? await server.ask(`{ status: ${statusField} { __typename } }`, {}) : undefined;
+  const history = statusField ? await server.ask(`{ status: ${statusField} { days } }`, {}) : undefined;
   return {
     collections: collections.map(({ name, rules }) => ({ name, rules: joined(rules) })),
     sinks: null,
-    hasHistory: isRecord(history?.status),
+    historyDays: isRecord(history?.status) ? Number(history.status.days) : 0,
     readsDefaults: false,
     recorded: [],
   };

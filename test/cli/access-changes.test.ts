@@ -91,6 +91,7 @@ it.each([
     "['charts', 'wards'], before: true",
     ['sinks.log also shows the changes of wards.', 'sinks.log also shows the values before each change.'],
   ],
+  ["t.role('clerk')", "t.role('clerk'), keepHours: 1000", ['sinks.log keeps its events longer.']],
   ["role: 'mailer',", '', ['sinks.hook sends what the admin sees.']],
 ])('A43: names the change from %s to %s, and exits with 0', async (from, to, lines) => {
   const { code, stdout } = await check([clinic], clinic.replace(from, to));
@@ -104,6 +105,13 @@ it('A43: names the collections whose history users get', async () => {
   const { stdout } = await check([clinic.replace('history: { days: 30 },', '')], clinic);
 
   expect(widerIn(stdout)).toContain('wards gets a history, which all its readers see.');
+  expect(stdout).not.toContain('posts');
+});
+
+it('A43: names the collections whose history gets longer', async () => {
+  const { stdout } = await check([clinic], clinic.replace('days: 30', 'days: 90'));
+
+  expect(widerIn(stdout)).toContain('wards shows its versions for 90 days instead of 30.');
   expect(stdout).not.toContain('posts');
 });
 
