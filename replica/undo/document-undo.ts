@@ -178,6 +178,11 @@ export class DocumentUndo {
 
   #revert(path: Path, before: MaybeNode, after: MaybeNode, present: MaybeNode): void {
     if (sameNode(before, after) || !(isLive(before) || isLive(after))) return;
+    // D19. A set that builds on its default is there even while it stores nothing.
+    if ([this.before, this.after, this.present].every((document) => isImpliedSet(document?.state, path))) {
+      this.#revertMembers(path, before, after, present);
+      return;
+    }
     const isMap = typeOf(after) === 'MAP' && typeOf(present) === 'MAP' && !this.#switchesDefault(path);
     if (isMap && typeOf(before) === 'MAP' && before?.registers.length === after?.registers.length) {
       const { length } = this.changes;

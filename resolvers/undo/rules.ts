@@ -14,8 +14,10 @@ import { membershipsIn } from '../../definitions/rule-reach.ts';
 import { ClaimReference, type Condition } from '../../definitions/rules.ts';
 import { serverFieldAt } from '../../definitions/server-fields.ts';
 import { uniqueKeysOf } from '../../definitions/unique-keys.ts';
+import { setPaths } from '../../definitions/values.ts';
 import { keyOf } from '../../replica/crdt/delta.ts';
 import { valueAt } from '../../replica/crdt/document.ts';
+import { isImpliedSet } from '../../replica/crdt/implied-sets.ts';
 import { DraftWriter } from '../../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation } from '../../replica/crdt/writes.ts';
 import { withoutHidden } from '../../replica/query/hidden-fields.ts';
@@ -152,7 +154,9 @@ export class UndoRules {
 /** Whether a field holds only what `migrate` makes of the other fields, before and after the transaction. */
 function isMigrated(definition: CollectionDefinition, { before, after, version }: PlannedUndo, [key]: Path): boolean {
   if (key === undefined || before === undefined || after === undefined) return false;
-  if (!version.undoes && isDefaultAt(asStored(after), key)) return true;
+  // D19. A user's discard of a default's member is default data too.
+  const mayBeDiscard = setPaths(definition).some((set) => set[0] === key && isImpliedSet(after.state, set));
+  if (!version.undoes && !mayBeDiscard && isDefaultAt(asStored(after), key)) return true;
   return [before, after].map(asStored).every((document) => {
     const [value, derived] = [
       valueAt(document.state, [key]),
