@@ -56,7 +56,8 @@ export class RequestMemory {
     this.#writtenBytes += bytes;
     if (this.#isSharing) sharedBytes += bytes;
     if (this.#writtenBytes > mostWrittenBytes) {
-      const remedy = 'write fewer fields, members and words at once, or give the server a larger heap';
+      const remedy =
+        'write fewer fields, members and words at once, or give the server a larger heap with NODE_OPTIONS=--max-old-space-size=MEGABYTES';
       throw new PayloadTooLargeError('what this operation writes, in memory,', undefined, mostWrittenBytes, remedy);
     }
     if (!this.#isSharing || sharedBytes <= mostWrittenBytes || this.#writtenBytes <= limits.smallWrittenBytes) return;
