@@ -13,7 +13,9 @@ export function mayBeOfFetchProxy({ headers, rawHeaders }: IncomingMessage): boo
   const agent = headers['user-agent'];
   // Every `fetch` adds both headers.
   if (agent === undefined || headers.accept === undefined) return false;
-  // Browsers and tools begin with `Host`, and no `fetch` does. A further proxy hides that sign.
+  // Browsers and tools begin with `Host`, unlike `fetch`. A further proxy hides that sign.
   if (rawHeaders[0] !== 'Host' || proxyHeaders.some((name) => name in headers)) return true;
+  // Bun sorts the names, so `Host` can lead if its client sent few. Bun then adds a browser's codings.
+  if (headers['accept-encoding']?.startsWith('gzip, deflate, br') && !('sec-fetch-mode' in headers)) return true;
   return scriptRuntime.test(agent) || respelledNames.some((name) => rawHeaders.includes(name));
 }

@@ -94,11 +94,16 @@ it('Chromium gets gzip if it connects directly', async () => {
 });
 
 /** @param names of the request's headers, in the spelling and order of a real client */
-async function codingFor(url: string, names: string, agent = 'curl/8.5.0'): Promise<string | undefined> {
+async function codingFor(
+  url: string,
+  names: string,
+  agent = 'curl/8.5.0',
+  codings = 'gzip',
+): Promise<string | undefined> {
   const values: Record<string, string> = {
     host: new URL(url).host,
     accept: '*/*',
-    'accept-encoding': 'gzip',
+    'accept-encoding': codings,
     'user-agent': agent,
   };
   const given = Object.fromEntries(names.split(' ').map((name) => [name, values[name.toLowerCase()]]));
@@ -121,6 +126,12 @@ it.each([
   ['curl/8.5.0', 'Host accept accept-encoding user-agent'],
 ])('A fetch as %s gets a plain response through a proxy that only moves Host to the front', async (agent, names) => {
   expect(await codingFor(server.url, names, agent)).toBeUndefined();
+});
+
+it('Bun gets a plain response if its client sent only Host and User-Agent', async () => {
+  const names = 'Host User-Agent Accept Accept-Encoding';
+
+  expect(await codingFor(server.url, names, 'tool', 'gzip, deflate, br, zstd')).toBeUndefined();
 });
 
 it('curl gets gzip if it connects directly', async () => {
