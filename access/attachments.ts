@@ -19,7 +19,8 @@ export interface AttachmentAccess {
   readonly isAwaited?: true;
 }
 
-export const uploadId = (attachment: string, subject: string): string => `${attachment} ${shortHash(subject)}`;
+/** @param subject none for the admin */
+export const uploadId = (attachment: string, subject = ''): string => `${attachment} ${shortHash(subject)}`;
 
 /** @throws {UnauthenticatedError} for anonymous principals, because nobody could put the file into a document */
 export function checkUploader({ isUnlimited }: Rights, subject: string | undefined): void {

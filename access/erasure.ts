@@ -39,7 +39,8 @@ export function nextRound(writer: DocumentWriter, erasure: string, fields: Value
 }
 
 export function queueFiles(writer: DocumentWriter, erasure: string, attachments: Iterable<string>): void {
-  for (const attachment of attachments) putRecord(writer, erasedFilesCollection, attachment, { erasure });
+  for (const attachment of attachments)
+    putRecord(writer, erasedFilesCollection, attachment, { erasure, isLate: false });
 }
 
 /** X5. Tells a device that its queued write is about an erased document. @throws {DocumentNotFoundError} */

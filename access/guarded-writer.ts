@@ -297,12 +297,14 @@ export class GuardedWriter extends GuardedReader {
     invariant(isSystemCollection(collection), 'rules decide about all other collections');
     checkUploader(this.rights, this.subject);
     this.#touched?.add(collection, attachment);
+    const note = uploadId(attachment, this.subject);
+    const isSecond = this.#writer.get(collection, attachment) && !this.#writer.get(uploadsCollection, note);
     // U3. Written again, the record outlives a removal that another replica has begun.
     const isUnused = unusedMark(this.#writer, attachment) !== undefined;
     this.#writer.upsert(collection, attachment, record, isUnused ? 'MERGE' : 'INSERT_IF_ABSENT', () => false);
     if (isUnused) this.#writer.remove(unusedCollection, attachment);
-    if (this.subject === undefined) return;
-    this.#writer.upsert(uploadsCollection, uploadId(attachment, this.subject), {}, 'MERGE', () => false);
+    // X48. The admin needs no right, but the note keeps others from discarding the file.
+    this.#writer.upsert(uploadsCollection, note, isSecond ? { isSecond: true } : {}, 'MERGE', () => false);
   }
 
   #convert(before: StoredDocument, isCounter: CounterPaths, completion: Completion | undefined): void {

@@ -833,6 +833,8 @@ const serverLimits = /* @__PURE__ */ computed(() => ({
     lookMilliseconds: 200,
     /** Between two attempts after a refusal: each reads all history. */
     retryMilliseconds: 60_000,
+    /** Until the upload of a refused write goes: the device's next writes may need it, and wait for larger files. */
+    strandedMilliseconds: 3_600_000,
     /** The most erasures in one answer. */
     listed: 1_000,
     /** The keys of old versions in one report: a locked bucket may keep a version of every chunk of years. */

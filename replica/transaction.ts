@@ -33,6 +33,8 @@ export interface EarlierWrite {
   readonly client: string | undefined;
   /** Whether `client` stands for all devices of a subject. The write then covers none that has a later time. */
   readonly isDefaultClient: boolean;
+  /** X49. Learns of each document that a run looks up by its id, also of a missing one. */
+  readonly onRead?: (collection: string, id: string) => void;
 }
 
 export interface RemoveOptions {

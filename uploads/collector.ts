@@ -184,7 +184,7 @@ async function erasedContents(replica: CollectorOptions['replica']): Promise<Rea
 }
 
 /** Whether all replicas run, and this one has what they had written at their last heartbeats. */
-function hasHeardAll({ status, forgetting }: CollectorOptions['replica']): boolean {
+export function hasHeardAll({ status, forgetting }: CollectorOptions['replica']): boolean {
   const [own] = status.version;
   const isHeard = ({ unsent, version: [head] }: PeerStatus) =>
     unsent === 0 && own && head?.log === own.log && head.position <= own.position;

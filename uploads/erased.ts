@@ -3,18 +3,31 @@
  * the last erasure that it knew of when it got the file. No clock of a device has a part in this.
  */
 import { putRecord } from '../access/erasure.ts';
+import { valueAt } from '../replica/crdt/document.ts';
 import type { Time } from '../replica/crdt/version.ts';
 import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Replica } from '../replica/replica.ts';
-import { erasedFilesCollection, hubTombstonesCollection, statesOf, tombstoneOf } from '../replica/tombstones.ts';
+import {
+  erasedFilesCollection,
+  hubTombstonesCollection,
+  statesOf,
+  tombstoneId,
+  tombstoneOf,
+  tombstonesCollection,
+} from '../replica/tombstones.ts';
 import { attachmentsCollection, uploadsCollection } from '../replica/values/collections.ts';
 import type { UploadPlan } from './resumable-uploads.ts';
 
-/** @returns 0 if the attachment was never erased, here or at the hub */
+/** X48. The tombstone of a late upload keeps the former time, as the unsent writes of devices may need their copies. */
+export const lastErasureIn = (tombstone: StoredDocument | undefined): Time =>
+  tombstone ? Number(valueAt(tombstone.state, ['lastErasure']) ?? valueAt(tombstone.state, ['time'])) : 0;
+
+/** @returns 0 if the attachment was never erased with a document, here or at the hub */
 export function lastErasureOf(reader: DocumentReader, id: string): Time {
-  const timeIn = (place?: string) =>
-    tombstoneOf(statesOf(reader), { collection: attachmentsCollection, id }, place)?.time ?? 0;
-  return Math.max(timeIn(), timeIn(hubTombstonesCollection));
+  const timeIn = (place: string) =>
+    lastErasureIn(reader.get(place, tombstoneId({ collection: attachmentsCollection, id })));
+  return Math.max(timeIn(tombstonesCollection), timeIn(hubTombstonesCollection));
 }
 
 export const isErasedCopy = (reader: DocumentReader, { metadata: { attachment, lastErasure } }: UploadPlan): boolean =>

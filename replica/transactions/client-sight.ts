@@ -47,6 +47,11 @@ export class ClientSight {
     this.#token = write.basedOn && standing.places(write.basedOn) ? write.basedOn : undefined;
   }
 
+  /** @see EarlierWrite.onRead */
+  noteRead(collection: string, id: string): void {
+    this.#write.onRead?.(collection, id);
+  }
+
   /** W2. The time and the client of the entries. The time 0 would make them default data. */
   earlierAt(now: Time): Earlier {
     const { writtenAt, client } = this.#write;

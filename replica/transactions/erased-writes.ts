@@ -87,6 +87,7 @@ export class ErasedWrites {
         kept.push(touched);
         continue;
       }
+      sight.noteRead(erased.collection, erased.id);
       // A creation from after the erasure may concern a stale row, or a new document. Only its user knows.
       if (erased.precedesWrite && this.#isCreated(touched))
         throw new DocumentNotFoundError(erased.collection, erased.id, own ? notCreated : notReferred);
@@ -111,11 +112,12 @@ export class ErasedWrites {
       kept.push({ collection: droppedWritesCollection, id: key, operations });
     }
     for (const [id, erasure] of files)
-      kept.push({
-        collection: erasedFilesCollection,
-        id,
-        operations: assigning(Object.entries({ erasure, isLate: true })),
-      });
+      if (!documentExists(this.#staged.state(erasedFilesCollection, id)))
+        kept.push({
+          collection: erasedFilesCollection,
+          id,
+          operations: assigning(Object.entries({ erasure, isLate: true })),
+        });
     return kept;
   }
 

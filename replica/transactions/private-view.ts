@@ -281,6 +281,7 @@ export class PrivateView extends RunNotes implements WholeWriter {
   }
 
   #noteRead(collection: string, id: string): void {
+    this.#sight?.noteRead(collection, id);
     if (this.#beside?.undecided.writes(collection, id)) this.hasMissed = true;
   }
 

@@ -67,6 +67,11 @@ export function selectingFilter(
         ? searchAgain(reader, collection, filter, changedIds(collection))
         : searchFirst(reader, collection, filter);
     const filter = checkSelection(yield* typedFilter(definition, where, { definitions, reader: { matching } }), all);
+    // X49. The search may use an index, which would not tell that a matched document is erased.
+    for (const id of matched ?? []) {
+      reader.get(definition.name, id);
+      yield;
+    }
     return matched ? among(matched, filter) : filter;
   };
 }

@@ -21,7 +21,10 @@ import {
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { attachmentsCollection, uploadsCollection } from '../../replica/values/collections.ts';
 import type { Finding } from '../../resolvers/inspection.ts';
+import { hasHeardAll } from '../../uploads/collector.ts';
+import { lastErasureIn } from '../../uploads/erased.ts';
 import { recordOf } from '../../uploads/records/attachments.ts';
+import { dueForStranded, settleStranded, strandedCollection } from '../../uploads/stranded.ts';
 import { writeEach } from '../deciders/records.ts';
 import { append, documentsOf, type Erasure, fieldsOf, lockErasure, saveErasure } from './records.ts';
 import type { Survey } from './survey.ts';
@@ -55,10 +58,22 @@ export async function eraseFiles(replica: Replica, erasures: readonly Erasure[],
   await writeEach(replica, due, (writer, [file, erasure]) => {
     const notes = notesByFile.get(file) ?? [];
     const isWanted = hasOtherUploader(writer, file, notes) || survey.usedFiles.has(file);
+    const isLate = fieldsOf(writer.stored(erasedFilesCollection, file)).isLate === true;
     writer.remove(erasedFilesCollection, file);
     if (recordOf(writer, file) && (isWanted || isUsed(writer, file))) return;
-    eraseFile(writer, file, erasure, notes);
+    eraseFile(writer, file, erasure, notes, isLate);
   });
+}
+
+/** X49. Waits for a replica that is cut off, to which the device may have sent a later write. */
+export async function discardStranded(replica: Replica, now: number): Promise<void> {
+  const due: string[] = [];
+  for await (const { id } of documentsOf(replica, strandedCollection)) {
+    using view = replica.read();
+    if (dueForStranded(view, id, now)) due.push(id);
+  }
+  if (due.length > 0 && hasHeardAll(replica))
+    await writeEach(replica, due, (writer, id) => settleStranded(writer, id, now));
 }
 
 /**
@@ -97,13 +112,27 @@ function isUsed(writer: DocumentWriter, id: string): boolean {
   return false;
 }
 
-function eraseFile(writer: DocumentWriter, id: string, erasure: string, notes: readonly DocumentName[]): void {
+function eraseFile(
+  writer: DocumentWriter,
+  id: string,
+  erasure: string,
+  notes: readonly DocumentName[],
+  isLate: boolean,
+): void {
   const name = { collection: attachmentsCollection, id };
   const record = recordOf(writer, id);
+  const former = writer.stored(tombstonesCollection, tombstoneId(name));
+  const lastErasure = isLate ? lastErasureIn(former) : null;
   // A late upload may bring bytes without a record. A newer tombstone deletes them.
-  const { sha256 } = record ?? fieldsOf(writer.stored(tombstonesCollection, tombstoneId(name)));
+  const { sha256 } = record ?? fieldsOf(former);
   if (sha256 === undefined) return;
   saveErasure(writer, erasure, { files: lockErasure(writer, erasure).files + (record ? 1 : 0) });
-  putRecord(writer, tombstonesCollection, tombstoneId(name), { ...name, erasure, time: writer.time, sha256 });
+  putRecord(writer, tombstonesCollection, tombstoneId(name), {
+    ...name,
+    erasure,
+    time: writer.time,
+    sha256,
+    lastErasure,
+  });
   for (const note of [name, { collection: unusedCollection, id }, ...notes]) writer.remove(note.collection, note.id);
 }

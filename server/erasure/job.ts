@@ -20,7 +20,7 @@ import { SinkRecords, sinksWithRecords } from '../sinks/records.ts';
 import { hubErasuresCollection, receiptId, receiptsCollection } from '../sites/erasure-scope.ts';
 import { advanceCarried } from './carried.ts';
 import { erasedProblem, scrubCopies } from './copies.ts';
-import { eraseFiles } from './files.ts';
+import { discardStranded, eraseFiles } from './files.ts';
 import { deleteOldVersions, type OldVersionsOptions } from './old-versions.ts';
 import { countsOf, perform, planOf, type Task } from './plan.ts';
 import {
@@ -52,6 +52,8 @@ export class ErasureJob {
   readonly #retries = new Map<string, number>();
   /** The log whose records were all read. */
   #log: string | undefined;
+  /** When the stranded uploads are read again. */
+  #nextSweep = 0;
 
   constructor(options: JobOptions, signal: AbortSignal) {
     this.#options = options;
@@ -78,6 +80,10 @@ export class ErasureJob {
     const { replica, timers } = this.#options;
     const { reader } = replica.watches;
     await advanceCarried(this.#options, this.#signal);
+    if (timers.now() >= this.#nextSweep) {
+      this.#nextSweep = timers.now() + limits.erasure.retryMilliseconds;
+      await discardStranded(replica, timers.now());
+    }
     const log = replica.status.version[0]?.log;
     if (log !== this.#log)
       for (const name of watched) for await (const { id } of documentsOf(replica, name)) this.#open.add(id);

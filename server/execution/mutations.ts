@@ -17,6 +17,7 @@ import type { Operation } from '../operation/operation-cache.ts';
 import { isDryRun, type MutationChain, type OperationRequest } from '../operation/request.ts';
 import { type Causality, type Result, wrote } from '../operation/result.ts';
 import type { Runner, RunnerOptions } from './runner.ts';
+import { mayStrandFiles, runMarkingFiles } from './stranded-files.ts';
 
 export class Mutations {
   readonly #options: RunnerOptions;
@@ -32,6 +33,12 @@ export class Mutations {
    * @throws {BadUserInputError} the idempotency key is not one @throws {StoreUnavailableError}
    */
   run(operation: Operation, request: OperationRequest, earlier: EarlierWrite | undefined): Promise<Result> {
+    const { replica } = this.#options;
+    if (earlier === undefined || !mayStrandFiles(replica, request)) return this.#run(operation, request, earlier);
+    return runMarkingFiles(replica, request, earlier, (watched) => this.#run(operation, request, watched));
+  }
+
+  #run(operation: Operation, request: OperationRequest, earlier: EarlierWrite | undefined): Promise<Result> {
     // A27. Its idempotency key stays unused.
     if (isDryRun(request)) return this.#runIn(this.#options.replica.begin(earlier), operation, request);
     const key = idempotencyKeyOf(request);

@@ -4,6 +4,7 @@ import { documentValue } from '../../replica/crdt/document.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { HorizonStore, Shadows, SharedCollection, Spoke } from '../../replica/sites.ts';
 import { erasuresCollection, hubTombstonesCollection, tombstonesCollection } from '../../replica/tombstones.ts';
+import { lastErasureIn } from '../../uploads/erased.ts';
 import { writeEach } from '../deciders/records.ts';
 
 export const hubErasuresCollection = '__erasuresAtHub';
@@ -18,8 +19,12 @@ const shadowed = (name: string, collection: string, fieldsOf: Shadows['fieldsOf'
 });
 
 const fromHub = [
-  shadowed(hubTombstonesCollection, tombstonesCollection, ({ state }) => {
-    const { erasure = '', time = 0 } = documentValue(state);
+  shadowed(hubTombstonesCollection, tombstonesCollection, (tombstone) => {
+    const { state } = tombstone;
+    const { erasure = '' } = documentValue(state);
+    const time = lastErasureIn(tombstone);
+    // X48. A late upload to the hub says nothing about an equal upload to a spoke.
+    if (time === 0) return [];
     return Object.entries({ erasure, time, origin: state.lastStamp.origin, number: state.lastStamp.number });
   }),
   shadowed(hubErasuresCollection, erasuresCollection, ({ state }) => {

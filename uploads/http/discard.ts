@@ -2,16 +2,12 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { uploadId } from '../../access/attachments.ts';
-import { putRecord } from '../../access/erasure.ts';
 import type { Principal } from '../../access/principal.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import { answerError } from '../../common/http/answers.ts';
 import type { DocumentName } from '../../replica/crdt/delta.ts';
-import { updatedAt } from '../../replica/crdt/document.ts';
-import { nodeAt } from '../../replica/crdt/node.ts';
-import { erasedFilesCollection, statesOf, tombstoneAt } from '../../replica/tombstones.ts';
-import type { DocumentWriter } from '../../replica/transaction.ts';
-import { attachmentsCollection, uploadsCollection } from '../../replica/values/collections.ts';
+import { statesOf, tombstoneAt } from '../../replica/tombstones.ts';
+import { discardUpload, erasureOfStranded, strandedCollection } from '../stranded.ts';
 import type { AttachmentsHandlerOptions } from './handler-options.ts';
 import { waitForToken } from './upload.ts';
 
@@ -29,13 +25,15 @@ export async function answerDiscard(
   if (!collection || !id)
     throw new BadUserInputError(collection ? 'id' : 'collection', 'name the erased document that the file was for');
   await waitForToken(replica, request);
-  const erasure = erasureOf(replica, { collection, id });
+  const upload = uploadId(attachment, principal.subject);
+  const erasure = erasureOf(replica, { collection, id }, upload);
   if (erasure === undefined)
     return answerError(response, 'NOT_FOUND', 'that document is not erased, so the file stays');
   const transaction = replica.begin();
   try {
     transaction.request((writer) => {
-      discard(writer, attachment, erasure, principal);
+      discardUpload(writer, upload, erasure);
+      writer.remove(strandedCollection, upload);
       return [];
     });
     (await replica.commit(transaction)).again?.close();
@@ -45,22 +43,12 @@ export async function answerDiscard(
   response.writeHead(204).end();
 }
 
-/** X4. Undefined also if the id has a new document. */
-function erasureOf(replica: AttachmentsHandlerOptions['replica'], document: DocumentName): string | undefined {
+/** X4. If the id has a new document, only the mark of the refusal tells that the file was for the erased one. */
+function erasureOf(
+  replica: AttachmentsHandlerOptions['replica'],
+  document: DocumentName,
+  upload: string,
+): string | undefined {
   using view = replica.read();
-  return tombstoneAt(statesOf(view), document, Number.POSITIVE_INFINITY)?.erasure;
-}
-
-/** The job keeps the file if a document has had it, or the note of any upload is left. */
-function discard(writer: DocumentWriter, attachment: string, erasure: string, { subject }: Principal): void {
-  const record = writer.stored(attachmentsCollection, attachment);
-  if (!record || writer.stored(erasedFilesCollection, attachment)) return;
-  if (subject !== undefined) {
-    const note = writer.stored(uploadsCollection, uploadId(attachment, subject));
-    // The admin and the hub leave no note, so the user's upload must have made the record.
-    const hashes = nodeAt(record.state.root, ['sha256'])?.registers ?? [];
-    if (note === undefined || hashes.some(({ stamp }) => stamp.time !== updatedAt(note.state))) return;
-    writer.remove(uploadsCollection, note.id);
-  }
-  putRecord(writer, erasedFilesCollection, attachment, { erasure, isLate: true, isDiscarded: true });
+  return tombstoneAt(statesOf(view), document, Number.POSITIVE_INFINITY)?.erasure ?? erasureOfStranded(view, upload);
 }

@@ -19,6 +19,9 @@ it("X48: erases the user's unused upload, and no file that others have uploaded 
   await personWith(site, admin).uploaded('also of the admin');
   const spared = [await bob.uploaded('of Bob'), await eve.uploaded('also of the admin'), await eve.uploaded('of both')];
   await bob.uploaded('of both');
+  spared.push(await eve.uploaded('later of the admin'));
+  await personWith(site, admin).uploaded('later of the admin');
+  const twice = await eve.uploaded('Daguerreotype');
   for (const id of ['present', 'removed']) {
     const file = await eve.uploaded(id);
     await run(site, `mutation { upsertMessage(message: { _id: "${id}", file: "${file}" }) { __typename } }`);
@@ -33,5 +36,8 @@ it("X48: erases the user's unused upload, and no file that others have uploaded 
   await expect.poll(() => idsAt(site, '__erasedFiles')).toEqual([]);
   await reaches(site, 'DONE');
   expect(idsAt(site, '__attachments')).toEqual([...spared, unrelated].sort());
+  // X46. Another user's device may still upload its own copy.
+  const answer = await fetch(`${site.url}/attachments/uploads/${twice}`, { headers: bob.headers });
+  expect(await answer.json()).toEqual({ lastErasure: 0 });
   expect(await tracesOf(['Daguerreotype'], { folders: [site.dataFolder] })).toEqual([]);
 });

@@ -63,6 +63,20 @@ it.for(['earlier write', 'later write', 'retry'])('X48: the file stays for anoth
   expect(ann.client.status.get().refused).toHaveLength(use === 'retry' ? 0 : 1);
 });
 
+it.for(['b', 'hidden'])('X48: the file goes although the id has a new document on the board %s', async (board) => {
+  const { site, ann, id, copies } = await offlineWithPhoto();
+  await ann.execute(setJob(`cover: "${id}"`));
+  await site.admin.execute('mutation { erase(collection: "jobs", id: "j") { state } }').then(site.settled);
+  await site.admin.execute(`mutation { upsertJob(job: { _id: "j", board: "${board}" }) { __typename } }`);
+
+  await ann.goOnline();
+  await ann.client.status.get().refused[0]?.dismiss();
+
+  await expect.poll(async () => (await copies())[0]).toEqual({ attachment: null });
+  await ann.restart();
+  await expect.poll(copies).toEqual(gone);
+});
+
 it('X48: the file stays if its document was only removed', async () => {
   const { site, ann, id, copies } = await offlineWithPhoto();
   await ann.execute(newPhoto(id));
