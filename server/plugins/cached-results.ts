@@ -122,7 +122,8 @@ export class ResultMarks {
     if (madeFor === undefined || this.#isOwn(madeBy)) return false;
     if (madeBy === undefined || madeBy.isVolatile || this.#request.extensions?.live === true) return true;
     if (madeFor !== this.#caller || madeBy.roles !== this.#roles) return true;
-    // Without `invalidateViaMutation`, the cache stores mutations too. Other plugins repeat a result to prevent a write.
+    // With `invalidateViaMutation: false`, the cache stores mutations too. Other plugins may repeat a result on
+    // purpose, to prevent a second write.
     if (!madeBy.isQuery) return hasEntityTag(result);
     const { token } = madeBy;
     if (token === undefined) return false;
