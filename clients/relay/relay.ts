@@ -71,7 +71,7 @@ class LiveEnvironment extends relay.Environment {
     return this.#queries.isOutdated() ? { status: 'missing' } : super.check(operation);
   }
 
-  /** V25. A hook reads without `check` if an equal hook is mounted. React is rendering, so the others are told later. */
+  /** V25. A hook reads without `check` if an equal hook is mounted. React is rendering, so others hear later. */
   override lookup(selector: Parameters<Environment['lookup']>[0]): ReturnType<Environment['lookup']> {
     if (selector.owner.node.params.operationKind === 'query' && this.#queries.isOutdated()) this.#empty();
     return super.lookup(selector);
