@@ -4,7 +4,6 @@
  */
 
 import { BadUserInputError } from '../common/errors.ts';
-import { memoized } from '../common/memoized.ts';
 import { limits } from '../common/shared-limits.ts';
 import { isRecord } from '../definitions/check-conditions.ts';
 import type { FieldDefinition } from '../definitions/definitions.ts';
@@ -30,8 +29,6 @@ export const overfullError = ({ path, kind, most }: LimitedField, argumentOf: Ar
 /** Bytes of the heap until a write is applied. The fields of ordinary documents share their names and their layout. */
 const memoryOf = { field: 250, key: 700, level: 16, entry: 200, searchedCharacter: 30 } as const;
 const ordinaryFields = 1_000;
-const mostLayouts = 100;
-const layoutsOf = memoized((_: SharedContext) => new Set<string>());
 
 /** A field with so many times its limit is judged by its first members. DefinedWriter counts all others. */
 const floodFactor = 10;
@@ -85,24 +82,15 @@ export class WriteSize {
       const kind = fieldBelow(this.#root, path)?.kind;
       if (kind === 'setOf' || kind === 'mapOf') this.#retain(json.length * keyBytesAt(path));
     } else if (isRecord(json)) {
-      const isOrdinary = keys.length <= ordinaryFields && (path.length === 0 || this.#repeatsLayout(json, keys));
-      this.#retain(keys.length * (isOrdinary ? memoryOf.field + path.length * memoryOf.level : keyBytesAt(path)));
+      this.#retain(
+        keys.length * (path.length === 0 && keys.length <= ordinaryFields ? memoryOf.field : keyBytesAt(path)),
+      );
       for (const key of keys) {
         const member = json[key];
         if (typeof member === 'object' || (typeof member === 'string' && this.#limited.length > 0))
           this.#addValue([...path, key], member, argumentOf);
       }
     }
-  }
-
-  /** Whether a map holds no further maps, and has the keys of an earlier map of the operation. */
-  #repeatsLayout(map: object, keys: readonly string[]): boolean {
-    if (Object.values(map).some(isRecord)) return false;
-    const layouts = layoutsOf(this.#context);
-    const layout = JSON.stringify(keys);
-    if (layouts.has(layout)) return true;
-    if (layouts.size < mostLayouts) layouts.add(layout);
-    return false;
   }
 
   #addEntries(field: LimitedField, path: Path, json: unknown, keys: readonly string[], argumentOf: ArgumentOf): void {
