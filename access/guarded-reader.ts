@@ -224,6 +224,11 @@ export class GuardedReader {
     return this.#plans;
   }
 
+  /** X49. Looks a document up, and tells the caller nothing. @see EarlierWrite.onRead */
+  noteRead(collection: string, id: string): void {
+    this.#reader.get(collection, id);
+  }
+
   protected get referred(): Referred {
     return this.rights.followsReferences ? this.plans.verdicts : this.#reader;
   }

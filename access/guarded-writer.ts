@@ -304,7 +304,8 @@ export class GuardedWriter extends GuardedReader {
     this.#writer.upsert(collection, attachment, record, isUnused ? 'MERGE' : 'INSERT_IF_ABSENT', () => false);
     if (isUnused) this.#writer.remove(unusedCollection, attachment);
     // X48. The admin needs no right, but the note keeps others from discarding the file.
-    this.#writer.upsert(uploadsCollection, note, isSecond ? { isSecond: true } : {}, 'MERGE', () => false);
+    const strategy = this.subject === undefined && !isUnused ? 'INSERT_IF_ABSENT' : 'MERGE';
+    this.#writer.upsert(uploadsCollection, note, isSecond ? { isSecond: true } : {}, strategy, () => false);
   }
 
   #convert(before: StoredDocument, isCounter: CounterPaths, completion: Completion | undefined): void {

@@ -15,6 +15,7 @@ import type { Warnings } from './warnings.ts';
 export type SharedDefinitions = DefinedCollections & Pick<Definitions, 'isCounter' | 'checkDocument'>;
 
 export type SharedReader = AttachmentReader &
+  Partial<Pick<GuardedReader, 'noteRead'>> &
   Pick<GuardedReader, 'isUnlimited' | 'get' | 'target' | 'hidden' | 'page' | 'matching' | 'groups' | 'visibleFilter'>;
 
 export interface SharedWriter

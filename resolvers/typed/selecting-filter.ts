@@ -69,7 +69,7 @@ export function selectingFilter(
     const filter = checkSelection(yield* typedFilter(definition, where, { definitions, reader: { matching } }), all);
     // X49. The search may use an index, which would not tell that a matched document is erased.
     for (const id of matched ?? []) {
-      reader.get(definition.name, id);
+      reader.noteRead?.(definition.name, id);
       yield;
     }
     return matched ? among(matched, filter) : filter;
