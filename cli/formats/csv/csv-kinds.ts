@@ -56,8 +56,8 @@ export function questionOfKinds(columns: readonly OpenKind[], given: Reading): s
     answer('for text', () => 'text'),
   ];
   if (given.isUnattended) {
-    lines.push(answer('as in release 1d97a457', ({ older }) => older));
-    lines.push(answer('as in release 0697735b', ({ newer }) => newer));
+    lines.push(answer('for a script from release 1d97a457', ({ older }) => older));
+    lines.push(answer('for a script from release 0697735b', ({ newer }) => newer));
   }
   return lines.join('\n');
 }
