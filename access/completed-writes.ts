@@ -3,7 +3,7 @@
  * and a time never goes back. Those of a new document have nothing to conflict with.
  */
 import { invariant } from '../common/invariant.ts';
-import { withoutImplied } from '../definitions/implied-defaults.ts';
+import { additionsToImplied, withoutImplied } from '../definitions/implied-defaults.ts';
 import { DraftWriter } from '../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../replica/crdt/writes.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
@@ -38,7 +38,10 @@ export function upsertCompleted(
   strategy: WriteStrategy,
   defaults: ValueObject | undefined,
 ): StoredDocument {
-  const compared = strategy === 'UPDATE_DIFFERENT' ? writer.get(collection, id) : undefined;
+  const found = strategy === 'UPDATE_DIFFERENT' ? writer.get(collection, id) : undefined;
+  // D19. The upsert would write the default's members too, which do not differ.
+  const additions = found ? additionsToImplied(found, fields) : [];
+  const compared = additions.length > 0 ? writer.update(collection, id, additions, isCounter) : found;
   const upsert = (some: ValueObject) =>
     writer.upsert(collection, id, compared ? withoutImplied(compared, some) : some, strategy, isCounter, defaults);
   const merges = strategy === 'MERGE' || strategy === 'UPDATE_DIFFERENT';

@@ -60,6 +60,22 @@ export function impliedBeforeWrite(
   });
 }
 
+/** D19. Adds the new members that an upsert gives to sets that build on their defaults. */
+export function additionsToImplied(
+  document: StoredDocument,
+  fields: ValueObject,
+  above: Path = [],
+): readonly UpdateOperation[] {
+  if (asStored(document) === document) return [];
+  const isSet = isImpliedSet(document.state, above);
+  return Object.entries(fields).flatMap(([key, value]): readonly UpdateOperation[] => {
+    const path = [...above, key];
+    if (isValueObject(value)) return additionsToImplied(document, value, path);
+    const isNew = isSet && value === true && valueAt(document.state, path) === undefined;
+    return isNew ? [{ kind: 'set', path, value, as: undefined }] : [];
+  });
+}
+
 /** D17. The fields of an upsert, without those that only repeat an implied value. */
 export function withoutImplied(document: StoredDocument, fields: ValueObject, above: Path = []): ValueObject {
   const stored = asStored(document);

@@ -5,9 +5,9 @@
 import type { Path } from '../values/keypath.ts';
 import { isValueObject } from '../values/value.ts';
 import type { DocumentNode, DocumentState } from './document-node.ts';
-import { hasValue, type ImpliedField, impliedFieldsIn, keyIn, storedState } from './implied.ts';
+import { discardedMember, hasValue, type ImpliedField, impliedFieldsIn, keyIn, storedState } from './implied.ts';
 import type { MapNode } from './map-node.ts';
-import { isLive, shownType } from './node.ts';
+import { isLive, nodeAt, shownType } from './node.ts';
 import type { IsCounter } from './upsert-options.ts';
 import type { DocumentDraft, UpdateOperation } from './writes.ts';
 
@@ -31,11 +31,41 @@ export function updateOverImplied(
       for (const map of missing ?? []) draft.redo({ kind: 'makeMap', path: map, isDefault: false });
       run = { set, isOnDefault: missing !== undefined };
     }
+    // H37. An undo must find that the write replaced the implied members, though it drops no entry.
+    if (draft.keepsHistory && replacesImplied(draft, fields, operation))
+      draft.update({ kind: 'remove', path }, isCounter);
     if (run?.isOnDefault && (isAddition || isOfDefault(run.set, path))) {
       // D20. A discard is default data, so that a concurrent addition wins.
       draft.redo({ kind: 'assign', path, value: isAddition, floors: [], isDefault: !isAddition });
     } else draft.update(operation, isCounter);
   }
+}
+
+function replacesImplied(draft: DocumentDraft, fields: readonly ImpliedField[], operation: UpdateOperation): boolean {
+  if (operation.kind !== 'set' || operation.isDefault || !isValueObject(operation.value)) return false;
+  const { path } = operation;
+  const field = fieldsAlong(fields, path, path.length).at(-1);
+  return field?.value !== undefined && nodeAt(draft.state?.root, path) === undefined;
+}
+
+/** The field at a keypath, if a reader's state shows a map there that is implied or builds on its default. */
+export function impliedMapAt(state: DocumentState | undefined, path: Path): ImpliedField | undefined {
+  const field = state && fieldsAlong(impliedFieldsIn(state), path, path.length).at(-1);
+  if (state === undefined || !isValueObject(field?.value)) return undefined;
+  const isImplied = field.isSet ? isImpliedSet(state, path) : !hasValue(nodeAt(storedState(state).root, path));
+  return isImplied ? field : undefined;
+}
+
+/** What a reader's state must store at a keypath to show a node there. The two differ for a default's member. */
+export function nodeToStore(
+  state: DocumentState | undefined,
+  path: Path,
+  shown: DocumentNode | undefined,
+): DocumentNode | undefined {
+  const set = impliedMapAt(state, path.slice(0, -1));
+  if (!set?.isSet || !isOfDefault(set, path)) return shown;
+  if (!isLive(shown)) return discardedMember;
+  return shown?.registers[0]?.stamp.isDefault ? undefined : shown;
 }
 
 /** Whether a reader's state has a set at a keypath that builds on its default. */

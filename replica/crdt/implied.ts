@@ -110,9 +110,7 @@ function nodeWithImplied(node: DocumentNode | undefined, field: ImpliedField): D
 /** D19. A set without presence has the default's members too. A member that is stored as `false` was discarded. */
 function setWithImplied(set: MapNode, field: ImpliedField): MapNode {
   const implied = impliedNode(field).map ?? [];
-  const discarded = [...(set.hasPresence ? implied : set)]
-    .map(([key]) => key)
-    .filter((key) => set.get(key)?.registers[0]?.value === false);
+  const discarded = [...(set.hasPresence ? implied : set)].map(([key]) => key).filter((key) => isDiscard(set.get(key)));
   if (set.hasPresence && discarded.length === 0) return set;
   const shown = set.copy();
   for (const key of discarded) shown.deleteChild(key, livenessOf(set.get(key)));
@@ -121,6 +119,14 @@ function setWithImplied(set: MapNode, field: ImpliedField): MapNode {
   for (const [key, member] of implied) if (!isLive(set.get(key))) shown.setChild(key, member, 0, livenessOf(member));
   return shown;
 }
+
+/** A discard wins over a concurrent copy of the default's member, though both are default data. */
+function isDiscard(member: DocumentNode | undefined): boolean {
+  const entries = member?.registers ?? [];
+  return entries[0]?.stamp.isDefault ? entries.some(({ value }) => value === false) : entries[0]?.value === false;
+}
+
+export const discardedMember: DocumentNode = /* @__PURE__ */ new RegisterNode(impliedStamp, false);
 
 /** Documents share the node, so an index sees at a glance that a write has left the field alone. */
 const impliedNode = /* @__PURE__ */ memoized(({ value = null }: ImpliedField) => treeOf(value));

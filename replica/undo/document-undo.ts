@@ -7,7 +7,7 @@
 import { millisecondsOf } from '../crdt/clock.ts';
 import type { Intent } from '../crdt/delta.ts';
 import { listedConflicts, stampsInNode } from '../crdt/document.ts';
-import { isImpliedSet } from '../crdt/implied-sets.ts';
+import { impliedMapAt, nodeToStore } from '../crdt/implied-sets.ts';
 import { isLive, nodeAt, sameNode } from '../crdt/node.ts';
 import { distinctDots, isAmong } from '../crdt/observed.ts';
 import { isRestored } from '../crdt/originals.ts';
@@ -157,7 +157,7 @@ export class DocumentUndo {
       else this.#fill([], before, after, present);
     } else if (present) {
       if (this.#later?.isWritten([]) || !sameNode(present, this.#later?.logged)) this.#leave([]);
-      else this.#replace([], present, before);
+      else this.#replace([], before);
     }
     this.#noteLostConflicts();
   }
@@ -178,12 +178,8 @@ export class DocumentUndo {
 
   #revert(path: Path, before: MaybeNode, after: MaybeNode, present: MaybeNode): void {
     if (sameNode(before, after) || !(isLive(before) || isLive(after))) return;
-    // D19. A set that builds on its default is there even while it stores nothing.
-    if ([this.before, this.after, this.present].every((document) => isImpliedSet(document?.state, path))) {
-      this.#revertMembers(path, before, after, present);
-      return;
-    }
-    const isMap = typeOf(after) === 'MAP' && typeOf(present) === 'MAP' && !this.#switchesDefault(path);
+    if (this.#revertImplied(path, before, after, present)) return;
+    const isMap = typeOf(after) === 'MAP' && typeOf(present) === 'MAP';
     if (isMap && typeOf(before) === 'MAP' && before?.registers.length === after?.registers.length) {
       const { length } = this.changes;
       this.#revertMembers(path, before, after, present);
@@ -204,7 +200,7 @@ export class DocumentUndo {
     const by = counted ? -counted : undefined;
     // The opposite of a fraction may miss the former value by a rounding error.
     const isExact = Number.isInteger(by) && typeOf(before) === 'COUNTER' && Number.isInteger(valueIn(before));
-    if (!isExact && this.#isIntact(path, after, present)) this.#replace(path, present, before, by);
+    if (!isExact && this.#isIntact(path, after, present)) this.#replace(path, before, by);
     else if (by !== undefined && (isUnreset(before, after, present) || this.#stillCounts(path, after, present)))
       this.changes.push({
         path,
@@ -217,9 +213,25 @@ export class DocumentUndo {
     else this.#leave(path);
   }
 
-  /** D19. Whether a set builds on its default on only one side of the write. Its members alone do not undo that. */
-  #switchesDefault(path: Path): boolean {
-    return isImpliedSet(this.before?.state, path) !== isImpliedSet(this.after?.state, path);
+  /**
+   * D19. An implied map or set is there even while it stores nothing, so it comes back member by member.
+   * @returns false if the keypath has no such map
+   */
+  #revertImplied(path: Path, before: MaybeNode, after: MaybeNode, present: MaybeNode): boolean {
+    const states = [this.before?.state, this.after?.state, this.present?.state];
+    const field = states.map((state) => impliedMapAt(state, path)).find((found) => found !== undefined);
+    if (field === undefined) return false;
+    const shown = states.map((state) => nodeAt(state?.root, path));
+    if (shown.some((node) => typeOf(node) !== 'MAP')) return false;
+    const whole: Write = { kind: 'assign', path };
+    if (reaches(this.version, [whole]) && !this.#later?.isUndone(path) && this.#isIntact(path, after, present)) {
+      // The field follows its default again. Only the history shows the later discard of a missing member.
+      this.#doubts.push(whole);
+      this.#replace(path, before);
+    } else if (field.members.length > 0) this.#revertMembers(path, before, after, present);
+    else if (field.isSet || isLive(present)) this.#revertMembers(path, shown[0], shown[1], shown[2]);
+    else return false;
+    return true;
   }
 
   /** H37. A removed map comes back member by member if others have only removed some of its members since. */
@@ -231,9 +243,14 @@ export class DocumentUndo {
 
   #isIntact(path: Path, after: MaybeNode, present: MaybeNode): boolean {
     if (!equalValues(valueIn(after), valueIn(present))) return false;
-    if (this.#later) return !this.#later.isWritten(path) && sameNode(present, nodeAt(this.#later.logged, path));
-    if (!isLive(after) || !sameNode(after, present)) this.#doubts.push({ kind: 'assign', path });
+    const stored = this.#storedAt(path);
+    if (this.#later) return !this.#later.isWritten(path) && sameNode(stored, nodeAt(this.#later.logged, path));
+    if (!isLive(after) || !sameNode(after, stored)) this.#doubts.push({ kind: 'assign', path });
     return true;
+  }
+
+  #storedAt(path: Path): MaybeNode {
+    return nodeAt(storedRoot(this.present), path);
   }
 
   /** H23. A reset has taken the increments away already. */
@@ -248,7 +265,7 @@ export class DocumentUndo {
   #fill(path: Path, before: MaybeNode, after: MaybeNode, present: MaybeNode): void {
     const type = typeOf(before);
     if (type === undefined) return;
-    if (!isLive(present)) this.#replace(path, present, before);
+    if (!isLive(present)) this.#replace(path, before);
     else if (type === 'MAP' && typeOf(present) === 'MAP') {
       if (before?.map?.hasPresence)
         this.changes.push({ path, wanted: undefined, intents: [mapPresence(path, before)] });
@@ -265,7 +282,9 @@ export class DocumentUndo {
     } else if (!equalValues(valueIn(before), valueIn(present))) this.#leave(path);
   }
 
-  #replace(path: Path, present: MaybeNode, wanted: MaybeNode, by?: number): void {
+  #replace(path: Path, former: MaybeNode, by?: number): void {
+    const present = this.#storedAt(path);
+    const wanted = nodeToStore(this.present?.state, path, former);
     const withdrawn = withdrawal(path, present, wanted);
     if (withdrawn) this.changes.push({ path, wanted: undefined, intents: [withdrawn] });
     else this.changes.push({ path, wanted, by, intents: replacement(path, present, wanted) });
