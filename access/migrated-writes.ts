@@ -23,6 +23,7 @@ import { failureOf } from '../definitions/value-checks.ts';
 import { definedFields, fieldBelow, referenceIn, rootOf } from '../definitions/values.ts';
 import { refusalOf } from '../definitions/written-values.ts';
 import { valueAt } from '../replica/crdt/document.ts';
+import { storingOf } from '../replica/crdt/implied-storing.ts';
 import { livenessOf } from '../replica/crdt/node.ts';
 import { isRemnant } from '../replica/crdt/unsettled.ts';
 import { DraftWriter } from '../replica/crdt/writers.ts';
@@ -49,6 +50,9 @@ export type Outcome = { readonly after: StoredDocument | undefined } | { readonl
 const counterPaths = (definition: CollectionDefinition) => (path: Path) =>
   fieldBelow(rootOf(definition), path)?.kind === 'counter';
 
+/** Whether a removal has left only the default data of a concurrent migration. */
+const isVoid = ({ state }: StoredDocument): boolean => isRemnant(state) && livenessOf(state.root) === 1;
+
 /** The fields whose checks depend on other documents. */
 const constrainedPaths = memoized((definition: CollectionDefinition): readonly Path[] => [
   ...uniqueKeysOf(definition).flatMap(({ fields }) => fields.map(({ path }) => path)),
@@ -71,7 +75,6 @@ export class MigratedWrites {
   /** D36. The work of `tideline migrate`. Undefined if the document stays as it is. */
   migrate(definition: CollectionDefinition, id: string): Outcome {
     const [writer, collection] = [this.#writer, definition.name];
-    const isVoid = ({ state }: StoredDocument) => isRemnant(state) && livenessOf(state.root) === 1;
     const found = writer.get(collection, id);
     if (found === undefined) return undefined;
     const planOf = (one: StoredDocument) =>
@@ -86,6 +89,23 @@ export class MigratedWrites {
     const { operations, problem } = document.state === found.state ? first : planOf(document);
     if (problem !== undefined) return { problem };
     return operations.length === 0 ? undefined : { after: this.#asOfNow(definition, document, operations) };
+  }
+
+  /** D17. The work of `tideline migrate --defaults`. Undefined if the document stays as it is. */
+  storeDefaults(definition: CollectionDefinition, id: string): Outcome {
+    const writer = this.#writer;
+    const collection = definition.name;
+    const found = writer.get(collection, id);
+    if (found === undefined || (asStored(found) === found && !isVoid(found))) return undefined;
+    writer.require(collection, id);
+    const document = writer.get(collection, id);
+    if (document === undefined) return undefined;
+    if (isVoid(document)) return writer.remove(collection, id) ? { after: undefined } : undefined;
+    const { sets, operations, conflicts } = storingOf(document.state);
+    if (conflicts[0]) return { problem: `${formatKeypath(conflicts[0])} has a conflict: set its value first` };
+    if (sets.length + operations.length === 0) return undefined;
+    for (const path of sets) writer.redo(collection, id, { kind: 'makeMap', path, isDefault: true });
+    return { after: this.#asOfNow(definition, document, operations) };
   }
 
   /** D31. Brings a document up to date before a write, unless that could make the write fail. */

@@ -16,15 +16,26 @@ export interface MigratedDocument {
   readonly problem: string | null;
 }
 
+interface Arguments {
+  readonly collection: string;
+  readonly ids: readonly string[];
+  readonly defaults?: boolean | null | undefined;
+}
+
 export function migrateDocuments(
   _: unknown,
-  { collection, ids }: { readonly collection: string; readonly ids: readonly string[] },
+  { collection, ids, defaults }: Arguments,
   context: Context,
 ): MaybePromise<readonly MigratedDocument[]> {
   openCollection(context, collection);
   checkAdmin(context, 'migrateDocuments');
   const definition = context.definitions.get(collection);
-  if (definition?.migrate === undefined)
+  if (defaults && !definition?.impliesDefaults)
+    throw new BadUserInputError(
+      'collection',
+      `${collection} reads no defaults: name a collection that is defined with api.nonNull`,
+    );
+  if (definition === undefined || !(defaults || definition.migrate))
     throw new BadUserInputError('collection', `${collection} has no migrate at this replica: deploy it first`);
   checkDocumentCount(ids.length);
   // A request can only return documents or texts.
@@ -32,7 +43,8 @@ export function migrateDocuments(
     const listed: string[] = [];
     const migrate = (id: string) => {
       const before = writer.get(collection, id);
-      const outcome = writer.migrations.migrate(definition, id);
+      const { migrations } = writer;
+      const outcome = defaults ? migrations.storeDefaults(definition, id) : migrations.migrate(definition, id);
       if (outcome === undefined) return;
       const problem = 'problem' in outcome ? outcome.problem.slice(0, limits.migrateProblemCharacters) : null;
       listed.push(JSON.stringify({ id, problem } satisfies MigratedDocument));

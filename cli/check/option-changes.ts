@@ -53,7 +53,7 @@ export function withOptionChanges(
   );
   const defaults = definitions.collections.flatMap((definition) => {
     const was = definition.impliesDefaults && deployed?.get(definition.name);
-    return was ? defaultChanges(definition.plural, was.fields, shownDefinition(definition, definitions).fields) : [];
+    return was ? defaultChanges(definition, was.fields, shownDefinition(definition, definitions).fields) : [];
   });
   const told = new Set(tightenings.map(placeOf));
   const kept = changes.filter(

@@ -8,6 +8,8 @@ export interface Migration {
   readonly collection: string;
   readonly batchDocuments: number;
   readonly isDryRun: boolean;
+  /** Stores the defaults that the documents read, instead of running `migrate`. */
+  readonly storesDefaults?: boolean | undefined;
   /** Ends the work after the current batch. */
   readonly stopped: AbortSignal;
   readonly onProblem: (id: string, problem: string) => void;
@@ -18,6 +20,13 @@ export interface Migration {
 const mutation = /* GraphQL */ `
   mutation Migrate($collection: String!, $ids: [ID!]!) {
     migrateDocuments(collection: $collection, ids: $ids) { _id problem }
+  }
+`;
+
+/** A text of its own, because older servers lack the argument. */
+const defaultsMutation = /* GraphQL */ `
+  mutation StoreDefaults($collection: String!, $ids: [ID!]!) {
+    migrateDocuments(collection: $collection, ids: $ids, defaults: true) { _id problem }
   }
 `;
 
@@ -39,7 +48,8 @@ export const migrateAll = (migration: Migration, progress: Progress): Promise<vo
  */
 async function migrateBatch(migration: Migration, ids: readonly unknown[]): Promise<number> {
   const { server, collection, isDryRun, onProblem } = migration;
-  const send = (some: readonly unknown[]) => server.ask(mutation, { collection, ids: some }, { dryRun: isDryRun });
+  const query = migration.storesDefaults ? defaultsMutation : mutation;
+  const send = (some: readonly unknown[]) => server.ask(query, { collection, ids: some }, { dryRun: isDryRun });
   try {
     const listed = answerType.parse(await send(ids)).migrateDocuments;
     for (const { _id, problem } of listed) if (problem !== null) onProblem(_id, problem);

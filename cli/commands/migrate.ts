@@ -17,6 +17,7 @@ import { countMatches, type Progress } from '../client/write-many.ts';
 interface Options {
   readonly url: string;
   readonly dryRun?: true;
+  readonly defaults?: true;
   readonly batch: number;
   readonly after?: string | undefined;
 }
@@ -24,6 +25,7 @@ interface Options {
 export const command = new Command('migrate')
   .description('Runs the migrate of collections over the documents of a running server, in batches.')
   .argument('[collections...]', 'by default, all that have migrate')
+  .option('--defaults', 'instead, stores the defaults that older documents of the named collections read')
   .option('--dry-run', 'says what would change and what would fail, and writes nothing')
   .addOption(urlOption())
   .option(
@@ -36,11 +38,12 @@ export const command = new Command('migrate')
   .action(migrate);
 
 async function migrate(named: readonly string[], options: Options): Promise<void> {
-  const { url, dryRun, after } = options;
+  const { url, dryRun, defaults, after } = options;
+  if (defaults && named.length === 0) command.error('error: --defaults needs the name of a collection');
   if (after !== undefined && named.length === 0) command.error('error: --after needs the name of its collection');
   const stopped = stopOnInterrupt();
   const server = new Server({ url, bearer: adminSecretIn(process.env), stopped });
-  const deployed = await collectionsWithMigrate(server);
+  const deployed = defaults ? named : await collectionsWithMigrate(server);
   const unknown = named.find((name) => !deployed.includes(name));
   if (unknown !== undefined) command.error(`error: ${unknown} has no migrate at ${url}: deploy its definition first`);
   const collections = named.length > 0 ? named : deployed;
@@ -52,7 +55,7 @@ async function migrate(named: readonly string[], options: Options): Promise<void
     if (progress.isFinished) continue;
     process.exitCode = stopped.aborted ? interruptedExitCode : 1;
     const words = [...collections.slice(index), '--url', url, ...(progress.after ? ['--after', progress.after] : [])];
-    const rest = `${words.map(quoted).join(' ')}${dryRun ? ' --dry-run' : ''}`;
+    const rest = `${words.map(quoted).join(' ')}${defaults ? ' --defaults' : ''}${dryRun ? ' --dry-run' : ''}`;
     console.error(`not finished: continue with\n  npx tideline migrate ${rest}`);
     return;
   }
@@ -73,7 +76,7 @@ async function collectionsWithMigrate(server: Server): Promise<readonly string[]
 async function migrateCollection(
   server: Server,
   collection: string,
-  { batch, dryRun }: Options,
+  { batch, dryRun, defaults: storesDefaults }: Options,
   stopped: AbortSignal,
   progress: Progress,
 ): Promise<number> {
@@ -93,7 +96,10 @@ async function migrateCollection(
       report.update(read, read);
     };
     const isDryRun = dryRun === true;
-    await migrateAll({ server, collection, batchDocuments: batch, isDryRun, stopped, onProblem, onBatch }, progress);
+    await migrateAll(
+      { server, collection, batchDocuments: batch, isDryRun, storesDefaults, stopped, onProblem, onBatch },
+      progress,
+    );
   } catch (error) {
     if (error instanceof RefusedError || !stopped.aborted) console.error(messageOf(error));
   }

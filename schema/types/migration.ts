@@ -17,8 +17,11 @@ export function addMigration(builder: Builder): void {
       description:
         "Runs a collection's `migrate` over stored documents. What it writes loses to every concurrent edit. Admin only.",
       args: {
-        collection: t.arg.string({ required: true, description: 'A collection whose definition has `migrate`.' }),
+        collection: t.arg.string({ required: true, description: 'A collection that has a definition.' }),
         ids: t.arg.idList({ required: true, description: 'The `_id`s. Missing documents are passed over.' }),
+        defaults: t.arg.boolean({
+          description: 'Stores the defaults that the documents read, instead of running `migrate`.',
+        }),
       },
       resolve: migrateDocuments,
     }),

@@ -77,6 +77,7 @@ it('D12: fails if a field that becomes non-null would take documents out of thei
 it.each([
   [{ required: true, default: 3 }, []],
   [{ required: true, default: 4 }, ['has another default: documents that store no value read 4 instead of 3']],
+  [{ required: true }, ['loses its default: documents that store no value become incomplete']],
   [{ default: 3 }, ['is optional: documents that store no value read null instead of 3']],
 ])('D14: says what older documents read when a required field becomes %o', (options, expected) => {
   const release = (rank: t.FieldDefinition) =>
@@ -86,5 +87,7 @@ it.each([
 
   const changes = withOptionChanges([], deployed, release(t.int(options)));
 
-  expect(changes.map(({ what }) => what)).toEqual(expected);
+  const remedy = 'to keep what they read, run before the deploy: npx tideline migrate jobs --defaults';
+  const notes = changes.filter(({ what }) => !what.startsWith('is required, and has no default'));
+  expect(notes.map(({ what }) => what)).toEqual(expected.map((what) => `${what}; ${remedy}`));
 });
