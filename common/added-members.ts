@@ -11,5 +11,5 @@ export type WithAdded<Whole, Added extends keyof Whole> = Omit<Whole, Added> &
  * intersection with such a member loses its own `undefined`, and stays optional.
  */
 type Defined<Optional> = {
-  [Name in keyof Optional]: NonNullable<unknown> | (Disposable & ReturnType<() => void>);
+  [Name in keyof Optional]: NonNullable<unknown> | (Error & ReturnType<() => void>);
 };
