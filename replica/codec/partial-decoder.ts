@@ -78,12 +78,12 @@ function readPlainNode(reader: SkippingReader, depth: number): Value | undefined
 }
 
 function readPlainMap(reader: SkippingReader, has: number, depth: number): Value | undefined {
-  skipStamps(reader, has & parts.presence);
+  const presences = skipStamps(reader, has & parts.presence);
   const object = emptyObject();
   for (let left = countOf(reader, has & parts.children); left > 0; left--) {
     const key = readKey(reader.fork());
-    // D19. A value cannot say that its set lacks presence.
-    if ((has & parts.presence) === 0 && memberOfKey(key) !== undefined) return undefined;
+    // D19. A value cannot say that its set lacks presence, or has that of two writes.
+    if (presences !== 1 && memberOfKey(key) !== undefined) return undefined;
     reader.skipString();
     const value = readPlainNode(reader, depth + 1);
     if (value === undefined) return undefined;
