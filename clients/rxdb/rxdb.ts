@@ -120,7 +120,14 @@ export function replicateTideline<Collection extends RxCollection>(
     waiting: failed,
   });
   const placeholders = new Placeholders({
-    ...{ connection, collection: name, name: place, store: storeNameOf(collection), owner, copy, closed, failed },
+    connection,
+    collection: name,
+    name: place,
+    store: storeNameOf(collection),
+    owner,
+    copy,
+    closed,
+    failed,
     status: status.part(),
     changed() {
       receiving.wake();
