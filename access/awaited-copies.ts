@@ -1,7 +1,7 @@
 /** S21. The admin may copy an attachment whose bytes a spoke owes. The copy waits for them too. */
-import { limits } from '../common/limits.ts';
-import { awaitedCollection, awaitedId, debtorOf, type ReadState } from '../replica/attachment-debts.ts';
+import { linkedFileLimits } from '../common/limits/linked-sites.ts';
 import { namedAttachments } from '../replica/crdt/attachments.ts';
+import { awaitedCollection, awaitedId, debtorOf, type ReadState } from '../replica/hub-records/owed-attachments.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
 import { matching } from '../replica/query/plans/matching.ts';
@@ -32,7 +32,7 @@ function someDebtor(writer: DocumentWriter, read: ReadState, attachment: string)
 
 /** Whether a document has the attachment, and waits for nobody. */
 function isGiven(writer: DocumentWriter, read: ReadState, attachment: string): boolean {
-  let left: number = limits.linkedFiles.documentsSearched;
+  let left: number = linkedFileLimits.documentsSearched;
   for (const document of writer.documentsWith(attachment) ?? []) {
     if (left-- === 0) break;
     if (debtorOf(read, awaitedId(attachment, document)) !== undefined) continue;

@@ -1,7 +1,7 @@
 /** The rights of one principal in one collection. The rules for writes are compiled when they are first asked for. */
 
 import { ForbiddenError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { accessLimits } from '../common/limits/access.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
 import { keypathsOf } from '../definitions/renames.ts';
 import type { AccessRules } from '../definitions/rules.ts';
@@ -222,7 +222,7 @@ export class CollectionRights {
   /** Without the keys below the defined field: these may be values, such as the ids of members. */
   #fieldOf(written: Path): string {
     const defined = this.#definition && definedFields(this.#definition).findLast(({ path }) => isWithin(written, path));
-    return formatKeypath(defined?.path ?? written.slice(0, 1)).slice(0, limits.auditedNameCharacters);
+    return formatKeypath(defined?.path ?? written.slice(0, 1)).slice(0, accessLimits.auditedNameCharacters);
   }
 
   get #lists(): Lists {

@@ -2,7 +2,7 @@
  * A26. Notes what the rules decide for a principal as whom the admin acts. Only the rights of such a principal have
  *      decisions, and they belong to one request.
  */
-import { limits } from '../common/limits.ts';
+import { accessLimits } from '../common/limits/access.ts';
 import type { Definitions } from '../definitions/definitions.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { CollectionRights } from './collection-rights.ts';
@@ -66,7 +66,7 @@ export class Decisions {
   #set(account: Account): boolean {
     const { collection, action, field } = account.about;
     const subject = JSON.stringify([collection, account.id, action, field]);
-    const hasRoom = this.#bySubject.size < limits.accessDecisions || this.#bySubject.has(subject);
+    const hasRoom = this.#bySubject.size < accessLimits.accessDecisions || this.#bySubject.has(subject);
     if (hasRoom) this.#bySubject.set(subject, account);
     else this.isCut = true;
     return hasRoom;

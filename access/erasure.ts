@@ -11,7 +11,7 @@ import {
   statesOf,
   tombstoneAt,
   tombstoneId,
-} from '../replica/tombstones.ts';
+} from '../replica/erasure/tombstones.ts';
 import type { DocumentWriter } from '../replica/transaction.ts';
 import { lastUndo } from '../replica/undo/lineage.ts';
 import type { ValueObject } from '../replica/values/value.ts';

@@ -3,7 +3,7 @@
  * A18. A mask that follows references gets lists of ids, as the read rule does.
  */
 import { invariant } from '../common/invariant.ts';
-import { limits } from '../common/limits.ts';
+import { liveLimits } from '../common/limits/live-queries.ts';
 import { atOnce, done, type Steps } from '../replica/environment/turns.ts';
 import type { Watched } from '../replica/query/live/result-change.ts';
 import { masked, masksFor, type Resolve, unmasked } from './masked-queries.ts';
@@ -65,7 +65,7 @@ export class GuardedQuery<Query extends Watched> {
       hidden: this.#rights.hidden(query.collection),
       masks,
       // L71.
-      ...(this.isJoined && { most: limits.liveDocuments }),
+      ...(this.isJoined && { most: liveLimits.liveDocuments }),
     };
   }
 }

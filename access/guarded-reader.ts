@@ -1,10 +1,9 @@
 /** Reads documents at one version, as far as a principal may see them. */
 
-import { limits } from '../common/limits.ts';
-import { awaitedId, debtorOf, owedCollection } from '../replica/attachment-debts.ts';
+import { attachmentLimits } from '../common/limits/attachments.ts';
 import { namedAttachments } from '../replica/crdt/attachments.ts';
 import { mapped, type Steps } from '../replica/environment/turns.ts';
-import { judgedAtOnce } from '../replica/past.ts';
+import { awaitedId, debtorOf, owedCollection } from '../replica/hub-records/owed-attachments.ts';
 import { type GroupedQuery, groupMatches } from '../replica/query/aggregates/group-matches.ts';
 import { checkGroupCount, type Group, type Grouping, readPaths } from '../replica/query/aggregates/grouping.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
@@ -12,6 +11,7 @@ import { masksOver } from '../replica/query/filters/masks.ts';
 import type { DocumentKey, DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import { readPage } from '../replica/query/pages/page.ts';
 import type { Page, PageRequest } from '../replica/query/pages/page-request.ts';
+import { judgedAtOnce } from '../replica/query/past/timeline.ts';
 import { asEmptyBatches, countMatches, matching } from '../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { isSystemCollection, uploadsCollection } from '../replica/values/collections.ts';
@@ -37,7 +37,7 @@ export class GuardedReader {
   /** What the rules have found behind references. All fields of an operation share it. */
   #plans: RulePlans | undefined;
   /** In how many more documents `accessTo` may look. */
-  #documentsLeft: number = limits.documentsSearchedForAttachments;
+  #documentsLeft: number = attachmentLimits.documentsSearchedForAttachments;
 
   /** @param subject that of the principal @param shared reads the same version */
   constructor(reader: DocumentReader, rights: Rights, subject: string | undefined, shared?: GuardedReader) {

@@ -3,7 +3,7 @@
  * documents whose read rule follows them, and the documents that `some` finds decide who sees the new one.
  */
 
-import { limits } from '../common/limits.ts';
+import { documentLimits } from '../common/limits/documents.ts';
 import { refersToOneOf } from '../definitions/reference-paths.ts';
 import type { DocumentKey, DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import { matching } from '../replica/query/plans/matching.ts';
@@ -26,7 +26,7 @@ export function isNamedByHidden(rights: Rights, { collection, id }: DocumentKey,
       const found: StoredDocument[] = [];
       for (const documents of matching(reader, link.collection, refersToOneOf(link.path, ids))) {
         if (link === way.at(-1) && documents.some(isHidden)) return true;
-        if (found.push(...documents) > limits.transactionDocuments) return true;
+        if (found.push(...documents) > documentLimits.transactionDocuments) return true;
       }
       ids = found.map((document) => document.id);
     }

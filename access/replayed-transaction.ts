@@ -1,9 +1,9 @@
 /** The transaction of a mutation that was carried out, and that its client sent again with the same key. */
 import { DocumentNotFoundError, ResultNotKeptError } from '../common/errors.ts';
 import type { RecordedResult } from '../replica/crdt/delta.ts';
-import { RecordedTransaction } from '../replica/recorded-transaction.ts';
 import type { Replay } from '../replica/replica.ts';
 import type { RequestResult, Transaction } from '../replica/transaction.ts';
+import { RecordedTransaction } from '../replica/transactions/recorded-transaction.ts';
 import type { GuardedReader } from './guarded-reader.ts';
 
 /** Its requests return the documents that they returned then, as far as the principal sees them now. */

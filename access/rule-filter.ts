@@ -6,7 +6,7 @@
 
 import { PayloadTooLargeError } from '../common/errors.ts';
 import { invariant } from '../common/invariant.ts';
-import { limits } from '../common/limits.ts';
+import { liveLimits } from '../common/limits/live-queries.ts';
 import { idsIn } from '../definitions/reference-paths.ts';
 import { isRemnant, rivalStates } from '../replica/crdt/unsettled.ts';
 import { fieldReader, idPath } from '../replica/query/filters/fields.ts';
@@ -117,12 +117,12 @@ export function joinedIds(join: Join, match: StoredDocument): readonly string[] 
   });
 }
 
-/** The error for a search behind a reference that finds more than `limits.liveDocuments` documents. */
+/** The error for a search behind a reference that finds more than `liveLimits.liveDocuments` documents. */
 export const tooManyBehind = (collection: string): PayloadTooLargeError =>
   new PayloadTooLargeError(
     `what an access rule finds in ${collection}`,
     undefined,
-    limits.liveDocuments,
+    liveLimits.liveDocuments,
     'ask the operator for a rule that reads a field of the listed documents themselves',
     'documents',
   );

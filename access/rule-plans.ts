@@ -4,7 +4,7 @@
  * each document that the query reads.
  * Q3. A query under a rule costs what its reader sees or what it names, never what others have.
  */
-import { limits } from '../common/limits.ts';
+import { liveLimits } from '../common/limits/live-queries.ts';
 import { mapped, SharedSteps, type Steps } from '../replica/environment/turns.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
@@ -91,7 +91,7 @@ export class RulePlans {
     while (plan.next !== undefined) {
       const { filter, next } = plan;
       const candidates = costOfMatching(this.#reader, query.collection, both(filter, query.filter)).documents;
-      if (candidates <= next.documents || next.documents > limits.liveDocuments) return { filter, next: undefined };
+      if (candidates <= next.documents || next.documents > liveLimits.liveDocuments) return { filter, next: undefined };
       if (wanted / next.share < next.documents) return plan;
       plan = yield* this.#withLists(rule, next.documents);
     }

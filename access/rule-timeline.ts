@@ -7,6 +7,7 @@
 import type { LoggedTimeline } from '../replica/changes-page.ts';
 import type { Position } from '../replica/crdt/version.ts';
 import { each, type Steps } from '../replica/environment/turns.ts';
+import { compileFilter, type Filter, type Predicate } from '../replica/query/filters/filter.ts';
 import {
   dependentsOf,
   type FieldsRead,
@@ -16,8 +17,7 @@ import {
   now,
   type Past,
   type Timeline,
-} from '../replica/past.ts';
-import { compileFilter, type Filter, type Predicate } from '../replica/query/filters/filter.ts';
+} from '../replica/query/past/timeline.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { everything, unsettled } from './judgement.ts';

@@ -1,7 +1,7 @@
 /** Makes the rights of each principal from the rules of a definitions file. */
 
 import { LRUCache } from 'lru-cache';
-import { limits } from '../common/limits.ts';
+import { accessLimits } from '../common/limits/access.ts';
 import { memoized } from '../common/memoized.ts';
 import { claimAt } from '../definitions/claims.ts';
 import type { Definitions, FieldDefinition, FieldDefinitions } from '../definitions/definitions.ts';
@@ -38,7 +38,7 @@ export function rightsByRules(
     retired: (name) => retiredByCollection.get(name) ?? [],
     waysBack: (name) => ways.get(name) ?? [],
   };
-  const known = new LRUCache<string, Rights>({ max: limits.rightsKept });
+  const known = new LRUCache<string, Rights>({ max: accessLimits.rightsKept });
   const find = (principal: Principal): Rights => {
     if (principal.isAdmin) return admin;
     const holder: Holder = {

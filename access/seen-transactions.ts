@@ -5,11 +5,19 @@
  *      judged by these documents as they were at its position.
  */
 import { HistoryUnavailableError, PayloadTooLargeError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { liveLimits } from '../common/limits/live-queries.ts';
 import type { Position } from '../replica/crdt/version.ts';
 import { allPaths, writtenPaths } from '../replica/crdt/written-paths.ts';
 import { atOnce, each, type Steps } from '../replica/environment/turns.ts';
-import { dependentsOf, judgedAtOnce, momentsOf, now, type Past, type Timeline, upToJudged } from '../replica/past.ts';
+import {
+  dependentsOf,
+  judgedAtOnce,
+  momentsOf,
+  now,
+  type Past,
+  type Timeline,
+  upToJudged,
+} from '../replica/query/past/timeline.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { LoggedChange, LoggedTransaction, Replica } from '../replica/replica.ts';
 import { compareStrings } from '../replica/values/value.ts';
@@ -101,7 +109,7 @@ export class SeenTransactions implements Disposable {
     const past = this.#replica.past(this.#reads.get(collection) ?? [], position - 1);
     if (past === undefined) throw new HistoryUnavailableError('what changed since the token is not known any more');
     try {
-      const found = atOnce(upToJudged(() => limits.liveDocuments, this.#turnsIn(past, collection, rules)));
+      const found = atOnce(upToJudged(() => liveLimits.liveDocuments, this.#turnsIn(past, collection, rules)));
       if (found === undefined) throw tooManyTurned(collection);
       const followed = { ...found, token, [Symbol.dispose]: () => past[Symbol.dispose]() };
       this.#followed.set(collection, followed);
@@ -154,7 +162,7 @@ const tooManyTurned = (collection: string) =>
   new PayloadTooLargeError(
     `what a transaction shows or hides in ${collection} through an access rule`,
     undefined,
-    limits.liveDocuments,
+    liveLimits.liveDocuments,
     'read the collection with `changes`, and subscribe again with its token',
     'documents',
   );

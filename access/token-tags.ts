@@ -6,7 +6,7 @@
 
 import { createHash } from 'node:crypto';
 import { memoized } from '../common/memoized.ts';
-import { tagOf, withTag } from '../replica/token.ts';
+import { tagOf, withTag } from '../replica/names/causality-token.ts';
 import type { Rights } from './rights.ts';
 import { shortHash, textOf } from './text.ts';
 

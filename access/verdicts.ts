@@ -4,7 +4,7 @@
  *      that refer to the judged one, or among those that match.
  */
 
-import { limits } from '../common/limits.ts';
+import { liveLimits } from '../common/limits/live-queries.ts';
 import { memoized } from '../common/memoized.ts';
 import { refersTo } from '../definitions/reference-paths.ts';
 import { compileFilter, type Filter, type Predicate } from '../replica/query/filters/filter.ts';
@@ -75,7 +75,7 @@ export class Verdicts {
     let verdict = known.byId.get(id);
     if (verdict === undefined) {
       verdict = join.kind === 'some' ? this.hasSome(join, id) : this.#isMatch(join, id);
-      if (known.byId.size === limits.liveDocuments) known.byId.clear();
+      if (known.byId.size === liveLimits.liveDocuments) known.byId.clear();
       known.byId.set(id, verdict);
       this.#byName.set(name, known);
     }

@@ -1,6 +1,6 @@
 /** Checks that a principal may put attachments into a document. */
 import { AttachmentNotFoundError, AttachmentUnavailableError } from '../common/errors.ts';
-import { owedCollection } from '../replica/attachment-debts.ts';
+import { owedCollection } from '../replica/hub-records/owed-attachments.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
 import type { DocumentWriter } from '../replica/transaction.ts';
 import { attachmentsIn, type Value } from '../replica/values/value.ts';

@@ -2,7 +2,7 @@
 
 import { closest, distance } from 'fastest-levenshtein';
 import { BadUserInputError, DefinitionError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { queryLimits } from '../common/limits/queries.ts';
 import { membersPath, withoutMembers } from '../replica/query/members.ts';
 import { valueFromJson } from '../replica/values/json.ts';
 import { claimAs, parseClaimPath } from './claims.ts';
@@ -49,8 +49,8 @@ export interface Scope {
 /** @throws {DefinitionError} names the field */
 export function checkCondition(source: unknown, scope: Scope, depth = 1): Condition {
   const { fields } = scope;
-  if (depth > limits.filterDepth)
-    throw new DefinitionError(`a filter may be at most ${limits.filterDepth} levels deep`);
+  if (depth > queryLimits.filterDepth)
+    throw new DefinitionError(`a filter may be at most ${queryLimits.filterDepth} levels deep`);
   if (!isRecord(source) || isClaim(source)) {
     throw new DefinitionError('a filter must be an object, such as { owner: { eq: claim("sub") } }');
   }

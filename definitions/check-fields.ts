@@ -1,6 +1,6 @@
 /** Checks the fields of a collection definition. */
 import { DefinitionError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { documentLimits } from '../common/limits/documents.ts';
 import { isCollation } from '../replica/values/collators.ts';
 import { valueFromJson } from '../replica/values/json.ts';
 import type { Value } from '../replica/values/value.ts';
@@ -168,8 +168,8 @@ function checkField(source: unknown, place: Place): FieldDefinition | undefined 
 /** @throws {DefinitionError} */
 function fieldOf(source: unknown, place: Place): FieldDefinition | undefined {
   const { path, inValue } = place;
-  if (path.length > limits.documentDepth)
-    throw new DefinitionError(`it is nested more than ${limits.documentDepth} levels deep`);
+  if (path.length > documentLimits.documentDepth)
+    throw new DefinitionError(`it is nested more than ${documentLimits.documentDepth} levels deep`);
   if (!isRecord(source))
     throw new DefinitionError('it must be made with string(), int(), … of the definition language');
   const { kind } = source;

@@ -2,7 +2,7 @@
 
 import { Cron } from 'croner';
 import { DefinitionError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { scheduleLimits } from '../common/limits/jobs.ts';
 import { isRecord, suggestion } from './check-conditions.ts';
 import { checkRunsAt } from './runs-at.ts';
 import type { ScheduleDefinition } from './schedules.ts';
@@ -15,8 +15,8 @@ export function checkSchedules(source: unknown, faults: string[]): readonly Sche
     faults.push("schedules must be an object with a name for each: { nightly: schedule('0 3 * * *', …) }");
     return [];
   }
-  if (Object.keys(source).length > limits.schedules.count)
-    faults.push(`a site may have at most ${limits.schedules.count} schedules`);
+  if (Object.keys(source).length > scheduleLimits.count)
+    faults.push(`a site may have at most ${scheduleLimits.count} schedules`);
   return Object.entries(source).flatMap(([name, given]) => {
     try {
       return [checkSchedule(name, given)];
@@ -44,7 +44,7 @@ function checkSchedule(name: string, source: unknown): ScheduleDefinition {
   const unknown = Object.keys(options).find((option) => !optionNames.includes(option));
   if (unknown !== undefined)
     throw new DefinitionError(`${unknown} is not an option of a schedule: ${suggestion(unknown, optionNames)}`);
-  const { usualTimeoutSeconds, longestTimeoutSeconds } = limits.schedules;
+  const { usualTimeoutSeconds, longestTimeoutSeconds } = scheduleLimits;
   const { timeZone = 'UTC', timeoutSeconds = usualTimeoutSeconds } = options;
   if (typeof timeoutSeconds !== 'number' || !(timeoutSeconds > 0 && timeoutSeconds <= longestTimeoutSeconds))
     throw new DefinitionError(`timeoutSeconds must be a number above 0, and at most ${longestTimeoutSeconds}`);

@@ -1,6 +1,6 @@
 /** Checks the option `sinks`. */
 import { DefinitionError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { eventLimits, sinkLimits } from '../common/limits/sinks.ts';
 import { isRecord, type Members, suggestion } from './check-conditions.ts';
 import { checkGrantee } from './check-rules.ts';
 import type { Grantee } from './rules.ts';
@@ -22,8 +22,7 @@ export function checkSinks(source: unknown, defined: readonly string[], faults: 
     faults.push('sinks must be an object with a name for each: { mail: sink({ … }) }');
     return [];
   }
-  if (Object.keys(source).length > limits.sinks.count)
-    faults.push(`a site may have at most ${limits.sinks.count} sinks`);
+  if (Object.keys(source).length > sinkLimits.count) faults.push(`a site may have at most ${sinkLimits.count} sinks`);
   return Object.entries(source).flatMap(([name, given]) => {
     try {
       return [checkSink(name, given, defined)];
@@ -60,8 +59,8 @@ function checkSink(name: string, source: unknown, defined: readonly string[]): S
     refuse("role must be the name of a role, such as 'indexer'");
   const collections = checkCollections(options.collections, defined);
   const target = kind === 'feed' ? undefined : kind === 'sink' ? checkHandler(options) : checkWebhook(options);
-  const keptMilliseconds = checkAmount(options, 'keepHours', 3_600_000, 100_000) ?? limits.events.keptMilliseconds;
-  const keptBytes = checkAmount(options, 'keepMebibytes', 2 ** 20, 100_000) ?? limits.events.keptBytes;
+  const keptMilliseconds = checkAmount(options, 'keepHours', 3_600_000, 100_000) ?? eventLimits.keptMilliseconds;
+  const keptBytes = checkAmount(options, 'keepMebibytes', 2 ** 20, 100_000) ?? eventLimits.keptBytes;
   const read = checkRead(options.read);
   const runsAt = checkRunsAt(options.runsAt, target ? 'hub' : 'everywhere');
   return { name, collections, runsAt, before, filter, role, read, keptMilliseconds, keptBytes, target };
@@ -99,7 +98,7 @@ function checkHandler(options: Members): HandlerTarget {
     refuse('it needs one function, handle(event, tools) or handleBatch(events, tools)');
   const pushed = checkPushed(options);
   if (handle !== undefined && pushed.batch !== undefined) refuse('batch needs handleBatch in the place of handle');
-  const batch = handle === undefined ? (pushed.batch ?? limits.sinks.usualBatch) : undefined;
+  const batch = handle === undefined ? (pushed.batch ?? sinkLimits.usualBatch) : undefined;
   return { ...pushed, kind: 'sink', batch, handle: given.bind(options) };
 }
 
@@ -111,7 +110,7 @@ function checkWebhook(options: Members): WebhookTarget {
     return refuse(`${option} must be the name of an environment variable, such as '${example}'`);
   };
   const [urlFrom, secretFrom] = [variable('urlFrom', 'CRM_URL'), variable('secretFrom', 'CRM_SECRET')];
-  const batchBytes = checkAmount(options, 'batchKibibytes', 1_024, limits.sinks.batchBytes / 1_024);
+  const batchBytes = checkAmount(options, 'batchKibibytes', 1_024, sinkLimits.batchBytes / 1_024);
   if (batchBytes !== undefined && options.batch === undefined) refuse('batchKibibytes needs batch, such as batch: 100');
   return { ...checkPushed(options), kind: 'webhook', urlFrom, secretFrom, batchBytes };
 }
@@ -123,9 +122,9 @@ function checkPushed(options: Members): Pushed {
     if (typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= most) return value;
     return refuse(`${option} must be a whole number from 1 to ${most}`);
   };
-  const { usualTimeoutSeconds, longestTimeoutSeconds } = limits.sinks;
+  const { usualTimeoutSeconds, longestTimeoutSeconds } = sinkLimits;
   return {
-    batch: count('batch', limits.sinks.largestBatch),
+    batch: count('batch', sinkLimits.largestBatch),
     deadLetterAfter: count('deadLetterAfter', Number.MAX_SAFE_INTEGER),
     timeoutMilliseconds:
       checkAmount(options, 'timeoutSeconds', 1_000, longestTimeoutSeconds) ?? usualTimeoutSeconds * 1_000,

@@ -1,6 +1,6 @@
 /** S1. Checks the option `spokes`. */
 import { DefinitionError } from '../common/errors.ts';
-import { isSpokeName, spokeNameInWords } from '../replica/spoke-names.ts';
+import { isSpokeName, spokeNameInWords } from '../replica/names/spoke-names.ts';
 import { isSystemCollection } from '../replica/values/collections.ts';
 import { checkCondition, isRecord, nameOf, reported, type Scope, suggestion } from './check-conditions.ts';
 import type { Condition } from './rules.ts';

@@ -1,6 +1,6 @@
 /** Checks the keys of a collection: its unique fields and combinations, and the fields that choose a sequence. */
 import { DefinitionError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { indexLimits } from '../common/limits/indexes.ts';
 import { pathAs, withoutForm } from '../replica/query/filters/fields.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { isRecord, reported } from './check-conditions.ts';
@@ -67,7 +67,8 @@ const unfitKinds: readonly FieldDefinition['kind'][] = ['list', 'setOf', 'mapOf'
 
 /** @throws {DefinitionError} */
 function keyOf(names: readonly string[], fields: FieldDefinitions, ignoreCase = false): Path[] {
-  if (names.length > limits.indexFields) throw new DefinitionError(`it may have at most ${limits.indexFields} fields`);
+  if (names.length > indexLimits.indexFields)
+    throw new DefinitionError(`it may have at most ${indexLimits.indexFields} fields`);
   return names.map((name, place) => {
     const { path, field } = fieldNamed(name, fields);
     if (unfitKinds.includes(field.kind))

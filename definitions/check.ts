@@ -1,7 +1,8 @@
 /** Checks the export of a definitions file. It is user code, so it may export anything. */
 
 import { DefinitionError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { documentLimits } from '../common/limits/documents.ts';
+import { historyLimits } from '../common/limits/history.ts';
 import { isRecord, type Scope, suggestion } from './check-conditions.ts';
 import { checkFieldsOf, isGraphqlName, isTypeName } from './check-fields.ts';
 import { checkNames } from './check-names.ts';
@@ -160,7 +161,7 @@ function checkHistory(faults: string[], given: unknown): Definitions['history'] 
     faults.push('history must be an object, such as { days: 30 }; leave it out to keep no versions');
     return undefined;
   }
-  const { keptBytes, leastBytes, mostDays } = limits.history;
+  const { keptBytes, leastBytes, mostDays } = historyLimits;
   const { days, bytes = keptBytes } = given;
   faults.push(...unknownOptions(given, ['days', 'bytes'], 'history'));
   if (typeof days !== 'number' || !(days > 0 && days <= mostDays))
@@ -179,8 +180,8 @@ function checkCollection(name: string, source: unknown, faults: string[]): Colle
   if (!isGraphqlName(name)) {
     return fault('its name must be a GraphQL name: letters, digits and _, not beginning with a digit or __');
   }
-  if (name.length > limits.collectionCharacters) {
-    return fault(`its name may have at most ${limits.collectionCharacters} characters`);
+  if (name.length > documentLimits.collectionCharacters) {
+    return fault(`its name may have at most ${documentLimits.collectionCharacters} characters`);
   }
   if (!isRecord(source)) return fault("it must be made with collection('Type', { … })");
   const { type, fields: givenFields, ...options } = source;

@@ -3,8 +3,8 @@
  * their entries, and the document takes writes that add none. Counting ends at the first entry too many.
  */
 
+import { queryLimits } from '../common/limits/queries.ts';
 import { memoized } from '../common/memoized.ts';
-import { limits } from '../common/shared-limits.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import { done, type Steps } from '../replica/environment/turns.ts';
@@ -40,7 +40,7 @@ export const limitedFields = memoized(({ indexes, search = [] }: CollectionDefin
 ]);
 
 function ofIndex({ kind, path }: IndexField): LimitedField {
-  const [most, form] = [limits.indexEntries, formAt(path)];
+  const [most, form] = [queryLimits.indexEntries, formAt(path)];
   const hasKeys = kind === 'keys' || isMembersPath(withoutForm(path));
   function count(value: Value | undefined, enough: number): number {
     if (isValueObject(value)) return hasKeys ? Object.keys(value).length : 0;
@@ -55,7 +55,7 @@ function ofIndex({ kind, path }: IndexField): LimitedField {
 }
 
 function ofSearch(path: Path): LimitedField {
-  const most = limits.searchFieldWords;
+  const most = queryLimits.searchFieldWords;
   function* count(value: Value | undefined, enough: number): Steps<number> {
     const texts = textsIn(isMembersPath(path) ? membersOf(value ?? null) : value);
     // Nearly all texts are too short to be worth splitting.

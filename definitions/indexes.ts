@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { DefinitionError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { indexLimits } from '../common/limits/indexes.ts';
 import type { IndexField } from '../replica/query/indexes/index-fields.ts';
 import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
 import { reported, suggestion } from './check-conditions.ts';
@@ -27,9 +27,9 @@ export function checkIndexes(source: unknown, fields: FieldDefinitions, fault: (
     fault("its indexes must be a list of lists of fields, such as [['project', 'createdAt']]");
     return indexes;
   }
-  if (source.length > limits.indexesOfCollection)
+  if (source.length > indexLimits.indexesOfCollection)
     fault(
-      `it has ${source.length} indexes, and may have ${limits.indexesOfCollection}: remove those that it needs least`,
+      `it has ${source.length} indexes, and may have ${indexLimits.indexesOfCollection}: remove those that it needs least`,
     );
   for (const names of source) {
     reported(`index ${spelled(names)}`, fault, () => {
@@ -53,8 +53,8 @@ const textOf = (fields: Index): string => JSON.stringify(fields);
 /** @throws {DefinitionError} */
 function checkIndex(names: readonly string[], fields: FieldDefinitions): Index {
   if (names.length === 0) throw new DefinitionError('it needs at least one field');
-  if (names.length > limits.indexFields)
-    throw new DefinitionError(`it may have at most ${limits.indexFields} fields: leave out the last ones`);
+  if (names.length > indexLimits.indexFields)
+    throw new DefinitionError(`it may have at most ${indexLimits.indexFields} fields: leave out the last ones`);
   const id = names.find((name) => name === '_id' || name === 'id');
   if (id !== undefined) throw new DefinitionError(`every index ends with _id by itself: remove ${id}`);
   const index = names.map((name) => indexField(fieldNamed(name, fields)));

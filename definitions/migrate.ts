@@ -1,6 +1,6 @@
 /** Calls the `migrate` of a collection, and checks what it returns. docs/internals/migrations.md */
 import { asError } from '../common/as-error.ts';
-import { limits } from '../common/limits.ts';
+import { migrationLimits } from '../common/limits/migrations.ts';
 import { namedAttachments } from '../replica/crdt/attachments.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { jsonFromValue, valueFromJson } from '../replica/values/json.ts';
@@ -42,7 +42,7 @@ export function migrated(definition: CollectionDefinition, document: StoredDocum
   });
   try {
     let changed: string[] = [];
-    for (let round = 0; round < limits.migrateRounds; round++) {
+    for (let round = 0; round < migrationLimits.migrateRounds; round++) {
       changed = [];
       for (const [key, value] of returnedFields(definition, definition.migrate?.(argument))) {
         const [field, former] = [fieldAt(definition.fields, key), present(key)];

@@ -1,7 +1,7 @@
 /** Checks the option `search` of a collection, and derives its text index. */
 
 import { DefinitionError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { indexLimits } from '../common/limits/indexes.ts';
 import { isIdPath } from '../replica/query/filters/fields.ts';
 import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
 import { wordsVersion } from '../replica/query/text/words.ts';
@@ -24,8 +24,8 @@ export function checkSearch(
     fault("its search must be a list of fields, the most important first, such as ['title', 'description']");
     return undefined;
   }
-  if (source.length > limits.searchFields)
-    fault(`its search has ${source.length} fields, and may have ${limits.searchFields}: leave out the last ones`);
+  if (source.length > indexLimits.searchFields)
+    fault(`its search has ${source.length} fields, and may have ${indexLimits.searchFields}: leave out the last ones`);
   const paths: Path[] = [];
   for (const name of source) {
     reported('search', fault, () => {

@@ -1,8 +1,8 @@
 /** V11. Decides whether the device has all documents that a read may find. docs/internals/device-engine.md. */
 import { coerceInputValue, isInputType } from 'graphql';
 import type { ReadFrom } from '../access/rule-filter.ts';
+import { syncLimits } from '../common/limits/devices.ts';
 import { memoized } from '../common/memoized.ts';
-import { limits } from '../common/shared-limits.ts';
 import { idField } from '../definitions/names.ts';
 import { fieldBelow, referenceIn, rootOf } from '../definitions/values.ts';
 import { atOnce } from '../replica/environment/turns.ts';
@@ -99,7 +99,7 @@ export class Coverage {
     const condition = filter?.kind === 'eq' && this.#conditionOf(collection, filter);
     const paths = order.map(({ path }) => storedPath(path));
     if ((filter && !condition) || paths.length === 0 || paths.some(({ length }) => length > 1)) return undefined;
-    if (!first || first + offset > limits.sync.windowRows || (after ?? before ?? last) !== undefined) return undefined;
+    if (!first || first + offset > syncLimits.windowRows || (after ?? before ?? last) !== undefined) return undefined;
     const fields = paths.map((path, at) => {
       return `{ ${this.#fieldAt(collection, path)?.renamed ?? path.join()}: '${order[at]?.direction}' }`;
     });

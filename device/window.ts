@@ -2,7 +2,7 @@
  * V17. Of the matches of a window, the device lacks only those at or beyond its edge. It answers a page that none of
  *      these can enter or shift. docs/internals/device-engine.md.
  */
-import { limits } from '../common/shared-limits.ts';
+import { syncLimits } from '../common/limits/devices.ts';
 import { done, type Steps } from '../replica/environment/turns.ts';
 import { idPath, isIdPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
@@ -127,7 +127,7 @@ export function shortageOf({ edge, cut, page, hasAllMatches }: WindowRead): numb
   // The rows between the edge and a distant offset would travel for nothing.
   if (!hasAllMatches || (cut.offset > 0 && missing >= count)) return undefined;
   const more = far ? Math.min(missing, edge.size) : missing;
-  return edge.size + more <= limits.sync.windowRows ? more : undefined;
+  return edge.size + more <= syncLimits.windowRows ? more : undefined;
 }
 
 /** For a page without a shortage. @param miss is called for what only the server knows */

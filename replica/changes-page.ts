@@ -1,9 +1,9 @@
 /** Pages of the changes of a collection, for clients that keep a copy. */
 
 import type { Steps } from './environment/turns.ts';
-import type { FieldsRead, Past, Timeline } from './past.ts';
 import type { Filter, Mask } from './query/filters/filter.ts';
 import type { DocumentReader } from './query/indexes/document-reader.ts';
+import type { FieldsRead, Past, Timeline } from './query/past/timeline.ts';
 import type { StoredDocument } from './query/stored-document.ts';
 import type { Path } from './values/keypath.ts';
 

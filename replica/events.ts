@@ -12,9 +12,9 @@ export interface SinkSelection {
   readonly before: boolean;
   /** Its readers keep their own cursors, so all events count as delivered. */
   readonly isPulled: boolean;
-  /** How long delivered events stay; `limits.events.keptMilliseconds` by default. */
+  /** How long delivered events stay; `eventLimits.keptMilliseconds` by default. */
   readonly keptMilliseconds?: number;
-  /** The most bytes of stored events; `limits.events.keptBytes` by default. */
+  /** The most bytes of stored events; `eventLimits.keptBytes` by default. */
   readonly keptBytes?: number;
 }
 

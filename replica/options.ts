@@ -1,9 +1,14 @@
 /** The options of a replica: its adapters, and its clock, randomness and logger. */
-import { limits } from '../common/limits.ts';
+
+import { logLimits } from '../common/limits/log.ts';
+import { operationLimits } from '../common/limits/operations.ts';
+import { bucketLimits, snapshotLimits } from '../common/limits/snapshots.ts';
+import { transactionLimits } from '../common/limits/transactions.ts';
 import type { Logger } from '../common/logger.ts';
 import type { Timers } from './environment/timers.ts';
 import type { Turns } from './environment/turns.ts';
 import type { WriteObserver } from './environment/write-observer.ts';
+import type { OwnersOf } from './erasure/tombstones.ts';
 import type { Gossip } from './gossip/gossip.ts';
 import type { Bucket } from './log/bucket.ts';
 import type { FormatRange } from './log/formats.ts';
@@ -14,7 +19,6 @@ import type { ImpliedValues } from './query/implied-values.ts';
 import type { IndexOption } from './query/indexes/index-shape.ts';
 import type { Seed } from './table/seed.ts';
 import type { Tables } from './table/table.ts';
-import type { OwnersOf } from './tombstones.ts';
 
 export interface ReplicaTiming {
   readonly heartbeatMilliseconds: number;
@@ -44,22 +48,22 @@ export interface ReplicaTiming {
 }
 
 export const defaultTiming: ReplicaTiming = {
-  heartbeatMilliseconds: limits.heartbeatMilliseconds,
-  viewMilliseconds: limits.viewMilliseconds,
-  contextMilliseconds: limits.contextMilliseconds,
+  heartbeatMilliseconds: logLimits.heartbeatMilliseconds,
+  viewMilliseconds: operationLimits.viewMilliseconds,
+  contextMilliseconds: logLimits.contextMilliseconds,
   retryMilliseconds: [100, 2_000],
-  newLogKeepMilliseconds: limits.newLogKeepMilliseconds,
-  snapshotMinimumBytes: limits.snapshotMinimumBytes,
-  leaseMilliseconds: limits.leaseMilliseconds,
-  chunkKeepMilliseconds: limits.chunkKeepMilliseconds,
-  chunkDocuments: limits.chunkDocuments,
-  appliedDocuments: limits.appliedDocuments,
-  swappedDocuments: limits.swappedDocuments,
-  keepMilliseconds: limits.keepMilliseconds,
-  siteMilliseconds: limits.siteMilliseconds,
-  bucketLogBytes: limits.bucket.logBytes,
-  bucketIntervalMilliseconds: limits.bucket.intervalMilliseconds,
-  bucketGraceMilliseconds: limits.bucket.graceMilliseconds,
+  newLogKeepMilliseconds: logLimits.newLogKeepMilliseconds,
+  snapshotMinimumBytes: snapshotLimits.snapshotMinimumBytes,
+  leaseMilliseconds: snapshotLimits.leaseMilliseconds,
+  chunkKeepMilliseconds: snapshotLimits.chunkKeepMilliseconds,
+  chunkDocuments: snapshotLimits.chunkDocuments,
+  appliedDocuments: transactionLimits.appliedDocuments,
+  swappedDocuments: transactionLimits.swappedDocuments,
+  keepMilliseconds: snapshotLimits.keepMilliseconds,
+  siteMilliseconds: snapshotLimits.siteMilliseconds,
+  bucketLogBytes: bucketLimits.logBytes,
+  bucketIntervalMilliseconds: bucketLimits.intervalMilliseconds,
+  bucketGraceMilliseconds: bucketLimits.graceMilliseconds,
 };
 
 export interface ReplicaOptions {

@@ -2,17 +2,17 @@
 
 import type { WithAdded } from '../common/added-members.ts';
 import { type NotUniqueError, PayloadTooLargeError, TransactionConflictError } from '../common/errors.ts';
-import { limits } from '../common/shared-limits.ts';
+import { documentLimits } from '../common/limits/documents.ts';
 import type { Intent } from './crdt/delta.ts';
 import type { Earlier, Time } from './crdt/version.ts';
 import type { UpdateOperation, WriteStrategy } from './crdt/writes.ts';
 import type { Timers } from './environment/timers.ts';
 import type { Steps } from './environment/turns.ts';
+import type { Token } from './names/causality-token.ts';
 import type { Filter } from './query/filters/filter.ts';
 import type { DocumentReader } from './query/indexes/document-reader.ts';
 import type { SortedIndex } from './query/indexes/sorted-index.ts';
 import type { StoredDocument } from './query/stored-document.ts';
-import type { Token } from './token.ts';
 import type { Path } from './values/keypath.ts';
 import type { ValueObject } from './values/value.ts';
 
@@ -227,10 +227,10 @@ export interface Transaction {
 
 /** @param documents so many that an operation writes to, at least @throws {PayloadTooLargeError} */
 export function checkDocumentCount(documents: number): void {
-  if (documents <= limits.transactionDocuments) return;
+  if (documents <= documentLimits.transactionDocuments) return;
   const remedy = 'write to fewer at once, in several operations, as `npx tideline update` does';
   const what = 'what this operation writes';
-  throw new PayloadTooLargeError(what, undefined, limits.transactionDocuments, remedy, 'documents');
+  throw new PayloadTooLargeError(what, undefined, documentLimits.transactionDocuments, remedy, 'documents');
 }
 
 export function removedAndUpserted(collection: string, id: string): TransactionConflictError {

@@ -2,7 +2,8 @@
 
 import { JoinedLiveQuery } from '../access/live/joined-live.ts';
 import { BadUserInputError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { liveLimits } from '../common/limits/live-queries.ts';
+import { queryLimits } from '../common/limits/queries.ts';
 import type { MaybePromise } from '../replica/environment/turns.ts';
 import type { Group, GroupingDefinition } from '../replica/query/aggregates/grouping.ts';
 import { formAt, storedPath } from '../replica/query/filters/fields.ts';
@@ -83,7 +84,7 @@ export async function openLiveAggregate(
     collection: query.collection,
     filter,
     grouping: query.definition,
-    most: readFilter && limits.liveDocuments,
+    most: readFilter && liveLimits.liveDocuments,
   });
   const definition = definitionBy(query.filter);
   const prepared = await prepare(context, replica.prepareLiveAggregate(definition), sources);
@@ -115,8 +116,8 @@ export const removedKeys = (event: LiveAggregateShape): readonly (readonly Json[
 function checkGrouping(args: AggregateArguments, scope: Scope): GroupingDefinition {
   const { groupBy, compute } = args;
   for (const [argument, list] of Object.entries({ groupBy, compute })) {
-    if ((list?.length ?? 0) <= limits.orderFields) continue;
-    throw new BadUserInputError(argument, `may have at most ${limits.orderFields} members`);
+    if ((list?.length ?? 0) <= queryLimits.orderFields) continue;
+    throw new BadUserInputError(argument, `may have at most ${queryLimits.orderFields} members`);
   }
   const paths = (groupBy ?? []).map((text, index) => checkComparedPath(text, `groupBy.${index}`, scope));
   const fields = paths.map((path) => scope.fieldAt(storedPath(path)));

@@ -1,7 +1,8 @@
 /** Checks arguments that need no state. Each error names the argument as the client wrote it. */
 
 import { BadUserInputError, PayloadTooLargeError } from '../common/errors.ts';
-import { limits } from '../common/shared-limits.ts';
+import { documentLimits } from '../common/limits/documents.ts';
+import { queryLimits } from '../common/limits/queries.ts';
 import { utf8Length } from '../common/utf8.ts';
 import { isSystemCollection, systemPrefix } from '../replica/values/collections.ts';
 import { objectFromJson, type TakesDigits } from '../replica/values/json.ts';
@@ -10,7 +11,7 @@ import { emptyObject, type Value, type ValueObject } from '../replica/values/val
 /** @throws {BadUserInputError} */
 export function checkCollection(name: string, argument = 'collection'): string {
   if (name.length === 0) throw new BadUserInputError(argument, 'a collection name must not be empty');
-  const most = limits.collectionCharacters;
+  const most = documentLimits.collectionCharacters;
   // A code point has one or two UTF-16 units, so only a name near the limit needs counting.
   const characters = name.length > most && name.length <= 4 * most ? [...name].length : name.length;
   if (characters > most)
@@ -31,8 +32,8 @@ export function checkId(id: Value | undefined, argument: string): string {
   }
   if (typeof id !== 'string') throw new BadUserInputError(argument, 'an id must be a string');
   const bytes = utf8Length(id);
-  if (bytes === 0 || bytes > limits.idBytes) {
-    throw new BadUserInputError(argument, `an id must have 1 to ${limits.idBytes} bytes, not ${bytes}`);
+  if (bytes === 0 || bytes > documentLimits.idBytes) {
+    throw new BadUserInputError(argument, `an id must have 1 to ${documentLimits.idBytes} bytes, not ${bytes}`);
   }
   if (/\p{Cs}/u.test(id)) throw new BadUserInputError(argument, 'an id must not contain lone surrogates');
   return id;
@@ -55,7 +56,8 @@ export function checkDocument(json: unknown, argument: string, takesDigits?: Tak
 /** @param json a document or a part of one @throws {PayloadTooLargeError} */
 export function checkBytes(json: unknown, argument: string): void {
   const bytes = utf8Length(JSON.stringify(json));
-  if (bytes > limits.documentBytes) throw new PayloadTooLargeError(argument, bytes, limits.documentBytes);
+  if (bytes > documentLimits.documentBytes)
+    throw new PayloadTooLargeError(argument, bytes, documentLimits.documentBytes);
 }
 
 /** @throws {BadUserInputError} */
@@ -77,10 +79,10 @@ export interface PageArguments {
   readonly offset?: number | null | undefined;
 }
 
-/** Without `first` and `last` the page is the whole result, up to limits.pageSize. @throws {BadUserInputError} */
+/** Without `first` and `last` the page is the whole result, up to queryLimits.pageSize. @throws {BadUserInputError} */
 export function checkPage({ first, after, last, before, offset }: PageArguments) {
   const sizes = { first: checkPageSize(first, 'first'), last: checkPageSize(last, 'last') };
-  if (sizes.first === undefined && sizes.last === undefined) sizes.first = limits.pageSize;
+  if (sizes.first === undefined && sizes.last === undefined) sizes.first = queryLimits.pageSize;
   // No spread: Node 20 would create hidden classes for each such object, in the old generation.
   return {
     first: sizes.first,
@@ -95,10 +97,10 @@ export function checkPage({ first, after, last, before, offset }: PageArguments)
 export function checkPageSize(size: number | null | undefined, argument: 'first' | 'last'): number | undefined {
   if (size === null || size === undefined) return undefined;
   if (size < 0) throw new BadUserInputError(argument, `must be 0 or more, not ${size}`);
-  if (size > limits.pageSize) {
+  if (size > queryLimits.pageSize) {
     throw new BadUserInputError(
       argument,
-      `a page may have at most ${limits.pageSize} documents: continue with a cursor`,
+      `a page may have at most ${queryLimits.pageSize} documents: continue with a cursor`,
     );
   }
   return size;

@@ -1,6 +1,6 @@
 /** Resolver of `changes`: the documents that changed since a token, for clients that keep a copy. */
 import { QueryTag } from '../access/token-tags.ts';
-import { limits } from '../common/limits.ts';
+import { queryLimits } from '../common/limits/queries.ts';
 import type { ChangesPage } from '../replica/changes-page.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { checkPageSize } from './arguments.ts';
@@ -26,7 +26,7 @@ export type RemovedDocumentShape = Pick<StoredDocument, 'collection' | 'id'>;
 export async function since(_: unknown, args: ChangesArguments, context: Context): Promise<ChangesShape> {
   const collection = openCollection(context, args.collection);
   const filter = checkFilter(args.where, 'where', scopeOf(collection, context));
-  const first = checkPageSize(args.first, 'first') ?? limits.pageSize;
+  const first = checkPageSize(args.first, 'first') ?? queryLimits.pageSize;
   context.warnings?.query({ collection, filter });
   const tag = new QueryTag({ collection, filter });
   const page = await context.turns.runAfter(

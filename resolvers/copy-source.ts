@@ -5,7 +5,7 @@ import type { GuardedReplica } from '../access/live/guarded-replica.ts';
 import type { CopyListener, LiveCopy } from '../access/live/live-copy.ts';
 import type { ReadFrom } from '../access/rule-filter.ts';
 import { asError } from '../common/as-error.ts';
-import { limits } from '../common/limits.ts';
+import { liveLimits } from '../common/limits/live-queries.ts';
 import { memoized } from '../common/memoized.ts';
 import type { SharedSteps, Steps } from '../replica/environment/turns.ts';
 import type { ResultChange } from '../replica/query/live/result-change.ts';
@@ -45,7 +45,7 @@ export class CopySource implements OpenSource<CopyEvent>, Merging<CopyEvent>, Co
   readonly #listener: SourceListener<CopyEvent>;
   readonly #copy: LiveCopy;
   #newest: Link | undefined;
-  /** The links are cut here once `limits.liveDocuments` edits have followed. */
+  /** The links are cut here once `liveLimits.liveDocuments` edits have followed. */
   #mark: WeakRef<Link> | undefined;
   #sinceMark = 0;
 
@@ -87,7 +87,7 @@ export class CopySource implements OpenSource<CopyEvent>, Merging<CopyEvent>, Co
     if (this.#newest !== undefined) this.#newest.next = link;
     this.#newest = link;
     this.#sinceMark += edits?.length ?? 1;
-    if (this.#sinceMark > limits.liveDocuments) {
+    if (this.#sinceMark > liveLimits.liveDocuments) {
       Object.assign(this.#mark?.deref() ?? {}, { edits: undefined, next: undefined });
       [this.#mark, this.#sinceMark] = [new WeakRef(link), 0];
     }

@@ -5,7 +5,7 @@
  */
 
 import { BadUserInputError, DocumentNotFoundError } from '../common/errors.ts';
-import { limits } from '../common/shared-limits.ts';
+import { documentLimits } from '../common/limits/documents.ts';
 import { utf8Length } from '../common/utf8.ts';
 import type { FieldDefinition, FieldDefinitions } from '../definitions/definitions.ts';
 import { fieldAt } from '../definitions/values.ts';
@@ -19,7 +19,7 @@ import type { SharedContext, SharedReader } from './shared-context.ts';
 /** @param text the argument `id` @throws {BadUserInputError} */
 export function checkName({ warnings }: SharedContext, collection: string, text: string): DocumentName {
   const globalId = decodeGlobalId(text);
-  if (globalId !== undefined && utf8Length(text) > limits.idBytes) {
+  if (globalId !== undefined && utf8Length(text) > documentLimits.idBytes) {
     if (globalId.collection !== collection) throw new BadUserInputError('id', `it is ${describeGlobalId(globalId)}`);
     return { collection, id: globalId.id, globalId: undefined };
   }
@@ -43,7 +43,7 @@ export const namedId = (reader: SharedReader, { collection, id, globalId }: Docu
 export function idNamedBy(collection: string, text: string, has: HasDocument): string {
   const globalId = decodeGlobalId(text);
   if (globalId?.collection !== collection) return text;
-  return utf8Length(text) <= limits.idBytes && has(collection, text) ? text : globalId.id;
+  return utf8Length(text) <= documentLimits.idBytes && has(collection, text) ? text : globalId.id;
 }
 
 /** The value of a field, with the `_id` in each reference that has a global id. */

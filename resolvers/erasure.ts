@@ -1,9 +1,9 @@
 /** Resolvers of erasures, and the tool by which own code asks for an erasure. */
 import { BadUserInputError, ForbiddenError } from '../common/errors.ts';
 import { invariant } from '../common/invariant.ts';
-import { limits } from '../common/limits.ts';
+import { erasureLimits } from '../common/limits/erasure.ts';
 import type { DocumentName } from '../replica/crdt/delta.ts';
-import { erasuresCollection, tombstoneId } from '../replica/tombstones.ts';
+import { erasuresCollection, tombstoneId } from '../replica/erasure/tombstones.ts';
 import { checkCollection, checkId } from './arguments.ts';
 import type { Context } from './context.ts';
 import { checkName, namedId } from './document-names.ts';
@@ -61,8 +61,8 @@ export function erasure(_: unknown, args: DocumentName, context: Context): Erasu
 
 export function erasures(_: unknown, { first }: { readonly first: number }, context: Context) {
   const inspection = inspectionFor(context, 'erasures');
-  if (first < 0 || first > limits.erasure.listed)
-    throw new BadUserInputError('first', `it must be from 0 to ${limits.erasure.listed}`);
+  if (first < 0 || first > erasureLimits.listed)
+    throw new BadUserInputError('first', `it must be from 0 to ${erasureLimits.listed}`);
   return inspection.erasures.latest(first);
 }
 

@@ -1,5 +1,5 @@
 /** `Document.fieldTypes`: how values merge, where their JSON does not tell. */
-import { limits } from '../common/limits.ts';
+import { documentLimits } from '../common/limits/documents.ts';
 import type { MapNode } from '../replica/crdt/map-node.ts';
 import { sizeOfDocument } from '../replica/crdt/memory.ts';
 import { shownType } from '../replica/crdt/node.ts';
@@ -11,7 +11,7 @@ import type { Context } from './context.ts';
 
 export function fieldTypes({ state }: StoredDocument, _: unknown, { memory }: Pick<Context, 'memory'>): Json {
   // No value is copied, so an oversized document counts as one of the largest size.
-  memory.retain(Math.min(sizeOfDocument(state).memoryBytes, limits.documentMemoryBytes));
+  memory.retain(Math.min(sizeOfDocument(state).memoryBytes, documentLimits.documentMemoryBytes));
   const types: Json[] = [];
   const visit = (map: MapNode | undefined, above: Path): void =>
     map?.forEach(

@@ -1,7 +1,7 @@
 /** Checks `Filter` and `Order` of the generic API. */
 
 import { BadUserInputError } from '../common/errors.ts';
-import { limits } from '../common/shared-limits.ts';
+import { queryLimits } from '../common/limits/queries.ts';
 import { conflictsPathOf } from '../definitions/conflicts.ts';
 import type { FieldDefinition } from '../definitions/definitions.ts';
 import {
@@ -57,11 +57,11 @@ export class FilterBudget {
   /** @throws {BadUserInputError} */
   spend(depth: number, argument: string): void {
     this.#nodes += 1;
-    if (this.#nodes > limits.filterNodes) {
-      throw new BadUserInputError(argument, `a filter may have at most ${limits.filterNodes} conditions`);
+    if (this.#nodes > queryLimits.filterNodes) {
+      throw new BadUserInputError(argument, `a filter may have at most ${queryLimits.filterNodes} conditions`);
     }
-    if (depth > limits.filterDepth) {
-      throw new BadUserInputError(argument, `a filter may be at most ${limits.filterDepth} levels deep`);
+    if (depth > queryLimits.filterDepth) {
+      throw new BadUserInputError(argument, `a filter may be at most ${queryLimits.filterDepth} levels deep`);
     }
   }
 }
@@ -241,7 +241,7 @@ export function checkOrder(inputs: readonly OrderInput[] | null | undefined, sco
 
 /** @throws {BadUserInputError} */
 export function checkOrderLength(length: number): void {
-  if (length > limits.orderFields) {
-    throw new BadUserInputError('orderBy', `an order may have at most ${limits.orderFields} fields`);
+  if (length > queryLimits.orderFields) {
+    throw new BadUserInputError('orderBy', `an order may have at most ${queryLimits.orderFields} fields`);
   }
 }

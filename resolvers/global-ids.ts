@@ -4,7 +4,7 @@
  * caches keep one object per id. Attachments use their own ids.
  */
 
-import { limits } from '../common/shared-limits.ts';
+import { documentLimits } from '../common/limits/documents.ts';
 import { base64UrlOf, textOfBase64Url } from '../common/utf8.ts';
 
 export type DocumentView = 'document' | 'typed';
@@ -25,7 +25,8 @@ export const encodeGlobalId = ({ view, collection, id }: GlobalId): string =>
 const beginnings = ['document\n', 'typed\n'].map((view) => base64UrlOf(view));
 
 /** A character of a collection's name takes at most 4 bytes in UTF-8; Base64 takes 4 characters for 3 bytes. */
-const maximumBytes = 'document\n'.length + 4 * limits.collectionCharacters + '\n'.length + limits.idBytes;
+const maximumBytes =
+  'document\n'.length + 4 * documentLimits.collectionCharacters + '\n'.length + documentLimits.idBytes;
 const maximumCharacters = Math.ceil((maximumBytes * 4) / 3);
 
 /** Undefined if the text is not a global id of a document. */

@@ -2,7 +2,7 @@
 import { type AuthorKind, kindOfAuthor } from '../access/author.ts';
 import type { SeenVersion, VersionJudge } from '../access/seen-versions.ts';
 import { BadUserInputError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { historyLimits } from '../common/limits/history.ts';
 import { authorFields } from '../definitions/author-fields.ts';
 import { keypathsOf, storedKeypath } from '../definitions/renames.ts';
 import { rootOf } from '../definitions/values.ts';
@@ -57,7 +57,7 @@ export function history(_: unknown, args: HistoryArguments, context: Context): M
   const { versions } = context.replica;
   const id = typeof args.id === 'string' ? namedId(context.reader, checkName(context, collection, args.id)) : undefined;
   if (id === undefined) checkAdmin(context, 'history without an id');
-  const first = checkPageSize(args.first, 'first') ?? limits.history.pageSize;
+  const first = checkPageSize(args.first, 'first') ?? historyLimits.pageSize;
   const perTransaction = args.perTransaction ?? Number.POSITIVE_INFINITY;
   if (perTransaction < 1) throw new BadUserInputError('perTransaction', 'must be 1 or more, or left out');
   const [kind, paths, cursor] = [args.kind ?? undefined, checkPaths(args, context), checkCursor(args.after, versions)];
@@ -93,8 +93,8 @@ function checkHistoryIsOn({ definitions }: Context): void {
 }
 
 function checkPaths({ collection, paths }: HistoryArguments, { definitions }: Context): readonly Path[] | undefined {
-  if ((paths?.length ?? 0) > limits.history.paths)
-    throw new BadUserInputError('paths', `name at most ${limits.history.paths} keypaths`);
+  if ((paths?.length ?? 0) > historyLimits.paths)
+    throw new BadUserInputError('paths', `name at most ${historyLimits.paths} keypaths`);
   const root = rootOf(definitions.get(collection));
   return paths?.flatMap((text) => keypathsOf(root, storedKeypath(root, parseKeypath(text, 'paths'))));
 }

@@ -1,7 +1,7 @@
 /** What a server tells its admin about itself, and the resolvers that ask for it. docs/guide/console.md. */
 import { BadUserInputError } from '../common/errors.ts';
 import { invariant } from '../common/invariant.ts';
-import { limits } from '../common/limits.ts';
+import { inspectionLimits } from '../common/limits/inspection.ts';
 import type { Steps } from '../replica/environment/turns.ts';
 import type { IndexStatus, PeerStatus } from '../replica/status.ts';
 import { type Asker, checkAdmin } from './admin-only.ts';
@@ -182,7 +182,7 @@ export function inspectionFor(context: Inspecting, name: string): Inspection {
 
 /** @throws {BadUserInputError} */
 export function activity(inspection: Inspection, { last }: { readonly last?: number | null | undefined }) {
-  const { samples } = limits.inspection;
+  const { samples } = inspectionLimits;
   const count = last ?? samples;
   if (count < 1 || count > samples) throw new BadUserInputError('last', `must be from 1 to ${samples}`);
   return inspection.activity().slice(-count);

@@ -1,6 +1,6 @@
 /** What every replica of a site knows of the site's links. schema/types/links.ts describes the fields. */
 
-import { limits } from '../common/limits.ts';
+import { siteLimits } from '../common/limits/linked-sites.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { Part } from './constraints/deciders.ts';
 
@@ -45,7 +45,7 @@ export interface SpokeLinkStatus extends LinkStatus {
 
 /** How near a spoke is to refusing writes: 1 at either limit of its backlog. */
 export const backlogShare = ({ backlog, backlogBytes = 0 }: HubLinkStatus): number =>
-  Math.max(backlog / limits.sites.backlogTransactions, backlogBytes / limits.sites.backlogBytes);
+  Math.max(backlog / siteLimits.backlogTransactions, backlogBytes / siteLimits.backlogBytes);
 
 export interface AppliedWrites {
   readonly applied: number;

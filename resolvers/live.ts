@@ -7,12 +7,12 @@ import { type JoinedDefinition, preparedTogether, watching } from '../access/liv
 import type { ReadFrom } from '../access/rule-filter.ts';
 import { QueryTag } from '../access/token-tags.ts';
 import { TokenUnreachableError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { operationLimits } from '../common/limits/operations.ts';
 import { type MaybePromise, type Steps, unless } from '../replica/environment/turns.ts';
+import { decodeToken } from '../replica/names/causality-token.ts';
 import type { LiveQueryDefinition, ResultChange } from '../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { LiveEvent, OpenLiveQuery } from '../replica/replica.ts';
-import { decodeToken } from '../replica/token.ts';
 import { checkPageSize, type Resuming } from './arguments.ts';
 import type { Context } from './context.ts';
 import { CopySource, preparedCopy } from './copy-source.ts';
@@ -159,7 +159,7 @@ export async function waitForAfter(replica: GuardedReplica, after: string | null
   if (after === null || after === undefined) return;
   decodeToken(after, 'after');
   try {
-    await replica.waitFor(after, limits.tokenWaitMilliseconds);
+    await replica.waitFor(after, operationLimits.tokenWaitMilliseconds);
   } catch (error) {
     if (!(error instanceof TokenUnreachableError)) throw error;
   }

@@ -1,6 +1,6 @@
 /** The mutation behind `tideline migrate`. */
 import { BadUserInputError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { migrationLimits } from '../common/limits/migrations.ts';
 import { converted, each, type MaybePromise } from '../replica/environment/turns.ts';
 import { checkDocumentCount } from '../replica/transaction.ts';
 import { formatKeypath } from '../replica/values/keypath.ts';
@@ -46,7 +46,7 @@ export function migrateDocuments(
       const { migrations } = writer;
       const outcome = defaults ? migrations.storeDefaults(definition, id) : migrations.migrate(definition, id);
       if (outcome === undefined) return;
-      const problem = 'problem' in outcome ? outcome.problem.slice(0, limits.migrateProblemCharacters) : null;
+      const problem = 'problem' in outcome ? outcome.problem.slice(0, migrationLimits.migrateProblemCharacters) : null;
       listed.push(JSON.stringify({ id, problem } satisfies MigratedDocument));
       if ('after' in outcome && outcome.after)
         checkTargetsAtCommit(writer, definition, { before, after: outcome.after }, formatKeypath);

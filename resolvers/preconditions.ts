@@ -1,6 +1,6 @@
 /** The argument `ifUnchangedSince` of an update or a removal. */
 
-import { decodeToken } from '../replica/token.ts';
+import { decodeToken } from '../replica/names/causality-token.ts';
 import type { SharedWriter } from './shared-context.ts';
 
 export interface PreconditionArguments {

@@ -7,12 +7,12 @@ import type { GraphQLResolveInfo } from 'graphql';
 import type { GuardedReader } from '../access/guarded-reader.ts';
 import type { GuardedWriter } from '../access/guarded-writer.ts';
 import { BadUserInputError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { linkStatusLimits } from '../common/limits/linked-sites.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import { converted, type MaybePromise, type Steps } from '../replica/environment/turns.ts';
+import { partIdsOf, refusedPartsCollection } from '../replica/hub-records/refused-writes.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import { partIdsOf, refusedPartsCollection } from '../replica/refused-writes.ts';
 import { refusedCollection } from '../replica/values/collections.ts';
 import type { Json } from '../replica/values/json.ts';
 import { checkAdmin } from './admin-only.ts';
@@ -66,7 +66,7 @@ export function page(
   info: GraphQLResolveInfo,
 ): MaybePromise<Connection> {
   checkAdmin(context, 'refusedWrites');
-  const most = limits.linkStatus.refusedPage;
+  const most = linkStatusLimits.refusedPage;
   if (args.first < 0 || args.first > most) throw new BadUserInputError('first', `must be from 0 to ${most}`);
   return context.turns.run(newestFirst(args, context, info));
 }
@@ -119,7 +119,7 @@ export async function apply(_: unknown, args: Choice, context: Context): Promise
 }
 
 function checkChoice({ ids, until }: Choice, verb: 'apply' | 'dismiss'): void {
-  const { dismissals } = limits.linkStatus;
+  const { dismissals } = linkStatusLimits;
   if (!ids && !until) throw new BadUserInputError('ids', `say which writes to ${verb}: give \`ids\` or \`until\``);
   if (ids && ids.length > dismissals)
     throw new BadUserInputError('ids', `may have at most ${dismissals} ids: ${verb} the others in a further request`);
@@ -140,6 +140,6 @@ function* dropNeedlessNotes(writer: GuardedWriter, { definitions }: Context): St
 
 /** In the order of the ids, so that the run at commit finds the same. */
 function* someIds(reader: GuardedReader, collection: string, filter: Filter): Steps<readonly string[]> {
-  const { documents } = yield* reader.page({ collection, filter, order: [], first: limits.linkStatus.dismissals });
+  const { documents } = yield* reader.page({ collection, filter, order: [], first: linkStatusLimits.dismissals });
   return documents.map(({ id }) => id);
 }

@@ -5,7 +5,8 @@
  */
 import { PayloadTooLargeError, ServerBusyError } from '../common/errors.ts';
 import { heapBytes } from '../common/heap.ts';
-import { limits } from '../common/limits.ts';
+import { documentLimits } from '../common/limits/documents.ts';
+import { operationLimits } from '../common/limits/operations.ts';
 import { sizeOfDocument, Tally } from '../replica/crdt/memory.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { memoryOf } from '../replica/values/memory-costs.ts';
@@ -15,7 +16,7 @@ import { countFields, type Info } from './selection.ts';
 /** Shorter lists are not counted: together, the fields of an operation take little more than its text. */
 const countedItems = 100;
 
-const mostWrittenBytes = Math.floor(heapBytes * limits.writtenHeapShare);
+const mostWrittenBytes = Math.floor(heapBytes * operationLimits.writtenHeapShare);
 
 /** What the operations that run side by side write. All servers of a process have one heap. */
 let sharedBytes = 0;
@@ -35,13 +36,14 @@ export class RequestMemory {
    */
   retain(bytes: number, document?: StoredDocument): void {
     this.#bytes += bytes;
-    if (document && this.#bytes > limits.documentMemoryBytes) {
+    if (document && this.#bytes > documentLimits.documentMemoryBytes) {
       const { memoryBytes } = sizeOfDocument(document.state);
-      if (memoryBytes > limits.documentMemoryBytes) this.#grantedBytes = Math.max(this.#grantedBytes, memoryBytes);
+      if (memoryBytes > documentLimits.documentMemoryBytes)
+        this.#grantedBytes = Math.max(this.#grantedBytes, memoryBytes);
     }
-    if (this.#bytes <= limits.operationMemoryBytes + this.#grantedBytes) return;
+    if (this.#bytes <= operationLimits.operationMemoryBytes + this.#grantedBytes) return;
     const remedy = 'ask for shorter pages, for fewer fields, or in several operations';
-    throw new PayloadTooLargeError('the result, in memory,', undefined, limits.operationMemoryBytes, remedy);
+    throw new PayloadTooLargeError('the result, in memory,', undefined, operationLimits.operationMemoryBytes, remedy);
   }
 
   /** @throws {PayloadTooLargeError} */
@@ -60,7 +62,8 @@ export class RequestMemory {
         'write fewer fields, members and words at once, or give the server a larger heap with NODE_OPTIONS=--max-old-space-size=MEGABYTES';
       throw new PayloadTooLargeError('what this operation writes, in memory,', undefined, mostWrittenBytes, remedy);
     }
-    if (!this.#isSharing || sharedBytes <= mostWrittenBytes || this.#writtenBytes <= limits.smallWrittenBytes) return;
+    if (!this.#isSharing || sharedBytes <= mostWrittenBytes || this.#writtenBytes <= operationLimits.smallWrittenBytes)
+      return;
     // The other operations may run before this one has ended, and must not be refused too.
     sharedBytes -= this.#writtenBytes;
     this.#writtenBytes = 0;
@@ -82,12 +85,12 @@ export class RequestMemory {
   /** Counts the documents that a set of references names, before they are read. @throws {PayloadTooLargeError} */
   retainBehindSet(documents: number): void {
     this.#behindSets += documents;
-    if (this.#behindSets <= limits.documentsBehindSets) return;
+    if (this.#behindSets <= operationLimits.documentsBehindSets) return;
     const [what, remedy] = [
       'what the result shows behind sets',
       'ask for their ids, for shorter pages, or for fewer levels',
     ];
-    throw new PayloadTooLargeError(what, undefined, limits.documentsBehindSets, remedy, 'documents');
+    throw new PayloadTooLargeError(what, undefined, operationLimits.documentsBehindSets, remedy, 'documents');
   }
 
   /** Counts the objects that a list becomes. @param info of its field @throws {PayloadTooLargeError} */

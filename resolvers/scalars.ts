@@ -1,7 +1,7 @@
 /** How the scalars of the API are parsed and serialised. */
 import { GraphQLError, Kind, type ValueNode } from 'graphql';
 import { withoutStack } from '../common/errors.ts';
-import { limits } from '../common/shared-limits.ts';
+import { documentLimits } from '../common/limits/documents.ts';
 import { noZone } from '../definitions/kinds.ts';
 import { decimalFrom } from '../replica/values/decimal.ts';
 import { inForm } from '../replica/values/forms.ts';
@@ -22,7 +22,8 @@ type Variables = Readonly<Record<string, unknown>> | null | undefined;
 /** The value of a literal, as it would be in a variable. Undefined for an absent variable. @throws {GraphQLError} */
 export function jsonFromLiteral(node: ValueNode, variables: Variables, depth = 0): unknown {
   // One level past the limit passes here, so that the resolver can refuse it under the name of its argument.
-  if (depth > limits.documentDepth + 1) throw refusal(`JSON may be nested ${limits.documentDepth} levels deep`, node);
+  if (depth > documentLimits.documentDepth + 1)
+    throw refusal(`JSON may be nested ${documentLimits.documentDepth} levels deep`, node);
   switch (node.kind) {
     case Kind.NULL:
       return null;

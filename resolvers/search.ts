@@ -1,7 +1,7 @@
 /** Checks the argument `search`, and adds it to a query. */
 
 import { BadUserInputError } from '../common/errors.ts';
-import { limits } from '../common/shared-limits.ts';
+import { queryLimits } from '../common/limits/queries.ts';
 import { idPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import type { OrderField } from '../replica/query/filters/order.ts';
@@ -40,12 +40,12 @@ export function checkSearch(
     const remedy = "name its fields in the definition, such as { search: ['title'] }, or use contains in where";
     throw new BadUserInputError('search', `${collection} has no text index: ${remedy}`);
   }
-  if (search.length > limits.searchCharacters)
-    throw new BadUserInputError('search', `may have at most ${limits.searchCharacters} characters`);
+  if (search.length > queryLimits.searchCharacters)
+    throw new BadUserInputError('search', `may have at most ${queryLimits.searchCharacters} characters`);
   if (search.trim() === '') return noSearch;
   const { words, variants } = searchWordsOf(search);
-  if (words.length > limits.searchWords)
-    throw new BadUserInputError('search', `may have at most ${limits.searchWords} words, not ${words.length}`);
+  if (words.length > queryLimits.searchWords)
+    throw new BadUserInputError('search', `may have at most ${queryLimits.searchWords} words, not ${words.length}`);
   const hidden = reader.hidden(collection);
   const fields = defined.filter((path) => !hidden.some((other) => overlaps(path, other)));
   if (fields.length === 0)

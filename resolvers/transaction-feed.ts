@@ -1,8 +1,9 @@
 /** Resolver of the `transactions` subscription: whole transactions, in the order in which this replica applies them. */
 import { BadUserInputError, HistoryUnavailableError, TokenUnreachableError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { inspectionLimits } from '../common/limits/inspection.ts';
+import { operationLimits } from '../common/limits/operations.ts';
+import { decodeToken } from '../replica/names/causality-token.ts';
 import type { LoggedTransaction } from '../replica/replica.ts';
-import { decodeToken } from '../replica/token.ts';
 import { isSystemCollection } from '../replica/values/collections.ts';
 import type { Context } from './context.ts';
 import { type Inspection, inspectionFor } from './inspection.ts';
@@ -31,7 +32,7 @@ export async function transactions(
   const { after } = args;
   if (after !== undefined && after !== null) {
     decodeToken(after, 'after');
-    await replica.waitFor(after, limits.tokenWaitMilliseconds).catch((error: unknown) => {
+    await replica.waitFor(after, operationLimits.tokenWaitMilliseconds).catch((error: unknown) => {
       if (error instanceof TokenUnreachableError) throw new HistoryUnavailableError('the token is of another history');
       throw error;
     });
@@ -66,7 +67,7 @@ interface Sampling {
 function samplingOf({ perSecond, after }: TransactionsArguments, context: Context): Sampling | undefined {
   if (perSecond === undefined || perSecond === null) return undefined;
   const inspection = inspectionFor(context, 'perSecond');
-  const most = limits.inspection.transactionsPerSecond;
+  const most = inspectionLimits.transactionsPerSecond;
   if (perSecond < 1 || perSecond > most) throw new BadUserInputError('perSecond', `must be from 1 to ${most}`);
   if (typeof after === 'string')
     throw new BadUserInputError('perSecond', 'leaves gaps, so it cannot resume: leave it out, or leave out after');

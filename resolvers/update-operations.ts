@@ -3,7 +3,7 @@
 import { givenOperations } from '../access/server-values.ts';
 import { AttachmentNotFoundError, BadUserInputError, IdImmutableError } from '../common/errors.ts';
 import { invariant } from '../common/invariant.ts';
-import { limits } from '../common/limits.ts';
+import { documentLimits } from '../common/limits/documents.ts';
 import type { FieldDefinition } from '../definitions/definitions.ts';
 import { takesDigitsIn } from '../definitions/kinds.ts';
 import { storedKeypath, withStoredKeys } from '../definitions/renames.ts';
@@ -143,8 +143,8 @@ function pathOf(
 function writtenValue(json: unknown, path: Path, argument: string, root: FieldDefinition | undefined): Value {
   const field = fieldBelow(root, path);
   const value = valueFromJson(withStoredKeys(field, { after: json }, argument).after, argument, takesDigitsIn(field));
-  if (path.length + levelsOf(value) > limits.documentDepth) {
-    throw new BadUserInputError(argument, `a document may have at most ${limits.documentDepth} levels`);
+  if (path.length + levelsOf(value) > documentLimits.documentDepth) {
+    throw new BadUserInputError(argument, `a document may have at most ${documentLimits.documentDepth} levels`);
   }
   checkBytes(json, argument);
   return value;

@@ -4,7 +4,7 @@
  */
 import type { GuardedReader } from '../access/guarded-reader.ts';
 import { pathsOf } from '../access/rule-filter.ts';
-import { limits } from '../common/limits.ts';
+import { telemetryLimits } from '../common/limits/telemetry.ts';
 import type { Definitions } from '../definitions/definitions.ts';
 import { atOnce } from '../replica/environment/turns.ts';
 import { fieldReader, isIdPath, storedPath } from '../replica/query/filters/fields.ts';
@@ -34,7 +34,7 @@ export class Warnings {
     this.#definitions = definitions;
   }
 
-  /** At most limits.warnings. */
+  /** At most telemetryLimits.warnings. */
   get messages(): readonly string[] {
     return this.#messages;
   }
@@ -63,10 +63,10 @@ export class Warnings {
     const read = fieldReader(path);
     let looked = 0;
     for (const documents of this.#reader.matching(collection, undefined)) {
-      const some = documents.slice(0, limits.documentsPerWarning - looked);
+      const some = documents.slice(0, telemetryLimits.documentsPerWarning - looked);
       if (some.some((document) => read(document) !== undefined)) return;
       looked += some.length;
-      if (looked === limits.documentsPerWarning) break;
+      if (looked === telemetryLimits.documentsPerWarning) break;
     }
     if (looked === 0) return;
     const defined = this.#definitions.get(collection);
@@ -88,7 +88,7 @@ export class Warnings {
   }
 
   #isNew(name: string): boolean {
-    if (this.#considered.has(name) || this.#messages.length >= limits.warnings) return false;
+    if (this.#considered.has(name) || this.#messages.length >= telemetryLimits.warnings) return false;
     this.#considered.add(name);
     return true;
   }
@@ -99,7 +99,7 @@ export class Warnings {
 }
 
 function list(names: readonly string[]): string {
-  const shown = names.slice(0, limits.namesPerWarning).join(', ');
-  const rest = names.length - limits.namesPerWarning;
+  const shown = names.slice(0, telemetryLimits.namesPerWarning).join(', ');
+  const rest = names.length - telemetryLimits.namesPerWarning;
   return rest > 0 ? `${shown} and ${rest} more` : shown;
 }

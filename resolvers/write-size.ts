@@ -4,7 +4,7 @@
  */
 
 import { BadUserInputError } from '../common/errors.ts';
-import { limits } from '../common/shared-limits.ts';
+import { documentLimits } from '../common/limits/documents.ts';
 import { isRecord } from '../definitions/check-conditions.ts';
 import type { FieldDefinition } from '../definitions/definitions.ts';
 import { type LimitedField, limitedFields } from '../definitions/index-entries.ts';
@@ -72,7 +72,7 @@ export class WriteSize {
   }
 
   #addValue(named: Path, json: unknown, argumentOf: ArgumentOf | undefined): void {
-    if (named.length > limits.documentDepth) return;
+    if (named.length > documentLimits.documentDepth) return;
     const path = storedKeypath(this.#root, named);
     const keys = isRecord(json) ? Object.keys(json) : [];
     if (argumentOf)

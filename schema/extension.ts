@@ -13,7 +13,7 @@ import {
   isObjectType,
   isUnionType,
 } from 'graphql';
-import { limits } from '../common/limits.ts';
+import { operationLimits } from '../common/limits/operations.ts';
 import { withDoubles } from '../replica/values/long-number.ts';
 import { isComplete } from '../resolvers/complete.ts';
 import type { Context } from '../resolvers/context.ts';
@@ -141,8 +141,9 @@ const isIncomplete = (value: unknown): boolean =>
 export function inTime(work: Promise<unknown>, name: string): Promise<unknown> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
-    const fail = () => reject(new Error(`${name} has no result after ${limits.customResolverMilliseconds} ms`));
-    timer = setTimeout(fail, limits.customResolverMilliseconds).unref();
+    const fail = () =>
+      reject(new Error(`${name} has no result after ${operationLimits.customResolverMilliseconds} ms`));
+    timer = setTimeout(fail, operationLimits.customResolverMilliseconds).unref();
   });
   return Promise.race([work, late]).finally(() => clearTimeout(timer));
 }

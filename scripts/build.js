@@ -1,8 +1,8 @@
 /**
  * Compiles the server to dist/, unless dist/ was built from the same sources. Plain JavaScript, as it must run
  * before anything is compiled. Several builds may run at once: each compiles into its own folder, and then
- * renames it. `node scripts/build.js package` also compiles clients/, which needs none of the client
- * libraries, to dist/clients/. `node scripts/build.js console` bundles console/ to console/dist/.
+ * renames it. `node scripts/build.js package` also compiles clients/ and testing/, for which it needs none of the
+ * client libraries. `node scripts/build.js console` bundles console/ to console/dist/.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -31,10 +31,11 @@ const server = withLibraries(compiled('tsconfig.build.json', 'dist'));
 const clients = {
   ...compiled('tsconfig.clients.json', 'dist/clients'),
   // The compiler also emits the engine that the device client imports, which dist/ has already.
-  make(folder) {
+  make(folder, stamp) {
     const all = `${folder}-all`;
     try {
       compile('tsconfig.clients.json', all);
+      install(join(root, 'dist/testing'), join(all, 'testing'), stamp);
       renameSync(join(all, 'clients'), folder);
     } finally {
       rmSync(all, { recursive: true, force: true });
@@ -95,6 +96,7 @@ function compile(configuration, folder) {
 
 /** Replaces the target by a finished build, unless another process has installed the same one. */
 function install(target, folder, stamp) {
+  writeFileSync(stampOf(folder), stamp);
   const former = `${target}-${process.pid}-former`;
   for (;;) {
     try {
@@ -116,8 +118,7 @@ function ensureBuilt({ target, inputs, make }) {
   if (isBuilt(target, stamp)) return;
   const folder = `${target}-${process.pid}`;
   try {
-    make(folder);
-    writeFileSync(stampOf(folder), stamp);
+    make(folder, stamp);
     install(target, folder, stamp);
   } finally {
     rmSync(folder, { recursive: true, force: true });

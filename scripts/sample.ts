@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import { Command } from 'commander';
 import { bearerIn, stopOnInterrupt, urlOption } from '../cli/client/command-line.ts';
 import { importFile } from '../cli/import/import-file.ts';
-import { limits } from '../common/limits.ts';
+import { commandLimits } from '../common/limits/commands.ts';
 
 const program = new Command('npm run sample --')
   .description('Imports the countries of the world into the collection countries of a running server.')
@@ -17,7 +17,7 @@ process.exitCode = await importFile({
   url,
   bearer: bearerIn(process.env),
   idField: 'cca3',
-  batchDocuments: limits.importDocuments,
+  batchDocuments: commandLimits.importDocuments,
   from: 1,
   stopped: stopOnInterrupt(),
   commandFrom: () => 'npm run sample',

@@ -4,7 +4,8 @@ import type { IncomingMessage } from 'node:http';
 import type { GraphQLSchema } from 'graphql';
 import { anonymous, type Principal } from '../access/principal.ts';
 import type { Rights } from '../access/rights.ts';
-import { limits } from '../common/limits.ts';
+import { httpLimits } from '../common/limits/http.ts';
+import { socketLimits } from '../common/limits/sockets.ts';
 import type { Presence } from '../replica/presence/presence.ts';
 import type { Closers } from '../replica/store/closers.ts';
 import type { Collector } from '../uploads/collector.ts';
@@ -93,7 +94,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     configuration.dataFolder,
   );
   const { costs, time, uploads } = clientBudgets(configuration, usage, system, metrics.limited);
-  const budget = system.budget ?? new ByteBudget(limits.inFlightBytes);
+  const budget = system.budget ?? new ByteBudget(httpLimits.inFlightBytes);
   const addressOf = (request: IncomingMessage) => clientAddress(request, policy);
   const beginUploads = (request: IncomingMessage, principal: Principal) => {
     const client = clientOf(principal, addressOf(request));
@@ -162,7 +163,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     failures,
     logger,
     elapsed,
-    maximumSockets: system.maximumSockets ?? limits.sockets,
+    maximumSockets: system.maximumSockets ?? socketLimits.sockets,
     admissions,
     turns: replica.turns,
     compressesSockets: configuration.compression === 'all',

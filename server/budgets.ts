@@ -1,5 +1,5 @@
 /** Wires the budgets of clients: the cost of their operations, their time, and their uploads. */
-import { limits } from '../common/limits.ts';
+import { rateLimits } from '../common/limits/rates.ts';
 import type { Timers } from '../replica/environment/timers.ts';
 import type { Usage } from '../replica/store/store.ts';
 import type { Configuration } from './config/configuration.ts';
@@ -26,7 +26,7 @@ export function clientBudgets(
       report: usage && ((client, amount) => usage.add(name, client, amount, terms.seconds)),
       refused: () => limited(name),
     });
-  const burst = Math.floor(cost * limits.clientCostBurst);
+  const burst = Math.floor(cost * rateLimits.clientCostBurst);
   const costRule = `the operations of one client may cost ${cost} a minute, and ${burst} at once`;
   const uploadRule = `one client may upload ${bytes} bytes a day`;
   return {

@@ -5,7 +5,7 @@
  *    streams of events at an even rate.
  * It answers requests all the while.
  */
-import { limits } from '../common/limits.ts';
+import { drainLimits } from '../common/limits/shutdown.ts';
 import type { Timers } from '../replica/environment/timers.ts';
 import { wait } from './jobs/waiting.ts';
 import type { Dismissals } from './traffic/dismissals.ts';
@@ -24,7 +24,7 @@ export interface DrainOptions {
 /** Resolves after the given time, or as soon as the signal aborts. */
 export async function drain(options: DrainOptions, signal: AbortSignal): Promise<void> {
   const { milliseconds, router, dismissals, handOver, timers, elapsed } = options;
-  const { noticeShare, stepMilliseconds } = limits.drain;
+  const { noticeShare, stepMilliseconds } = drainLimits;
   const end = elapsed() + milliseconds;
   router.drain();
   // The close waits for it.

@@ -3,7 +3,8 @@
  *      time, or a replica, without the key. The check only reads, so it is right whatever the definitions were.
  * S46. A linked site also watches for new duplicates. Each replica lists those that are not settled yet.
  */
-import { limits } from '../common/limits.ts';
+import { documentLimits } from '../common/limits/documents.ts';
+import { deciderLimits, uniqueLimits } from '../common/limits/unique-values.ts';
 import type { Logger } from '../common/logger.ts';
 import type { Definitions } from '../definitions/definitions.ts';
 import { namesOf, type UniqueKey, uniqueKeysOf } from '../definitions/unique-keys.ts';
@@ -85,12 +86,12 @@ export class Duplicates {
         await replica.turns.pause('background');
       }
       if (!isLinked && this.#unlisted.size === 0) return;
-      await alarm.wait(limits.deciders.lookMilliseconds);
+      await alarm.wait(deciderLimits.lookMilliseconds);
     }
   }
 
   #note(key: UniqueKey, changes: readonly DocumentChange[] | undefined): void {
-    if (changes === undefined || this.#given.length > limits.transactionDocuments) this.#unsearched.add(key);
+    if (changes === undefined || this.#given.length > documentLimits.transactionDocuments) this.#unsearched.add(key);
     else
       for (const { collection, before, after } of changes) {
         const values = collection === key.collection ? heldValues(key.fields, after) : undefined;
@@ -114,7 +115,7 @@ export class Duplicates {
   /** @returns whether the list has grown */
   #add(shared: Shared): boolean {
     const { size } = this.#known;
-    if (size < limits.duplicatesListed) this.#known.set(idOfValues(shared.key, shared.values), shared);
+    if (size < uniqueLimits.duplicatesListed) this.#known.set(idOfValues(shared.key, shared.values), shared);
     else this.#unlisted.add(shared.key);
     return this.#known.size > size;
   }
@@ -143,7 +144,8 @@ function holdersOf(reader: DocumentReader, { key, values }: Shared): readonly st
   const entries = reader.index(key.collection, shape.path);
   if (entries === undefined) return undefined;
   const ids: string[] = [];
-  for (const id of new KeyIndex(shape, entries).idsWith(values)) if (ids.push(id) === limits.duplicatesNamed) break;
+  for (const id of new KeyIndex(shape, entries).idsWith(values))
+    if (ids.push(id) === uniqueLimits.duplicatesNamed) break;
   return ids;
 }
 
@@ -176,7 +178,7 @@ class DuplicateSearch {
       const isShared = index.hasAt(place + 1, values);
       const end = isShared ? index.placeAfter(values) : place + 1;
       if (isShared && values.every((value) => value !== undefined && value !== null))
-        this.#found(values, entries.ids(place, Math.min(end, place + limits.duplicatesNamed)));
+        this.#found(values, entries.ids(place, Math.min(end, place + uniqueLimits.duplicatesNamed)));
       [this.#last, place] = [values, end];
     }
     this.isDone = place >= entries.length;
@@ -186,6 +188,6 @@ class DuplicateSearch {
   #found(values: KeyValues, ids: Iterable<string>): void {
     this.#tell(values);
     this.values += 1;
-    if (this.examples.length < limits.duplicatesNamed) this.examples.push([...ids]);
+    if (this.examples.length < uniqueLimits.duplicatesNamed) this.examples.push([...ids]);
   }
 }

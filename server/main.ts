@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { allowSlowHandshakesInProcess } from '../common/http/handshakes.ts';
-import { limits } from '../common/limits.ts';
+import { shutdownLimits } from '../common/limits/shutdown.ts';
 import { type ProcessConfiguration, readConfiguration } from './config/configuration.ts';
 import { checkSettingsFiles } from './config/settings-file.ts';
 import { faultsOf, firstWords } from './process/banner.ts';
@@ -83,7 +83,7 @@ async function close(): Promise<void> {
   if (isClosing) return;
   isClosing = true;
   const closing = starting.then((started) => started.close());
-  const isClosed = await withinTime(closing, limits.shutdownMilliseconds - reserveMilliseconds);
+  const isClosed = await withinTime(closing, shutdownLimits.shutdownMilliseconds - reserveMilliseconds);
   if (!isClosed) logger.fatal('some parts did not close in time; all acknowledged writes are safe');
   process.exit(isClosed ? 0 : 1);
 }

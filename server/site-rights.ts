@@ -11,7 +11,7 @@ import {
 import type { Principal } from '../access/principal.ts';
 import type { Rights } from '../access/rights.ts';
 import { rightsByRules, rightsOnOpenServer } from '../access/rules.ts';
-import { limits } from '../common/limits.ts';
+import { accessLimits } from '../common/limits/access.ts';
 import type { Logger } from '../common/logger.ts';
 import type { Definitions } from '../definitions/definitions.ts';
 import type { Timers } from '../replica/environment/timers.ts';
@@ -118,7 +118,7 @@ export class SiteRights implements Disposable {
     } catch (err) {
       if (this.#isClosed) return;
       logger.warn({ err }, 'the site could not record which fields have a read rule; this replica tries again');
-      this.#storeAfter(limits.guardedFieldsRetryMilliseconds);
+      this.#storeAfter(accessLimits.guardedFieldsRetryMilliseconds);
     }
   }
 

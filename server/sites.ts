@@ -1,10 +1,10 @@
 /** Wires the links of a server to other sites: as a spoke to its hub, or as a hub to its spokes. */
 
 import { StoreUnavailableError } from '../common/errors.ts';
-import { limits as allLimits } from '../common/limits.ts';
+import { linkLimits as defaultLimits } from '../common/limits/linked-sites.ts';
 import { haveUniqueKeys } from '../definitions/unique-keys.ts';
+import { awaitedErasures } from '../replica/erasure/tombstones.ts';
 import type { Closers } from '../replica/store/closers.ts';
-import { awaitedErasures } from '../replica/tombstones.ts';
 import { hubSite } from '../resolvers/constraints/deciders.ts';
 import type { Links } from '../resolvers/link-status.ts';
 import type { AttachmentParts, openAttachments } from './attachments.ts';
@@ -57,7 +57,7 @@ export function openSites(parts: SiteParts, jobs: SiteJobs, dismissals: Dismissa
   const { logger, timers, random, linkLimits } = parts.system;
   const observer = new LinkKeeper({ replica, timers, logger, isSpoke: configuration.hub !== undefined });
   closers.push(() => observer.close());
-  const common = { replica, logger, timers, observer, limits: { ...allLimits.link, ...linkLimits } };
+  const common = { replica, logger, timers, observer, limits: { ...defaultLimits, ...linkLimits } };
   const hub = configuration.hub && new HubLink({ ...common, settings: configuration.hub, random });
   const secret = spokeSecretOf(configuration.identity);
   const isReady = () => attachments.isReady;

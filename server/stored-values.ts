@@ -3,7 +3,8 @@
  * fit.
  */
 import { HistoryUnavailableError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { snapshotLimits } from '../common/limits/snapshots.ts';
+import { telemetryLimits } from '../common/limits/telemetry.ts';
 import type { Logger } from '../common/logger.ts';
 import type { CollectionDefinition, Definitions } from '../definitions/definitions.ts';
 import { fitsWhole } from '../definitions/misfits.ts';
@@ -49,7 +50,7 @@ async function reportCollection(
     count: 0,
   }));
   using view = replica.read();
-  const isPartial = view.count(collection) > limits.documentsCheckedAtStart;
+  const isPartial = view.count(collection) > telemetryLimits.documentsCheckedAtStart;
   let checked = 0;
   for (const document of view.all(collection)) {
     for (const each of fields) {
@@ -57,8 +58,8 @@ async function reportCollection(
       if (value !== undefined && !fitsWhole(each.field, value)) each.count += 1;
     }
     checked += 1;
-    if (checked === limits.documentsCheckedAtStart) break;
-    if (checked % limits.chunkDocuments !== 0) continue;
+    if (checked === telemetryLimits.documentsCheckedAtStart) break;
+    if (checked % snapshotLimits.chunkDocuments !== 0) continue;
     await replica.turns.pause('background');
     if (isOver()) return;
   }

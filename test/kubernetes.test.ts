@@ -7,7 +7,7 @@ import type { StatefulSet } from 'kubernetes-types/apps/v1.d.ts';
 import type { Container, Service } from 'kubernetes-types/core/v1.d.ts';
 import { expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { limits } from '../common/limits.ts';
+import { drainLimits, shutdownLimits } from '../common/limits/shutdown.ts';
 import { parseRedisUrl } from '../replica/redis/connection/address.ts';
 import { variableNames } from '../server/config/settings.ts';
 import { compilerErrors } from './servers/compiler.ts';
@@ -58,8 +58,8 @@ it('A client stays with one replica, which drains, and has time to stop after th
   const isService = (manifest: Manifest): manifest is Manifest & Service => manifest.kind === 'Service';
   expect(manifests.find(isService)?.spec?.sessionAffinity).toBe('ClientIP');
   const seconds = Number(container?.env?.find(({ name }) => name === 'SHUTDOWN_DELAY_SECONDS')?.value);
-  expect(seconds * limits.drain.noticeShare).toBeGreaterThan(2 * Number(container?.readinessProbe?.periodSeconds));
-  expect(pod.terminationGracePeriodSeconds).toBeGreaterThan(seconds + limits.shutdownMilliseconds / 1_000);
+  expect(seconds * drainLimits.noticeShare).toBeGreaterThan(2 * Number(container?.readinessProbe?.periodSeconds));
+  expect(pod.terminationGracePeriodSeconds).toBeGreaterThan(seconds + shutdownLimits.shutdownMilliseconds / 1_000);
 });
 
 it('The server runs without privileges, with a read-only file system and settings that it knows', () => {

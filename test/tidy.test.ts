@@ -120,9 +120,9 @@ describe('files', () => {
     expect(dead).toEqual([]);
   });
 
-  it('of the product have no more than 400 lines, except the tables of limits and errors', () => {
+  it('of the product have no more than 400 lines, except the table of errors', () => {
     const long = product
-      .filter(({ path }) => path !== 'common/limits.ts' && path !== 'common/errors.ts')
+      .filter(({ path }) => path !== 'common/errors.ts')
       .map(({ path, text }) => ({ path, lines: text.split('\n').length - 1 }))
       .filter(({ lines }) => lines > 400)
       .map(({ path, lines }) => `${path} has ${lines} lines: split it by subject`);

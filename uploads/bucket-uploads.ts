@@ -4,7 +4,7 @@
  * first wins, and no replica holds a lock that its crash would leave.
  */
 import type { Readable } from 'node:stream';
-import { limits } from '../common/limits.ts';
+import { attachmentLimits } from '../common/limits/attachments.ts';
 import type { BlobStore, PartialBlob, UploadObjects } from './blobs/blobs.ts';
 import type { ResumableUpload, ResumableUploads, UploadPlan, UploadResult } from './resumable-uploads.ts';
 import type { UploadSession } from './upload-session.ts';
@@ -95,7 +95,7 @@ export class BucketUploads implements ResumableUploads {
       for await (const bytes of session.counted('file', source, offset)) {
         gathering ??= await session.stored(this.#blobs.createPartial());
         await session.stored(gathering.append(bytes));
-        if (gathering.size < limits.bucketPartBytes) continue;
+        if (gathering.size < attachmentLimits.bucketPartBytes) continue;
         const goesOn = send(gathering);
         gathering = undefined;
         if (!(await goesOn)) break;
@@ -109,7 +109,8 @@ export class BucketUploads implements ResumableUploads {
 
   /** @returns false if another request was first */
   async #add(id: string, start: number, segment: PartialBlob, session: UploadSession): Promise<boolean> {
-    if (segment.size < limits.leastSegmentCostBytes) session.spend(limits.leastSegmentCostBytes - segment.size);
+    if (segment.size < attachmentLimits.leastSegmentCostBytes)
+      session.spend(attachmentLimits.leastSegmentCostBytes - segment.size);
     const bytes = Buffer.allocUnsafeSlow(segment.size);
     let filled = 0;
     for await (const piece of segment.read({ start: 0, end: segment.size - 1 })) filled += piece.copy(bytes, filled);

@@ -9,16 +9,17 @@
  */
 
 import { unusedCollection } from '../access/unused.ts';
-import { limits } from '../common/limits.ts';
+import { attachmentLimits } from '../common/limits/attachments.ts';
+import { httpLimits } from '../common/limits/http.ts';
 import type { Logger } from '../common/logger.ts';
-import { awaitedCollection, owedCollection } from '../replica/attachment-debts.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import type { Timers } from '../replica/environment/timers.ts';
+import { tombstonesCollection } from '../replica/erasure/tombstones.ts';
+import { awaitedCollection, owedCollection } from '../replica/hub-records/owed-attachments.ts';
+import { attachmentsOfRefused } from '../replica/hub-records/refused-writes.ts';
 import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
-import { attachmentsOfRefused } from '../replica/refused-writes.ts';
 import type { Replica } from '../replica/replica.ts';
 import type { PeerStatus } from '../replica/status.ts';
-import { tombstonesCollection } from '../replica/tombstones.ts';
 import type { DocumentWriter } from '../replica/transaction.ts';
 import { attachmentsCollection, refusedCollection, uploadsCollection } from '../replica/values/collections.ts';
 import type { BlobStore } from './blobs/blobs.ts';
@@ -63,14 +64,14 @@ export class Collector implements AsyncDisposable {
   }
 
   /** Collects at intervals from now on. */
-  start(milliseconds: number = limits.unusedFirstLookMilliseconds): void {
+  start(milliseconds: number = attachmentLimits.unusedFirstLookMilliseconds): void {
     if (this.#isOver) return;
     this.#next = this.#options.timers.after(milliseconds, () => {
       this.#running = this.collect()
         .catch((err: unknown) => {
           if (!this.#isOver) this.#options.logger.error({ err }, 'unused attachments could not be removed');
         })
-        .then(() => this.start(limits.unusedLookMilliseconds));
+        .then(() => this.start(attachmentLimits.unusedLookMilliseconds));
     });
   }
 
@@ -79,7 +80,7 @@ export class Collector implements AsyncDisposable {
     await blobs.prune(timers.now());
     const { connected, evictedCount } = replica.status;
     if (!connected || evictedCount > 0) return;
-    if (replica.hub.backlogAgeMilliseconds() > limits.unusedLookMilliseconds) return;
+    if (replica.hub.backlogAgeMilliseconds() > attachmentLimits.unusedLookMilliseconds) return;
     const spoke = replica.hub.status?.name;
     const refused = await this.#ofRefusedWrites();
     await this.#change(
@@ -156,7 +157,8 @@ export class Collector implements AsyncDisposable {
     for await (const { sha256, size, keptAt } of blobs.list()) {
       if (this.#isOver) return;
       const isErased = erased.has(sha256);
-      const keptBefore = timers.now() - (isErased ? this.#erasedKeepMilliseconds : limits.expiredKeepMilliseconds);
+      const keptBefore =
+        timers.now() - (isErased ? this.#erasedKeepMilliseconds : attachmentLimits.expiredKeepMilliseconds);
       if ((keptAt >= keptBefore && !isErased) || isRecorded(replica, sha256)) continue;
       if (await attachments.deleteBlob(sha256, keptBefore)) {
         this.counters.blobsDeleted += 1;
@@ -171,7 +173,7 @@ export class Collector implements AsyncDisposable {
   get #erasedKeepMilliseconds(): number {
     const { replica, blobs } = this.#options;
     if (!blobs.isShared) return 0;
-    return hasHeardAll(replica) ? limits.requestMilliseconds : limits.expiredKeepMilliseconds;
+    return hasHeardAll(replica) ? httpLimits.requestMilliseconds : attachmentLimits.expiredKeepMilliseconds;
   }
 }
 

@@ -5,9 +5,6 @@
 import { putRecord } from '../access/erasure.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import type { Time } from '../replica/crdt/version.ts';
-import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
-import type { StoredDocument } from '../replica/query/stored-document.ts';
-import type { Replica } from '../replica/replica.ts';
 import {
   erasedFilesCollection,
   hubTombstonesCollection,
@@ -15,7 +12,10 @@ import {
   tombstoneId,
   tombstoneOf,
   tombstonesCollection,
-} from '../replica/tombstones.ts';
+} from '../replica/erasure/tombstones.ts';
+import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
+import type { Replica } from '../replica/replica.ts';
 import { attachmentsCollection, uploadsCollection } from '../replica/values/collections.ts';
 import type { UploadPlan } from './resumable-uploads.ts';
 

@@ -6,7 +6,7 @@
  */
 import { createHash } from 'node:crypto';
 import { text } from 'node:stream/consumers';
-import { limits } from '../common/limits.ts';
+import { erasureLimits } from '../common/limits/erasure.ts';
 import type { BlobStore } from './blobs/blobs.ts';
 import type { ResumableUpload, ResumableUploads, UploadNotes, UploadPlan, UploadResult } from './resumable-uploads.ts';
 
@@ -34,7 +34,7 @@ export class FolderUploads implements ResumableUploads {
   async removeAmong(names: readonly string[], isRemoved: (upload: UploadNotes) => boolean): Promise<void> {
     const [all, idsByNotes] = [new Set(names), new Map(names.map((id) => [notesOf(id), id]))];
     for (const name of names) {
-      if (all.has(notesOf(name)) || ((await this.#blobs.partialSize(name)) ?? 0) > limits.erasure.uploadNoteBytes)
+      if (all.has(notesOf(name)) || ((await this.#blobs.partialSize(name)) ?? 0) > erasureLimits.uploadNoteBytes)
         continue;
       const notes = await this.#notes(name);
       for (const part of notes && isRemoved(notes) ? [idsByNotes.get(name), name] : [])

@@ -1,7 +1,7 @@
 /** Images in a smaller size, made when somebody asks for them, if the optional package sharp is installed. */
 import { buffer } from 'node:stream/consumers';
 import { LRUCache } from 'lru-cache';
-import { limits } from '../common/limits.ts';
+import { attachmentLimits } from '../common/limits/attachments.ts';
 import type { AttachmentRecord, Attachments } from './records/attachments.ts';
 import { type ImageBox, parametersOf } from './records/image-box.ts';
 
@@ -12,8 +12,8 @@ export class Images {
   readonly #attachments: Pick<Attachments, 'open'>;
   /** By content and box. An entry without bytes stands for an image that could not be made. */
   readonly #images = new LRUCache<string, { readonly bytes: Buffer | undefined }>({
-    maxSize: limits.cachedImageBytes,
-    sizeCalculation: ({ bytes }) => Math.max(bytes?.length ?? 0, limits.cachedImageEntryBytes),
+    maxSize: attachmentLimits.cachedImageBytes,
+    sizeCalculation: ({ bytes }) => Math.max(bytes?.length ?? 0, attachmentLimits.cachedImageEntryBytes),
   });
   /** Resolves once all images asked for so far are made: one at a time, as each takes memory and a processor. */
   #last: Promise<unknown> = Promise.resolve();
@@ -27,7 +27,11 @@ export class Images {
     const made = this.#images.peek(keyOf(record, box));
     if (made !== undefined) return made.bytes !== undefined;
     const { contentType, size } = record;
-    return resizableTypes.test(contentType) && size <= limits.resizedImageBytes && (await loadSharp()) !== undefined;
+    return (
+      resizableTypes.test(contentType) &&
+      size <= attachmentLimits.resizedImageBytes &&
+      (await loadSharp()) !== undefined
+    );
   }
 
   /** In the format of the original. Undefined if it cannot be made. @throws {AttachmentUnavailableError} */
@@ -51,7 +55,7 @@ export class Images {
     const failOn = isJpeg ? 'none' : 'warning';
     try {
       const isPhoto = isJpeg && !(await sharp(original, { failOn }).metadata()).isProgressive;
-      const limitInputPixels = isPhoto ? limits.resizedPhotoPixels : limits.resizedImagePixels;
+      const limitInputPixels = isPhoto ? attachmentLimits.resizedPhotoPixels : attachmentLimits.resizedImagePixels;
       return await sharp(original, { failOn, limitInputPixels, animated: true })
         .autoOrient()
         .resize({ width, height, fit: fit === 'COVER' ? 'cover' : 'inside', withoutEnlargement: true })

@@ -2,7 +2,7 @@
 import { Readable } from 'node:stream';
 import type { Principal } from '../access/principal.ts';
 import { AttachmentUnavailableError, ForbiddenError, StoreUnavailableError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
+import { attachmentLimits } from '../common/limits/attachments.ts';
 import type { Channel } from '../replica/gossip/channel.ts';
 import type { ByteRange, Presentation } from './blobs/blobs.ts';
 import { FaultLog } from './blobs/fault-log.ts';
@@ -156,7 +156,7 @@ export class AttachmentService implements Attachments {
   }
 
   async base64({ sha256, size, isAwaited }: Attachment): Promise<string | undefined> {
-    if (isAwaited || size > limits.base64Bytes) return undefined;
+    if (isAwaited || size > attachmentLimits.base64Bytes) return undefined;
     const bytes = Buffer.allocUnsafe(size);
     const isWhole = (await this.#options.blobs.read(sha256, 0, bytes)) && hasHash(bytes, sha256);
     return isWhole ? bytes.toString('base64') : undefined;

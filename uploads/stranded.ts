@@ -1,13 +1,14 @@
 /** X48, X49. A stranded upload is a user's unused upload for a document that was erased. */
 import { uploadId } from '../access/attachments.ts';
 import { putRecord } from '../access/erasure.ts';
-import { limits } from '../common/limits.ts';
-import { attachmentOfNote } from '../replica/attachment-debts.ts';
+import { attachmentLimits } from '../common/limits/attachments.ts';
+import { erasureLimits } from '../common/limits/erasure.ts';
 import { millisecondsOf } from '../replica/crdt/clock.ts';
 import { updatedAt, valueAt } from '../replica/crdt/document.ts';
+import { erasedFilesCollection } from '../replica/erasure/tombstones.ts';
+import { attachmentOfNote } from '../replica/hub-records/owed-attachments.ts';
 import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import { erasedFilesCollection } from '../replica/tombstones.ts';
 import type { DocumentWriter } from '../replica/transaction.ts';
 import { uploadsCollection } from '../replica/values/collections.ts';
 
@@ -43,8 +44,8 @@ export function dueForStranded(reader: DocumentReader, upload: string, now: numb
   if (mark === undefined || documents === undefined) return undefined;
   for (const _ of documents) return 'UNMARK';
   const note = reader.get(uploadsCollection, upload);
-  if (note === undefined) return ageOf(mark) >= limits.expiredKeepMilliseconds ? 'UNMARK' : undefined;
-  return Math.min(ageOf(mark), ageOf(note)) >= limits.erasure.strandedMilliseconds ? 'DISCARD' : undefined;
+  if (note === undefined) return ageOf(mark) >= attachmentLimits.expiredKeepMilliseconds ? 'UNMARK' : undefined;
+  return Math.min(ageOf(mark), ageOf(note)) >= erasureLimits.strandedMilliseconds ? 'DISCARD' : undefined;
 }
 
 export function settleStranded(writer: DocumentWriter, upload: string, now: number): void {

@@ -8,8 +8,8 @@
  */
 
 import { type UnusedMark, unusedCollection, unusedMark } from '../access/unused.ts';
-import { limits } from '../common/limits.ts';
-import { attachmentOfNote, debtorOf, owedCollection, owedId } from '../replica/attachment-debts.ts';
+import { attachmentLimits } from '../common/limits/attachments.ts';
+import { attachmentOfNote, debtorOf, owedCollection, owedId } from '../replica/hub-records/owed-attachments.ts';
 import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import type { DocumentWriter } from '../replica/transaction.ts';
 import { attachmentsCollection } from '../replica/values/collections.ts';
@@ -29,8 +29,8 @@ export function dueStep(reader: DocumentReader, attachment: string, now: number,
   if (spoke !== undefined && reader.get(owedCollection, owedId(attachment, spoke))) return mark && 'UNMARK';
   if (mark === undefined) return 'MARK';
   const age = now - mark.since;
-  if (mark.hasExpired) return age >= limits.expiredKeepMilliseconds ? 'REMOVE' : undefined;
-  return age >= limits.unusedMilliseconds ? 'EXPIRE' : undefined;
+  if (mark.hasExpired) return age >= attachmentLimits.expiredKeepMilliseconds ? 'REMOVE' : undefined;
+  return age >= attachmentLimits.unusedMilliseconds ? 'EXPIRE' : undefined;
 }
 
 export function takeStep(writer: DocumentWriter, attachment: string, now: number, spoke?: string): Step | undefined {
@@ -62,4 +62,4 @@ export const hasArrived = (reader: DocumentReader, note: string): boolean =>
 
 /** When an attachment is removed if it stays unused: milliseconds since 1970. */
 export const removalTime = ({ since, hasExpired }: UnusedMark): number =>
-  since + (hasExpired ? 0 : limits.unusedMilliseconds) + limits.expiredKeepMilliseconds;
+  since + (hasExpired ? 0 : attachmentLimits.unusedMilliseconds) + attachmentLimits.expiredKeepMilliseconds;

@@ -2,7 +2,7 @@
  * A31. A grant is the live set of ids for which a principal has a document of their own, such as the workspaces of
  *      their memberships. All rules and subscriptions of the principal share it.
  */
-import { limits } from '../../common/limits.ts';
+import { liveLimits } from '../../common/limits/live-queries.ts';
 import { compileFilter, type Filter } from '../../replica/query/filters/filter.ts';
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
 import { QueryIndex } from '../../replica/query/live/query-index.ts';
@@ -86,7 +86,7 @@ export class Grants<Holder> {
 
   #read(grant: Grant<Holder>): void {
     const { join, filter } = grant;
-    if (costOfMatching(this.#reader, join.collection, filter).documents > limits.grantDocuments) {
+    if (costOfMatching(this.#reader, join.collection, filter).documents > liveLimits.grantDocuments) {
       this.#uncounted.add(grant);
       return;
     }

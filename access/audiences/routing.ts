@@ -1,5 +1,5 @@
 /** Brings the changes of a transition to the interests of a crowd. */
-import { limits } from '../../common/limits.ts';
+import { liveLimits } from '../../common/limits/live-queries.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import { removalReason } from '../../replica/query/live/removal-reason.ts';
 import { type DocumentChange, statesOf } from '../../replica/query/live/result-change.ts';
@@ -59,12 +59,12 @@ function routeTurned(
   const interests = latecomer?.interests ?? interestsOf(concerned);
   const costOf = (filter: Filter | undefined) => costOfMatching(transition.after.reader, collection, filter).documents;
   let most = 0;
-  for (const { filter } of interests) if (most < limits.liveDocuments) most += 1 + costOf(filter);
-  most = Math.min(most, limits.liveDocuments);
+  for (const { filter } of interests) if (most < liveLimits.liveDocuments) most += 1 + costOf(filter);
+  most = Math.min(most, liveLimits.liveDocuments);
   const all = turned.filter(most);
   if (delivers(all, most, interests)) return;
 
-  let left: number = limits.liveDocuments;
+  let left: number = liveLimits.liveDocuments;
   for (const interest of interests) {
     const filter = both(all, interest.filter) ?? { kind: 'and', filters: [] };
     if (delivers(filter, left, [interest])) left -= costOf(filter);

@@ -1,10 +1,10 @@
 /** The principals who follow a collection, grouped by the form of their rules (A30). */
 import { invariant } from '../../common/invariant.ts';
-import type { FieldsRead } from '../../replica/past.ts';
 import { idPath } from '../../replica/query/filters/fields.ts';
 import { compileFilter, type Predicate } from '../../replica/query/filters/filter.ts';
 import { QueryIndex } from '../../replica/query/live/query-index.ts';
 import type { Watched } from '../../replica/query/live/result-change.ts';
+import type { FieldsRead } from '../../replica/query/past/timeline.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import { sortStrings } from '../../replica/values/value.ts';

@@ -10,7 +10,7 @@
 
 import { asError } from '../../common/as-error.ts';
 import { BadUserInputError, PayloadTooLargeError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { liveLimits } from '../../common/limits/live-queries.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
 import type { Filter, Predicate } from '../../replica/query/filters/filter.ts';
 import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
@@ -24,7 +24,7 @@ export const watching = (source: ReadFrom): LiveQueryDefinition => ({
   ...source,
   order: [],
   first: undefined,
-  most: limits.liveDocuments,
+  most: liveLimits.liveDocuments,
 });
 
 /**

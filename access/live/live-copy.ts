@@ -3,7 +3,7 @@
  *      write is routed to the viewers of its document. So its size has no limit.
  */
 import { PayloadTooLargeError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { liveLimits } from '../../common/limits/live-queries.ts';
 import { memoized } from '../../common/memoized.ts';
 import { SharedSteps, type Steps } from '../../replica/environment/turns.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
@@ -204,7 +204,8 @@ export class LiveCopy implements Follower, Disposable {
     try {
       using view = this.#replica.read();
       for (const matches of new GuardedReader(view, this.#rights, undefined).matching(collection, filter)) {
-        if (documents.push(...matches) > limits.liveDocuments) throw new CopyTooLargeError(limits.liveDocuments);
+        if (documents.push(...matches) > liveLimits.liveDocuments)
+          throw new CopyTooLargeError(liveLimits.liveDocuments);
         yield;
       }
     } catch (error) {

@@ -3,7 +3,7 @@
  * L74. The reads of one live query are limited.
  */
 import { PayloadTooLargeError, TidelineError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { liveLimits } from '../../common/limits/live-queries.ts';
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
 import type { DocumentChange } from '../../replica/query/live/result-change.ts';
 import type { View } from '../../replica/view.ts';
@@ -169,10 +169,10 @@ export class WatchedReads<One extends Owner> implements Follower, Disposable {
 
   /** The error with which the subscription must end, if it holds too much. */
   get excess(): PayloadTooLargeError | undefined {
-    if (this.#weight <= limits.liveReads) return undefined;
+    if (this.#weight <= liveLimits.liveReads) return undefined;
     const remedy = 'select less behind references, or give their lists a smaller `first`';
     const what = 'what a live query shows behind references and through custom fields';
-    return new PayloadTooLargeError(what, undefined, limits.liveReads, remedy, 'documents');
+    return new PayloadTooLargeError(what, undefined, liveLimits.liveReads, remedy, 'documents');
   }
 
   forget(owner: One): void {

@@ -1,7 +1,7 @@
 /** What clients notice while another one asks for a hundred times what it may. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
-import { limits } from '../../common/limits.ts';
+import { rateLimits } from '../../common/limits/rates.ts';
 import type { Compiled } from '../children.ts';
 import { median } from '../results.ts';
 import { Child } from '../site/child.ts';
@@ -39,7 +39,7 @@ const cost = 10 + 1 + documents;
 const costPerMinute = 60_000;
 const busyPerSecond = (100 * costPerMinute) / 60 / cost;
 /** So many that the busy client keeps its rate, however the server slows down its answers. */
-const busyConnections = Math.ceil(busyPerSecond * (1 + limits.longestSlowdownMilliseconds / 1_000));
+const busyConnections = Math.ceil(busyPerSecond * (1 + rateLimits.longestSlowdownMilliseconds / 1_000));
 
 /**
  * Times with the busy client and without it take turns, as the speed of a machine changes.
@@ -86,7 +86,7 @@ export async function measureNeighbours(compiled: Compiled, definitions: string,
     const felt = await measure(duration);
     const { delays, refusals, sent } = await stop(busy);
     // The requests that the server has slowed down must not count for the next turn.
-    await sleep(limits.longestSlowdownMilliseconds);
+    await sleep(rateLimits.longestSlowdownMilliseconds);
     const asked = (sent * cost) / ((costPerMinute * duration) / 60);
     return { ...felt, refused: refusals / delays.length, asked };
   };

@@ -2,7 +2,7 @@
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { limits } from '../../common/limits.ts';
+import { transferLimits } from '../../common/limits/transfers.ts';
 import { startBucket } from '../../test/servers/bucket.ts';
 import type { Compiled } from '../children.ts';
 import { Child } from '../site/child.ts';
@@ -122,7 +122,7 @@ export class Files implements AsyncDisposable {
     for (let round = 0; round < rounds; round += 1) {
       const { id } = await this.upload();
       // A fetch is slow for so long after a write, and the upload was one.
-      await sleep(limits.quietMilliseconds);
+      await sleep(transferLimits.quietMilliseconds);
       record('replica to replica', 'tideline', await costOf(replicas, this.#bytes, () => this.fetch(id)));
       await this.#evict(id);
       for (const [subject, receiver] of Object.entries(receivers)) {

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createClient } from 'graphql-ws';
 import WebSocket from 'ws';
 import { importFile } from '../../cli/import/import-file.ts';
-import { limits } from '../../common/limits.ts';
+import { commandLimits } from '../../common/limits/commands.ts';
 import { type ServerProcess, startServer } from '../../test/servers/tideline.ts';
 import { collection, fieldsOf, idOf } from '../crdt/workload.ts';
 import { writeFileOf } from '../scale/documents.ts';
@@ -40,7 +40,7 @@ async function load({ url }: ServerProcess, path: string, from: number, to: numb
     path,
     url: `${url}/graphql`,
     idField: undefined,
-    batchDocuments: limits.importDocuments,
+    batchDocuments: commandLimits.importDocuments,
     from: 1,
     stopped: new AbortController().signal,
     commandFrom: String,

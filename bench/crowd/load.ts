@@ -1,6 +1,6 @@
 /** Steady writes into all teams, and how long their events take. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { decodeToken } from '../../replica/token.ts';
+import { decodeToken } from '../../replica/names/causality-token.ts';
 import type { Site } from './site.ts';
 import type { Team } from './teams.ts';
 

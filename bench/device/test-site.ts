@@ -7,7 +7,7 @@ interface Testing {
   createTestSite(options: { collections: object }): Promise<AsyncDisposable>;
 }
 
-const entry: string = '../../clients/testing/testing.ts';
+const entry: string = '../../testing/testing.ts';
 
 export interface TestSiteFigures {
   /** Without loading the modules. */

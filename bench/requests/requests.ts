@@ -1,6 +1,7 @@
 /** Requests that ask for much at once. The benchmark measures how long each keeps the server from answering others. */
 import { getIntrospectionQuery } from 'graphql';
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
+import { queryLimits } from '../../common/limits/queries.ts';
 import { collection, idOf } from '../crdt/workload.ts';
 
 /** @param url of a server with the documents of `bench:scale` */
@@ -30,11 +31,11 @@ async function* eventsOf(url: string, query: string, signal: AbortSignal): Async
 }
 
 const cars = `collection: "${collection}"`;
-const page = (more = '', first: number = limits.pageSize) =>
+const page = (more = '', first: number = queryLimits.pageSize) =>
   `documents(${cars}, first: ${first} ${more}) { nodes { value } }`;
 const byMileage = (from: number) => `where: { path: "mileage", gte: ${from} }, orderBy: [{ path: "mileage" }]`;
-const firstDocuments = `where: { path: "_id", lt: "${idOf(limits.transactionDocuments)}" }`;
-const nextDocuments = `where: { path: "_id", gte: "${idOf(limits.transactionDocuments)}", lt: "${idOf(2 * limits.transactionDocuments)}" }`;
+const firstDocuments = `where: { path: "_id", lt: "${idOf(documentLimits.transactionDocuments)}" }`;
+const nextDocuments = `where: { path: "_id", gte: "${idOf(documentLimits.transactionDocuments)}", lt: "${idOf(2 * documentLimits.transactionDocuments)}" }`;
 const setTo = (path: string, value: number) => `operations: [{ set: { path: "${path}", value: ${value} } }]`;
 const writeOne = (year: number) =>
   ask(`mutation { update(${cars}, id: "${idOf(0)}", ${setTo('year', year)}) { __typename } }`);
@@ -45,7 +46,7 @@ const liveQueries = 20;
 async function writeUnderLiveQueries(url: string): Promise<void> {
   const ended = new AbortController();
   const streams = Array.from({ length: liveQueries }, (_, at) =>
-    eventsOf(url, `subscription { ${page('', limits.pageSize - at)} }`, ended.signal),
+    eventsOf(url, `subscription { ${page('', queryLimits.pageSize - at)} }`, ended.signal),
   );
   const nextEvents = () => Promise.all(streams.map((events) => events.next()));
   await nextEvents();
@@ -79,7 +80,7 @@ export const largeRequests: Readonly<Record<string, LargeRequest>> = {
   [`${liveQueries} live queries of 10,000, and a write`]: writeUnderLiveQueries,
   '`updateMany` of 10,000': updateMany(1),
   '`updateMany` of 10,000 beside another writer': updateBesideWriter,
-  'the first page of `changes`': ask(`{ changes(${cars}, first: ${limits.pageSize}) { documents { value } } }`),
+  'the first page of `changes`': ask(`{ changes(${cars}, first: ${queryLimits.pageSize}) { documents { value } } }`),
   '`removeMany` of 10,000': ask(`mutation { removeMany(${cars}, ${firstDocuments}) { __typename } }`),
   '`evictMany` of 10,000': ask(`mutation { evictMany(${cars}, ${nextDocuments}) { __typename } }`),
 };

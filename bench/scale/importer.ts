@@ -1,7 +1,7 @@
 /** Does the work of `npx tideline import` for each file that it is asked to import. */
 
 import { importFile } from '../../cli/import/import-file.ts';
-import { limits } from '../../common/limits.ts';
+import { commandLimits } from '../../common/limits/commands.ts';
 import { collection } from '../crdt/workload.ts';
 import { answerQuestions } from '../site/child.ts';
 
@@ -13,7 +13,7 @@ answerQuestions({
       path: String(path),
       url: `http://127.0.0.1:${port}/graphql`,
       idField: undefined,
-      batchDocuments: limits.importDocuments,
+      batchDocuments: commandLimits.importDocuments,
       from: 1,
       stopped: new AbortController().signal,
       commandFrom: String,

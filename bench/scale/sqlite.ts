@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import Database from 'better-sqlite3';
-import { limits } from '../../common/limits.ts';
+import { commandLimits } from '../../common/limits/commands.ts';
 import { heapBytes } from '../heap.ts';
 import { answerQuestions, cpuMicroseconds } from '../site/child.ts';
 import { listen } from '../site/servers/serve.ts';
@@ -54,7 +54,7 @@ answerQuestions({
     let lines: string[] = [];
     for await (const line of createInterface({ input: createReadStream(String(path)) })) {
       lines.push(line);
-      if (lines.length < limits.importDocuments) continue;
+      if (lines.length < commandLimits.importDocuments) continue;
       putAll(lines);
       lines = [];
     }

@@ -1,7 +1,7 @@
 /** Many spokes in one process. Each is a replica with its own folder and link, but without GraphQL. */
 import { join } from 'node:path';
-import { limits } from '../../common/limits.ts';
-import { replicaNameAt } from '../../replica/spoke-names.ts';
+import { linkLimits } from '../../common/limits/linked-sites.ts';
+import { replicaNameAt } from '../../replica/names/spoke-names.ts';
 import { random, timers } from '../../replica/store/machine.ts';
 import { openStore } from '../../replica/store/store.ts';
 import { HubLink } from '../../server/sites/hub-link.ts';
@@ -20,7 +20,7 @@ answerQuestions({
     const { name } = settings;
     const { replica } = await openStore({ folder: join(folder, name), name: replicaNameAt(name, 'a') });
     await replica.ready;
-    const link = new HubLink({ settings, replica, random, timers, logger, observer, limits: limits.link });
+    const link = new HubLink({ settings, replica, random, timers, logger, observer, limits: linkLimits });
     void link.work(new AbortController().signal);
     await eventually(`${name} follows the hub`, () => replica.hub.status?.isWhole === true);
   },

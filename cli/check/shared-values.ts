@@ -1,5 +1,5 @@
 /** Finds the documents that share the values of a unique key, among those that a running server has. */
-import { limits } from '../../common/limits.ts';
+import { uniqueLimits } from '../../common/limits/unique-values.ts';
 import { memberAt } from '../../definitions/required.ts';
 import { namesOf, type UniqueKey } from '../../definitions/unique-keys.ts';
 import type { ValueObject } from '../../replica/values/value.ts';
@@ -33,9 +33,9 @@ export class SharedValues {
     const isNew = !this.#shared.has(hash);
     this.#shared.add(hash);
     this.documents += isNew ? 2 : 1;
-    if (isNew && this.#examples.size < limits.duplicatesNamed) this.#examples.set(hash, [first]);
+    if (isNew && this.#examples.size < uniqueLimits.duplicatesNamed) this.#examples.set(hash, [first]);
     const ids = this.#examples.get(hash);
-    if (ids !== undefined && ids.length < limits.duplicatesNamed) ids.push(id);
+    if (ids !== undefined && ids.length < uniqueLimits.duplicatesNamed) ids.push(id);
   }
 
   /** The keypath, if the key has one field. */

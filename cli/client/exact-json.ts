@@ -3,7 +3,7 @@
  * large integers with digits that other readers take for another integer. This module decides by the text of each
  * number instead.
  */
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 
 /** A value that the API cannot hold or that has several meanings, or a text that is nested too deeply. */
 export class JsonProblem extends Error {
@@ -46,8 +46,8 @@ function rewriteNumbers(text: string, rewrite: (number: string) => string): stri
     } else if (found === '{' || found === '[') {
       depth += 1;
       // The document itself does not count as a level.
-      if (depth > limits.documentDepth + 1) {
-        throw new JsonProblem(`it is nested more than ${limits.documentDepth} levels deep`);
+      if (depth > documentLimits.documentDepth + 1) {
+        throw new JsonProblem(`it is nested more than ${documentLimits.documentDepth} levels deep`);
       }
     } else if (found === '}' || found === ']') {
       depth -= 1;

@@ -1,5 +1,5 @@
 /** A client for a running server's GraphQL API: one request at a time, retried while the server is away. */
-import { limits } from '../../common/limits.ts';
+import { commandLimits } from '../../common/limits/commands.ts';
 import { printable } from '../../common/printable.ts';
 import { withNumbersUnmarked } from './exact-json.ts';
 
@@ -91,7 +91,7 @@ export class Server {
     return this.#patiently(async () => {
       const late = new AbortController();
       const onLate = () => late.abort(new DOMException('no answer', 'TimeoutError'));
-      const timer = setTimeout(onLate, limits.clientRequestMilliseconds);
+      const timer = setTimeout(onLate, commandLimits.clientRequestMilliseconds);
       const response = await fetch(new URL(path, url), { method, headers: this.#authorization, signal: late.signal })
         .catch((error: unknown) => Promise.reject(awayOrUnusable(url, error)))
         .finally(() => clearTimeout(timer));
@@ -108,7 +108,7 @@ export class Server {
 
   async #patiently<Result>(attempt: () => Promise<Result>): Promise<Result> {
     const { url, stopped, onAway = console.error } = this.#options;
-    const giveUpAt = Date.now() + (this.#options.patienceMilliseconds ?? limits.clientPatienceMilliseconds);
+    const giveUpAt = Date.now() + (this.#options.patienceMilliseconds ?? commandLimits.clientPatienceMilliseconds);
     for (let wait = 250, isReported = false; ; wait = Math.min(wait * 2, 5_000)) {
       try {
         return await attempt();
@@ -163,7 +163,7 @@ export class Server {
           ...this.#authorization,
         },
         body: json,
-        signal: AbortSignal.timeout(limits.clientRequestMilliseconds),
+        signal: AbortSignal.timeout(commandLimits.clientRequestMilliseconds),
       });
       status = response.status;
       text = await response.text();
@@ -218,7 +218,7 @@ function parsed(text: string): unknown {
 function awayOrUnusable(url: string, error: unknown): Error {
   if (!(error instanceof Error)) return new UnusableServerError(`${url}: ${String(error)}`);
   if (error.name === 'TimeoutError')
-    return new AwayError(`no answer within ${limits.clientRequestMilliseconds / 1000} s`);
+    return new AwayError(`no answer within ${commandLimits.clientRequestMilliseconds / 1000} s`);
   const { cause } = error;
   if (!(cause instanceof Error)) return new UnusableServerError(`${url}: ${error.message}`);
   if (!('code' in cause)) return new UnusableServerError(`${url}: ${cause.message}`);

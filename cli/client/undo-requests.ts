@@ -1,7 +1,7 @@
 /** The requests of `tideline undo`. Each may be sent again, as an undo counts once. */
 import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { memoized } from '../../common/memoized.ts';
 import { builtInFields } from './built-in-fields.ts';
 import { RefusedError, type Server } from './server.ts';
@@ -66,7 +66,7 @@ export async function* undoInParts(server: Server, asked: object, dryRun: boolea
       const code = error instanceof RefusedError ? error.code : undefined;
       if (code === 'RESULT_NOT_KEPT') console.error('A part is undone, but its answer was lost: the counts lack it.');
       else if (code === 'PAYLOAD_TOO_LARGE' && first !== 1)
-        first = Math.ceil((first ?? limits.transactionDocuments) / 4);
+        first = Math.ceil((first ?? documentLimits.transactionDocuments) / 4);
       else throw error;
     }
   }

@@ -1,7 +1,7 @@
 /** `tideline backup`: docs/guide/backup.md. */
 
 import { Command, Option } from 'commander';
-import { limits } from '../../common/limits.ts';
+import { backupLimits } from '../../common/limits/backups.ts';
 import { backupsIn } from '../../server/backup/backup-list.ts';
 import { openPlace } from '../../server/backup/place.ts';
 import { openSystem } from '../../server/system.ts';
@@ -38,7 +38,7 @@ export const command = new Command('backup')
     '--wait <seconds>',
     'how long the server may take to have the newest writes',
     wholeNumber(0, secondsOfDay),
-    limits.backupWaitMilliseconds / 1_000,
+    backupLimits.backupWaitMilliseconds / 1_000,
   )
   .option('--allow-incomplete', 'write the backup even if files or the newest writes are missing', false)
   .option('--keep <number>', 'then delete all backups but so many of the newest', wholeNumber(1, mostKept))

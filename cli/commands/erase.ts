@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { Command } from 'commander';
 import { z } from 'zod';
-import { limits } from '../../common/limits.ts';
+import { erasureLimits } from '../../common/limits/erasure.ts';
 import { printable } from '../../common/printable.ts';
 import { builtInFields } from '../client/built-in-fields.ts';
 import { adminSecretIn, urlOption } from '../client/command-line.ts';
@@ -62,7 +62,7 @@ async function erase(collection: string, id: string, { url, subject, yes }: Opti
   let erasure = reportType.parse((await server.ask(mutation, { collection, id, subject })).erase);
   console.error('The site goes on by itself if you stop this command.');
   while (erasure.problem === null && !['DONE', 'WAITING'].includes(erasure.state)) {
-    await pause(limits.erasure.lookMilliseconds);
+    await pause(erasureLimits.lookMilliseconds);
     erasure = reportType.parse(await read('erasure', report));
   }
   const described = (list: z.infer<typeof places>) => list.map(({ place, remedy }) => `${place}: ${remedy}`);

@@ -1,6 +1,7 @@
 /** `tideline import`: docs/guide/import-export.md, section "Import". */
 import { Command } from 'commander';
-import { limits } from '../../common/limits.ts';
+import { commandLimits } from '../../common/limits/commands.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { bearerIn, stopOnInterrupt, urlOption, userTokenIn, wholeNumber } from '../client/command-line.ts';
 import { quoted } from '../client/notation.ts';
 import type { FileOptions } from '../client/reading.ts';
@@ -26,8 +27,8 @@ export const command = new Command('import')
   .option(
     '--batch <documents>',
     'documents per transaction',
-    wholeNumber(1, limits.transactionDocuments),
-    limits.importDocuments,
+    wholeNumber(1, documentLimits.transactionDocuments),
+    commandLimits.importDocuments,
   )
   .option('--from <line>', 'the first line (or element) to import', line, 1)
   .option('--to <line>', 'the last one', line)

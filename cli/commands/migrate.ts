@@ -5,7 +5,8 @@
 
 import { Command } from 'commander';
 import { z } from 'zod';
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
+import { migrationLimits } from '../../common/limits/migrations.ts';
 import { printable } from '../../common/printable.ts';
 import { adminSecretIn, interruptedExitCode, stopOnInterrupt, urlOption, wholeNumber } from '../client/command-line.ts';
 import { migrateAll } from '../client/migrate-documents.ts';
@@ -31,8 +32,8 @@ export const command = new Command('migrate')
   .option(
     '--batch <documents>',
     'documents per transaction',
-    wholeNumber(1, limits.transactionDocuments),
-    limits.migratedDocuments,
+    wholeNumber(1, documentLimits.transactionDocuments),
+    migrationLimits.migratedDocuments,
   )
   .option('--after <cursor>', 'continues the first collection where an earlier run ended')
   .action(migrate);

@@ -1,6 +1,6 @@
 /** `tideline refused`: docs/guide/watching-links.md, section "Refused writes". */
 import { Command } from 'commander';
-import { limits } from '../../common/limits.ts';
+import { linkStatusLimits } from '../../common/limits/linked-sites.ts';
 import { printable } from '../../common/printable.ts';
 import { suggestion } from '../../definitions/check-conditions.ts';
 import { counted } from '../../server/inspection/findings.ts';
@@ -57,7 +57,7 @@ command
       return;
     }
     const rows: unknown[][] = [];
-    for await (const { id, writtenAt, subject, reason } of records(connect(), fields, limits.linkStatus.refusedPage))
+    for await (const { id, writtenAt, subject, reason } of records(connect(), fields, linkStatusLimits.refusedPage))
       rows.push([id, writtenAt, subject ?? '', reason]);
     if (rows.length === 0) console.log('There are no refused writes.');
     else printTable([['id', 'written', 'by', 'reason'], ...rows]);

@@ -2,7 +2,7 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { scopeOf } from '../../access/spoke-scope.ts';
 import { BadUserInputError, ConfigurationError } from '../../common/errors.ts';
-import { isSpokeName, spokeNameInWords } from '../../replica/spoke-names.ts';
+import { isSpokeName, spokeNameInWords } from '../../replica/names/spoke-names.ts';
 import type { ValueObject } from '../../replica/values/value.ts';
 import { parseClaims } from '../../server/identity/claims-json.ts';
 import { type IdentitySettings, isOpen } from '../../server/identity/settings.ts';

@@ -4,7 +4,8 @@
  */
 
 import { Command } from 'commander';
-import { limits } from '../../common/limits.ts';
+import { commandLimits } from '../../common/limits/commands.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import {
   bearerIn,
   interruptedExitCode,
@@ -46,8 +47,8 @@ export const command = new Command('update')
   .option(
     '--batch <documents>',
     'documents per transaction',
-    wholeNumber(1, limits.transactionDocuments),
-    limits.importDocuments,
+    wholeNumber(1, documentLimits.transactionDocuments),
+    commandLimits.importDocuments,
   )
   .option('--after <cursor>', 'continues where an earlier run ended')
   .action(update);

@@ -3,7 +3,7 @@ import { Command } from 'commander';
 import type { FormattedExecutionResult } from 'graphql';
 import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
-import { limits } from '../../common/limits.ts';
+import { queryLimits } from '../../common/limits/queries.ts';
 import { bearerIn, jsonObject, stopOnInterrupt, urlOption, wholeNumber } from '../client/command-line.ts';
 import { withNumbersUnmarked } from '../client/exact-json.ts';
 import { type Mark, type Row, tableOf } from '../client/live-table.ts';
@@ -54,7 +54,7 @@ export const command = new Command('watch')
   .option('--where <filter>', 'a Filter of the API, such as {"path":"done","eq":false}', jsonObject)
   .option('--order <field>', 'sorts by this field instead of _id')
   .option('--descending', 'sorts the other way round')
-  .option('--first <documents>', 'how many to show', wholeNumber(1, limits.pageSize), 20)
+  .option('--first <documents>', 'how many to show', wholeNumber(1, queryLimits.pageSize), 20)
   .addOption(urlOption())
   .action(watch);
 

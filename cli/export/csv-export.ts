@@ -1,6 +1,6 @@
 /** Writes documents as CSV that an import reads back unchanged, and in which a spreadsheet finds no formula. */
 import { stringify } from 'csv-stringify/sync';
-import { limits } from '../../common/limits.ts';
+import { commandLimits } from '../../common/limits/commands.ts';
 import { isDecimal } from '../../replica/values/decimal.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
 import { digitsOf, stringifyExactly } from '../client/exact-json.ts';
@@ -53,11 +53,13 @@ export async function* csvOf(
     await spool.append(page);
     needsMark ||= !isAscii(page);
     for (const line of page.split('\n')) if (line !== '') addMembers(root, JSON.parse(line));
-    if (root.members.size > limits.csvColumns) break;
+    if (root.members.size > commandLimits.csvColumns) break;
   }
   const columns = columnsOf(root, []);
-  if (columns.length > limits.csvColumns) {
-    throw new Error(`the documents need more than ${limits.csvColumns} columns: export them without --format csv`);
+  if (columns.length > commandLimits.csvColumns) {
+    throw new Error(
+      `the documents need more than ${commandLimits.csvColumns} columns: export them without --format csv`,
+    );
   }
   // Without a byte order mark, Excel does not take a file for UTF-8.
   yield `${needsMark ? '\uFEFF' : ''}${rowsOf([columns.map((column) => nameOf(column, definition))])}`;
@@ -78,7 +80,7 @@ function addMembers(shape: Shape, object: Readonly<Record<string, unknown>>): vo
     if (value === null) member.hasNull = true;
     else member.kind = (member.kind ?? kindOf(value)) === kindOf(value) ? kindOf(value) : 'json';
     if (member.kind === 'object' && isRecord(value)) addMembers(member, value);
-    const isWide = member.members.size > limits.csvObjectColumns;
+    const isWide = member.members.size > commandLimits.csvObjectColumns;
     if (isWide || (member.kind === 'object' && member.hasNull) || /^(?:json|mapOf)$/.test(member.field?.kind ?? '')) {
       member.kind = 'json';
     }

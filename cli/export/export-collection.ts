@@ -1,6 +1,7 @@
 /** Exports a collection of a running server as NDJSON, page by page. */
 
-import { limits } from '../../common/limits.ts';
+import { commandLimits } from '../../common/limits/commands.ts';
+import { queryLimits } from '../../common/limits/queries.ts';
 import { stringifyExactly } from '../client/exact-json.ts';
 import { type Field, hasSets, withSetsAsLists } from '../client/fields.ts';
 import { isRecord, notUnderstood, pageOf, type Server } from '../client/server.ts';
@@ -88,6 +89,6 @@ export const pageReaderOf =
 
 /** Adapts the page size towards a constant number of bytes, whatever the size of documents. */
 function nextPageSize(size: number, bytes: number): number {
-  const aim = Math.floor((size * limits.exportPageBytes) / Math.max(bytes, 1));
-  return Math.min(Math.max(aim, 1), size * 4, limits.pageSize);
+  const aim = Math.floor((size * commandLimits.exportPageBytes) / Math.max(bytes, 1));
+  return Math.min(Math.max(aim, 1), size * 4, queryLimits.pageSize);
 }

@@ -1,6 +1,6 @@
 /** Names of exported files that every file system takes, and keeps apart. */
 import { createHash } from 'node:crypto';
-import { limits } from '../../common/limits.ts';
+import { commandLimits } from '../../common/limits/commands.ts';
 
 /** Windows takes these for devices, whatever their extension. */
 const devices = /^(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$)/i;
@@ -21,7 +21,7 @@ export function fileNameOf(collection: string, extension: string, taken: readonl
 
 /** File systems allow names of 255 bytes. A longer name is cut, and made unique by a hash of the whole. */
 function shortened(name: string, collection: string): string {
-  if (name.length <= limits.exportNameBytes) return name;
+  if (name.length <= commandLimits.exportNameBytes) return name;
   const hash = createHash('sha256').update(collection).digest('hex').slice(0, 16);
-  return `${name.slice(0, limits.exportNameBytes - 17).replace(/%.?$/, '')}-${hash}`;
+  return `${name.slice(0, commandLimits.exportNameBytes - 17).replace(/%.?$/, '')}-${hash}`;
 }

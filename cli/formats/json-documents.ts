@@ -1,5 +1,5 @@
 /** Reads the documents of JSON text: one per line, one after another, or in a list. Keeps one of them in memory. */
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
 import { JsonProblem } from '../client/exact-json.ts';
 import { type Field, memberOf, storedKey } from '../client/fields.ts';
@@ -20,7 +20,9 @@ export async function* jsonDocuments(
   reading: Reading,
 ): AsyncGenerator<Item> {
   const { list, single, from, to = Number.POSITIVE_INFINITY } = reading;
-  const splitter = isList ? new ListSplitter(list, limits.documentBytes) : new SequenceSplitter(limits.documentBytes);
+  const splitter = isList
+    ? new ListSplitter(list, documentLimits.documentBytes)
+    : new SequenceSplitter(documentLimits.documentBytes);
   let count = 0;
   /** The first document waits for a second one if it looks like the wrapper of a list. */
   let suspect: { readonly item: Item; readonly path: Path } | undefined;

@@ -1,5 +1,5 @@
 /** Turns the items of a file into the documents of requests. */
-import { limits } from '../../common/limits.ts';
+import { commandLimits } from '../../common/limits/commands.ts';
 import { digitsOf } from '../client/exact-json.ts';
 import { shown } from '../client/notation.ts';
 import type { Document, DocumentFile, Item } from '../client/reading.ts';
@@ -65,7 +65,7 @@ export class Batcher {
   isFullBefore(one: Outgoing | Rejection): boolean {
     const { documents, unsent } = this.#batch;
     if (Math.max(documents.length, unsent.length) === this.#work.batchDocuments) return true;
-    return documents.length > 0 && 'json' in one && this.#bytes + utf8Length(one.json) > limits.importBytes;
+    return documents.length > 0 && 'json' in one && this.#bytes + utf8Length(one.json) > commandLimits.importBytes;
   }
 
   add(one: Outgoing | Rejection): void {
@@ -83,7 +83,7 @@ export class Batcher {
       this.#batch.repeated += 1;
       const problem = `${unit} ${one.number} has the _id ${shown(id)} of ${unit} ${earlier}`;
       warn('repeated', `${problem}: they become one document with the fields of both`);
-    } else if (this.#numbersById.size < limits.importIdsKept) this.#numbersById.set(id, one.number);
+    } else if (this.#numbersById.size < commandLimits.importIdsKept) this.#numbersById.set(id, one.number);
   }
 
   take(next: Place | undefined, share: number): Batch {

@@ -4,7 +4,7 @@
  * Q82. Each batch says where to continue after it. An import from there leaves out nothing that was not written.
  */
 import { tmpdir } from 'node:os';
-import { limits } from '../../common/limits.ts';
+import { commandLimits } from '../../common/limits/commands.ts';
 import type { DocumentFile } from '../client/reading.ts';
 import { messageOf, type Server } from '../client/server.ts';
 import { type Batch, Batcher, type BatcherOptions, outgoingOf, ownIdOf } from './batcher.ts';
@@ -63,7 +63,7 @@ export async function* batchesOf(work: Batching): AsyncGenerator<Batch, void> {
         if (sorter.add(one) && !(await madeRoom(sorter, warn))) {
           yield* sortedBatches(firstSorted, false);
           [isSorted, firstSorted] = [false, undefined];
-        } else if (sorter.count % limits.importDocuments === 0) onProgress(sortingShare);
+        } else if (sorter.count % commandLimits.importDocuments === 0) onProgress(sortingShare);
         continue;
       }
     }

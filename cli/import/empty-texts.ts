@@ -1,5 +1,5 @@
 /** Some programs write `""` for an empty text, and others for a missing value. A wrong guess must blank nothing. */
-import { limits } from '../../common/limits.ts';
+import { commandLimits } from '../../common/limits/commands.ts';
 import { printable } from '../../common/printable.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
 import { shown } from '../client/notation.ts';
@@ -17,7 +17,7 @@ export async function checkEmptyTexts({ emptyTexts, idField }: DocumentFile, sto
     for (const path of paths) {
       const linesById = waiting.get(path) ?? new Map<string, number>();
       waiting.set(path, linesById.set(id, item.number));
-      if (linesById.size < limits.importDocuments) continue;
+      if (linesById.size < commandLimits.importDocuments) continue;
       await checkColumn(stored, path, linesById);
       waiting.delete(path);
     }

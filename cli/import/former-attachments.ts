@@ -5,7 +5,7 @@
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { z } from 'zod';
-import { limits } from '../../common/limits.ts';
+import { commandLimits } from '../../common/limits/commands.ts';
 import { idOf } from '../../uploads/records/attachments.ts';
 import { isRecord, type Server } from '../client/server.ts';
 
@@ -62,10 +62,10 @@ export class FormerAttachments {
     const input = Readable.from(body);
     for await (const line of createInterface({ input })) {
       const attachment = listedType.parse(JSON.parse(line));
-      if (listed.set(attachment.id, attachment).size > limits.importAttachmentsKept) break;
+      if (listed.set(attachment.id, attachment).size > commandLimits.importAttachmentsKept) break;
     }
     input.destroy();
-    return listed.size > limits.importAttachmentsKept ? undefined : listed;
+    return listed.size > commandLimits.importAttachmentsKept ? undefined : listed;
   }
 
   async #formerIdsOf(all: readonly Listed[]): Promise<ReadonlyMap<string, string>> {

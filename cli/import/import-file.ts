@@ -3,7 +3,8 @@
  * exit code.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { limits } from '../../common/limits.ts';
+import { commandLimits } from '../../common/limits/commands.ts';
+import { indexLimits } from '../../common/limits/indexes.ts';
 import { printable } from '../../common/printable.ts';
 import { interruptedExitCode } from '../client/command-line.ts';
 import { definitionOf } from '../client/definition.ts';
@@ -71,15 +72,15 @@ export async function importFile(work: FileImport): Promise<number> {
     const onProgress = (share: number) =>
       report.update(source.bytesRead() * (file.shareGiven?.() ?? 1) * share, progress.imported);
     // A pipe may have no end.
-    const isSorted = work.keepOrder !== true && (source.bytes ?? 0) >= limits.importSortedBytes;
+    const isSorted = work.keepOrder !== true && (source.bytes ?? 0) >= commandLimits.importSortedBytes;
     const keptCounters = work.keepCounters ? definition : undefined;
     if (work.keepCounters && !definition)
       throw new Error(`--keep-counters: ${collection} has no definition of counters`);
-    const sortBytes = isSorted ? limits.importRunBytes : undefined;
+    const sortBytes = isSorted ? commandLimits.importRunBytes : undefined;
     const batches = batchesOf({ ...work, ...file, sortBytes, server, warn, onProgress });
     const whenSent = () => sleep(1);
     await importDocuments({ ...work, server, batches, keptCounters, whenSent, onRejected, onProgress }, progress);
-    if (progress.imported >= limits.burst.least) await awaitIndexes(server, stopped, (line) => report.say(line));
+    if (progress.imported >= indexLimits.burst.least) await awaitIndexes(server, stopped, (line) => report.say(line));
     if (progress.imported + progress.rejected === 0 && !stopped.aborted) warn('empty', 'the file has no documents');
   } catch (error) {
     if (!stopped.aborted) failure = messageOf(error);

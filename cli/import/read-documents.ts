@@ -1,5 +1,5 @@
 /** Tells JSON, CSV and workbooks apart, and reads the documents of each. */
-import { limits } from '../../common/limits.ts';
+import { commandLimits } from '../../common/limits/commands.ts';
 import { storedKey } from '../client/fields.ts';
 import { shown } from '../client/notation.ts';
 import type { DocumentFile, Reading } from '../client/reading.ts';
@@ -42,7 +42,7 @@ export async function readKeys(source: Content, stopped: AbortSignal): Promise<R
   for await (const { content } of file.items) {
     if ('document' in content) for (const key of Object.keys(content.document)) keys.add(key);
     count += 1;
-    if (count === limits.csvSampleRows) break;
+    if (count === commandLimits.csvSampleRows) break;
   }
   return keys;
 }
@@ -50,7 +50,7 @@ export async function readKeys(source: Content, stopped: AbortSignal): Promise<R
 /** @returns undefined for a table without rows */
 async function opened(source: Content, reading: Reading): Promise<DocumentFile | Table | undefined> {
   const isEnough = (head: Uint8Array) =>
-    head.length >= limits.importPeekBytes || (head.length >= 4 && /[!-~][^!-~]*[!-~]./s.test(latin1Of(head)));
+    head.length >= commandLimits.importPeekBytes || (head.length >= 4 && /[!-~][^!-~]*[!-~]./s.test(latin1Of(head)));
   const { head, all } = await peek(source.read(), isEnough);
   if (isZip(head)) return workbookTable(await source.sheetsOf(all), reading);
   const marked = encodingOf(head);

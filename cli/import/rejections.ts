@@ -1,6 +1,6 @@
 /** Prints the documents that an import rejects. One cause fills no screen, however many lines have it. */
 
-import { limits } from '../../common/limits.ts';
+import { commandLimits } from '../../common/limits/commands.ts';
 import { printable } from '../../common/printable.ts';
 import { quoted } from '../client/notation.ts';
 import { count } from '../client/progress.ts';
@@ -26,7 +26,10 @@ export class Rejections {
   add({ number, id, code, message, flag }: Rejection): void {
     if (
       this.#isVerbose ||
-      this.#takesPlace(flag ?? message.replace(particulars, ''), flag === undefined ? limits.rejectionsPerCause : 1)
+      this.#takesPlace(
+        flag ?? message.replace(particulars, ''),
+        flag === undefined ? commandLimits.rejectionsPerCause : 1,
+      )
     ) {
       this.#say(
         `rejected: ${this.#unit} ${number}${id === undefined ? '' : `, _id ${quoted(id)}`}: ${code}: ${printable(message)}`,
@@ -36,7 +39,7 @@ export class Rejections {
 
   #takesPlace(cause: string, places: number): boolean {
     const taken = this.#printedByCause.get(cause) ?? 0;
-    if (taken === places || this.#printed === limits.rejectionsPrinted) return false;
+    if (taken === places || this.#printed === commandLimits.rejectionsPrinted) return false;
     this.#printedByCause.set(cause, taken + 1);
     this.#printed += 1;
     return true;

@@ -1,5 +1,5 @@
 /** Asks a server what a collection holds, so that an import neither mixes kinds in a field nor blanks values. */
-import { limits } from '../../common/limits.ts';
+import { commandLimits } from '../../common/limits/commands.ts';
 import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
 import type { Document, StoredValues } from '../client/reading.ts';
 import { pageOf, RefusedError, type Server } from '../client/server.ts';
@@ -39,7 +39,7 @@ export function storedValuesOf(server: Server, collection: string): StoredValues
       return (await first)?.length === 0;
     },
     async sampleAt(path) {
-      const nodes = await filled(path, limits.csvSampleRows);
+      const nodes = await filled(path, commandLimits.csvSampleRows);
       return nodes?.map(({ at }) => at) ?? [];
     },
     async idWithValueAt(path, ids) {

@@ -1,5 +1,7 @@
 /** The columns whose values may become the `_id`s of their rows. */
-import { limits } from '../../common/limits.ts';
+
+import { commandLimits, inferLimits } from '../../common/limits/commands.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { digitsOf } from '../client/exact-json.ts';
 import { looseName } from '../client/fields.ts';
 import { utf8Length } from '../formats/bytes.ts';
@@ -19,7 +21,7 @@ export class IdCandidate {
   }
 
   get isLikely(): boolean {
-    return this.#hasOnlyCodes && (this.#isNamed || this.#ids.size >= limits.infer.unnamedIds);
+    return this.#hasOnlyCodes && (this.#isNamed || this.#ids.size >= inferLimits.unnamedIds);
   }
 
   /** @returns whether it still may */
@@ -27,8 +29,8 @@ export class IdCandidate {
     const isText = typeof value === 'string';
     if (!isText && !this.#isNamed) return false;
     const id = isText || Number.isSafeInteger(value) ? String(value) : digitsOf(value);
-    if (id === undefined || id === '' || utf8Length(id) > limits.idBytes) return false;
-    if (this.#ids.size >= limits.importIdsKept || this.#ids.has(id)) return false;
+    if (id === undefined || id === '' || utf8Length(id) > documentLimits.idBytes) return false;
+    if (this.#ids.size >= commandLimits.importIdsKept || this.#ids.has(id)) return false;
     this.#ids.add(id);
     this.#hasOnlyCodes &&= !/\s|^\d{4}-\d\d/.test(id);
     return true;

@@ -1,5 +1,5 @@
 /** GraphQL names for users' texts, which may be in any script. */
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { capitalised, reservedFields } from '../../definitions/names.ts';
 
 const pairs = (letters: string, spellings: string) =>
@@ -24,7 +24,7 @@ const wordsOf = (text: string): readonly string[] =>
     .match(/[a-z0-9]+/g) ?? [];
 
 /** Leaves room for a number, as in `cars_2`. */
-const longestName = limits.collectionCharacters - 10;
+const longestName = documentLimits.collectionCharacters - 10;
 
 const camelCase = ([first = '', ...others]: readonly string[]): string =>
   `${first}${others.map(capitalised).join('')}`.slice(0, longestName);
@@ -39,7 +39,7 @@ export function collectionNameOf(fileName: string): string {
 }
 
 export const isDefinable = (collection: string): boolean =>
-  /^(?!__)[A-Za-z_]\w*$/.test(collection) && collection.length <= limits.collectionCharacters;
+  /^(?!__)[A-Za-z_]\w*$/.test(collection) && collection.length <= documentLimits.collectionCharacters;
 
 /** A name that a definition can have: `seattle-weather.csv` becomes `seattleWeather`, `2024 data.csv` `data2024`. */
 export function collectionFor(fileName: string): string {

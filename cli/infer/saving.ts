@@ -5,14 +5,14 @@ import { readFile, realpath, rename, rm, stat, writeFile } from 'node:fs/promise
 import { basename, dirname, join } from 'node:path';
 import { buildSchema } from 'graphql';
 import { z } from 'zod';
-import { limits } from '../../common/limits.ts';
+import { inferLimits } from '../../common/limits/commands.ts';
 import type { FileChange } from '../../definitions/file-change.ts';
 import { genericRootFields, genericTypes } from '../../definitions/generic-names.ts';
 import { withCollection, withInsertions } from './insertion.ts';
 import { definitionsSource } from './source.ts';
 import { enumerationValue, type ProposedField, plainKinds } from './survey.ts';
 
-const fields = z.array(z.tuple([z.string(), z.lazy(() => field)])).max(limits.infer.fields);
+const fields = z.array(z.tuple([z.string(), z.lazy(() => field)])).max(inferLimits.fields);
 const field: z.ZodType<ProposedField> = z.discriminatedUnion('kind', [
   z.object({ kind: z.enum(plainKinds) }),
   z.object({ kind: z.literal('enumeration'), values: z.array(z.string().regex(enumerationValue)) }),

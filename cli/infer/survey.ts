@@ -2,7 +2,7 @@
  * Looks at all documents of a collection, as they are stored without a definition, and finds the narrowest kinds that
  * read each value back. It keeps no documents: each value only rules kinds out.
  */
-import { limits } from '../../common/limits.ts';
+import { inferLimits } from '../../common/limits/commands.ts';
 import { isFieldKey } from '../../definitions/names.ts';
 import { decimalFrom, decimalKey, isDecimal } from '../../replica/values/decimal.ts';
 import type { Path } from '../../replica/values/keypath.ts';
@@ -146,7 +146,7 @@ class Shape {
     if (this.#notation !== undefined && own.includes('decimal'))
       this.#countedTimes.see(Number(isRecord(value) ? value.$number : value), place);
     const [best] = this.#kinds;
-    if (best === 'enumeration' && this.#texts.add(String(value)).size > limits.infer.enumerationValues)
+    if (best === 'enumeration' && this.#texts.add(String(value)).size > inferLimits.enumerationValues)
       this.#kinds = ['string'];
     else if (best === 'digits') this.#hasLongFraction ||= String(value).includes('.') && isLostInDouble(String(value));
     else if (best === 'list' && Array.isArray(value)) {
@@ -158,7 +158,7 @@ class Shape {
   #seeMembers(object: Document, place: string): void {
     for (const [key, value] of Object.entries(object)) {
       const member = this.member(key);
-      if (member !== undefined && this.members.size <= limits.infer.mapFields) member.see(value, place);
+      if (member !== undefined && this.members.size <= inferLimits.mapFields) member.see(value, place);
       else {
         // Its keys are data.
         this.#room.left += this.members.size;
@@ -195,7 +195,7 @@ class Shape {
     switch (kind) {
       case 'enumeration': {
         const { size } = this.#texts;
-        const isChoice = size > 1 && this.count >= size * limits.infer.enumerationRepeats;
+        const isChoice = size > 1 && this.count >= size * inferLimits.enumerationRepeats;
         return isChoice ? { kind, values: [...this.#texts].sort() } : { kind: 'string' };
       }
       case 'string':
@@ -227,7 +227,7 @@ export class Survey {
    * @param columns of a table, which become fields in their order, also if they are empty
    */
   constructor(warn: Warn, notation?: Notation, columns: readonly FileColumn[] = []) {
-    this.#root = new Shape({ left: limits.infer.fields }, notation);
+    this.#root = new Shape({ left: inferLimits.fields }, notation);
     this.#warn = warn;
     this.#columns = columns;
     for (const { path, isJson, holdsText } of columns) {
@@ -282,6 +282,6 @@ export class Survey {
     if (!isFieldKey(key)) return void this.#warn('key', `${shown(key)} cannot be the key of a field: rename it`);
     const shape = this.#root.member(key);
     if (shape !== undefined) return shape;
-    throw new Error(`the documents have more than ${limits.infer.fields} keys: keys that are data belong in an object`);
+    throw new Error(`the documents have more than ${inferLimits.fields} keys: keys that are data belong in an object`);
   }
 }

@@ -2,12 +2,12 @@
 import { createHash } from 'node:crypto';
 import { everyRight } from '../../access/rules.ts';
 import { ConfigurationError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { backupLimits } from '../../common/limits/backups.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
-import { attachmentOfNote, owedCollection } from '../../replica/attachment-debts.ts';
+import { carriedCollection, erasuresCollection, tombstonesCollection } from '../../replica/erasure/tombstones.ts';
+import { attachmentOfNote, owedCollection } from '../../replica/hub-records/owed-attachments.ts';
 import { type FolderSummary, readCopy, type WantedField } from '../../replica/lmdb/copy.ts';
 import { turns } from '../../replica/store/machine.ts';
-import { carriedCollection, erasuresCollection, tombstonesCollection } from '../../replica/tombstones.ts';
 import { attachmentsCollection } from '../../replica/values/collections.ts';
 import type { Value } from '../../replica/values/value.ts';
 import { hashOf } from '../../server/backup/hashes.ts';
@@ -84,8 +84,8 @@ export function checkComplete(gaps: readonly string[], { allowsIncomplete }: Cop
 }
 
 export function linesOf(gaps: readonly string[]): readonly string[] {
-  const others = gaps.length - limits.backupGapLines;
-  return others > 0 ? [...gaps.slice(0, limits.backupGapLines), `and ${others} more`] : gaps;
+  const others = gaps.length - backupLimits.backupGapLines;
+  return others > 0 ? [...gaps.slice(0, backupLimits.backupGapLines), `and ${others} more`] : gaps;
 }
 
 /** @returns false if the bytes have another hash; they are not kept then */
@@ -114,7 +114,7 @@ export async function forEachFile(
       if (errors.length > 0) return;
     }
   };
-  await Promise.all(Array.from({ length: limits.backupFilesAtOnce }, workOnSome));
+  await Promise.all(Array.from({ length: backupLimits.backupFilesAtOnce }, workOnSome));
   if (errors.length > 0) throw errors[0];
 }
 

@@ -7,7 +7,7 @@ import { mkdir, mkdtemp, rm, rmdir, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { ConfigurationError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { backupLimits } from '../../common/limits/backups.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import { storeFile } from '../../replica/lmdb/store.ts';
 import {
@@ -98,7 +98,7 @@ export class BackupRun implements AsyncDisposable {
       timesByRun.set(name, Math.max(writtenAt, timesByRun.get(name) ?? 0));
     }
     // The place's own clock judges.
-    const deadBefore = (timesByRun.get(this.name) ?? 0) - limits.backupDeadMilliseconds;
+    const deadBefore = (timesByRun.get(this.name) ?? 0) - backupLimits.backupDeadMilliseconds;
     const alive: string[] = [];
     for (const [name, paths] of pathsByRun) {
       if (name === this.name) continue;
@@ -124,7 +124,7 @@ export class BackupRun implements AsyncDisposable {
   }
 
   #renewEvery(timers: Timers): void {
-    this.#renewal = timers.after(limits.backupMarkerMilliseconds, () => {
+    this.#renewal = timers.after(backupLimits.backupMarkerMilliseconds, () => {
       this.#renewed = this.#renewed.then(() => this.write(this.#pathOf('running'), '')).catch(() => {});
       this.#renewEvery(timers);
     });

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { ConfigurationError } from '../../common/errors.ts';
 import { printable } from '../../common/printable.ts';
 import type { Head } from '../../replica/crdt/version.ts';
-import { decodeToken, encodeToken, type Token, tokenMarkDigits } from '../../replica/token.ts';
+import { decodeToken, encodeToken, type Token, tokenMarkDigits } from '../../replica/names/causality-token.ts';
 import { backupMediaType } from '../../server/backup/answer.ts';
 import { tokenHeader } from '../../uploads/http/handler-options.ts';
 

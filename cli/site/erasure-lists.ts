@@ -4,8 +4,13 @@ import { z } from 'zod';
 import { ConfigurationError, TidelineError } from '../../common/errors.ts';
 import { timeAt } from '../../replica/crdt/clock.ts';
 import { documentValue } from '../../replica/crdt/document.ts';
+import {
+  carriedCollection,
+  erasuresCollection,
+  tombstoneId,
+  tombstonesCollection,
+} from '../../replica/erasure/tombstones.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
-import { carriedCollection, erasuresCollection, tombstoneId, tombstonesCollection } from '../../replica/tombstones.ts';
 import { checkCollection, checkId } from '../../resolvers/arguments.ts';
 import { type Erased, erasedOf } from '../../server/erasure/carried.ts';
 

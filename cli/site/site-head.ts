@@ -1,6 +1,7 @@
 /** Looks into the Redis of a site without being one of its replicas. */
 import { LogUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { backupLimits } from '../../common/limits/backups.ts';
+import { snapshotLimits } from '../../common/limits/snapshots.ts';
 import type { Head } from '../../replica/crdt/version.ts';
 import { pause } from '../../replica/environment/timers.ts';
 import type { Log } from '../../replica/log/log.ts';
@@ -23,7 +24,11 @@ export async function siteHead(
 
 /** Tries again for a while, because the connection may not be open yet. @throws {LogUnavailableError} */
 export async function headOf(log: Log, timers: System['timers']): Promise<Head | undefined> {
-  for (const until = timers.now() + limits.siteMilliseconds; ; await pause(timers, limits.backupLookMilliseconds)) {
+  for (
+    const until = timers.now() + snapshotLimits.siteMilliseconds;
+    ;
+    await pause(timers, backupLimits.backupLookMilliseconds)
+  ) {
     try {
       return await log.head();
     } catch (error) {

@@ -2,7 +2,7 @@
  * V26. What a device remembers while it has no token: who was signed in last, and the mutations that have failed since.
  * An app gives no token after a sign-out, but may also give none while its token endpoint fails.
  */
-import { limits } from '../../common/shared-limits.ts';
+import { syncLimits } from '../../common/limits/devices.ts';
 import { Engine, type OptimisticFunctions } from '../../device/engine.ts';
 import { newKey } from '../connection/random.ts';
 import { finalErrors, type GraphQLAnswerError } from '../connection/request-error.ts';
@@ -77,7 +77,7 @@ export class Absence {
     const errors = result.errors ?? finalErrors('UNAUTHENTICATED', foundNothing);
     const body = { ...request.body, extensions: { ...request.body.extensions, device: { seed } } };
     await this.#change((absence) => {
-      if (absence.user !== user || absence.failed.length >= limits.sync.tokenlessFailures) return absence;
+      if (absence.user !== user || absence.failed.length >= syncLimits.tokenlessFailures) return absence;
       return { ...absence, failed: [...absence.failed, { key: newKey(), body, writtenAt, errors }] };
     });
   }

@@ -1,7 +1,7 @@
 /** The client: it passes each call to the session of the user who is signed in. */
 
+import { deviceFileLimits, syncLimits } from '../../common/limits/devices.ts';
 import { memoized } from '../../common/memoized.ts';
-import { limits } from '../../common/shared-limits.ts';
 import type { OptimisticFunctions } from '../../device/engine.ts';
 import { Connection } from '../connection/connection.ts';
 import { probes } from '../connection/documents.ts';
@@ -90,12 +90,12 @@ export class DeviceClient {
   /** @throws {RequestError} an option is wrong */
   constructor(options: Options) {
     this.#scopes = [...new Set((options.sync ?? []).map(checkedName))];
-    if (this.#scopes.length > limits.sync.scopes) throw tooManyScopes();
+    if (this.#scopes.length > syncLimits.scopes) throw tooManyScopes();
     if (options.webSocketImpl === undefined && typeof WebSocket === 'undefined')
       throw badInput("webSocketImpl: this platform has no WebSocket: pass that of the package 'ws'");
     if (options.accessToken !== undefined && typeof options.accessToken !== 'function')
       throw badInput('accessToken: pass a function that returns the token');
-    this.#fileCacheBytes = options.fileCacheBytes ?? limits.deviceFiles.cacheBytes;
+    this.#fileCacheBytes = options.fileCacheBytes ?? deviceFileLimits.cacheBytes;
     if (typeof this.#fileCacheBytes !== 'number' || !(this.#fileCacheBytes >= 0))
       throw badInput('fileCacheBytes: pass a number of bytes');
     this.#storage = options.storage ?? memoryStorage();

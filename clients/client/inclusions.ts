@@ -3,8 +3,8 @@
  * up the earlier ones. An operation that is made and sent while the sync opens would be neither, so it waits.
  */
 
+import { syncLimits } from '../../common/limits/devices.ts';
 import { sha256Hex } from '../../common/sha256.ts';
-import { limits } from '../../common/shared-limits.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';
 import { idempotencyKeyOf, isJudged, type OutboxWrite } from '../outbox/outbox-write.ts';
 import type { OperationQueue } from './operation-queue.ts';
@@ -41,7 +41,7 @@ export class Inclusions {
     const { outbox, store } = this.#queue;
     // A queued operation may have been sent while the storage failed.
     const queued = [...store.writes.values()].filter(({ state }) => state === 'queued');
-    const sent = [...this.#sent(), ...queued].slice(0, limits.sync.operations);
+    const sent = [...this.#sent(), ...queued].slice(0, syncLimits.operations);
     const release = outbox.hold();
     const timer = setTimeout(release, this.#hold);
     this.#release = () => {

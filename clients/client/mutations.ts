@@ -1,6 +1,6 @@
 /** Runs a session's mutations: on the device and into the outbox, or at the server. Hands refused ones back. */
 import { getOperationAST } from 'graphql';
-import { limits } from '../../common/shared-limits.ts';
+import { syncLimits } from '../../common/limits/devices.ts';
 import type { Trial } from '../../device/engine-types.ts';
 import { newKey } from '../connection/connection.ts';
 import { badInput, finalErrors, RequestError, temporaryErrors } from '../connection/request-error.ts';
@@ -22,7 +22,7 @@ import type { RefusedOperation, Result } from './types.ts';
 /** A mutation that the server has answered waits so long for its effects to show on the device. */
 const showMilliseconds = 3_000;
 
-const outboxFull = `the device has ${limits.sync.operations} unsent mutations, which is its limit: go online first`;
+const outboxFull = `the device has ${syncLimits.operations} unsent mutations, which is its limit: go online first`;
 const unanswered = 'the mutation is stored on the device and counts once, but the server has not given its result';
 
 interface Making {
@@ -94,7 +94,7 @@ export class Mutations {
     const collections = [...new Set(based.map(({ collection }) => collection))];
     const seen = { basedOn: basedOn ?? trial.basedOn ?? shown.basedOn, collections, writtenAt };
     if (local.errors && (isCovered || !(await isOnline(session)))) return [local];
-    if (shown.operationCount >= limits.sync.operations)
+    if (shown.operationCount >= syncLimits.operations)
       throw new RequestError(finalErrors('PAYLOAD_TOO_LARGE', outboxFull));
     const { body } = request;
     const made = queue.writeOf(

@@ -2,7 +2,7 @@
  * One user's mutations in the connection's outbox.
  * V5. They reach the server in their order, but for V23, each as one transaction. Those that wait share a request.
  */
-import { limits } from '../../common/shared-limits.ts';
+import { syncLimits } from '../../common/limits/devices.ts';
 import type { Footprint, Matched, QueuedOperation } from '../../device/engine-types.ts';
 import { newKey } from '../connection/connection.ts';
 import { type RequestError, raise } from '../connection/request-error.ts';
@@ -81,7 +81,7 @@ export class OperationQueue implements WriteSource {
   readonly #arrived = new Set<string>();
   /** The operation that ended the last batch. Only a request of its own gets it a verdict. */
   #failedKey: string | undefined;
-  #batchLength: number = limits.sync.batchedOperations;
+  #batchLength: number = syncLimits.batchedOperations;
 
   constructor({ outbox, store, user, status, isLeader, shownVersion, answered }: OperationQueueOptions) {
     this.name = `operations of ${user}`;
@@ -200,7 +200,7 @@ export class OperationQueue implements WriteSource {
     });
     this.#failedKey = batch[taken.length]?.key;
     if (this.#failedKey === undefined)
-      this.#batchLength = Math.min(shortBatch * this.#batchLength, limits.sync.batchedOperations);
+      this.#batchLength = Math.min(shortBatch * this.#batchLength, syncLimits.batchedOperations);
     else if (batch.length > shortBatch) this.#batchLength = shortBatch;
     const accept = (write: OutboxWrite) => judged(write, { kind: 'accepted', token: undefined });
     await store.update(keysOf(taken), (writes) => byKey(leading(writes, accept)), { answer: this.lastAnswer });

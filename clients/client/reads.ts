@@ -1,5 +1,5 @@
 /** V8. The device answers a read that its scopes cover. The server answers any other, or nobody does. */
-import { limits } from '../../common/shared-limits.ts';
+import { syncLimits } from '../../common/limits/devices.ts';
 import type { Growth, LocalAnswer, Uncovered } from '../../device/engine-types.ts';
 import { type ClientRequest, resultFrom } from './requests.ts';
 import { type KeyedScope, nameOf, type WindowSizes } from './scopes.ts';
@@ -89,7 +89,7 @@ function forPresentUser({ connection }: Session, listener: ServerListener, isOve
 
 /** V19. Has the sync bring the rows that a watch lacks. @returns false if they do not come */
 async function grow(session: Session, growths: readonly Growth[], isOver: () => boolean): Promise<boolean> {
-  const most = limits.sync.windowRows;
+  const most = syncLimits.windowRows;
   const sizes: WindowSizes = growths.map(({ scope, size }) => [nameOf(scope), Math.min(size + spareRows, most)]);
   const isShort = (scope: KeyedScope) =>
     sizes.some(([name, size]) => (scope.size ?? 0) < size && name === nameOf(scope));

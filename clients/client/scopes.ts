@@ -1,5 +1,5 @@
 /** Which scopes a device wants: those in the options of its open tabs, and those that the app has added. */
-import { limits } from '../../common/shared-limits.ts';
+import { syncLimits } from '../../common/limits/devices.ts';
 import type { LoadedScope } from '../../device/engine-types.ts';
 import { canonicalJson } from '../../replica/values/canonical-json.ts';
 import { jsonFieldsOf } from '../connection/json.ts';
@@ -41,7 +41,7 @@ export function checkedName(scope: unknown): ScopeName {
 
 function checkedWindow(collection: string, orderBy: unknown, first: unknown): Pick<LoadedScope, 'orderBy' | 'first'> {
   if (orderBy == null && first == null) return {};
-  const most = limits.sync.windowRows;
+  const most = syncLimits.windowRows;
   if (typeof first !== 'number' || !Number.isInteger(first) || first < 1 || first > most)
     throw badInput(`sync.first: give the window of ${collection} 1 to ${most} rows, or leave orderBy out too`);
   const fields: readonly unknown[] = [orderBy ?? []].flat();
@@ -54,7 +54,7 @@ function checkedWindow(collection: string, orderBy: unknown, first: unknown): Pi
 export type WindowSizes = readonly (readonly [name: ScopeName, size: number])[];
 
 export const tooManyScopes = (): RequestError =>
-  badInput(`sync: a device may have ${limits.sync.scopes} scopes: evict some, or join them with the filter \`in\``);
+  badInput(`sync: a device may have ${syncLimits.scopes} scopes: evict some, or join them with the filter \`in\``);
 
 /** Each further attempt would load all the rows again. */
 const isTooLarge = ({ code }: RequestError) => code === 'PAYLOAD_TOO_LARGE';

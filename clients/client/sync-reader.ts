@@ -1,5 +1,5 @@
 /** Follows the subscription `sync`, and hands its events over only as whole versions (V1). */
-import { limits } from '../../common/shared-limits.ts';
+import { syncLimits } from '../../common/limits/devices.ts';
 import { syncDocument } from '../../common/sync-documents.ts';
 import type { Manifest } from '../../resolvers/manifest.ts';
 import type { ScopeChange } from '../../resolvers/sync/rows.ts';
@@ -104,7 +104,7 @@ export class SyncReader {
     const areSame = this.#running && names.length === followed.size && names.every((name) => followed.has(name));
     if (areSame && names.every((name) => followed.get(name)?.size === sizes.get(name))) return;
     const known = new Map([...this.#scopes, ...this.#ofToken].map((scope) => [nameOf(scope), scope]));
-    this.#scopes = names.slice(0, limits.sync.scopes).map((name) => ({
+    this.#scopes = names.slice(0, syncLimits.scopes).map((name) => ({
       key: known.get(name)?.key ?? newKey().slice(0, 8),
       ...JSON.parse(name),
       size: sizes.get(name),
@@ -112,7 +112,7 @@ export class SyncReader {
     if (!areSame) this.#status.set({ loading: { loaded: 0 } });
     else if (this.isLive) [this.#former, this.#running] = [this.#running, undefined];
     this.restart();
-    for (const name of names.slice(limits.sync.scopes)) this.#refuse(name, tooManyScopes());
+    for (const name of names.slice(syncLimits.scopes)) this.#refuse(name, tooManyScopes());
   }
 
   restart(): void {
@@ -243,12 +243,12 @@ export class SyncReader {
   /** @throws {RequestError} names the largest scope that is loading, or else the largest of all */
   #checkSize(): void {
     const sizeOf = ({ key }: KeyedScope) => this.#loaded.get(key) ?? this.#options.copy.sizeOf(key);
-    if (this.#scopes.reduce((sum, scope) => sum + sizeOf(scope), 0) <= limits.sync.rows) return;
+    if (this.#scopes.reduce((sum, scope) => sum + sizeOf(scope), 0) <= syncLimits.rows) return;
     const loading = this.#scopes.filter(({ key }) => this.#loaded.has(key));
     const [largest] = [...(loading.length > 0 ? loading : this.#scopes)].sort(
       (one, other) => sizeOf(other) - sizeOf(one),
     );
-    const problem = `a device may hold ${limits.sync.rows} rows: narrow this scope with where, or evict another`;
+    const problem = `a device may hold ${syncLimits.rows} rows: narrow this scope with where, or evict another`;
     const errors = finalErrors('PAYLOAD_TOO_LARGE', problem);
     throw new RequestError(errors.map((one) => ({ ...one, extensions: { ...one.extensions, scope: largest?.key } })));
   }

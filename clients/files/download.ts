@@ -1,12 +1,12 @@
 /** Reads a file chunk by chunk: from the store as far as that has it, and then from the server, by ranges. */
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
-import { limits } from '../../common/shared-limits.ts';
+import { deviceFileLimits } from '../../common/limits/devices.ts';
 import { RequestError, temporaryErrors } from '../connection/request-error.ts';
 import type { FileRoute } from './file-route.ts';
 import { chunkCount, type FileStore, isWhole } from './file-store.ts';
 
-const { chunkBytes } = limits.deviceFiles;
+const { chunkBytes } = deviceFileLimits;
 
 export type Chunk = Uint8Array<ArrayBuffer>;
 

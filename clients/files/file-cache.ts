@@ -3,15 +3,13 @@
  * V21. The cache is bounded. It never drops a file that the server may lack, or that a mutation in the outbox names.
  * V22. Any other file stays only while a confirmed row names it, and so leaves with the right to read it.
  */
-import { limits } from '../../common/shared-limits.ts';
+import { deviceFileLimits } from '../../common/limits/devices.ts';
 import type { RecordFields } from '../../uploads/records/attachments.ts';
 import { type FileEntry, type FileStore, isAdded, isOnlyHere } from './file-store.ts';
 
 /** A form may still be open, and its mutation needs the file's record. */
 const isDraft = (entry: FileEntry): boolean =>
-  isAdded(entry) &&
-  !entry.own?.isAttached &&
-  Math.abs(Date.now() - entry.usedAt) < limits.deviceFiles.draftMilliseconds;
+  isAdded(entry) && !entry.own?.isAttached && Math.abs(Date.now() - entry.usedAt) < deviceFileLimits.draftMilliseconds;
 
 export class FileCache {
   /** By id, the attachments of the confirmed rows. */

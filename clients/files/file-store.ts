@@ -1,12 +1,12 @@
 /** The files in a user's storage, which all tabs share: an entry for each, and its bytes in chunks. */
 
-import { limits } from '../../common/shared-limits.ts';
+import { deviceFileLimits } from '../../common/limits/devices.ts';
 import type { DocumentName } from '../../replica/crdt/delta.ts';
 import type { RecordFields } from '../../uploads/records/attachments.ts';
 import type { GraphQLAnswerError } from '../connection/request-error.ts';
 import type { DeviceStorage, Entries } from '../storage/storage.ts';
 
-const { chunkBytes, uploadKeptMilliseconds } = limits.deviceFiles;
+const { chunkBytes, uploadKeptMilliseconds } = deviceFileLimits;
 
 /** What only a file has that was added on this device, until a confirmed row names it. */
 export interface OwnFile {

@@ -2,7 +2,7 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 import { TidelineError } from '../../common/errors.ts';
-import { limits } from '../../common/shared-limits.ts';
+import { deviceFileLimits } from '../../common/limits/devices.ts';
 import { utf8Length } from '../../common/utf8.ts';
 import type { Json } from '../../replica/values/json.ts';
 import { attachmentOf, type RecordFields, UploadedFile } from '../../uploads/records/attachments.ts';
@@ -39,7 +39,7 @@ const isBytes = (content: unknown): content is Uint8Array =>
 
 /** Reads a file piece by piece, so that its size takes no memory. @throws {RequestError} */
 export async function* chunksOf(content: Content): AsyncGenerator<Uint8Array<ArrayBuffer>, void> {
-  const { chunkBytes } = limits.deviceFiles;
+  const { chunkBytes } = deviceFileLimits;
   for (let start = 0; start < (isBytes(content) ? content.length : content.size); start += chunkBytes)
     yield isBytes(content)
       ? new Uint8Array(content.subarray(start, start + chunkBytes))
@@ -65,7 +65,7 @@ export async function describe(content: Content, options: AddOptions): Promise<N
     if (typeof value !== 'string') throw badInput(`${option}: pass a text`);
   // `jsonFieldsOf` has checked the value.
   const metadata = (jsonFieldsOf({ metadata: options.metadata }, []).metadata ?? null) as Json;
-  const { metadataBytes } = limits.deviceFiles;
+  const { metadataBytes } = deviceFileLimits;
   if (utf8Length(JSON.stringify(metadata)) > metadataBytes) {
     const problem = `metadata: a file of a device may have ${metadataBytes} bytes of it: put the rest into the document`;
     throw new RequestError(finalErrors('PAYLOAD_TOO_LARGE', problem));

@@ -3,7 +3,7 @@
  * left goes first, so a film delays no photo.
  */
 
-import { limits } from '../../common/shared-limits.ts';
+import { deviceFileLimits } from '../../common/limits/devices.ts';
 import { base64UrlOf } from '../../common/utf8.ts';
 import type { DocumentName } from '../../replica/crdt/delta.ts';
 import type { RecordFields } from '../../uploads/records/attachments.ts';
@@ -26,7 +26,7 @@ export interface UploaderOptions {
   isLeader(): boolean;
 }
 
-const { chunkBytes } = limits.deviceFiles;
+const { chunkBytes } = deviceFileLimits;
 
 /** Without a bucket, only one replica has an upload. After so many requests that found another, it begins anew. */
 const mostMisses = 6;

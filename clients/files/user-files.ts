@@ -1,6 +1,6 @@
 /** One user's files in one tab: it wires the store, the cache and the transfers together. The leading tab transfers. */
 
-import { limits } from '../../common/shared-limits.ts';
+import { deviceFileLimits } from '../../common/limits/devices.ts';
 import { utf8Length } from '../../common/utf8.ts';
 import { isAttachmentId, type RecordFields } from '../../uploads/records/attachments.ts';
 import type { Connection } from '../connection/connection.ts';
@@ -175,7 +175,7 @@ export class UserFiles {
 
   /** Has the server get a file again. @returns false if the device lacks it @throws {StorageError} */
   async uploadAgain(id: string, fields: RecordFields): Promise<boolean> {
-    if (utf8Length(fields.metadata) > limits.deviceFiles.metadataBytes) return false;
+    if (utf8Length(fields.metadata) > deviceFileLimits.metadataBytes) return false;
     // X46. A file that came from the server may be older than any erasure.
     const ownOf = (entry: FileEntry) => ({
       fields,
@@ -225,7 +225,7 @@ export class UserFiles {
     return {
       id,
       size,
-      loaded: Math.min(size, (this.store.entries.get(id)?.chunks ?? 0) * limits.deviceFiles.chunkBytes),
+      loaded: Math.min(size, (this.store.entries.get(id)?.chunks ?? 0) * deviceFileLimits.chunkBytes),
     };
   }
 

@@ -1,5 +1,5 @@
 /** Document states as bytes. docs/internals/codec.md, section "Documents". */
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { type Counter, emptyCounter } from '../crdt/counter.ts';
 import type { DocumentNode, DocumentState } from '../crdt/document-node.ts';
 import { MapNode } from '../crdt/map-node.ts';
@@ -179,7 +179,7 @@ function writeEntries<Content>(
 function readNode(reader: ByteReader, stamps: StampReader, has: number, depth: number): DocumentNode {
   if (has !== 0 && (has & ~partsOfMaps) === 0) return readMap(reader, stamps, has, depth);
   const values = readEntries(reader, stamps, has & parts.registers, () =>
-    readValue(reader, limits.documentDepth - depth),
+    readValue(reader, documentLimits.documentDepth - depth),
   );
   const registers = values.map(({ stamp, value }) => new RegisterNode(stamp, value));
   const [only] = registers;
@@ -198,7 +198,7 @@ function readNode(reader: ByteReader, stamps: StampReader, has: number, depth: n
 function readMap(reader: ByteReader, stamps: StampReader, has: number, depth: number): MapNode {
   const presence = readStamps(reader, stamps, has & parts.presence);
   const map = MapNode.empty(presence[0] ?? stamps.last ?? noStamp, presence);
-  if (has & parts.children && depth === limits.documentDepth) throw reader.malformed('a node is too deep');
+  if (has & parts.children && depth === documentLimits.documentDepth) throw reader.malformed('a node is too deep');
   const children = has & parts.children ? countOfSome(reader, 3) : 0;
   reader.spend(memoryOf.object + (memoryOf.key + memoryOf.scalar) * children);
   for (let left = children; left > 0; left--) {
@@ -208,7 +208,7 @@ function readMap(reader: ByteReader, stamps: StampReader, has: number, depth: nu
     const has = reader.byte();
     if (has > allParts) {
       const stamp = stamps.of(reader, has - loneRegister);
-      map.setRegister(key, stamp, readValue(reader, limits.documentDepth - depth - 1));
+      map.setRegister(key, stamp, readValue(reader, documentLimits.documentDepth - depth - 1));
     } else {
       const child = readNode(reader, stamps, has, depth + 1);
       map.setChild(key, child, 0, livenessOf(child));

@@ -2,7 +2,7 @@
  * Encodes and decodes the entries of a page of an index. Neighbours mostly begin alike, so each field is written as
  * what it adds to the same field of the entry before. docs/internals/codec.md, section "Indexes".
  */
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { codeUnitAt } from '../values/code-units.ts';
 import { CollatedText, type Value } from '../values/value.ts';
 import type { ByteReader } from './byte-reader.ts';
@@ -149,7 +149,7 @@ export class EntryReader {
   #plain(tag: number, before: Field): Field {
     if (tag === tags.same) return before;
     if (tag === tags.missing) return undefined;
-    if (tag === tags.value) return readValue(this.#reader, limits.documentDepth);
+    if (tag === tags.value) return readValue(this.#reader, documentLimits.documentDepth);
     const units =
       tag === tags.hex ? this.#hex() : this.#text(tag - tags.text, typeof before === 'string' ? before : '');
     return String.fromCharCode.apply(undefined, units);

@@ -1,6 +1,6 @@
 /** Encodes and decodes the records of indexes at rest. docs/internals/codec.md, section "Indexes". */
 
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import type { Path } from '../values/keypath.ts';
 import type { Value } from '../values/value.ts';
 import { ByteReader, checkFormat } from './byte-reader.ts';
@@ -202,7 +202,7 @@ function readKeys(reader: ByteReader, count: number): (Value | undefined)[] {
     const head = reader.varint();
     const times = Math.floor(head / 2);
     if (times === 0 || times > count - keys.length) throw reader.malformed('there are more or fewer keys than entries');
-    const key = head % 2 === 0 ? undefined : readValue(reader, limits.documentDepth);
+    const key = head % 2 === 0 ? undefined : readValue(reader, documentLimits.documentDepth);
     for (let left = times; left > 0; left--) keys.push(key);
   }
   return keys;
@@ -224,7 +224,7 @@ function readBuffersOfFormat2(reader: ByteReader, { keys, below }: IndexPage): v
     const kind = reader.byte();
     if (kind > adds + hasKey) throw reader.malformed(`a change has the unknown kind ${kind}`);
     const id = reader.rareText();
-    const key = (kind & hasKey) === 0 ? undefined : readValue(reader, limits.documentDepth);
+    const key = (kind & hasKey) === 0 ? undefined : readValue(reader, documentLimits.documentDepth);
     return { key: keys === undefined ? id : key, id, isAdded: (kind & adds) !== 0 };
   };
   for (const child of below.pages.keys()) below.buffers[child] = reader.list(2, readChange);

@@ -4,11 +4,16 @@
  * for. No fixed number would do: it would refuse such documents, or let them end a process with a small heap.
  */
 import { heapBytes } from '../../common/heap.ts';
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
+import { memoryLimits } from '../../common/limits/memory.ts';
+import { transactionLimits } from '../../common/limits/transactions.ts';
 
 /** Too little blocks a replica; it never changes a result. */
-const heapRoomBytes = limits.decodedHeapShare * (heapBytes - limits.fixedHeapBytes);
+const heapRoomBytes = transactionLimits.decodedHeapShare * (heapBytes - memoryLimits.fixedHeapBytes);
 
-export const documentRoomBytes = Math.max(limits.mergedMemoryFactor * limits.documentMemoryBytes, heapRoomBytes);
+export const documentRoomBytes = Math.max(
+  transactionLimits.mergedMemoryFactor * documentLimits.documentMemoryBytes,
+  heapRoomBytes,
+);
 
-export const transactionRoomBytes = Math.max(limits.foreignTransactionMemoryBytes, heapRoomBytes);
+export const transactionRoomBytes = Math.max(transactionLimits.foreignTransactionMemoryBytes, heapRoomBytes);

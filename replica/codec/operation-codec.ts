@@ -1,5 +1,5 @@
 /** Encodes and decodes the operations of a transaction on documents. docs/internals/codec.md, section "Operations". */
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import type { DocumentOperations, DotName, Floor, WireOperation } from '../crdt/delta.ts';
 import { compareDots, naming } from '../crdt/observed.ts';
 import type { Totals } from '../crdt/totals.ts';
@@ -154,7 +154,7 @@ function readOperation(reader: ByteReader, byte: number): WireOperation {
     throw reader.malformed('a root is not a map');
   switch (kind) {
     case kinds.assign: {
-      const value = readValue(reader, limits.documentDepth - path.length);
+      const value = readValue(reader, documentLimits.documentDepth - path.length);
       return { kind: 'assign', path, value, floors: readFloors(reader, path, more), isDefault };
     }
     case kinds.makeMap:
@@ -183,7 +183,7 @@ function readOperationPath(reader: ByteReader, keys: number): Path {
 }
 
 function readKeys(reader: ByteReader, count: number): Path {
-  if (count > limits.documentDepth) throw reader.malformed('a path is too deep');
+  if (count > documentLimits.documentDepth) throw reader.malformed('a path is too deep');
   const path: string[] = [];
   for (let left = count; left > 0; left--) path.push(readKey(reader));
   return path;
@@ -208,7 +208,7 @@ function readFloors(reader: ByteReader, above: Path, some: boolean): readonly Fl
   return reader.list(5, () => {
     const below = readKeys(reader, reader.count(1));
     const path = below.length === 0 ? above : [...above, ...below];
-    if (path.length > limits.documentDepth) throw reader.malformed('a path is too deep');
+    if (path.length > documentLimits.documentDepth) throw reader.malformed('a path is too deep');
     const origin = readOrigin(reader, reader.string());
     const birth = reader.varint();
     return { path, origin, birth, ...readTotals(reader) };

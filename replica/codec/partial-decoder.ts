@@ -3,7 +3,7 @@
  * Q70. A partial document shows the values that the whole one shows in these fields, exists, and is settled. If the
  *      bytes do not say so without the rules of merging, there is none, and the caller decodes the whole.
  */
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { MapNode } from '../crdt/map-node.ts';
 import { makeStamp } from '../crdt/stamp.ts';
 import { memberOfKey } from '../values/sets.ts';
@@ -73,8 +73,8 @@ function readPlainNode(reader: SkippingReader, depth: number): Value | undefined
   else return undefined;
   const value = reader.fork();
   value.allow(documentRoomBytes);
-  skipValue(reader, limits.documentDepth - depth);
-  return readValue(value, limits.documentDepth - depth);
+  skipValue(reader, documentLimits.documentDepth - depth);
+  return readValue(value, documentLimits.documentDepth - depth);
 }
 
 function readPlainMap(reader: SkippingReader, has: number, depth: number): Value | undefined {
@@ -99,7 +99,7 @@ function skipNode(reader: SkippingReader, depth: number): void {
     return;
   }
   skipStamp(reader, has - loneRegister);
-  skipValue(reader, limits.documentDepth - depth);
+  skipValue(reader, documentLimits.documentDepth - depth);
 }
 
 function skipParts(reader: SkippingReader, has: number, depth: number): void {
@@ -115,7 +115,7 @@ function skipParts(reader: SkippingReader, has: number, depth: number): void {
 }
 
 function partsOfNode(reader: SkippingReader, depth: number): number {
-  if (depth > limits.documentDepth) throw reader.malformed('a node is too deep');
+  if (depth > documentLimits.documentDepth) throw reader.malformed('a node is too deep');
   const has = reader.byte();
   if (has === 0) throw reader.malformed('a node is empty');
   return has;
@@ -135,6 +135,6 @@ function skipStamps(reader: SkippingReader, has: number): number {
 function skipEntries(reader: SkippingReader, has: number, depth: number): void {
   for (let left = countOf(reader, has); left > 0; left--) {
     skipStamp(reader, reader.varint());
-    skipValue(reader, limits.documentDepth - depth);
+    skipValue(reader, documentLimits.documentDepth - depth);
   }
 }

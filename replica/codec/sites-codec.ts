@@ -1,5 +1,5 @@
 /** What linked sites add to deltas, as bytes. docs/internals/codec.md, section "Deltas". */
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import type { Listed, Numbers, Refresh } from '../crdt/delta.ts';
 import type { Origin } from '../crdt/version.ts';
 import { isValueObject } from '../values/value.ts';
@@ -48,7 +48,7 @@ export function writeRefresh(writer: ByteWriter, refresh: Refresh): void {
 /** @param documents how many the delta names */
 export function readRefresh(reader: ByteReader, documents: number): Refresh {
   const [after, revision] = [reader.text(), reader.text()];
-  const settings = readValue(reader, limits.documentDepth);
+  const settings = readValue(reader, documentLimits.documentDepth);
   if (!isValueObject(settings)) throw reader.malformed('the settings of a refresh are no object');
   const [confirmed, checked, seen] = [readNumbers(reader), readNumbers(reader), readNumbers(reader)];
   const stamps = listedStamps();

@@ -3,7 +3,7 @@
  * a replica that was cut off, and drop nothing else. docs/internals/data-model.md, M31 to M34.
  */
 import { TransactionConflictError } from '../../common/errors.ts';
-import { limits } from '../../common/shared-limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { formatKeypath, type Path } from '../values/keypath.ts';
 import { applyEffect } from './apply.ts';
 import { type Cell, type Counter, compareCells, counterValue } from './counter.ts';
@@ -151,9 +151,9 @@ export class SeenPart {
   checkSiblings(whole: DocumentNode | undefined, path: Path): void {
     const { registers = [], map, counter } = (!this.isWhole && nodeAt(whole, path)) || {};
     const most = Math.max(registers.length, map?.presence.length ?? 0, counter?.presence.length ?? 0);
-    if (most <= limits.siblings) return;
+    if (most <= documentLimits.siblings) return;
     throw new TransactionConflictError(
-      `${nameOf(path)} has ${limits.siblings} writes that this one had not seen: base it on a newer token, and name its client`,
+      `${nameOf(path)} has ${documentLimits.siblings} writes that this one had not seen: base it on a newer token, and name its client`,
       { isLasting: true },
     );
   }
@@ -182,9 +182,9 @@ export class SeenPart {
     // R2. The presence of the root names the creators.
     const node = this.isWhole || path.length === 0 ? undefined : nodeAt(whole, path);
     const part = kind === 'increment' ? node?.counter : kind === 'makeMap' ? node?.map : undefined;
-    if (part === undefined || part.presence.length < limits.siblings) return [];
+    if (part === undefined || part.presence.length < documentLimits.siblings) return [];
     const unseen = part.presence.filter((stamp) => this.#isUnseen(stamp));
-    return distinctDots(unseen.sort(byArrival).slice(0, 1 - limits.siblings));
+    return distinctDots(unseen.sort(byArrival).slice(0, 1 - documentLimits.siblings));
   }
 
   #isUnseen(dot: DotName): boolean {

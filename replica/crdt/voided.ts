@@ -4,7 +4,7 @@
  * which must not count. A void reset drops cells for its writer, so a later reset by that writer names no floors for
  * them. The amount of a transaction that the log went on without is void, too (M28).
  */
-import { limits } from '../../common/shared-limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import type { Stamp } from './stamp.ts';
 import type { CellTotals, Totals } from './totals.ts';
 
@@ -56,7 +56,7 @@ export function voidUpTo<Cell extends VoidableCell>(cell: Cell, totals: Totals):
 
 export function noteReset<Cell extends VoidableCell>(cell: Cell, reset: VoidReset): Cell {
   const { up, down, resets } = cell.voided ?? nothing;
-  return aboveFloor({ ...cell, voided: { up, down, resets: [...resets, reset].slice(-limits.voidsInCell) } });
+  return aboveFloor({ ...cell, voided: { up, down, resets: [...resets, reset].slice(-documentLimits.voidsInCell) } });
 }
 
 /**
@@ -84,7 +84,7 @@ function withCount(counts: readonly VoidCount[], from: number, upTo: number): re
   const begun = isOne ? last.from : from;
   const all = [...(isOne ? counts.slice(0, -1) : counts), { from: begun, upTo, amount: upTo - begun }];
   const [first, second, ...rest] = all;
-  if (all.length <= limits.voidsInCell || first === undefined || second === undefined) return all;
+  if (all.length <= documentLimits.voidsInCell || first === undefined || second === undefined) return all;
   const span = second.upTo - first.from;
   return [{ from: first.from, upTo: second.upTo, amount: Math.min(first.amount + second.amount, span) }, ...rest];
 }

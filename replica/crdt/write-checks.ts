@@ -1,6 +1,6 @@
 /** Why a draft refuses a write. */
 import { BadUserInputError, IdImmutableError, TypeMismatchError } from '../../common/errors.ts';
-import { limits } from '../../common/shared-limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { formatKeypath, type Path } from '../values/keypath.ts';
 import { isValueObject } from '../values/value.ts';
 import type { DocumentNode, FieldType } from './document-node.ts';
@@ -9,7 +9,7 @@ import { shownValue } from './shown.ts';
 
 /** M22. Checks the path of a write. */
 export function checkPath(kind: string, path: Path, levelsBelow: number): void {
-  if (path.length > 0 && path[0] !== '_id' && path.length + levelsBelow <= limits.documentDepth) return;
+  if (path.length > 0 && path[0] !== '_id' && path.length + levelsBelow <= documentLimits.documentDepth) return;
   const argument = `${kind}.path`;
   if (path[0] === '_id') throw new IdImmutableError(argument);
   if (path.length === 0) throw new BadUserInputError(argument, 'must name a field: upsert or remove whole documents');
@@ -17,8 +17,8 @@ export function checkPath(kind: string, path: Path, levelsBelow: number): void {
 }
 
 export function checkLevels(path: Path, levelsBelow: number, argument: string): void {
-  if (path.length + levelsBelow > limits.documentDepth) {
-    throw new BadUserInputError(argument, `a document may have at most ${limits.documentDepth} levels`);
+  if (path.length + levelsBelow > documentLimits.documentDepth) {
+    throw new BadUserInputError(argument, `a document may have at most ${documentLimits.documentDepth} levels`);
   }
 }
 

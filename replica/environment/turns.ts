@@ -3,7 +3,7 @@
  * L65. Work that turns out to be large pauses after some milliseconds, and goes on in a later turn. Small work runs to
  *      its end at once, and does not even look at the clock.
  */
-import { limits } from '../../common/limits.ts';
+import { turnLimits } from '../../common/limits/turns.ts';
 import { Backlog } from './backlog.ts';
 import type { Timers } from './timers.ts';
 
@@ -140,7 +140,7 @@ export interface TurnsOptions {
   readonly afterMicrotasks?: (call: () => void) => void;
   /** How long large work may go on in one turn. */
   readonly milliseconds: number;
-  /** The size of the backlog, if not that of `limits`. */
+  /** The size of the backlog, if not that of `turnLimits`. */
   readonly promisedItems?: number;
 }
 
@@ -165,7 +165,7 @@ export class Turns {
 
   constructor(options: TurnsOptions) {
     this.#options = options;
-    this.backlog = new Backlog(options.promisedItems ?? limits.promisedItems, () => this.later());
+    this.backlog = new Backlog(options.promisedItems ?? turnLimits.promisedItems, () => this.later());
   }
 
   /** Whether large work must pause now. */
@@ -259,5 +259,5 @@ export const turnsBy = (timers: Timers): Turns =>
   new Turns({
     elapsed: () => timers.now(),
     next: (call) => timers.after(0, call),
-    milliseconds: limits.turnMilliseconds,
+    milliseconds: turnLimits.turnMilliseconds,
   });

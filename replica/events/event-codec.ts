@@ -1,5 +1,5 @@
 /** The event of a transaction, as text. docs/internals/events.md, section "Records". */
-import { limits } from '../../common/limits.ts';
+import { eventLimits } from '../../common/limits/sinks.ts';
 import type { ByteReader } from '../codec/byte-reader.ts';
 import { decodeDocument, encodeDocument } from '../codec/document-codec.ts';
 import { readField, writeField } from '../codec/optional-fields.ts';
@@ -7,8 +7,8 @@ import { millisecondsOf } from '../crdt/clock.ts';
 import type { Delta, DocumentName } from '../crdt/delta.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { type Write, writtenPaths } from '../crdt/written-paths.ts';
-import { eventIdOf, idDigits } from '../event-id.ts';
 import type { ChangeEvent, EventChange } from '../events.ts';
+import { eventIdOf, idDigits } from '../names/event-id.ts';
 import type { ImpliedValues } from '../query/implied-values.ts';
 import { fromText, readOneOf, readOptional, toText, writeOptional } from './binary-text.ts';
 
@@ -43,7 +43,7 @@ export const kindOf = ({ before, after }: AppliedChange): EventChange['kind'] =>
 
 export function eventOf(delta: Delta, applied: readonly AppliedChange[], withBefore: boolean): StoredEvent {
   const { author, subject, undoes } = delta;
-  const room = { paths: limits.events.valueBytes, values: limits.events.valueBytes };
+  const room = { paths: eventLimits.valueBytes, values: eventLimits.valueBytes };
   const changes = applied.map((change) => storedChange(change, withBefore, room));
   return { id: eventIdOf(delta), time: millisecondsOf(delta.time), author, subject, undoes, changes };
 }

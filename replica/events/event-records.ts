@@ -4,7 +4,7 @@
  */
 import { MalformedBytesError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
-import { limits } from '../../common/limits.ts';
+import { snapshotLimits } from '../../common/limits/snapshots.ts';
 import type { ChunkRecord } from '../codec/chunk-codec.ts';
 import type { WireOperation } from '../crdt/delta.ts';
 import { applyOperations, valueAt } from '../crdt/document.ts';
@@ -130,7 +130,7 @@ export class EventRecords {
           const event = this.event(sink, count);
           records.push({ collection: collectionOf(sink), id: idOf(sink, count), state: eventDocument(event) });
           bytes += bytesOf(event);
-          isFull = records.length >= chunkDocuments || bytes >= limits.chunkBytes;
+          isFull = records.length >= chunkDocuments || bytes >= snapshotLimits.chunkBytes;
         }
         countsByBirth.set(sink.birth, count);
       }

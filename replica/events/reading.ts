@@ -1,7 +1,7 @@
 /** Reads the stored events of a sink. The cost depends on what is returned, not on what is stored. */
 
-import { hashedId } from '../event-id.ts';
 import type { EventLimit, SinkEvent, SinkStatus } from '../events.ts';
+import { hashedId } from '../names/event-id.ts';
 import { partitionPoint } from '../values/binary-search.ts';
 import { decodeEvent, withDocuments } from './event-codec.ts';
 import { bytesOf } from './event-records.ts';

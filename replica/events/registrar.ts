@@ -4,7 +4,7 @@
  *      definitions never undo each other's.
  */
 import { TidelineError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { eventLimits } from '../../common/limits/sinks.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { DocumentName } from '../crdt/delta.ts';
 import { Backoff, pause, type Timers } from '../environment/timers.ts';
@@ -67,7 +67,7 @@ export class Registrar {
     const { state, timers } = this.#options;
     return this.#own.filter(({ sink, selection }) => {
       const declaration = declarationOf(state.prefix.events.sinks.get(sink), selection);
-      return declaration === undefined || timers.now() - declaration.confirmedAt > limits.events.confirmMilliseconds;
+      return declaration === undefined || timers.now() - declaration.confirmedAt > eventLimits.confirmMilliseconds;
     });
   }
 
@@ -80,7 +80,7 @@ export class Registrar {
       logger.error({ err: error }, 'the upkeep of sinks failed');
     }
     this.#timer?.[Symbol.dispose]();
-    if (!signal.aborted) this.#timer = timers.after(limits.events.tidyMilliseconds, () => void this.#round());
+    if (!signal.aborted) this.#timer = timers.after(eventLimits.tidyMilliseconds, () => void this.#round());
   }
 
   /** @returns whether there may be more to drop */

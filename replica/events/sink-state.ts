@@ -2,7 +2,7 @@
  * What a site knows of one sink, and the commands that change it. Only the log decides it, so all replicas have the
  * same at the same position. docs/internals/events.md.
  */
-import { limits } from '../../common/limits.ts';
+import { eventLimits } from '../../common/limits/sinks.ts';
 import type { SinkSelection } from '../events.ts';
 import { sortStrings } from '../values/value.ts';
 import { historySink } from '../versions.ts';
@@ -47,7 +47,7 @@ export type SinkCommand = { readonly sink: string } & (
 
 export function selectionOf(given: SinkSelection): Selection {
   const { collections, before, isPulled } = given;
-  const { keptMilliseconds = limits.events.keptMilliseconds, keptBytes = limits.events.keptBytes } = given;
+  const { keptMilliseconds = eventLimits.keptMilliseconds, keptBytes = eventLimits.keptBytes } = given;
   const names = collections && sortStrings([...new Set(collections)]);
   return { collections: names, before, isPulled, keptMilliseconds, keptBytes };
 }
@@ -78,7 +78,7 @@ export function declared(state: SinkState, selection: Selection, now: number): S
 }
 
 export const hasLapsed = ({ confirmedAt }: Declaration, now: number): boolean =>
-  now - confirmedAt > limits.events.undeclaredMilliseconds;
+  now - confirmedAt > eventLimits.undeclaredMilliseconds;
 
 export const selects = ({ declarations }: SinkState, collection: string): boolean =>
   declarations.some(({ selection }) => selection.collections?.includes(collection) ?? true);

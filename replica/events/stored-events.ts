@@ -4,7 +4,7 @@
  * O2. Each transaction that counts makes one event for each sink that selects one of its documents.
  */
 import { isUndecodable } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { eventLimits } from '../../common/limits/sinks.ts';
 import type { ChunkRecord } from '../codec/chunk-codec.ts';
 import { millisecondsOf } from '../crdt/clock.ts';
 import type { Delta, DocumentName, WireOperation } from '../crdt/delta.ts';
@@ -13,8 +13,8 @@ import type { DocumentState } from '../crdt/document-node.ts';
 import type { Position } from '../crdt/version.ts';
 import { writesBetween } from '../crdt/written-paths.ts';
 import type { Steps } from '../environment/turns.ts';
-import { nameOf } from '../event-id.ts';
 import type { DocumentRecord } from '../log/log.ts';
+import { nameOf } from '../names/event-id.ts';
 import type { ImpliedValues } from '../query/implied-values.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import { isSystemCollection } from '../values/collections.ts';
@@ -192,8 +192,8 @@ export class StoredEvents {
   #tidied(former: SinkState, now: number): SinkState {
     let sink: SinkState = { ...former, declarations: former.declarations.filter((one) => !hasLapsed(one, now)) };
     const isEnough = () =>
-      storedCount(former) - storedCount(sink) >= limits.events.droppedAtOnce ||
-      former.bytes - sink.bytes >= limits.events.valueBytes;
+      storedCount(former) - storedCount(sink) >= eventLimits.droppedAtOnce ||
+      former.bytes - sink.bytes >= eventLimits.valueBytes;
     while (!isEnough() && this.#isOldestOver(sink, now)) sink = this.#withoutOldest(sink);
     return sink;
   }

@@ -1,6 +1,6 @@
 /** The version of a document, as text and keys. docs/internals/history.md, section "Records". */
 
-import { limits } from '../../common/limits.ts';
+import { historyLimits } from '../../common/limits/history.ts';
 import { encodeDocument } from '../codec/document-codec.ts';
 import { namedAttachments } from '../crdt/attachments.ts';
 import { millisecondsOf } from '../crdt/clock.ts';
@@ -8,7 +8,7 @@ import type { Delta } from '../crdt/delta.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { sizeOfDocument } from '../crdt/memory.ts';
 import { reverseDelta } from '../crdt/reverse-delta.ts';
-import { eventIdOf, hashedId, idDigits, nameOf } from '../event-id.ts';
+import { eventIdOf, hashedId, idDigits, nameOf } from '../names/event-id.ts';
 import { sortStrings } from '../values/value.ts';
 import { completionAuthor, type DocumentVersion } from '../versions.ts';
 import { fromText, readFlag, readOneOf, readOptional, toText, writeOptional } from './binary-text.ts';
@@ -96,7 +96,7 @@ export function encodeVersions(delta: Delta, changes: readonly AppliedChange[]):
 
 /** H2. Undefined if the version stores the whole document. All replicas draw the same lot, and no client can. */
 function partToStore(delta: Delta, { before, after, operations }: AppliedChange): DocumentState | undefined {
-  const { wholeTextBytes, wholeEvery } = limits.history;
+  const { wholeTextBytes, wholeEvery } = historyLimits;
   if (!before || !after || delta.refresh || sizeOfDocument(before).textBytes <= wholeTextBytes) return undefined;
   const lot = Number.parseInt(hashedId(`${nameOf(delta)} ${delta.time}`).slice(0, 6), 16);
   return lot % wholeEvery === 0 ? undefined : reverseDelta(before, operations);

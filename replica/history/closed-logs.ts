@@ -6,7 +6,7 @@
  * list keeps some of its chain hashes, so that a replica that followed an ancestor can find the position where its own
  * history branched off.
  */
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import type { Ancestry, Head, LogId, Mark, Position } from '../crdt/version.ts';
 import { markAtStart } from '../log/entry.ts';
 import type { ClosedLog, ClosedMark } from '../log/snapshots.ts';
@@ -53,7 +53,7 @@ export function closeLogs(
   for (const log of there ? [...there.closedLogs.map((other) => other.log), there.log] : [])
     if (!closed.has(log)) closed.set(log, { log, position: 0, marks: [] });
   const beside = [...closed.values()].filter((log) => !isAncestor(log));
-  for (const { log } of beside.slice(0, -limits.closedLogsBeside)) closed.delete(log);
+  for (const { log } of beside.slice(0, -logLimits.closedLogsBeside)) closed.delete(log);
   return [...closed.values()];
 }
 

@@ -2,7 +2,7 @@
  * The positions and chain hashes of the newest entries. They serve to check tokens and messages, and the journal keeps
  * some of them.
  */
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import type { Head, Mark, Origin, Position } from '../crdt/version.ts';
 import { bytesOf, type EntryPlace } from '../log/entry.ts';
 import type { KnownEntry, KnownHistory } from '../log/journal.ts';
@@ -85,7 +85,7 @@ export class KnownMarks {
     if (since && since.log === this.#base.log && this.at(since.position) === since.mark)
       return { bases: [], entries: this.between(since.position, upTo) };
     const entries = this.between(this.#base.position, upTo);
-    const left = entries.slice(0, Math.max(0, entries.length - limits.journaledEntries));
+    const left = entries.slice(0, Math.max(0, entries.length - logLimits.journaledEntries));
     const origins = new Map(this.#baseOrigins);
     for (const { origin, lastNumber } of left) origins.set(origin, lastNumber);
     const mark = left[left.length - 1]?.mark ?? this.#base.mark;

@@ -1,7 +1,7 @@
 /** Copies an LMDB table into an empty one of another store, in many commits. */
 
 import { invariant } from '../../common/invariant.ts';
-import { limits } from '../../common/limits.ts';
+import { seedLimits } from '../../common/limits/snapshots.ts';
 import { viewFrom } from './sealed-records.ts';
 import type { Store, TableInPlace, Write } from './store.ts';
 import type { Table } from './table.ts';
@@ -25,7 +25,7 @@ export async function copyRecords(
   signal: AbortSignal,
   check?: (key: Buffer, value: Uint8Array) => void,
 ): Promise<void> {
-  const read = async (after: Buffer | undefined) => recordsAfter(from, after, to, limits.seed.commitBytes, check);
+  const read = async (after: Buffer | undefined) => recordsAfter(from, after, to, seedLimits.commitBytes, check);
   for (let writes = await read(undefined); writes.length > 0; ) {
     signal.throwIfAborted();
     // Another thread writes these records while this one reads the next.

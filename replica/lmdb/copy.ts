@@ -5,7 +5,8 @@ import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ConfigurationError, MalformedBytesError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
+import { turnLimits } from '../../common/limits/turns.ts';
 import { decodeDelta } from '../codec/delta-codec.ts';
 import { decodeDocument } from '../codec/document-codec.ts';
 import type { Delta } from '../crdt/delta.ts';
@@ -91,7 +92,7 @@ export async function readCopy(folder: string, wanted: readonly WantedField[], t
 
 function* statesIn(table: DocumentTable, collection: string): Generator<StoredState> {
   for (let after: string | undefined = ''; after !== undefined; ) {
-    const states = table.states(collection, after, limits.readBytes);
+    const states = table.states(collection, after, logLimits.readBytes);
     yield* states;
     after = states.at(-1)?.[0];
   }
@@ -101,14 +102,14 @@ function* statesIn(table: DocumentTable, collection: string): Generator<StoredSt
 async function* deltasBeyond(folder: string, store: Store, tables: LmdbTables): AsyncGenerator<Delta> {
   const meta = store.table('meta');
   const record = new FolderRecord(store, meta, identityIn(folder, meta));
-  const log = new LmdbLog(store, meta, limits.embeddedLogBytes, tables, record);
+  const log = new LmdbLog(store, meta, logLimits.embeddedLogBytes, tables, record);
   const head = await log.head();
   for (let { position } = tables; head !== undefined && position < head.position; ) {
-    const entries = await log.read(head.log, position, limits.keysPerTurn);
+    const entries = await log.read(head.log, position, turnLimits.keysPerTurn);
     for (const entry of entries) yield* deltasOf(entry);
     position = entries.at(-1)?.last ?? head.position;
   }
-  const journal = new LmdbJournal(store, meta, new TooLateFile(folder), limits.journalBytes, async () => '', record);
+  const journal = new LmdbJournal(store, meta, new TooLateFile(folder), logLimits.journalBytes, async () => '', record);
   for (const { bytes } of await journal.load()) yield decodeDelta(bytes);
 }
 

@@ -3,7 +3,7 @@
  * They are copied to the folder's table when it is opened.
  */
 import { MalformedBytesError, UnknownFormatError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { turnLimits } from '../../common/limits/turns.ts';
 import { decodeDocument } from '../codec/document-codec.ts';
 import { documentExists } from '../crdt/document.ts';
 import type { Log } from '../log/log.ts';
@@ -60,7 +60,7 @@ async function copy(table: DocumentTable, documents: Iterable<TableDocument>): P
   let some: TableDocument[] = [];
   for (const document of documents) {
     some.push(document);
-    if (some.length < limits.keysPerTurn) continue;
+    if (some.length < turnLimits.keysPerTurn) continue;
     await table.write({ ...nothing, documents: some });
     some = [];
   }

@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto';
 import { access, constants, mkdir, open, realpath, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ConfigurationError, FolderInUseError, UnknownFormatError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import type { Head } from '../crdt/version.ts';
 import type { Turns } from '../environment/turns.ts';
 import { keyedFormat, readableFormats } from '../log/formats.ts';
@@ -89,11 +89,11 @@ export async function openDataFolder(options: DataFolderOptions): Promise<DataFo
       const tables = new LmdbTables(store, meta, options.kind === 'REPLICA', options.turns);
       const log =
         found === 'EMBEDDED'
-          ? new LmdbLog(store, meta, options.embeddedLogBytes ?? limits.embeddedLogBytes, tables, record)
+          ? new LmdbLog(store, meta, options.embeddedLogBytes ?? logLimits.embeddedLogBytes, tables, record)
           : undefined;
       if (log !== undefined && format === 1) await upgradeFormat1(store, log, tables, () => record.write());
       const moves = log !== undefined && options.kind === 'REPLICA';
-      const journalBytes = options.journalBytes ?? limits.journalBytes;
+      const journalBytes = options.journalBytes ?? logLimits.journalBytes;
       const fileIdentity = () => identityOfFile(join(path, storeFile));
       const journal = new LmdbJournal(store, meta, new TooLateFile(path), journalBytes, fileIdentity, record);
       let closing: Promise<void> | undefined;
@@ -256,7 +256,7 @@ export async function detach(path: string, store: Store, turns: Turns): Promise<
   const tables = new LmdbTables(store, meta, true, turns);
   const loaded = await tables.load();
   if (loaded === undefined) throw new ConfigurationError([`the store in ${path} has no site`]);
-  await new LmdbLog(store, meta, limits.embeddedLogBytes, tables, record).beginAt(loaded.head, loaded.origins);
+  await new LmdbLog(store, meta, logLimits.embeddedLogBytes, tables, record).beginAt(loaded.head, loaded.origins);
   await store.commit([[meta, detachedKey, Buffer.from(loaded.head.log)]]);
   await record.write({ kind: 'EMBEDDED' });
 }

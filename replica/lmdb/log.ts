@@ -3,7 +3,8 @@
  * in one transaction, which is on disk when append resolves.
  */
 import { LogUnavailableError, MalformedBytesError, StoreUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { forgettingLimits } from '../../common/limits/erasure.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import type { Head, LogId, Origin, Position } from '../crdt/version.ts';
 import { admit } from '../log/admission.ts';
 import { decodeEntry, encodeEntry, entriesAfter, markAtStart } from '../log/entry.ts';
@@ -137,7 +138,7 @@ export class LmdbLog implements Log {
     const trimSome = async () => {
       const head = this.#head;
       if (head === undefined) return false;
-      const { writes, bytes } = this.#oldest(limits.forgetting.commitBytes, upTo);
+      const { writes, bytes } = this.#oldest(forgettingLimits.commitBytes, upTo);
       const next = { ...head, logBytes: head.logBytes - bytes };
       await this.#commit([...writes, [this.#meta, headKey, encodeHead(next)]], next);
       return writes.length > 0;
@@ -190,7 +191,7 @@ export class LmdbLog implements Log {
     for (const { key, value } of this.#entries.getRange({ start: numberKey(after + 1), end, limit })) {
       yield { last: numberOfKey(key), bytes: value };
       bytes += value.length;
-      if (bytes >= limits.readBytes) return;
+      if (bytes >= logLimits.readBytes) return;
     }
   }
 

@@ -1,6 +1,6 @@
 /** The two places for a table in a store. docs/internals/protocol.md, P33. */
 import { StoreUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { turnLimits } from '../../common/limits/turns.ts';
 import type { Position } from '../crdt/version.ts';
 import { decodeRun, encodeRun } from '../log/run.ts';
 import { idOfKey, numberKey } from './keys.ts';
@@ -49,7 +49,7 @@ export async function clear(tables: readonly Table[]): Promise<void> {
 
 /** X26. The next writes that drop the kept entries up to a position; none once all are gone. */
 export function droppingEntries({ runs }: Place, upTo: Position): readonly Write[] {
-  const keys = [...runs.getKeys({ end: numberKey(upTo + 1), limit: limits.keysPerTurn })];
+  const keys = [...runs.getKeys({ end: numberKey(upTo + 1), limit: turnLimits.keysPerTurn })];
   if (keys.length > 0) return keys.map((key) => [runs, key, undefined]);
   const [run] = runs.getRange({ limit: 1 });
   const entries = run ? decodeRun(run.value) : [];

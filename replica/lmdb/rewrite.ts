@@ -5,7 +5,7 @@
 import { chmod, mkdir, open, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ConfigurationError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { forgettingLimits } from '../../common/limits/erasure.ts';
 import type { Turns } from '../environment/turns.ts';
 import { recordsAfter, tableToCopy } from './copy-records.ts';
 import { Store, storeFile, type Write } from './store.ts';
@@ -72,7 +72,7 @@ async function moveInto(
       copied.has(name) || (name === table.name && after !== undefined && key.compare(after) <= 0);
     do {
       signal.throwIfAborted();
-      const records = recordsAfter(source, after, table, limits.forgetting.commitBytes);
+      const records = recordsAfter(source, after, table, forgettingLimits.commitBytes);
       await next.commit([...missed.splice(0).flat().filter(isPassed).map(inNext), ...records]);
       after = records.at(-1)?.[1];
     } while (after !== undefined);

@@ -6,7 +6,7 @@
 
 import { StoreUnavailableError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
-import { limits } from '../../common/limits.ts';
+import { turnLimits } from '../../common/limits/turns.ts';
 import type { StoredKeyBlock } from '../codec/idempotency-codec.ts';
 import type { Head, Origin, Position } from '../crdt/version.ts';
 import type { Steps, Turns } from '../environment/turns.ts';
@@ -200,7 +200,7 @@ export class LmdbTables implements Tables {
       writes.push([place.indexes, numberKey(number), bytes && sealRecord(bytes)]);
     if (whole) {
       if (indexRecords) writes.push([place.indexes, indexesMarkKey, Buffer.from(whole.head.mark)]);
-      for (const key of place.runs.getKeys({ end: numberKey(whole.keptFrom + 1), limit: limits.keysPerTurn }))
+      for (const key of place.runs.getKeys({ end: numberKey(whole.keptFrom + 1), limit: turnLimits.keysPerTurn }))
         writes.push([place.runs, key, undefined]);
       writes.push([this.#meta, place.wholeKey, encodeWhole(whole)]);
       if (other) writes.push([this.#meta, other.wholeKey, undefined]);

@@ -1,11 +1,12 @@
 /**
  * The exchange of members with the other replicas of a site.
  * E2. Changes are merged into at most 20 numbered messages a second for each replica. Heartbeats show that the last one
- *     was lost. The members of a replica go when it says goodbye, or is silent for limits.silentHeartbeats.
+ *     was lost. The members of a replica go when it says goodbye, or is silent for logLimits.silentHeartbeats.
  * E10. The first event of a room waits for the members of the other replicas, but only briefly.
  */
 import { isUndecodable } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
+import { presenceLimits } from '../../common/limits/presence.ts';
 import type { Timers } from '../environment/timers.ts';
 import type { OpenPresenceChannel, PresenceChannel } from '../gossip/presence-channel.ts';
 import { type Content, decodeMessage, encodeMessage, type Message } from './messages.ts';
@@ -68,7 +69,7 @@ export class Exchange implements RoomsObserver {
     if (known !== undefined) return known.ended;
     let end = () => {};
     const ended = new Promise<void>((resolve) => {
-      const timer = this.#options.timers.after(limits.presenceAnswerMilliseconds, () => end());
+      const timer = this.#options.timers.after(presenceLimits.presenceAnswerMilliseconds, () => end());
       end = () => {
         timer[Symbol.dispose]();
         this.#waitsByRoom.delete(room);
@@ -96,12 +97,12 @@ export class Exchange implements RoomsObserver {
     this.#channel = openChannel(name, {
       received: (bytes) => this.#received(bytes),
       connected: () => {
-        if (this.#greeting !== undefined) this.#greetFor(limits.presenceGreetingMilliseconds);
+        if (this.#greeting !== undefined) this.#greetFor(presenceLimits.presenceGreetingMilliseconds);
         this.#sendHeartbeat();
       },
     });
-    this.#greetFor(limits.presenceAnswerMilliseconds);
-    this.#heartbeat = timers.after(limits.heartbeatMilliseconds, () => this.#beat());
+    this.#greetFor(presenceLimits.presenceAnswerMilliseconds);
+    this.#heartbeat = timers.after(logLimits.heartbeatMilliseconds, () => this.#beat());
   }
 
   #greetFor(milliseconds: number): void {
@@ -114,11 +115,11 @@ export class Exchange implements RoomsObserver {
 
   /** Silence is counted in own heartbeats, so that a process that was itself stopped does not blame the others. */
   #beat(): void {
-    this.#heartbeat = this.#options.timers.after(limits.heartbeatMilliseconds, () => this.#beat());
+    this.#heartbeat = this.#options.timers.after(logLimits.heartbeatMilliseconds, () => this.#beat());
     this.#asked.clear();
     for (const [name, peer] of this.#peers) {
       peer.silence += 1;
-      if (peer.silence > limits.silentHeartbeats) this.#forget(name);
+      if (peer.silence > logLimits.silentHeartbeats) this.#forget(name);
     }
     this.#sendHeartbeat();
   }
@@ -172,7 +173,7 @@ export class Exchange implements RoomsObserver {
   }
 
   #peerOf(name: string): Peer | undefined {
-    if (!this.#peers.has(name) && this.#peers.size < limits.presencePeers)
+    if (!this.#peers.has(name) && this.#peers.size < presenceLimits.presencePeers)
       this.#peers.set(name, new Peer(name, this.#options.rooms));
     return this.#peers.get(name);
   }
@@ -207,7 +208,7 @@ export class Exchange implements RoomsObserver {
       this.#send(name, peer.takeUnsent(this.#number));
     }
     this.#sendSoon();
-    return limits.presencePauseMilliseconds[0];
+    return presenceLimits.presencePauseMilliseconds[0];
   }
 
   #send(to: string | undefined, content: Content): void {

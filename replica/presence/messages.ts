@@ -1,6 +1,7 @@
 /** The messages of presence between replicas, as JSON. docs/internals/presence.md, "Messages". */
 import { MalformedBytesError, UnknownFormatError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
+import { presenceLimits } from '../../common/limits/presence.ts';
 import { presenceJson } from './value.ts';
 
 const format = 1;
@@ -43,7 +44,7 @@ export const encodeMessage = (from: string, content: Content): Uint8Array =>
 
 /** @throws {MalformedBytesError} @throws {UnknownFormatError} */
 export function decodeMessage(bytes: Uint8Array): Message {
-  check(bytes.length <= limits.presenceMessageBytes, 'size');
+  check(bytes.length <= presenceLimits.presenceMessageBytes, 'size');
   const message = membersOf(parsed(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString()));
   if (count(message.format) !== format) throw new UnknownFormatError('a message of presence', count(message.format));
   const from = randomName(message.from);
@@ -74,7 +75,7 @@ function room(json: unknown): SentRoom {
 function member(json: unknown): SentMember {
   const [key, subject, text] = list(json);
   check(subject === null || typeof subject === 'string', 'subject');
-  check(typeof text === 'string' && text.length <= limits.presenceBytes, 'value');
+  check(typeof text === 'string' && text.length <= presenceLimits.presenceBytes, 'value');
   const value = parsed(text);
   check(value !== null, 'value');
   try {
@@ -121,6 +122,9 @@ function randomName(json: unknown): string {
 }
 
 function roomName(json: unknown): string {
-  check(typeof json === 'string' && json.length <= 2 * limits.collectionCharacters + 1 + limits.idBytes, 'room');
+  check(
+    typeof json === 'string' && json.length <= 2 * documentLimits.collectionCharacters + 1 + documentLimits.idBytes,
+    'room',
+  );
   return json;
 }

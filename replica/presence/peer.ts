@@ -5,7 +5,9 @@
  * E9. Changes apply only in their order. After a gap the receiver asks, and the sender starts over: it names all rooms
  *     that it reads, and sends each room whole. Members stay as they are until then, so a gap makes nobody leave.
  */
-import { limits } from '../../common/limits.ts';
+
+import { presenceLimits } from '../../common/limits/presence.ts';
+import { socketLimits } from '../../common/limits/sockets.ts';
 import type { Changes, SentMember, SentRoom } from './messages.ts';
 import type { Member } from './room.ts';
 import type { Rooms } from './rooms.ts';
@@ -72,13 +74,13 @@ export class Peer {
     let characters = 0;
     for (const name of this.#unsentReading) {
       // Half is left for members.
-      if (characters >= limits.presenceMessageCharacters / 2) break;
+      if (characters >= presenceLimits.presenceMessageCharacters / 2) break;
       this.#unsentReading.delete(name);
       (this.#isRead(name) ? reads : unread).push(name);
       characters += name.length + overheadCharacters;
     }
     for (const [name, keys] of this.#unsentMembers) {
-      if (characters >= limits.presenceMessageCharacters) break;
+      if (characters >= presenceLimits.presenceMessageCharacters) break;
       this.#unsentMembers.delete(name);
       const room = this.#sentRoom(name, keys);
       rooms.push(room);
@@ -100,7 +102,7 @@ export class Peer {
       this.#unsentMembers.delete(name);
     }
     for (const name of reads) {
-      if (this.#reads.size >= limits.subscriptions) break;
+      if (this.#reads.size >= socketLimits.subscriptions) break;
       this.#reads.add(name);
       this.#unsentMembers.set(name, 'all');
     }

@@ -3,7 +3,7 @@
  * E4. Changes are merged into events, one object for all readers. After an event the room pauses: longer if it is
  *     crowded, and the longer the more time its readers took. So it gets fewer events instead of more of the server.
  */
-import { limits } from '../../common/limits.ts';
+import { presenceLimits } from '../../common/limits/presence.ts';
 import type { Timers } from '../environment/timers.ts';
 import { Pacer } from './pacer.ts';
 
@@ -73,7 +73,7 @@ export class Room {
   }
 
   get isCrowded(): boolean {
-    return this.#members.size >= limits.presenceCrowd;
+    return this.#members.size >= presenceLimits.presenceCrowd;
   }
 
   /** The first event for a new reader. The next event may repeat some of it. */
@@ -116,9 +116,9 @@ export class Room {
       left: keys.filter((key) => !this.#members.has(key)),
     });
     for (const reader of this.#readers) reader.next(event);
-    const [usual, longest] = limits.presencePauseMilliseconds;
-    const shortest = this.isCrowded ? limits.presenceCrowdPauseMilliseconds : usual;
-    const pause = (this.#elapsed() - begun) * (1 / limits.presenceRoomShare - 1);
+    const [usual, longest] = presenceLimits.presencePauseMilliseconds;
+    const shortest = this.isCrowded ? presenceLimits.presenceCrowdPauseMilliseconds : usual;
+    const pause = (this.#elapsed() - begun) * (1 / presenceLimits.presenceRoomShare - 1);
     return Math.min(Math.max(shortest, Math.round(pause)), longest);
   }
 }

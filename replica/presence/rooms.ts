@@ -1,5 +1,5 @@
 /** The rooms of this replica: those in which it has members or readers. */
-import { limits } from '../../common/limits.ts';
+import { presenceLimits } from '../../common/limits/presence.ts';
 import { type Clocks, type Member, Room, type RoomReader } from './room.ts';
 
 /** A collection has no control characters in its name. */
@@ -66,7 +66,9 @@ export class Rooms {
 
   /** Replicas admit members without asking each other, so a room may have more than each of them allows. */
   #hasSpace({ members }: Room): boolean {
-    return members.size < 2 * limits.presenceRoomMembers && this.counts.remote < limits.presenceRemoteMembers;
+    return (
+      members.size < 2 * presenceLimits.presenceRoomMembers && this.counts.remote < presenceLimits.presenceRemoteMembers
+    );
   }
 
   #set(room: Room, kind: 'own' | 'remote', key: string, member: Member | undefined): boolean {

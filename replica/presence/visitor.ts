@@ -4,7 +4,8 @@
  * E5. The server makes its key, of random bytes, and takes its subject from its token.
  */
 import { PresenceFullError, RateLimitedError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { presenceLimits } from '../../common/limits/presence.ts';
+import { rateLimits } from '../../common/limits/rates.ts';
 import type { Rooms } from './rooms.ts';
 
 /** Counts the members that each client has at this replica. */
@@ -83,8 +84,11 @@ export class Visitor implements Disposable {
       this.#setsInSecond = 0;
     }
     this.#setsInSecond += 1;
-    if (this.#setsInSecond <= limits.presenceSetsPerSecond) return;
-    throw new RateLimitedError(`a connection may set its presence ${limits.presenceSetsPerSecond} times a second`, 1);
+    if (this.#setsInSecond <= presenceLimits.presenceSetsPerSecond) return;
+    throw new RateLimitedError(
+      `a connection may set its presence ${presenceLimits.presenceSetsPerSecond} times a second`,
+      1,
+    );
   }
 
   #join(room: string, admit: Admit): void {
@@ -101,7 +105,8 @@ export class Visitor implements Disposable {
 
   #whyFull(room: string): string | undefined {
     const { rooms, shares, subject, client } = this.#options;
-    const { presenceRoomsPerSocket, presenceRoomMembers, presenceMembers, clientShare } = limits;
+    const { presenceRoomsPerSocket, presenceRoomMembers, presenceMembers } = presenceLimits;
+    const { clientShare } = rateLimits;
     if (this.#admissionsByRoom.size >= presenceRoomsPerSocket)
       return `a connection may be in ${presenceRoomsPerSocket} rooms: leave one, with the value null`;
     if (!shares.hasRoom(client))

@@ -3,11 +3,11 @@
  * L54. It walks the order of touches, or searches the reader's documents by the indexes of the filter and the rule,
  *      whichever reads fewer documents. Both ways list the same. A search does not need the order to be built.
  */
-import { limits } from '../../common/limits.ts';
+import { liveLimits } from '../../common/limits/live-queries.ts';
 import type { Position } from '../crdt/version.ts';
 import { each, type Steps } from '../environment/turns.ts';
-import { addMatches, dependentsOf, judgedAtOnce, upToJudged } from '../past.ts';
 import type { Filter } from '../query/filters/filter.ts';
+import { addMatches, dependentsOf, judgedAtOnce, upToJudged } from '../query/past/timeline.ts';
 import { costOfMatching } from '../query/plans/matching.ts';
 import type { Place } from '../state/indexes/touch-indexes.ts';
 import { sorted } from '../values/merge-sort.ts';
@@ -70,7 +70,7 @@ function* cheaperSearch(changes: ReaderChanges, after: Place, end: Place | undef
   // Without its former contents, each document in sight may have matched.
   const wanted = past.isWhole(collection) ? filter : undefined;
   const search = yield* upToJudged(() => walked, ruleOf(copy.request).restrict(past.shown, wanted));
-  const most = Math.min(walked / 2, limits.liveDocuments);
+  const most = Math.min(walked / 2, liveLimits.liveDocuments);
   return search && costOfMatching(past.shown, collection, search).documents <= most ? search : undefined;
 }
 
@@ -96,7 +96,7 @@ function* walk(
     const places = touches.after(collection, last, judgedAtOnce);
     for (const place of places) {
       if (place.position > past.head) return { end: undefined };
-      if (lookedAt > 0 && (hasEnough() || lookedAt >= limits.changesLookedAt)) return { end: last };
+      if (lookedAt > 0 && (hasEnough() || lookedAt >= liveLimits.changesLookedAt)) return { end: last };
       judge(place.id);
       lookedAt += 1;
       last = place;

@@ -8,19 +8,20 @@
  *      collection.
  */
 
-import { limits } from '../../common/limits.ts';
+import { liveLimits } from '../../common/limits/live-queries.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import type { ChangesPage, ChangesRequest } from '../changes-page.ts';
 import type { Position } from '../crdt/version.ts';
 import type { Random } from '../environment/random.ts';
 import { asLongAs, type Steps } from '../environment/turns.ts';
 import { newSecret } from '../log/ids.ts';
-import { judgedAtOnce } from '../past.ts';
+import { type CopyProgress, decodeToken, type Token } from '../names/causality-token.ts';
+import { judgedAtOnce } from '../query/past/timeline.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import type { Place, TouchPlace } from '../state/indexes/touch-indexes.ts';
 import { noNumbers } from '../state/journaled-numbers.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import type { ReplicaState } from '../state/state.ts';
-import { type CopyProgress, decodeToken, type Token } from '../token.ts';
 import { endOf, type Listing, listChanges } from './change-listing.ts';
 import { KeptListings } from './kept-listings.ts';
 import { LoggedPast } from './logged-past.ts';
@@ -61,7 +62,7 @@ interface WatchedPrefix {
 const watchedFromNow = (prefix: Prefix): WatchedPrefix => ({
   prefix,
   begun: prefix.head.position,
-  listings: new KeptListings(limits.keptListings),
+  listings: new KeptListings(liveLimits.keptListings),
 });
 
 export class Changes {
@@ -265,7 +266,7 @@ export class Changes {
   #hasAll(journaled: Token['journaled']): boolean {
     const { skipped } = this.#state.prefix;
     if (journaled.size === 0) return true;
-    return skipped.length < limits.skippedNumbers && !skipped.some(({ origin }) => journaled.has(origin));
+    return skipped.length < logLimits.skippedNumbers && !skipped.some(({ origin }) => journaled.has(origin));
   }
 }
 

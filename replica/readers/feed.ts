@@ -6,20 +6,21 @@
 import { asError } from '../../common/as-error.ts';
 import { HistoryUnavailableError, LogReplacedError, TokenUnreachableError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
+import { socketLimits } from '../../common/limits/sockets.ts';
 import { millisecondsOf } from '../crdt/clock.ts';
 import type { Delta, DocumentOperations } from '../crdt/delta.ts';
 import type { Head, Mark, Position } from '../crdt/version.ts';
 import { type Write, writesBetween, writtenPaths } from '../crdt/written-paths.ts';
 import { deltasOf, markAtStart } from '../log/entry.ts';
 import type { Log, LogEntry } from '../log/log.ts';
+import { encodeToken, type Token, tokenMarkDigits } from '../names/causality-token.ts';
 import type { DocumentReader } from '../query/indexes/document-reader.ts';
 import type { LoggedChange, LoggedTransaction, TransactionListener } from '../replica.ts';
 import { noNumbers } from '../state/journaled-numbers.ts';
 import type { PreparedTransaction } from '../state/prefix/prefix.ts';
 import { wasVoid } from '../state/prefix/rulings.ts';
 import type { ReplicaState } from '../state/state.ts';
-import { encodeToken, type Token, tokenMarkDigits } from '../token.ts';
 import { isSystemCollection } from '../values/collections.ts';
 import { PastStates } from './past-states.ts';
 
@@ -79,7 +80,7 @@ export class TransactionFeed {
   #tell(transaction: LoggedTransaction): void {
     for (const reader of [...this.#readers]) {
       if (!reader.behind) reader.listener.next(transaction);
-      else if (reader.behind.length < limits.unreadTransactions) reader.behind.push(transaction);
+      else if (reader.behind.length < socketLimits.unreadTransactions) reader.behind.push(transaction);
       else if (this.#readers.delete(reader))
         reader.listener.ended(new HistoryUnavailableError('too much was written while the log was read'));
     }
@@ -92,7 +93,7 @@ export class TransactionFeed {
     using view = this.#state.durableViews.open(this.#state.token);
     let position = after.position;
     while (position < upTo.position && this.#readers.has(reader)) {
-      const entries = await this.#log.read(upTo.log, position, limits.readEntries);
+      const entries = await this.#log.read(upTo.log, position, logLimits.readEntries);
       if (entries.length === 0) throw new LogReplacedError(`nothing follows on position ${position}`);
       for (const entry of entries) {
         if (entry.first > position + 1) throw new LogReplacedError(`nothing follows on position ${position}`);

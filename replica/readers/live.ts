@@ -3,7 +3,8 @@
  * L36. A client that resumes with a token first gets the changes from its result to the present one.
  */
 
-import { limits } from '../../common/limits.ts';
+import { liveLimits } from '../../common/limits/live-queries.ts';
+import { decodeToken } from '../names/causality-token.ts';
 import { compileFilter, type Predicate } from '../query/filters/filter.ts';
 import { changeBetween } from '../query/live/change-between.ts';
 import {
@@ -20,7 +21,6 @@ import type { LiveReader } from '../query/live/shared-results.ts';
 import type { LiveEvent, OpenLiveQuery } from '../replica.ts';
 import type { Formers } from '../state/prefix/recent-history.ts';
 import type { ReplicaState } from '../state/state.ts';
-import { decodeToken } from '../token.ts';
 import type { Standing } from './standing.ts';
 
 /** The durable state and its readers. */
@@ -171,7 +171,7 @@ export function changesSince(
   { state, standing }: Pick<Durable, 'standing' | 'state'>,
   collection: string,
   after: string,
-  most: number = limits.resumedChanges,
+  most: number = liveLimits.resumedChanges,
 ): readonly DocumentChange[] | undefined {
   const token = decodeToken(after, 'after');
   const isPart = token.progress?.place !== undefined;

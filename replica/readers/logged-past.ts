@@ -6,7 +6,7 @@ import { touchPosition } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { Head, Position } from '../crdt/version.ts';
 import type { Steps } from '../environment/turns.ts';
-import type { Past, Superseded } from '../past.ts';
+import type { Past, Superseded } from '../query/past/timeline.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import type { FormerFields } from '../state/indexes/field-histories.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';

@@ -10,9 +10,9 @@ import type { ChangesRequest, LoggedTimeline, ReadRule } from '../changes-page.t
 import { showsSame } from '../crdt/document.ts';
 import type { Position } from '../crdt/version.ts';
 import { done } from '../environment/turns.ts';
-import { fieldsOf, type Moment, momentsOf, now, type Timeline } from '../past.ts';
 import { compileFilter, compileMasks, type Predicate } from '../query/filters/filter.ts';
 import { withoutHidden } from '../query/hidden-fields.ts';
+import { fieldsOf, type Moment, momentsOf, now, type Timeline } from '../query/past/timeline.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import type { TouchPlace } from '../state/indexes/touch-indexes.ts';
 import type { Path } from '../values/keypath.ts';

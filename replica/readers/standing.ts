@@ -5,10 +5,10 @@ import { TokenUnreachableError } from '../../common/errors.ts';
 import type { Mark } from '../crdt/version.ts';
 import { mayBeOf } from '../history/closed-logs.ts';
 import { markAtStart } from '../log/entry.ts';
+import { type TokenVersion, tokenMarkDigits } from '../names/causality-token.ts';
 import { noNumbers } from '../state/journaled-numbers.ts';
 import type { ReplicaState } from '../state/state.ts';
 import type { Link } from '../sync/link.ts';
-import { type TokenVersion, tokenMarkDigits } from '../token.ts';
 
 export class Standing {
   readonly #state: ReplicaState;

@@ -1,10 +1,10 @@
 /** Holds a request until this replica shows all that its token shows, whichever of the linked sites gave it (S19). */
 import { TokenUnreachableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { siteLimits } from '../../common/limits/linked-sites.ts';
+import { encodeToken, type Token, type TokenVersion } from '../names/causality-token.ts';
 import { questionId } from '../sites/questions.ts';
 import type { ReplicaState } from '../state/state.ts';
 import type { Follower } from '../sync/follower.ts';
-import { encodeToken, type Token, type TokenVersion } from '../token.ts';
 import type { Standing } from './standing.ts';
 import type { Waiters } from './waiters.ts';
 
@@ -55,7 +55,7 @@ export class TokenWaits {
     const { state, waiters, questions } = this.#parts;
     const { log, position, mark, journaled } = wanted;
     const question = encodeToken({ log, position, mark, journaled, evicted: false });
-    if (question.length > limits.sites.questionCharacters) throw new TokenUnreachableError();
+    if (question.length > siteLimits.questionCharacters) throw new TokenUnreachableError();
     const id = questionId(question);
     const isHere = () => {
       const { cursor, settings } = state.prefix.hub;

@@ -1,7 +1,7 @@
 /** Stores snapshot chunks on all nodes of a cluster. Connects to each node when it is first needed. */
 import type { Redis } from 'ioredis';
 import { LogUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import type { RedisAddress, RedisHost } from './connection/address.ts';
 import { nameOf } from './connection/client.ts';
 import { ClusterSlots, ownerOf, type SlotRange } from './connection/cluster.ts';
@@ -62,7 +62,7 @@ export class ClusterChunkServers implements ChunkServers {
         address: { kind: 'SERVER', hosts: [node, ...hosts], credentials, tls, database: 0 },
         key,
         name: 'tideline:chunks',
-        commandTimeoutMilliseconds: limits.readDeadlineMilliseconds,
+        commandTimeoutMilliseconds: logLimits.readDeadlineMilliseconds,
         failed: () => undefined,
       });
     this.#connections.set(nameOf(node), connection);

@@ -1,5 +1,5 @@
 /** Gossip over Redis pub/sub. docs/internals/protocol.md, P12. */
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import type { Gossip, GossipHandlers } from '../gossip/gossip.ts';
 import { decodeUnlessKnown } from '../log/entry.ts';
 import type { LogEntry } from '../log/log.ts';
@@ -34,6 +34,6 @@ function takeEntry(bytes: Uint8Array, handlers: GossipHandlers): void {
 }
 
 function takeHeartbeat(bytes: Uint8Array, handlers: GossipHandlers): void {
-  if (bytes.length > limits.heartbeatBytes) handlers.malformed(`a heartbeat has ${bytes.length} bytes`);
+  if (bytes.length > logLimits.heartbeatBytes) handlers.malformed(`a heartbeat has ${bytes.length} bytes`);
   else handlers.heartbeat(bytes);
 }

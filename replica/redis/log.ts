@@ -1,6 +1,6 @@
 /** The log of a site in Redis: a Stream to which scripts append. docs/internals/protocol.md, P1 to P11. */
 import { LogReplacedError, LogUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import type { Head, LogId, Origin, Position } from '../crdt/version.ts';
 import { bodyOf, markAtStart } from '../log/entry.ts';
 import { decodeFollowing, type StoredEntry } from '../log/following.ts';
@@ -112,7 +112,7 @@ export class RedisLog implements Log {
     const { redis } = this.#connections.reader;
     const stream = this.#keys.stream(log);
     const answer = await orUnavailable(
-      shaped(redis.tidelineReadBuffer(this.#keys.log, stream, after, limit, limits.readBytes), hasHead),
+      shaped(redis.tidelineReadBuffer(this.#keys.log, stream, after, limit, logLimits.readBytes), hasHead),
     );
     const parts = Array.isArray(answer) ? answer : [];
     const head = await this.#headOf(texts(parts.slice(0, 4)), log);

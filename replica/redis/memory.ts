@@ -1,5 +1,5 @@
 /** The memory of a Redis server, and how much of it a site needs. docs/guide/redis.md, section "Memory". */
-import { limits } from '../../common/limits.ts';
+import { snapshotLimits } from '../../common/limits/snapshots.ts';
 
 /** The most that Redis may use, by its INFO: `maxmemory`, or without one the memory of its machine; 0 if unknown. */
 export function memoryLimitIn(info: string): number {
@@ -30,6 +30,6 @@ export class MemoryLimit {
 
 /** The peak of a site with its snapshots in Redis: two generations, one being written, and the log since the oldest. */
 export function memoryNeededFor(snapshotBytes: number): number {
-  const logBytes = Math.max(limits.snapshotMinimumBytes, limits.snapshotGrowth * snapshotBytes);
+  const logBytes = Math.max(snapshotLimits.snapshotMinimumBytes, snapshotLimits.snapshotGrowth * snapshotBytes);
   return 3 * snapshotBytes + 2 * logBytes;
 }

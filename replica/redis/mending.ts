@@ -4,7 +4,7 @@
  * are read. A repair writes what an append would have written, and only if the damaged values are still the same.
  */
 import { isUndecodable } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import type { Head, LogId, Origin } from '../crdt/version.ts';
 import { decodeEntry, markAtStart } from '../log/entry.ts';
 import { isLogId } from '../log/ids.ts';
@@ -121,7 +121,7 @@ export async function mendOrigins(
   const origins = new Map<Origin, number>(generation?.origins);
   let position = generation?.begin.position ?? 0;
   while (position < head.position) {
-    const entries = await read(position, limits.readEntries);
+    const entries = await read(position, logLimits.readEntries);
     if (entries.length === 0) break;
     for (const { origin, lastNumber, last } of entries) {
       origins.set(origin, Math.max(lastNumber, origins.get(origin) ?? 0));

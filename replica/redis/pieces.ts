@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import type { Redis } from 'ioredis';
 import { LogUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { redisLimits } from '../../common/limits/redis.ts';
 import { orUnavailable } from './connection/errors.ts';
 
 /**
@@ -39,7 +39,7 @@ export interface LongRequest {
   readonly prefix: string;
 }
 
-export const isLong = (bytes: number): boolean => bytes > limits.redisRequestBytes;
+export const isLong = (bytes: number): boolean => bytes > redisLimits.redisRequestBytes;
 
 /** @returns the script's reply @throws {LogUnavailableError} */
 export async function runInPieces(redis: Redis, { script, keys, values, prefix }: LongRequest): Promise<unknown> {
@@ -47,12 +47,12 @@ export async function runInPieces(redis: Redis, { script, keys, values, prefix }
   const whole = Buffer.concat(parts);
   const pieceKeys: string[] = [];
   try {
-    for (let start = 0; start < whole.length; start += limits.redisRequestBytes) {
-      const piece = whole.subarray(start, start + limits.redisRequestBytes);
+    for (let start = 0; start < whole.length; start += redisLimits.redisRequestBytes) {
+      const piece = whole.subarray(start, start + redisLimits.redisRequestBytes);
       // Named by its content, so that attempts that fail leave no more than one set behind.
       const key = `${prefix}:${createHash('sha256').update(piece).digest('hex')}`;
       pieceKeys.push(key);
-      await orUnavailable(redis.set(key, piece, 'PX', limits.redisPieceMilliseconds)).catch(refused);
+      await orUnavailable(redis.set(key, piece, 'PX', redisLimits.redisPieceMilliseconds)).catch(refused);
     }
     const all = [...keys, ...pieceKeys];
     const lengths = [keys.length, ...parts.map(({ length }) => length)].map(String);

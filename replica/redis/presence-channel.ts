@@ -4,7 +4,7 @@
  *      the log.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { limits } from '../../common/limits.ts';
+import { shutdownLimits } from '../../common/limits/shutdown.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { PresenceChannel, PresenceHandlers } from '../gossip/presence-channel.ts';
 import type { Connection } from './connection/connection.ts';
@@ -54,7 +54,7 @@ export class RedisPresenceChannel implements PresenceChannel {
   async close(): Promise<void> {
     const { sender, listener } = this.#options;
     listener.close();
-    await Promise.race([this.#lastSent, sleep(limits.goodbyeMilliseconds, undefined, { ref: false })]);
+    await Promise.race([this.#lastSent, sleep(shutdownLimits.goodbyeMilliseconds, undefined, { ref: false })]);
     sender.close();
   }
 

@@ -2,7 +2,8 @@
  * A site on Redis: the only code that opens connections to Redis. Opens at once, and reconnects for as long as Redis is
  * away.
  */
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
+import { transferLimits } from '../../common/limits/transfers.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Channel } from '../gossip/channel.ts';
 import type { Gossip } from '../gossip/gossip.ts';
@@ -68,13 +69,13 @@ export function openRedisSite({ url, namespace, logger }: RedisSiteOptions): Red
       longStrings,
     });
 
-  const writer = connect('writer', limits.appendDeadlineMilliseconds);
-  const reader = connect('reader', limits.readDeadlineMilliseconds);
-  const follower = connect('follower', limits.appendDeadlineMilliseconds);
+  const writer = connect('writer', logLimits.appendDeadlineMilliseconds);
+  const reader = connect('reader', logLimits.readDeadlineMilliseconds);
+  const follower = connect('follower', logLimits.appendDeadlineMilliseconds);
   const transfers = connect(
     'transfers',
-    limits.appendDeadlineMilliseconds,
-    new LongStrings(2 * limits.transferChunkBytes),
+    logLimits.appendDeadlineMilliseconds,
+    new LongStrings(2 * transferLimits.transferChunkBytes),
   );
   const connections = [writer, reader, follower, transfers];
 
@@ -106,8 +107,8 @@ export function openRedisSite({ url, namespace, logger }: RedisSiteOptions): Red
     gossip: redisGossip(keys, writer, followed),
     channel: (replicaId) => redisChannel(keys, replicaId, reader, transferred),
     openPresenceChannel(name, handlers) {
-      const sender = connect('presence-sender', limits.appendDeadlineMilliseconds);
-      const listener = connect('presence-listener', limits.appendDeadlineMilliseconds);
+      const sender = connect('presence-sender', logLimits.appendDeadlineMilliseconds);
+      const listener = connect('presence-listener', logLimits.appendDeadlineMilliseconds);
       return new RedisPresenceChannel({ keys, sender, listener, logger }, name, handlers);
     },
     openTraceChannel(received) {

@@ -2,7 +2,8 @@
 import type { Redis } from 'ioredis';
 import { LogReplacedError, LogUnavailableError, MalformedBytesError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
+import { redisLimits } from '../../common/limits/redis.ts';
 import type { Head, Position } from '../crdt/version.ts';
 import { encodeEntry } from '../log/entry.ts';
 import type { Leases } from '../log/leases.ts';
@@ -109,7 +110,7 @@ export class RedisSnapshots implements Snapshots, Leases {
         ...placeOf(seen),
         generation,
         upTo,
-        limits.trimmedPositions,
+        redisLimits.trimmedPositions,
         Number(isTooLong),
       );
       const outcome = outcomeOf(await orUnavailable(trimmed));
@@ -153,7 +154,7 @@ export class RedisSnapshots implements Snapshots, Leases {
       some.push(`${entry.last}-0`, encoded);
       bytes += encoded.length;
       // All clients wait for a script, so none writes much more than an append may.
-      if (bytes < limits.appendBytes && index + 1 < entries.length) continue;
+      if (bytes < logLimits.appendBytes && index + 1 < entries.length) continue;
       const keys = [this.#keys.stream(entry.log)];
       const request = {
         script: prepareLogScript,
@@ -189,8 +190,8 @@ export class RedisSnapshots implements Snapshots, Leases {
   /** Processes the chunks in order, some at a time. @returns false as soon as one of them fails */
   async #ofEach(name: GenerationName, chunks: number, one: ChunkCommands): Promise<boolean> {
     const atOwner = (key: string) => this.#chunks.withOwnerOf(key, (redis) => one(redis, key));
-    for (let first = 0; first < chunks; first += limits.chunkCommandsAtOnce) {
-      const count = Math.min(limits.chunkCommandsAtOnce, chunks - first);
+    for (let first = 0; first < chunks; first += redisLimits.chunkCommandsAtOnce) {
+      const count = Math.min(redisLimits.chunkCommandsAtOnce, chunks - first);
       const keys = Array.from({ length: count }, (_, at) => this.#keys.chunk(name, first + at));
       if ((await Promise.all(keys.map(atOwner))).includes(false)) return false;
     }

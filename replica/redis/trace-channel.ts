@@ -2,7 +2,7 @@
  * The trace contexts of writes over Redis pub/sub. They use the connections of appends and of entries, and so keep
  * their order with these. Not through `Subscriber`, which drops its connection if Redis refuses a channel.
  */
-import { limits } from '../../common/limits.ts';
+import { tracingLimits } from '../../common/limits/telemetry.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { TraceChannel } from '../gossip/trace-channel.ts';
 import type { Connection } from './connection/connection.ts';
@@ -43,7 +43,7 @@ export function redisTraceChannel(
 /** A read of the log uses another connection, and may overtake its entries' contexts. A ping's reply follows them. */
 export function contextsReceived(follower: Connection): Promise<void> {
   return new Promise((resolve) => {
-    const timer = setTimeout(resolve, limits.tracing.contextWaitMilliseconds);
+    const timer = setTimeout(resolve, tracingLimits.contextWaitMilliseconds);
     const end = () => resolve(clearTimeout(timer));
     follower.redis.ping().then(end, end);
   });

@@ -3,7 +3,8 @@
  * that of a replica. That replica then starts against an empty Redis and begins a log with its state (P43).
  */
 import { ConfigurationError, LogUnavailableError, StoreUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { redisLimits } from '../../common/limits/redis.ts';
+import { snapshotLimits } from '../../common/limits/snapshots.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Head } from '../crdt/version.ts';
 import { pause, type Timers } from '../environment/timers.ts';
@@ -45,7 +46,7 @@ export async function moveIn(parts: MoveInParts): Promise<void> {
 /** Brings the folder's table up to the end of its log. @throws {StoreUnavailableError} */
 async function writeTable(parts: MoveInParts, head: Head): Promise<void> {
   const { embedded, tables, timers, turns, logger } = parts;
-  const { keepMilliseconds: intervalMilliseconds } = limits;
+  const { keepMilliseconds: intervalMilliseconds } = snapshotLimits;
   const tableWriter = new TableWriter({ tables, timers, turns, logger, intervalMilliseconds });
   const load = { ...parts, log: embedded.log, snapshots: undefined, tableWriter };
   const kept = await loadKept(load);
@@ -73,7 +74,7 @@ async function checkRoom(parts: MoveInParts, own: Head | undefined): Promise<voi
 
 /** Tries again for a while, because the connection may not be open yet. */
 async function reached<Result>({ timers }: MoveInParts, ask: () => Promise<Result>): Promise<Result> {
-  const until = timers.now() + limits.siteMilliseconds;
+  const until = timers.now() + snapshotLimits.siteMilliseconds;
   for (;;) {
     try {
       return await ask();
@@ -85,6 +86,6 @@ async function reached<Result>({ timers }: MoveInParts, ask: () => Promise<Resul
             `${name('REDIS_URL')}: ${name('DATA_DIR')} holds a site of its own, which moves into that Redis only where it can see that no other is there, and it cannot be reached (${error.message}): start Redis first`,
         ]);
     }
-    await pause(timers, limits.redisProbeMilliseconds);
+    await pause(timers, redisLimits.redisProbeMilliseconds);
   }
 }

@@ -4,7 +4,7 @@
  */
 
 import { ConfigurationError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { snapshotLimits } from '../../common/limits/snapshots.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Random } from '../environment/random.ts';
 import type { Timers } from '../environment/timers.ts';
@@ -54,7 +54,7 @@ export interface Recovered {
 export async function recover(parts: RecoverParts): Promise<Recovered> {
   const { prefix, recovered } = await loadNewest(parts);
   parts.report('The snapshot is intact: beginning a new log with it');
-  const { leaseMilliseconds, chunkKeepMilliseconds } = limits;
+  const { leaseMilliseconds, chunkKeepMilliseconds } = snapshotLimits;
   const outcome = await heal({ ...parts, leaseMilliseconds, chunkKeepMilliseconds }, prefix, undefined);
   const head = outcome === 'healed' ? await parts.log.head() : undefined;
   if (head === undefined) {

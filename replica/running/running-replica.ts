@@ -1,6 +1,7 @@
 /** A running replica: it starts, passes each call of the `Replica` interface to its parts, and closes. */
 import { StoreUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { liveLimits } from '../../common/limits/live-queries.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import type { ChangesPage, ChangesRequest } from '../changes-page.ts';
 import { HybridClock, millisecondsOf } from '../crdt/clock.ts';
 import { type Steps, type Turns, turnsBy } from '../environment/turns.ts';
@@ -10,6 +11,7 @@ import type { Events } from '../events.ts';
 import { SeenHistories } from '../history/contexts.ts';
 import { orderedFormat, readableFormats } from '../log/formats.ts';
 import { newOrigin } from '../log/ids.ts';
+import { decodeToken } from '../names/causality-token.ts';
 import { defaultTiming, type ReplicaOptions, type ReplicaTiming, type RunningOptions } from '../options.ts';
 import type { GroupsChange, LiveAggregateDefinition } from '../query/live/live-aggregate.ts';
 import type { LiveQueryDefinition } from '../query/live/result-change.ts';
@@ -31,7 +33,6 @@ import type { IndexStatus, ReplicaCounters, ReplicaStatus } from '../status.ts';
 import { Link } from '../sync/link.ts';
 import { chooseOrigin, openPrefix, StartAborted, type StartOptions, unsentOf } from '../sync/start/start.ts';
 import { TableWriter } from '../sync/table-writer.ts';
-import { decodeToken } from '../token.ts';
 import type { CommitCheck, EarlierWrite, Transaction } from '../transaction.ts';
 import { isSystemCollection } from '../values/collections.ts';
 import type { View } from '../view.ts';
@@ -65,9 +66,9 @@ class RunningReplica implements WholeReplica {
     const { timers, turns, tables, logger } = options;
     this.turns = turns;
     const { keepMilliseconds: intervalMilliseconds } = this.#timing;
-    this.#clock = new HybridClock(() => timers.now(), limits.clockDriftMilliseconds);
+    this.#clock = new HybridClock(() => timers.now(), logLimits.clockDriftMilliseconds);
     this.#startedAtMilliseconds = timers.now();
-    this.#statusWatch = new StatusWatch(timers, limits.statusMilliseconds);
+    this.#statusWatch = new StatusWatch(timers, liveLimits.statusMilliseconds);
     this.#waiters = new Waiters(timers);
     const indexed = () => this.#statusWatch.later();
     this.#tableWriter = new TableWriter({ tables, timers, turns, logger, intervalMilliseconds, indexed });

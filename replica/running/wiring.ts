@@ -3,7 +3,7 @@
  * state/roles.ts.
  */
 
-import { limits } from '../../common/limits.ts';
+import { liveLimits } from '../../common/limits/live-queries.ts';
 import type { HybridClock } from '../crdt/clock.ts';
 import type { Origin } from '../crdt/version.ts';
 import { pause } from '../environment/timers.ts';
@@ -137,7 +137,7 @@ export function putTogether(given: WiringOptions): Parts {
   });
 
   const changes = new Changes(state, standing, random, (steps) => {
-    const built = pause(timers, limits.changesOrderDelayMilliseconds).then(() =>
+    const built = pause(timers, liveLimits.changesOrderDelayMilliseconds).then(() =>
       turns.inBackground(untilAborted(signal, steps)),
     );
     built.catch((error: unknown) => logger.error({ err: error }, 'the order of changes cannot be built'));

@@ -2,7 +2,7 @@
  * S33. A hub remembers the values by which a document was in a scope. A spoke that was away may have written to the
  * document before it heard that the document had left.
  */
-import { limits } from '../../common/limits.ts';
+import { siteLimits } from '../../common/limits/linked-sites.ts';
 import { decodeDocument, encodeDocument } from '../codec/document-codec.ts';
 import { type DocumentName, type DocumentOperations, keyOf, type WireOperation } from '../crdt/delta.ts';
 import { documentExists, valueAt } from '../crdt/document.ts';
@@ -83,7 +83,7 @@ export function* departuresOf<Written extends DocumentOperations>(
       .map((document) => testedFieldsOf(document.state, paths));
     if (contents[0] === contents[1]) continue;
     characters += contents.join('').length;
-    if (characters > limits.sites.departureCharacters) break;
+    if (characters > siteLimits.departureCharacters) break;
     const notes = contents.map((content) => [sha1(content).slice(0, keyDigits), [Math.floor(now), content]] as const);
     records.push({
       ...departuresRecordOf(touched),
@@ -106,5 +106,5 @@ const makingRoom = (notes: readonly DepartureNote[]): readonly WireOperation[] =
   notes
     .filter(({ key }) => !key.startsWith(barPrefix))
     .sort((a, b) => b.atMilliseconds - a.atMilliseconds)
-    .slice(limits.sites.departureNotes)
+    .slice(siteLimits.departureNotes)
     .map(({ key }) => ({ kind: 'remove', path: [key], floors: [] }));

@@ -1,5 +1,5 @@
 /** What a transaction of a spoke's log does besides merging: S4, S5, S11 and S12. It depends on the prefix alone. */
-import { limits } from '../../common/limits.ts';
+import { siteLimits } from '../../common/limits/linked-sites.ts';
 import type { ChunkRecord } from '../codec/chunk-codec.ts';
 import { encodeDocument } from '../codec/document-codec.ts';
 import type { Delta, Refresh } from '../crdt/delta.ts';
@@ -9,8 +9,8 @@ import { type Place, restamp, withoutPlaces } from '../crdt/restamp.ts';
 import type { Dot, Origin } from '../crdt/version.ts';
 import { DeltaWriter } from '../crdt/writers.ts';
 import type { Steps } from '../environment/turns.ts';
-import { contextAfter, spokeOf } from '../spoke-names.ts';
-import { withoutErased } from '../tombstones.ts';
+import { withoutErased } from '../erasure/tombstones.ts';
+import { contextAfter, spokeOf } from '../names/spoke-names.ts';
 import { hubCollection } from '../values/collections.ts';
 import type { Value } from '../values/value.ts';
 import {
@@ -56,7 +56,7 @@ export function effectOfWrite(records: HubRecords, delta: Delta, isVoid: boolean
   const copy = { origin, number, context, time, operations, idempotency, author, subject, earlier, observed };
   const { state, bytes } = backlogDocument({ undoes, asAdmin, ...copy }, isVoid, records.bytes);
   const newest = records.newest + 1;
-  const latest = [origin, ...records.latest.filter((other) => other !== origin)].slice(0, limits.sites.tokenOrigins);
+  const latest = [origin, ...records.latest.filter((other) => other !== origin)].slice(0, siteLimits.tokenOrigins);
   const counts = { newest, latest, bytes: records.bytes + bytes, unsettledBytes: records.unsettledBytes + bytes };
   const isKnown = number <= records.number('confirmed', origin);
   // No refresh may follow that would settle it.

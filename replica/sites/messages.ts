@@ -1,5 +1,5 @@
 /** The messages between a spoke and its hub, as bytes. docs/internals/linked-sites.md, section "Messages". */
-import { limits } from '../../common/limits.ts';
+import { siteLimits } from '../../common/limits/linked-sites.ts';
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 import { listedStamps, readListed, readNumbers, writeListed, writeNumbers } from '../codec/sites-codec.ts';
@@ -67,7 +67,7 @@ const list = <Item>(item: Codec<Item>): Codec<readonly Item[]> => ({
   },
   read(reader) {
     const length = reader.count(1);
-    if (length > limits.sites.messageItems) throw reader.malformed('a list is too long');
+    if (length > siteLimits.messageItems) throw reader.malformed('a list is too long');
     return Array.from({ length }, () => item.read(reader));
   },
 });

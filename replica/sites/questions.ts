@@ -2,7 +2,7 @@
  * S19. A spoke asks its hub about the tokens that its cursor cannot judge. Any of its replicas may get such a token,
  * but only one has the bridge. So questions go through the spoke's log, and answers come with a refresh.
  */
-import { limits } from '../../common/limits.ts';
+import { siteLimits } from '../../common/limits/linked-sites.ts';
 import type { Delta } from '../crdt/delta.ts';
 import { sha1 } from '../log/sealed.ts';
 
@@ -23,4 +23,4 @@ export function questionsIn({ operations: [touched] }: Delta): readonly string[]
 
 /** The newest come first. */
 export const withAnswers = (kept: readonly Answer[], come: ReadonlyMap<string, boolean>): readonly Answer[] =>
-  [...come, ...kept.filter(([question]) => !come.has(question))].slice(0, limits.sites.answers);
+  [...come, ...kept.filter(([question]) => !come.has(question))].slice(0, siteLimits.answers);

@@ -1,12 +1,9 @@
 /** X6. Notices the log's transactions that bring values of an erased document, a new dependent, or an erased file. */
-import { attachmentOfNote } from '../attachment-debts.ts';
+
 import { namedAttachments } from '../crdt/attachments.ts';
 import { applyOperations } from '../crdt/document.ts';
 import { DeltaWriter } from '../crdt/writers.ts';
 import { each, type Steps } from '../environment/turns.ts';
-import { deltasOf } from '../log/entry.ts';
-import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
-import { recordDocument, recordIn } from '../sites/records.ts';
 import {
   anyTombstoneOf,
   type ErasureSupport,
@@ -15,7 +12,11 @@ import {
   tombstoneAt,
   tombstoneOf,
   withoutErased,
-} from '../tombstones.ts';
+} from '../erasure/tombstones.ts';
+import { attachmentOfNote } from '../hub-records/owed-attachments.ts';
+import { deltasOf } from '../log/entry.ts';
+import { type StoredDocument, storedDocument } from '../query/stored-document.ts';
+import { recordDocument, recordIn } from '../sites/records.ts';
 import {
   attachmentsCollection,
   isSystemCollection,

@@ -2,7 +2,7 @@
  * L58. The newest writes that readers see, with their authors, so that a live event can name those of its reader.
  * docs/internals/live-queries.md.
  */
-import { limits } from '../../common/limits.ts';
+import { liveLimits } from '../../common/limits/live-queries.ts';
 import type { Delta } from '../crdt/delta.ts';
 import type { WriteRange } from '../replica.ts';
 
@@ -16,14 +16,14 @@ export class RecentWrites {
 
   add({ origin, number, author }: Write): void {
     this.count += 1;
-    this.#writes[this.count % limits.recentWrites] = { origin, number, author };
+    this.#writes[this.count % liveLimits.recentWrites] = { origin, number, author };
   }
 
   /** The names of an author's writes in a range, as `origin:number`, oldest first; only the newest are known. */
   by(author: string | undefined, { after, upTo }: WriteRange): readonly string[] {
     const names: string[] = [];
-    for (let at = Math.max(after, this.count - limits.recentWrites) + 1; at <= upTo; at += 1) {
-      const write = this.#writes[at % limits.recentWrites];
+    for (let at = Math.max(after, this.count - liveLimits.recentWrites) + 1; at <= upTo; at += 1) {
+      const write = this.#writes[at % liveLimits.recentWrites];
       if (write?.author === author && write) names.push(`${write.origin}:${write.number}`);
     }
     return names;

@@ -1,10 +1,10 @@
 /** What the readers of a spoke need to know besides its documents. docs/internals/linked-sites.md, S17 and S19. */
-import { limits } from '../../common/limits.ts';
+import { siteLimits } from '../../common/limits/linked-sites.ts';
 import { type Delta, keyOf } from '../crdt/delta.ts';
 import { documentExists } from '../crdt/document.ts';
 import type { Origin } from '../crdt/version.ts';
+import { type SpokePart, tokenMarkDigits } from '../names/causality-token.ts';
 import type { HubRecords } from '../sites/records.ts';
-import { type SpokePart, tokenMarkDigits } from '../token.ts';
 import type { JournaledNumbers } from './journaled-numbers.ts';
 import type { PreparedTransaction } from './prefix/prefix.ts';
 
@@ -32,7 +32,7 @@ export class SpokeState {
       else if (record.hasLeft && documentExists(record.before)) this.#departed.add(keyOf(record));
     }
     for (const oldest of this.#departed) {
-      if (this.#departed.size <= limits.sites.departures) break;
+      if (this.#departed.size <= siteLimits.departures) break;
       this.#departed.delete(oldest);
     }
   }

@@ -11,6 +11,8 @@ export type { Bucket, BucketObject } from '../log/bucket.ts';
 export type { Journal } from '../log/journal.ts';
 export type { Log } from '../log/log.ts';
 export type { Snapshots } from '../log/snapshots.ts';
+// For a connection of one's own between sites.
+export { replicaNameAt } from '../names/spoke-names.ts';
 export type { ReplicaOptions } from '../options.ts';
 export type { Group, GroupingDefinition } from '../query/aggregates/grouping.ts';
 export type { Filter } from '../query/filters/filter.ts';
@@ -24,8 +26,6 @@ export type { StoredDocument } from '../query/stored-document.ts';
 export type { Committed, LiveEvent, OpenLiveQuery, Replica } from '../replica.ts';
 export { openReplica } from '../running/running-replica.ts';
 export type { Bridge, Hub, HubStatus, SharedCollection, SiteConnection, SiteSocket, Spoke, Spokes } from '../sites.ts';
-// For a connection of one's own between sites.
-export { replicaNameAt } from '../spoke-names.ts';
 export { memoryTables } from '../table/memory.ts';
 export type { Tables } from '../table/table.ts';
 export type { DocumentWriter, Transaction } from '../transaction.ts';

@@ -1,7 +1,8 @@
 /** The clock, event loop, randomness and memory of this machine, for replicas that run on it. */
 import { randomBytes } from 'node:crypto';
 import { heapBytes } from '../../common/heap.ts';
-import { limits } from '../../common/limits.ts';
+import { memoryLimits } from '../../common/limits/memory.ts';
+import { turnLimits } from '../../common/limits/turns.ts';
 import type { Random } from '../environment/random.ts';
 import type { Timers } from '../environment/timers.ts';
 import { Turns } from '../environment/turns.ts';
@@ -23,16 +24,17 @@ export const turns = new Turns({
   elapsed: () => performance.now(),
   next: setImmediate,
   afterMicrotasks,
-  milliseconds: limits.turnMilliseconds,
-  promisedItems: Math.min(limits.promisedItems, heapBytes / limits.heapBytesPerPromisedItem),
+  milliseconds: turnLimits.turnMilliseconds,
+  promisedItems: Math.min(turnLimits.promisedItems, heapBytes / turnLimits.heapBytesPerPromisedItem),
 });
 
 export const random: Random = (bytes) => randomBytes(bytes);
 
 /** The share of a heap for documents that did not change since they were written to the table. */
 export function recentDocumentBytesIn(limitBytes: number): number {
-  const shareAbove = (bytes: number) => limits.recentDocumentShare * Math.max(0, limitBytes - bytes);
+  const shareAbove = (bytes: number) => memoryLimits.recentDocumentShare * Math.max(0, limitBytes - bytes);
   return (
-    Math.min(limits.recentDocumentBytes, shareAbove(limits.fixedHeapBytes)) + shareAbove(limits.largestDefaultHeapBytes)
+    Math.min(memoryLimits.recentDocumentBytes, shareAbove(memoryLimits.fixedHeapBytes)) +
+    shareAbove(memoryLimits.largestDefaultHeapBytes)
   );
 }

@@ -1,10 +1,11 @@
 /**
  * Notices when so many new documents come so fast that it pays to sort their changes of indexes first.
  * Q86. The indexes of a collection are deferred once a burst has added a quarter to its documents, and at least
- *      `limits.burst.least`, while nobody asked for any of them. The burst ends when it slows down, when somebody asks
- *      for one, or with `limits.burst.most` documents.
+ *      `indexLimits.burst.least`, while nobody asked for any of them. The burst ends when it slows down, when somebody
+ * asks
+ *      for one, or with `indexLimits.burst.most` documents.
  */
-import { limits } from '../../common/limits.ts';
+import { indexLimits } from '../../common/limits/indexes.ts';
 import type { PrefixIndexes } from '../state/indexes/prefix-indexes.ts';
 
 export type Deferrable = Pick<PrefixIndexes, 'defer' | 'resume' | 'takeAsked' | 'countOf'>;
@@ -42,7 +43,7 @@ export class Bursts {
     for (const [collection, burst] of this.#byCollection) {
       const { documents, before } = burst;
       burst.before = documents;
-      if (documents - before < limits.burst.perTick || documents >= limits.burst.most) this.#end(collection);
+      if (documents - before < indexLimits.burst.perTick || documents >= indexLimits.burst.most) this.#end(collection);
       else this.#endIfAsked(collection);
     }
   }
@@ -52,7 +53,7 @@ export class Bursts {
   }
 
   #begin(collection: string): Burst {
-    const burst = { documents: 0, before: 0, enough: limits.burst.least };
+    const burst = { documents: 0, before: 0, enough: indexLimits.burst.least };
     this.#byCollection.set(collection, burst);
     this.#indexes.takeAsked(collection);
     return burst;

@@ -8,7 +8,7 @@
  */
 
 import { isUndecodable, LogReplacedError, LogUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Delta } from '../crdt/delta.ts';
 import type { Head, Position } from '../crdt/version.ts';
@@ -90,7 +90,7 @@ export class Follower {
       const known = this.#options.place.markAt(entry.last);
       if (known !== undefined && known !== entry.mark) this.readInBackground();
     } else if (entry.first > head.position + 1) {
-      if (this.#early.size < limits.waitingEntries) this.#early.set(entry.first, { entry, deltas });
+      if (this.#early.size < logLimits.waitingEntries) this.#early.set(entry.first, { entry, deltas });
       this.gapsRepaired += this.#reading ? 0 : 1;
       this.readInBackground();
     } else if (entry.first !== head.position + 1 || entry.before !== head.mark) this.readInBackground();
@@ -176,7 +176,7 @@ export class Follower {
     }
     let entries: readonly LogEntry[];
     try {
-      entries = await this.#options.log.read(from.log, from.position, limits.readEntries);
+      entries = await this.#options.log.read(from.log, from.position, logLimits.readEntries);
       checkFormat(this.#options.log.format, this.#options.reads);
       if (entries.length === 0) await this.#checkEnd(from);
     } catch (error) {

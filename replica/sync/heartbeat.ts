@@ -1,6 +1,6 @@
 /** Encodes and decodes heartbeats: JSON, checked on arrival. docs/internals/protocol.md, section "Heartbeats". */
 import { MalformedBytesError, UnknownFormatError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import type { Head, Origin, Position } from '../crdt/version.ts';
 import { type FormatRange, firstFormat } from '../log/formats.ts';
 import { isGenerationName } from '../log/ids.ts';
@@ -41,7 +41,7 @@ export function encodeHeartbeat(heartbeat: Heartbeat): Uint8Array {
 
 /** @throws {MalformedBytesError} @throws {UnknownFormatError} */
 export function decodeHeartbeat(bytes: Uint8Array): Heartbeat {
-  if (bytes.length > limits.heartbeatBytes) throw new MalformedBytesError(`a heartbeat of ${bytes.length} bytes`);
+  if (bytes.length > logLimits.heartbeatBytes) throw new MalformedBytesError(`a heartbeat of ${bytes.length} bytes`);
   const fields = parse(bytes);
   const { origin, closedLogs, mayHeal, keptFrom, unsent, missingGeneration, reads = firstRange, leaving } = fields;
   if (typeof fields.format === 'number' && fields.format > format)

@@ -3,7 +3,7 @@
  * second.
  */
 
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import type { Head, Origin } from '../crdt/version.ts';
 import type { Timers } from '../environment/timers.ts';
 import type { Gossip } from '../gossip/gossip.ts';
@@ -122,9 +122,9 @@ export class Peers {
     return this.#returned > heartbeats;
   }
 
-  /** P83. Whether all replicas that were heard within limits.formatHeartbeats and did not leave read a format. */
+  /** P83. Whether all replicas that were heard within logLimits.formatHeartbeats and did not leave read a format. */
   allRead(format: number): boolean {
-    const oldest = this.#returned - limits.formatHeartbeats;
+    const oldest = this.#returned - logLimits.formatHeartbeats;
     for (const [origin, { at }] of this.#reads) if (at < oldest) this.#reads.delete(origin);
     return [...this.#reads.values()].every(({ reads }) => reads[0] <= format && format <= reads[1]);
   }
@@ -179,7 +179,7 @@ export class Peers {
 
   #dropSilent(): void {
     const now = this.#options.timers.now();
-    const oldest = now - limits.silentHeartbeats * this.#options.heartbeatMilliseconds;
+    const oldest = now - logLimits.silentHeartbeats * this.#options.heartbeatMilliseconds;
     let gone = false;
     for (const [origin, peer] of this.#peers) {
       // S52

@@ -1,6 +1,6 @@
 /** Raises the format of the site, and remembers the highest one that it had. docs/internals/protocol.md, P83 and C6. */
 import { StoreUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Head } from '../crdt/version.ts';
 import { type FormatRange, keyedFormat, orderedFormat } from '../log/formats.ts';
@@ -62,7 +62,7 @@ export class SiteFormat implements LinkWatcher {
     if (this.has(format)) return undefined;
     this.#wanted = Math.max(this.#wanted, format);
     this.#checkReaders(format);
-    if (this.#refusals > limits.wantedFormatHeartbeats)
+    if (this.#refusals > logLimits.wantedFormatHeartbeats)
       throw new StoreUnavailableError(`this write needs site format ${format}, and the log does not take that format`);
     const looked = new Promise<void>((resolve) => this.#waiting.push(resolve));
     this.#raise();
@@ -113,10 +113,10 @@ export class SiteFormat implements LinkWatcher {
     const { log, peers, reads } = this.#options;
     // The site lost its format together with its head, but its documents and snapshots still need it.
     if (this.isOrdered && log.format < this.#highest && reads[1] >= this.#highest) return this.#highest;
-    const hasListened = log.storage === 'EMBEDDED' || peers.hasListened(limits.wantedFormatHeartbeats);
+    const hasListened = log.storage === 'EMBEDDED' || peers.hasListened(logLimits.wantedFormatHeartbeats);
     for (let wanted = Math.min(this.#wanted, reads[1]); hasListened && wanted > keyedFormat; wanted -= 1)
       if (peers.allRead(wanted)) return wanted;
-    const isUsual = reads[1] >= keyedFormat && peers.hasListened(limits.formatHeartbeats);
+    const isUsual = reads[1] >= keyedFormat && peers.hasListened(logLimits.formatHeartbeats);
     return isUsual && peers.allRead(keyedFormat) ? keyedFormat : log.format;
   }
 

@@ -1,5 +1,5 @@
 /** Encodes the parts of a prefix as its table stores them. */
-import { limits } from '../../common/limits.ts';
+import { turnLimits } from '../../common/limits/turns.ts';
 import { encodeDocument } from '../codec/document-codec.ts';
 import { encodeIndexRecord } from '../codec/index-codec.ts';
 import { bytesOf } from '../log/entry.ts';
@@ -29,7 +29,7 @@ export function* runsOf(entries: readonly LogEntry[]): Generator<TableRun> {
     if (run === undefined) run = [entry];
     else run.push(entry);
     bytes += bytesOf(entry);
-    if (bytes < limits.entryBytesPerTurn && entry !== entries[entries.length - 1]) continue;
+    if (bytes < turnLimits.entryBytesPerTurn && entry !== entries[entries.length - 1]) continue;
     yield { last: entry.last, bytes: encodeRun(run) };
     [run, bytes] = [undefined, 0];
   }

@@ -6,7 +6,8 @@
  * table before it does.
  */
 import { StoreUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { snapshotLimits } from '../../common/limits/snapshots.ts';
+import { turnLimits } from '../../common/limits/turns.ts';
 import type { Logger } from '../../common/logger.ts';
 import { newestDocumentFormat } from '../codec/document-codec.ts';
 import type { Origin, Position } from '../crdt/version.ts';
@@ -91,7 +92,7 @@ export class TableWriter {
       put: ({ collection }, isNew) => {
         if (isNew) this.#bursts?.add(collection);
         // A smaller checkpoint blocks other work for a shorter time. This turn has enough to do with applying.
-        if (prefix.documents.changedCount === limits.checkpointDocuments)
+        if (prefix.documents.changedCount === snapshotLimits.checkpointDocuments)
           void this.#options.turns.later('background').then(() => this.flush());
         this.indexBuilder.keepSettled(prefix.documents);
         this.#hurry();
@@ -108,7 +109,10 @@ export class TableWriter {
   /** Q84. The further the table is behind, the longer its turns: large writes would otherwise leave it too few. */
   #hurry(): void {
     const behind = (this.#prefix?.documents.changedCount ?? 0) + this.#writing;
-    this.#options.turns.haste = Math.min(mostHaste, Math.max(1, behind / (2 * limits.checkpointDocuments)) ** 2);
+    this.#options.turns.haste = Math.min(
+      mostHaste,
+      Math.max(1, behind / (2 * snapshotLimits.checkpointDocuments)) ** 2,
+    );
   }
 
   /** Has something done once what is applied now is in the table, as a whole; never if the process ends before. */
@@ -167,7 +171,7 @@ export class TableWriter {
     if (prefix === undefined || !this.#isWhole) return;
     try {
       for (const _ of prefix.removed.sweep()) {
-        if (prefix.documents.changedCount >= limits.checkpointDocuments) await this.flush();
+        if (prefix.documents.changedCount >= snapshotLimits.checkpointDocuments) await this.flush();
         await this.#options.turns.pause('background');
         if (this.#prefix !== prefix || this.#stopped) return;
       }
@@ -218,10 +222,11 @@ export class TableWriter {
   async #writeAll(prefix: Prefix): Promise<void> {
     const isOver = () => this.#prefix !== prefix || this.#stopped;
     const { documents } = prefix;
-    while (!isOver() && documents.changedCount > limits.chunkDocuments) await writePart(prefix, this.#options.turns);
+    while (!isOver() && documents.changedCount > snapshotLimits.chunkDocuments)
+      await writePart(prefix, this.#options.turns);
     await this.#settleIndexes(prefix);
-    while (!isOver() && documents.indexes.store.changedCount > limits.keysPerTurn)
-      await writePart(prefix, this.#options.turns, limits.keysPerTurn);
+    while (!isOver() && documents.indexes.store.changedCount > turnLimits.keysPerTurn)
+      await writePart(prefix, this.#options.turns, turnLimits.keysPerTurn);
     await this.#writeKeys(prefix);
     await this.#writeEntries(prefix);
     if (isOver()) return;
@@ -296,7 +301,7 @@ export class TableWriter {
   /** Q80. What is still pending afterwards is settled in one turn. */
   async #settleIndexes({ documents }: Prefix): Promise<void> {
     const { store } = documents.indexes;
-    for (let round = 0; round < settlingRounds && store.pendingCount > limits.keysPerTurn; round += 1)
+    for (let round = 0; round < settlingRounds && store.pendingCount > turnLimits.keysPerTurn; round += 1)
       await this.#options.turns.inBackground(store.settle());
   }
 
@@ -329,7 +334,7 @@ export async function writePart(prefix: Prefix, turns: Turns, records?: number, 
   const { store } = documents.indexes;
   if (store.isCrowded) await turns.inBackground(store.settle());
   const given = {
-    documents: documents.give(limits.chunkDocuments),
+    documents: documents.give(snapshotLimits.chunkDocuments),
     indexRecords: store.give(records ?? store.excess),
     loaded,
   };

@@ -1,7 +1,7 @@
 /**
  * Tells what the client of an earlier write had seen. docs/internals/data-model.md, "Writes that were made earlier".
  */
-import { limits } from '../../common/limits.ts';
+import { operationLimits } from '../../common/limits/operations.ts';
 import { millisecondsOf, timeAt } from '../crdt/clock.ts';
 import type { DocumentName } from '../crdt/delta.ts';
 import { stampsInNode, touchPosition } from '../crdt/document.ts';
@@ -13,10 +13,10 @@ import type { Stamp } from '../crdt/stamp.ts';
 import { type Context, covers, type Dot, type Earlier, noOthers, type Position, type Time } from '../crdt/version.ts';
 import { newestSeenState } from '../events/seen-state.ts';
 import { StoredVersions } from '../events/stored-versions.ts';
+import type { Token } from '../names/causality-token.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import type { Formers } from '../state/prefix/recent-history.ts';
 import type { FormerState } from '../state/views.ts';
-import type { Token } from '../token.ts';
 import type { EarlierWrite } from '../transaction.ts';
 import { digitsOfLog, isOfClient, markOf, type SeenTimes, seenTimes } from '../undo/restored-stamps.ts';
 import type { Path } from '../values/keypath.ts';
@@ -136,7 +136,7 @@ export class ClientSight {
   /** The token of one collection cannot tell: it stays old while that is quiet, whatever else the user sees. */
   #widened(): readonly ClientSight[] {
     const { basedOn, seen, writtenAt } = this.#write;
-    const later = writtenAt && writtenAt + limits.clientClockMilliseconds;
+    const later = writtenAt && writtenAt + operationLimits.clientClockMilliseconds;
     return [...(basedOn ? [basedOn] : []), ...(seen?.tokens ?? [undefined])].map(
       (token) => new ClientSight({ ...this.#write, basedOn: token, writtenAt: later }, this.#prefix, this.#standing),
     );

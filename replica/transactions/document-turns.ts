@@ -6,7 +6,7 @@
  * Only throughput depends on this. An origin may never try again, so its place expires; if it comes too late, it gets
  * twice the time.
  */
-import { limits } from '../../common/limits.ts';
+import { transactionLimits } from '../../common/limits/transactions.ts';
 import type { Condition, Delta } from '../crdt/delta.ts';
 import type { Origin } from '../crdt/version.ts';
 import type { Timers } from '../environment/timers.ts';
@@ -35,7 +35,9 @@ export class DocumentTurns {
 
   /** Takes each conditional transaction of the log. */
   applied({ origin, conditions = [] }: Delta, isVoid: boolean): void {
-    if (isVoid) for (const condition of conditions.slice(0, limits.documentTurns.ofOne)) this.#queue(condition, origin);
+    if (isVoid)
+      for (const condition of conditions.slice(0, transactionLimits.documentTurns.ofOne))
+        this.#queue(condition, origin);
     else if (this.#lines.size > 0) for (const condition of conditions) this.#leave(condition, origin);
   }
 
@@ -54,7 +56,7 @@ export class DocumentTurns {
   }
 
   #queue(condition: Condition, origin: Origin): void {
-    const { milliseconds: range, documents } = limits.documentTurns;
+    const { milliseconds: range, documents } = transactionLimits.documentTurns;
     const name = nameOf(condition);
     const line = this.#lines.get(name) ?? { places: new Map<Origin, Place>(), waiting: undefined };
     this.#lines.set(name, line);

@@ -1,7 +1,7 @@
 /** What a commit does about erased documents. docs/internals/erasure.md. */
 
 import { DocumentNotFoundError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { erasureLimits } from '../../common/limits/erasure.ts';
 import { namedAttachments } from '../crdt/attachments.ts';
 import { millisecondsOf } from '../crdt/clock.ts';
 import type { DocumentName, DocumentOperations, Numbers } from '../crdt/delta.ts';
@@ -9,9 +9,6 @@ import { documentExists } from '../crdt/document.ts';
 import { nodeAt } from '../crdt/node.ts';
 import { pause } from '../environment/timers.ts';
 import { each, type Steps } from '../environment/turns.ts';
-import { assigning, type StateReader } from '../sites/records.ts';
-import type { Prefix } from '../state/prefix/prefix.ts';
-import type { ReplicaState } from '../state/state.ts';
 import {
   awaitsErasure,
   droppedWritesCollection,
@@ -24,7 +21,10 @@ import {
   tombstoneId,
   tombstoneOf,
   tombstonesCollection,
-} from '../tombstones.ts';
+} from '../erasure/tombstones.ts';
+import { assigning, type StateReader } from '../sites/records.ts';
+import type { Prefix } from '../state/prefix/prefix.ts';
+import type { ReplicaState } from '../state/state.ts';
 import { isSystemCollection } from '../values/collections.ts';
 import type { ClientSight } from './client-sight.ts';
 import type { PrivateView } from './private-view.ts';
@@ -66,7 +66,7 @@ export class ErasedWrites {
     for (const touched of written) {
       yield;
       if (this.#isCreated(touched) && awaitsErasure(this.#logged, touched))
-        this.#view.postpone({ run: (timers) => pause(timers, limits.erasure.lookMilliseconds), end() {} });
+        this.#view.postpone({ run: (timers) => pause(timers, erasureLimits.lookMilliseconds), end() {} });
     }
   }
 

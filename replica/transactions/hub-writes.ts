@@ -2,11 +2,11 @@
 import { millisecondsOf } from '../crdt/clock.ts';
 import type { DocumentName, DocumentOperations } from '../crdt/delta.ts';
 import type { Steps } from '../environment/turns.ts';
+import { withoutErased } from '../erasure/tombstones.ts';
 import { asStored } from '../query/stored-document.ts';
 import { departuresOf } from '../sites/departures.ts';
 import type { HubCollections } from '../sites.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
-import { withoutErased } from '../tombstones.ts';
 import type { PrivateView } from './private-view.ts';
 
 export function* withDepartures(

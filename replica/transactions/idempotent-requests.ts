@@ -9,7 +9,7 @@ import {
   ReplicaBehindError,
   StoreUnavailableError,
 } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { operationLimits } from '../../common/limits/operations.ts';
 import type { KeyedTransaction } from '../codec/idempotency-codec.ts';
 import { isConditional, type StagedTransaction } from '../history/staged.ts';
 import { keyedFormat } from '../log/formats.ts';
@@ -146,7 +146,7 @@ export class IdempotentRequests implements StateWatcher {
   async #outcome(key: string): Promise<void> {
     const isSettled = () => this.known(key) !== undefined || !this.#isOpen(key);
     try {
-      await this.#options.waiters.wait(isSettled, limits.tokenWaitMilliseconds, () => 1);
+      await this.#options.waiters.wait(isSettled, operationLimits.tokenWaitMilliseconds, () => 1);
     } catch (error) {
       throw error instanceof ReplicaBehindError ? new OutcomeUnknownError() : error;
     }

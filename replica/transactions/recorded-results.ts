@@ -1,5 +1,5 @@
 /** The results of a transaction with an idempotency key, as far as it records them. */
-import { limits } from '../../common/limits.ts';
+import { transactionLimits } from '../../common/limits/transactions.ts';
 import type { DocumentName, RecordedResult } from '../crdt/delta.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import type { RequestResult } from '../transaction.ts';
@@ -12,7 +12,7 @@ export function recorded(results: readonly RequestResult[]): readonly RecordedRe
     const one = recordedOf(result);
     const names = one.kind === 'IDS' ? one.ids : one.documents.flatMap(({ collection, id }) => [collection, id]);
     for (const name of names) bytes += 1 + Buffer.byteLength(name);
-    if (bytes > limits.recordedResultBytes) return undefined;
+    if (bytes > transactionLimits.recordedResultBytes) return undefined;
     all.push(one);
   }
   return all;

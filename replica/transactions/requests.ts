@@ -12,7 +12,6 @@ import { sameFilter } from '../query/filters/spelling.ts';
 import type { DocumentReader } from '../query/indexes/document-reader.ts';
 import { matching } from '../query/plans/matching.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
-import { RecordedTransaction } from '../recorded-transaction.ts';
 import type { OpenView } from '../state/views.ts';
 import {
   checkDocumentCount,
@@ -29,6 +28,7 @@ import { sorted } from '../values/merge-sort.ts';
 import { compareStrings } from '../values/value.ts';
 import type { Claim } from './idempotent-requests.ts';
 import type { PrivateView } from './private-view.ts';
+import { RecordedTransaction } from './recorded-transaction.ts';
 
 /** Documents that are only read and compared in one step. */
 const comparedAtOnce = 256;

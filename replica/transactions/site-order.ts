@@ -6,13 +6,13 @@ import { OutcomeUnknownError, StoreUnavailableError } from '../../common/errors.
 import type { Condition } from '../crdt/delta.ts';
 import type { Origin } from '../crdt/version.ts';
 import type { Timers } from '../environment/timers.ts';
+import { erasuresCollection } from '../erasure/tombstones.ts';
 import { historyFormat, orderedFormat } from '../log/formats.ts';
 import type { PreparedTransaction } from '../state/prefix/prefix.ts';
 import type { StateWatcher } from '../state/roles.ts';
 import type { ReplicaState } from '../state/state.ts';
 import type { Link, LinkWatcher } from '../sync/link.ts';
 import type { SiteFormat } from '../sync/site-format.ts';
-import { erasuresCollection } from '../tombstones.ts';
 import { DocumentTurns } from './document-turns.ts';
 
 export interface SiteOrderOptions {

@@ -1,9 +1,9 @@
 /** From the operations of a run to those of its delta: what erasures take away, and what links between sites add. */
 import type { Delta } from '../crdt/delta.ts';
 import type { Steps } from '../environment/turns.ts';
+import type { OwnersOf } from '../erasure/tombstones.ts';
 import type { HubCollections } from '../sites.ts';
 import type { ReplicaState } from '../state/state.ts';
-import type { OwnersOf } from '../tombstones.ts';
 import type { EarlierWrite } from '../transaction.ts';
 import { ClientSight, type TokenPlacer } from './client-sight.ts';
 import { ErasedWrites } from './erased-writes.ts';

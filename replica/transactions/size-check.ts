@@ -1,7 +1,8 @@
 /** Checks that the writes of a transaction fit: in this replica's memory, and in that of every other replica. */
 
 import { PayloadTooLargeError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
+import { transactionLimits } from '../../common/limits/transactions.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { type Size, sizeOfDocument, Tally } from '../crdt/memory.ts';
 import { isSameOriginal, type Original } from '../crdt/originals.ts';
@@ -18,7 +19,7 @@ const nothing: Size = { memoryBytes: 0, textBytes: 0 };
  * add up without end.
  */
 const most = (before: number, limit: number): number =>
-  before <= limit ? limit : Math.max(before, Math.min(before + limits.oversizedGrowthBytes, 2 * limit));
+  before <= limit ? limit : Math.max(before, Math.min(before + transactionLimits.oversizedGrowthBytes, 2 * limit));
 
 export class SizeCheck {
   /** The memory that the transaction's operations take. */
@@ -30,7 +31,7 @@ export class SizeCheck {
    */
   addMerged(collection: string, id: string, change: Change, alone: () => DocumentState | undefined): void {
     const { memoryBytes, textBytes } = change.state ? sizeOfDocument(change.state) : nothing;
-    const share = Math.max(memoryBytes / limits.documentMemoryBytes, textBytes / limits.documentBytes);
+    const share = Math.max(memoryBytes / documentLimits.documentMemoryBytes, textBytes / documentLimits.documentBytes);
     this.add(collection, id, share > 2 ? change : { ...change, state: share > 1 ? alone() : undefined });
   }
 
@@ -53,30 +54,30 @@ export class SizeCheck {
     }
     if (state !== undefined) {
       const { memoryBytes, textBytes } = sizeOfDocument(state);
-      const isLarge = memoryBytes > limits.documentMemoryBytes || textBytes > limits.documentBytes;
+      const isLarge = memoryBytes > documentLimits.documentMemoryBytes || textBytes > documentLimits.documentBytes;
       const before = isLarge && former !== undefined ? sizeOfDocument(former) : nothing;
       const document = () => `document ${JSON.stringify(id)} of collection ${JSON.stringify(collection)}`;
-      if (memoryBytes > most(before.memoryBytes, limits.documentMemoryBytes))
+      if (memoryBytes > most(before.memoryBytes, documentLimits.documentMemoryBytes))
         throw new PayloadTooLargeError(
           `${document()}, in memory,`,
           memoryBytes,
-          limits.documentMemoryBytes,
+          documentLimits.documentMemoryBytes,
           splitDocument,
         );
-      if (textBytes > most(before.textBytes, limits.documentBytes))
+      if (textBytes > most(before.textBytes, documentLimits.documentBytes))
         throw new PayloadTooLargeError(
           `the text in ${document()}`,
           textBytes,
-          limits.documentBytes,
+          documentLimits.documentBytes,
           'split it into several documents',
         );
     }
     const { memoryBytes } = this.#tally;
-    if (memoryBytes > limits.transactionMemoryBytes)
+    if (memoryBytes > transactionLimits.transactionMemoryBytes)
       throw new PayloadTooLargeError(
         'what this operation writes, in memory,',
         memoryBytes,
-        limits.transactionMemoryBytes,
+        transactionLimits.transactionMemoryBytes,
       );
   }
 }

@@ -1,17 +1,17 @@
 /** S3, S4. What a commit checks and records at a spoke. */
 
 import { ForbiddenError, StoreUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { siteLimits } from '../../common/limits/linked-sites.ts';
 import type { DocumentOperations, Numbers } from '../crdt/delta.ts';
 import { applyOperations, documentExists } from '../crdt/document.ts';
 import type { Origin } from '../crdt/version.ts';
 import { ObservingWriter } from '../crdt/writers.ts';
 import type { Steps } from '../environment/turns.ts';
+import { withoutErased } from '../erasure/tombstones.ts';
+import { spokeOf } from '../names/spoke-names.ts';
 import { storedDocument } from '../query/stored-document.ts';
 import { filterOf } from '../sites/filters.ts';
 import type { HubRecords, StateReader } from '../sites/records.ts';
-import { spokeOf } from '../spoke-names.ts';
-import { withoutErased } from '../tombstones.ts';
 import { shadowsOf } from '../values/collections.ts';
 import type { PrivateView } from './private-view.ts';
 
@@ -62,6 +62,6 @@ function checkRoom(hub: HubRecords, origin: Origin, written: readonly DocumentOp
     throw new StoreUnavailableError(`this site is the spoke ${name}, but this replica does not run as one of it`);
   // S16. The backlog shrinks only after the adoption, so a limit would stop it for good.
   if (written.every(({ collection }) => adopting.includes(collection))) return;
-  if (hub.unsettledBytes > limits.sites.backlogBytes || hub.newest - hub.settled >= limits.sites.backlogTransactions)
+  if (hub.unsettledBytes > siteLimits.backlogBytes || hub.newest - hub.settled >= siteLimits.backlogTransactions)
     throw new StoreUnavailableError('too many writes wait for the hub', { retry: 'same' });
 }

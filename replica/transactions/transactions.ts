@@ -5,7 +5,7 @@
 
 import { OutcomeUnknownError, PayloadTooLargeError, TransactionConflictError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
-import { limits } from '../../common/limits.ts';
+import { transactionLimits } from '../../common/limits/transactions.ts';
 import { encodeDelta } from '../codec/delta-codec.ts';
 import type { KeyedTransaction } from '../codec/idempotency-codec.ts';
 import type { HybridClock } from '../crdt/clock.ts';
@@ -14,10 +14,10 @@ import type { Random } from '../environment/random.ts';
 import type { Timers } from '../environment/timers.ts';
 import { atOnce, done, type Steps, type Turns } from '../environment/turns.ts';
 import type { StagingObserver } from '../environment/write-observer.ts';
-import { nameOf } from '../event-id.ts';
 import type { StagedTransaction } from '../history/staged.ts';
 import { newDocumentId, repeatableDocumentId } from '../log/ids.ts';
 import type { Eviction, Journal } from '../log/journal.ts';
+import { nameOf } from '../names/event-id.ts';
 import { UnbuiltIndexError } from '../query/indexes/unbuilt-index.ts';
 import type { Committed, IdempotencyKey } from '../replica.ts';
 import type { ReplicaState } from '../state/state.ts';
@@ -162,7 +162,8 @@ export class Transactions {
       commit.transaction.close();
       throw error;
     });
-    if (timers.now() - commit.since <= limits.contentionMilliseconds) return this.#line.run(this.#commit(commit));
+    if (timers.now() - commit.since <= transactionLimits.contentionMilliseconds)
+      return this.#line.run(this.#commit(commit));
     commit.transaction.close();
     if (commit.unbuilt) throw commit.unbuilt;
     throw new TransactionConflictError('too many other writes compete for the same documents: send it again');
@@ -298,8 +299,8 @@ export class Transactions {
       asAdmin: subject === undefined ? undefined : view.asAdmin,
     };
     const bytes = yield* this.#paced(view, encodeDelta(delta));
-    if (bytes.length > limits.transactionBytes)
-      throw new PayloadTooLargeError('what this operation writes', bytes.length, limits.transactionBytes);
+    if (bytes.length > transactionLimits.transactionBytes)
+      throw new PayloadTooLargeError('what this operation writes', bytes.length, transactionLimits.transactionBytes);
     return { origin, number, numberBefore: context.numberBefore, bytes, context: head, delta };
   }
 

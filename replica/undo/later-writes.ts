@@ -5,7 +5,7 @@ import { nodeAt } from '../crdt/node.ts';
 import { compareDots } from '../crdt/observed.ts';
 import type { Write } from '../crdt/written-paths.ts';
 import type { Steps } from '../environment/turns.ts';
-import { isWhole } from '../tombstones.ts';
+import { isWhole } from '../erasure/tombstones.ts';
 import type { Path } from '../values/keypath.ts';
 import { completionAuthor, type DocumentVersion } from '../versions.ts';
 import { type Descent, type Lineages, rootsInEffect } from './lineage.ts';

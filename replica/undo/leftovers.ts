@@ -8,7 +8,7 @@ import { distinctDots } from '../crdt/observed.ts';
 import { isRestored, type Original } from '../crdt/originals.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import type { Totals } from '../crdt/totals.ts';
-import { nameOf } from '../event-id.ts';
+import { nameOf } from '../names/event-id.ts';
 import { type StoredDocument, storedRoot } from '../query/stored-document.ts';
 import { isWithin, type Path } from '../values/keypath.ts';
 import type { DocumentVersion } from '../versions.ts';

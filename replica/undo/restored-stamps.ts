@@ -1,11 +1,11 @@
 /** H24. Makes and reads the marks by which restored entries stand for their originals. */
-import { limits } from '../../common/limits.ts';
+import { undoLimits } from '../../common/limits/history.ts';
 import type { DocumentName } from '../crdt/delta.ts';
 import { stampsInNode } from '../crdt/document.ts';
 import { isRestored, markSign, type Original } from '../crdt/originals.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import type { LogId, Position, Time } from '../crdt/version.ts';
-import { hashedId } from '../event-id.ts';
+import { hashedId } from '../names/event-id.ts';
 import type { Versions } from '../versions.ts';
 
 /** The log and the client are the first hex digits of their hashes; zeros if there is none. */
@@ -57,7 +57,7 @@ export type SeenTimes = (time: Time) => boolean | undefined;
 /** Finds an original whose mark names a foreign log among the former entries of its document. */
 export function seenTimes(versions: Versions, name: DocumentName, has: (stamp: Stamp) => boolean): SeenTimes {
   const [seen, unseen] = [new Set<Time>(), new Set<Time>()];
-  let left: number = limits.undo.versionsWithOriginals;
+  let left: number = undoLimits.versionsWithOriginals;
   for (const version of versions.status() ? versions.ofDocument(name) : []) {
     const root = version.stateBefore()?.root;
     for (const stamp of root ? stampsInNode(root) : []) {

@@ -5,7 +5,8 @@
  */
 
 import { BadUserInputError } from '../../common/errors.ts';
-import { limits } from '../../common/shared-limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
+import { jsonLimits } from '../../common/limits/json.ts';
 import { codeUnitAt } from './code-units.ts';
 import { isBareKey } from './keypath.ts';
 import { LongNumber, numberFrom } from './long-number.ts';
@@ -18,11 +19,11 @@ const [openBracket, closeBracket, openBrace, closeBrace] = [0x5b, 0x5d, 0x7b, 0x
 /**
  * Looks only at brackets, commas and strings, so it takes a fraction of the time of JSON.parse. Skips short texts.
  * @param text any text; JSON.parse reports the syntax errors
- * @returns why the text is refused: it has more than limits.requestValues values, or more than limits.requestDepth
- * levels
+ * @returns why the text is refused: it has more than jsonLimits.requestValues values, or more than
+ * jsonLimits.requestDepth levels
  */
 export function jsonProblem(text: string): string | undefined {
-  if (text.length <= limits.smallJsonCharacters) return undefined;
+  if (text.length <= jsonLimits.smallJsonCharacters) return undefined;
   let depth = 0;
   let values = 1;
   let mayBeEmpty = false;
@@ -38,15 +39,15 @@ export function jsonProblem(text: string): string | undefined {
     if (mayBeEmpty || code === comma) values += 1;
     mayBeEmpty = code === openBracket || code === openBrace;
     if (mayBeEmpty) depth += 1;
-    if (depth > limits.requestDepth) return tooDeep;
-    if (values > limits.requestValues) return tooManyValues;
+    if (depth > jsonLimits.requestDepth) return tooDeep;
+    if (values > jsonLimits.requestValues) return tooManyValues;
     if (code === quote) index = endOfString(text, index) - 1;
   }
   return undefined;
 }
 
-const tooDeep = `JSON may be nested at most ${limits.requestDepth} levels deep: make it flatter`;
-const tooManyValues = `a request may have at most ${limits.requestValues} JSON values (numbers, strings, objects, arrays, …): send less at once`;
+const tooDeep = `JSON may be nested at most ${jsonLimits.requestDepth} levels deep: make it flatter`;
+const tooManyValues = `a request may have at most ${jsonLimits.requestValues} JSON values (numbers, strings, objects, arrays, …): send less at once`;
 
 /** True if a double holds the integer exactly, or if JavaScript itself prints that double with these digits. */
 export function keepsDigits(integer: string): boolean {
@@ -157,7 +158,7 @@ function endOfString(text: string, start: number): number {
 
 /** Stops at the depth of a document: the response has no room for every level that a request may nest. */
 const keysOf = (text: string, places: readonly Place[]): readonly string[] =>
-  places.slice(0, limits.documentDepth).map((place) => keyOf(text, place));
+  places.slice(0, documentLimits.documentDepth).map((place) => keyOf(text, place));
 
 const keyOf = (text: string, place: Place): string =>
   'index' in place ? String(place.index) : String(JSON.parse(text.slice(place.keyStart, place.keyEnd)));

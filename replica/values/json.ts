@@ -1,6 +1,6 @@
 /** Converts values to JSON and back, in the spelling that the schema documents for its scalar JSON. */
 import { BadUserInputError, PayloadTooLargeError } from '../../common/errors.ts';
-import { limits } from '../../common/shared-limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { isBareKey } from './keypath.ts';
 import { LongNumber } from './long-number.ts';
 import { memoryOf, memoryOfKey } from './memory-costs.ts';
@@ -23,13 +23,13 @@ export type TakesDigits = (keys: readonly (string | number)[]) => boolean;
 
 /**
  * Checks parsed JSON and makes a value of it. Numbers must be finite and strings well-formed; an object whose only key
- * begins with `$` must be `$int64`, `$uint64` or `$attachment`; no key may be `__proto__`; limits.documentDepth and
- * limits.documentMemoryBytes apply. Accepts bigints, too: GraphQL integer literals arrive as such.
+ * begins with `$` must be `$int64`, `$uint64` or `$attachment`; no key may be `__proto__`; documentLimits.documentDepth
+ * and documentLimits.documentMemoryBytes apply. Accepts bigints, too: GraphQL integer literals arrive as such.
  * @param argument the name of the value in errors: `document`, then `document.address.city`
  * @throws {BadUserInputError} @throws {PayloadTooLargeError}
  */
 export function valueFromJson(json: unknown, argument: string, takesDigits?: TakesDigits): Value {
-  const room = { left: limits.documentMemoryBytes, takesDigits };
+  const room = { left: documentLimits.documentMemoryBytes, takesDigits };
   return read(json, { name: argument, parent: undefined, levels: 0, room });
 }
 
@@ -63,7 +63,7 @@ function take({ name, parent, room }: Place, bytes: number): void {
   if (room.left >= 0) return;
   let [whole, above] = [name, parent];
   while (above !== undefined) [whole, above] = [above.name, above.parent];
-  throw new PayloadTooLargeError(`${whole}, in memory,`, undefined, limits.documentMemoryBytes, splitDocument);
+  throw new PayloadTooLargeError(`${whole}, in memory,`, undefined, documentLimits.documentMemoryBytes, splitDocument);
 }
 
 export const splitDocument =
@@ -152,8 +152,8 @@ function integer(value: bigint, minimum: bigint, maximum: bigint, place: Place):
 }
 
 function checkLevels(place: Place): void {
-  if (place.levels >= limits.documentDepth) {
-    throw refuse(place, `is nested more than ${limits.documentDepth} levels of objects and arrays deep`);
+  if (place.levels >= documentLimits.documentDepth) {
+    throw refuse(place, `is nested more than ${documentLimits.documentDepth} levels of objects and arrays deep`);
   }
 }
 

@@ -3,7 +3,7 @@
  * bare; any key may be written as a JSON string in brackets.
  */
 import { BadUserInputError } from '../../common/errors.ts';
-import { limits } from '../../common/shared-limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { isWellFormed } from './value.ts';
 
 const bareKey = /^[^.[\]"]+$/;
@@ -15,8 +15,8 @@ export const isBareKey = (key: string): boolean => bareKey.test(key);
 
 /** @throws {BadUserInputError} that names `argument`, the problem and its place in the text */
 export function parseKeypath(text: string, argument: string): Path {
-  if (text.length > limits.keypathCharacters) {
-    throw new BadUserInputError(argument, `a keypath may have at most ${limits.keypathCharacters} characters`);
+  if (text.length > documentLimits.keypathCharacters) {
+    throw new BadUserInputError(argument, `a keypath may have at most ${documentLimits.keypathCharacters} characters`);
   }
   return keysOf(text, argument);
 }
@@ -40,8 +40,8 @@ function keysOf(text: string, argument: string): Path {
     at += bracketed ? token.length + 2 : token.length;
     checkKey(key, argument, text, start);
     path.push(key);
-    if (path.length > limits.documentDepth) {
-      throw new BadUserInputError(argument, `a keypath may have at most ${limits.documentDepth} keys`);
+    if (path.length > documentLimits.documentDepth) {
+      throw new BadUserInputError(argument, `a keypath may have at most ${documentLimits.documentDepth} keys`);
     }
   } while (at < text.length);
   return path;

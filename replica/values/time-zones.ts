@@ -2,7 +2,7 @@
  * The clocks of IANA time zones. `Intl` knows them, but takes microseconds for an answer. So it is asked about whole
  * days, and the answers are kept: no zone changes its clocks twice within 24 hours.
  */
-import { limits } from '../../common/shared-limits.ts';
+import { queryLimits } from '../../common/limits/queries.ts';
 
 export const dayMilliseconds = 86_400_000;
 const weekMilliseconds = 7 * dayMilliseconds;
@@ -63,7 +63,7 @@ export class TimeZone {
     const before = this.#days.get(number - 1)?.after ?? this.#readOffset(start);
     const after = this.#days.get(number + 1)?.before ?? this.#readOffset(end);
     const change = before === after ? end : firstWhere(start, end, (one) => this.#readOffset(one) === after);
-    keptDays = (keptDays + 1) % limits.timeZoneDays;
+    keptDays = (keptDays + 1) % queryLimits.timeZoneDays;
     if (keptDays === 0) for (const zone of zones.values()) zone.#days.clear();
     const day = { before, change, after };
     this.#days.set(number, day);

@@ -1,5 +1,5 @@
 /** Finds the documents with some values of a unique key, in an index that begins with the key's fields. */
-import { limits } from '../../common/limits.ts';
+import { uniqueLimits } from '../../common/limits/unique-values.ts';
 import { memoized } from '../../common/memoized.ts';
 import { serves } from '../../definitions/indexes.ts';
 import { indexFieldsOf, type UniqueKey } from '../../definitions/unique-keys.ts';
@@ -69,7 +69,7 @@ export function shapeFor(reader: DocumentReader, key: UniqueKey): IndexShape {
 /** A stand-in for an index that is not whole yet. Undefined if the collection is too large. */
 export function scannedIndex(reader: DocumentReader, key: UniqueKey): KeyIndex | undefined {
   const { collection } = key;
-  if (reader.count(collection) > limits.documentsScannedForKey) return undefined;
+  if (reader.count(collection) > uniqueLimits.documentsScannedForKey) return undefined;
   const shape = ownShapeOf(key);
   const entries = new KeptIndex();
   for (const document of reader.all(collection)) entries.add({ key: shape.keysOf(document)[0], id: document.id });

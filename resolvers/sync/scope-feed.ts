@@ -6,14 +6,15 @@
 import type { Edits } from '../../access/live/copy-edits.ts';
 import type { GuardedReplica } from '../../access/live/guarded-replica.ts';
 import type { CopyListener } from '../../access/live/live-copy.ts';
-import { limits } from '../../common/limits.ts';
+import { syncLimits } from '../../common/limits/devices.ts';
+import { liveLimits } from '../../common/limits/live-queries.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
+import { decodeToken } from '../../replica/names/causality-token.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { DocumentList } from '../../replica/query/live/document-list.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { LiveEvent } from '../../replica/replica.ts';
-import { decodeToken } from '../../replica/token.ts';
 import { partitionPoint } from '../../replica/values/binary-search.ts';
 import { attachmentsCollection } from '../../replica/values/collections.ts';
 import { compareStrings } from '../../replica/values/value.ts';
@@ -109,7 +110,7 @@ export class ScopeFeed implements CopyListener, Disposable {
 
   edited(edits: Edits | undefined): void {
     for (let link = edits; link !== undefined; link = link.earlier) this.#add(link.edit);
-    if (edits === undefined || this.editCount > limits.liveDocuments) {
+    if (edits === undefined || this.editCount > liveLimits.liveDocuments) {
       this.#paging = { after: this.place };
       this.#edits = undefined;
       this.#isExact = this.#isInitial = false;
@@ -124,7 +125,7 @@ export class ScopeFeed implements CopyListener, Disposable {
   *readPage(): Steps<void> {
     const [paging, { definition, filter }] = [this.#paging, this.scope];
     if (paging === undefined) return;
-    const request = { collection: definition.name, filter, after: paging.after, first: limits.sync.pageRows };
+    const request = { collection: definition.name, filter, after: paging.after, first: syncLimits.pageRows };
     const { initial, documents, removed, token } = yield* this.#host.replica.changes(request);
     if (paging !== this.#paging) return;
     const { progress, journaled } = decodeToken(token, 'after');
@@ -189,7 +190,7 @@ export class ScopeFeed implements CopyListener, Disposable {
 
   #listed({ initial, change }: LiveEvent): void {
     const { window } = this.scope;
-    if (initial || this.editCount > 2 * limits.liveDocuments) {
+    if (initial || this.editCount > 2 * liveLimits.liveDocuments) {
       this.#isInitial = true;
       this.#isExact = false;
       this.#edits = new Map();

@@ -8,7 +8,8 @@ import type { GuardedReplica } from '../../access/live/guarded-replica.ts';
 import { fenceFingerprint } from '../../access/operation-keys.ts';
 import { asError } from '../../common/as-error.ts';
 import { ReplicaBehindError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { syncLimits } from '../../common/limits/devices.ts';
+import { operationLimits } from '../../common/limits/operations.ts';
 import { type Steps, unless } from '../../replica/environment/turns.ts';
 import type { KeyListener } from '../../replica/replica.ts';
 import type { Context } from '../context.ts';
@@ -110,7 +111,7 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
   counted(key: string, fingerprint: string): void {
     if (fingerprint === fenceFingerprint) return;
     this.#included ??= [];
-    if (this.#included.push(key) > limits.sync.operations) this.lostTrack();
+    if (this.#included.push(key) > syncLimits.operations) this.lostTrack();
     this.wake();
   }
 
@@ -148,7 +149,7 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     await undefined;
     const paused = this.#feeds.some(({ editCount }) => editCount > fewRows) && this.replica.turns.pause('requests');
     if (paused) await paused;
-    const room: Room = { bytes: limits.sync.eventBytes };
+    const room: Room = { bytes: syncLimits.eventBytes };
     const changes: ScopeChange[] = [];
     const take = (feed: ScopeFeed) => {
       const change = feed.take(room);
@@ -159,7 +160,7 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
       if (paging?.needsPage) await this.#turns.run(this.#pageOf(paging));
       else if (paging) take(paging);
       else if (this.replica.isWhole) break;
-      else await this.replica.waitFor(this.replica.token, limits.tokenWaitMilliseconds).catch(unlessBehind);
+      else await this.replica.waitFor(this.replica.token, operationLimits.tokenWaitMilliseconds).catch(unlessBehind);
     }
     if (this.#state !== 'making') return;
     const isFull = room.bytes <= 0;
@@ -190,7 +191,7 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     for (const feed of this.#feeds) feed.reached(copyToken);
     this.#included = this.#expired = undefined;
     const syncToken = wholeToken(copyToken, this.#hashes);
-    const isSmall = !opening && !expired && limits.sync.eventBytes - room.bytes <= smallBytes;
+    const isSmall = !opening && !expired && syncLimits.eventBytes - room.bytes <= smallBytes;
     return { changes, hasMore, token, syncToken, included, expired, opening, isSmall, source: this };
   }
 }

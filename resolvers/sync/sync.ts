@@ -4,11 +4,12 @@ import { storedKeyOf } from '../../access/operation-keys.ts';
 import { shortHash, textOf } from '../../access/text.ts';
 import { asError } from '../../common/as-error.ts';
 import { BadUserInputError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { syncLimits } from '../../common/limits/devices.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { completeFilter } from '../../definitions/non-null.ts';
 import { each } from '../../replica/environment/turns.ts';
-import { decodeToken } from '../../replica/token.ts';
+import { decodeToken } from '../../replica/names/causality-token.ts';
 import type { Context } from '../context.ts';
 import { prepare, waitForAfter } from '../live.ts';
 import { PrivateSource } from '../streams.ts';
@@ -83,9 +84,9 @@ function checkArguments({ scopes, sent, mutations, atLeast }: SyncArguments): vo
   const checkLength = (name: string, list: Optional<readonly unknown[]>, most: number) => {
     if (list && list.length > most) throw new BadUserInputError(name, `may have at most ${most} members`);
   };
-  checkLength('scopes', scopes, limits.sync.scopes);
-  checkLength('sent', sent, limits.sync.operations);
-  checkLength('mutations', mutations, limits.sync.customMutations);
+  checkLength('scopes', scopes, syncLimits.scopes);
+  checkLength('sent', sent, syncLimits.operations);
+  checkLength('mutations', mutations, syncLimits.customMutations);
   const keys = new Set(scopes.map(({ key }) => key).filter((key) => /^[\w-]{1,64}$/.test(key)));
   if (keys.size < scopes.length)
     throw new BadUserInputError('scopes', 'give each scope a key of its own, of 1 to 64 letters and digits');
@@ -98,7 +99,7 @@ function checkArguments({ scopes, sent, mutations, atLeast }: SyncArguments): vo
 }
 
 function checkWindow({ orderBy, first }: ScopeInput): void {
-  const most = limits.sync.windowRows;
+  const most = syncLimits.windowRows;
   if (first == null ? orderBy != null : first < 1 || first > most)
     throw new BadUserInputError('first', `a window has 1 to ${most} rows: give their number, or leave orderBy out too`);
 }
@@ -129,7 +130,7 @@ async function addScope(
     checkTrusted(collection);
     const definition = context.definitions.get(collection);
     if (definition === undefined || definition.api === false) {
-      const name = JSON.stringify(collection.slice(0, limits.collectionCharacters));
+      const name = JSON.stringify(collection.slice(0, documentLimits.collectionCharacters));
       throw new BadUserInputError('collection', `the typed API has no collection ${name}: name a defined one`);
     }
     checkWindow(scope);

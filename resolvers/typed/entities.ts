@@ -1,6 +1,7 @@
 /** The resolver of `_entities`: the documents that a gateway names by their type and key. */
 import { BadUserInputError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
+import { queryLimits } from '../../common/limits/queries.ts';
 import { utf8Length } from '../../common/utf8.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { mapped } from '../../replica/environment/turns.ts';
@@ -14,7 +15,7 @@ import { isTypedInput } from './filters.ts';
 /** Each is a read, and perhaps several more for a rule. */
 const documentsAtOnce = 64;
 
-const isId = (text: string): boolean => utf8Length(text) <= limits.idBytes && /^\P{Cs}+$/u.test(text);
+const isId = (text: string): boolean => utf8Length(text) <= documentLimits.idBytes && /^\P{Cs}+$/u.test(text);
 
 /** A missing document, a hidden one and an id that no document can have all give null. */
 export function entitiesOf(collections: readonly CollectionDefinition[]) {
@@ -37,8 +38,11 @@ export function entitiesOf(collections: readonly CollectionDefinition[]) {
 
   return (_: unknown, args: { readonly representations: readonly unknown[] }, context: SharedContext, info: Info) => {
     const { length } = args.representations;
-    if (length > limits.pageSize)
-      throw new BadUserInputError('representations', `may have at most ${limits.pageSize} members: ask in batches`);
+    if (length > queryLimits.pageSize)
+      throw new BadUserInputError(
+        'representations',
+        `may have at most ${queryLimits.pageSize} members: ask in batches`,
+      );
     context.memory.retainList(length, info);
     const find = (given: unknown, place: number): TypedDocument | undefined => {
       const { definition, id } = check(given, place);

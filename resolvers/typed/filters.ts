@@ -3,7 +3,7 @@
 import type { ReadFrom } from '../../access/rule-filter.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
-import { limits } from '../../common/shared-limits.ts';
+import { queryLimits } from '../../common/limits/queries.ts';
 import type {
   CollectionDefinition,
   FieldDefinition,
@@ -212,8 +212,8 @@ function* reverseFilter({ collection, path }: ReverseReference, conditions: Type
 function* sourceBehind(collection: string, condition: unknown, place: Place): Steps<ReadFrom> {
   const { sight, argument } = place;
   const references = place.references + 1;
-  if (references > limits.referenceDepth)
-    throw new BadUserInputError(argument, `a filter may follow ${limits.referenceDepth} references in a row`);
+  if (references > queryLimits.referenceDepth)
+    throw new BadUserInputError(argument, `a filter may follow ${queryLimits.referenceDepth} references in a row`);
   const definition = sight.definitions.get(collection);
   invariant(definition !== undefined, 'references lead to defined collections');
   const filter = yield* documentFilter(definition, inputOf(condition, argument), { ...place, path: [], references });
@@ -228,8 +228,8 @@ function* matchesBehind(collection: string, condition: unknown, place: Place): S
   const found: StoredDocument[] = [];
   for (const documents of sight.reader.matching(collection, filter)) {
     found.push(...documents);
-    if (found.length > limits.pageSize) {
-      const problem = `holds for more than ${limits.pageSize} documents of ${collection}: add conditions`;
+    if (found.length > queryLimits.pageSize) {
+      const problem = `holds for more than ${queryLimits.pageSize} documents of ${collection}: add conditions`;
       throw new BadUserInputError(argument, problem);
     }
     yield;

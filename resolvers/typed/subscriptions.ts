@@ -2,7 +2,7 @@
 
 import type { GraphQLResolveInfo } from 'graphql';
 import { type Find, type JoinedDefinition, JoinedLiveQuery } from '../../access/live/joined-live.ts';
-import { limits } from '../../common/limits.ts';
+import { liveLimits } from '../../common/limits/live-queries.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
 import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
@@ -86,7 +86,7 @@ export function* liveBy(
   const { replica } = context;
   const addSearch = checkSearch(definition.name, args, context);
   const { readFilter, filter, sources } = yield* followedFilter(definition, args.where, context);
-  const most = readFilter && limits.liveDocuments;
+  const most = readFilter && liveLimits.liveDocuments;
   const present = { definition: addSearch({ ...rest, filter, most }), sources };
   const open: OpenLive = (next, ended) => {
     if (readFilter === undefined) return replica.live(present.definition, next, ended);

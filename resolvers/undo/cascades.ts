@@ -1,8 +1,8 @@
 /** H32. Finds the transactions in which the hub completed the `onRemove` of a spoke's removal (S35). */
 import { authorOfJob } from '../../access/author.ts';
-import { cascadesJob } from '../../replica/cascades.ts';
 import { keyOf } from '../../replica/crdt/delta.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
+import { cascadesJob } from '../../replica/hub-records/pending-cascades.ts';
 import { Lineages } from '../../replica/undo/lineage.ts';
 import type { DocumentVersion } from '../../replica/versions.ts';
 import type { Context } from '../context.ts';

@@ -7,14 +7,11 @@ import { expiringPaths, expiryAt } from '../../definitions/expiry.ts';
 import { refersTo } from '../../definitions/reference-paths.ts';
 import { fieldLost } from '../../definitions/required.ts';
 import { serverFieldAt } from '../../definitions/server-fields.ts';
-import { cascadesJob } from '../../replica/cascades.ts';
 import { millisecondsOf } from '../../replica/crdt/clock.ts';
 import { type DocumentName, keyOf } from '../../replica/crdt/delta.ts';
 import { stampsInNode, valueAt } from '../../replica/crdt/document.ts';
 import type { DocumentNode } from '../../replica/crdt/document-node.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
-import { matching } from '../../replica/query/plans/matching.ts';
-import { asStored, type StoredDocument } from '../../replica/query/stored-document.ts';
 import {
   anyTombstoneOf,
   awaitsErasure,
@@ -22,7 +19,10 @@ import {
   hubTombstonesCollection,
   statesOf,
   tombstonesCollection,
-} from '../../replica/tombstones.ts';
+} from '../../replica/erasure/tombstones.ts';
+import { cascadesJob } from '../../replica/hub-records/pending-cascades.ts';
+import { matching } from '../../replica/query/plans/matching.ts';
+import { asStored, type StoredDocument } from '../../replica/query/stored-document.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { ConcurrentRemovals } from '../../replica/undo/concurrent-removals.ts';
 import { DocumentUndo, type SkipReason } from '../../replica/undo/document-undo.ts';

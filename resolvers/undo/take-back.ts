@@ -5,14 +5,14 @@ import type { Touched } from '../../access/guarded-writer.ts';
 import { MigratedWrites } from '../../access/migrated-writes.ts';
 import { markAsUsed, unusedCollection } from '../../access/unused.ts';
 import { NotUniqueError, UndoUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { undoLimits } from '../../common/limits/history.ts';
 import { clearing } from '../../definitions/sets.ts';
-import { cascadeId, cascadesCollection } from '../../replica/cascades.ts';
 import { namedAttachments } from '../../replica/crdt/attachments.ts';
 import { millisecondsOf } from '../../replica/crdt/clock.ts';
 import type { DocumentName } from '../../replica/crdt/delta.ts';
 import { stampsInNode } from '../../replica/crdt/document.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
+import { cascadeId, cascadesCollection } from '../../replica/hub-records/pending-cascades.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { Lineages, lastUndo, undoneRemovalsCollection } from '../../replica/undo/lineage.ts';
 import { overlaps } from '../../replica/values/keypath.ts';
@@ -134,13 +134,13 @@ function firstVersion(versions: Versions, transaction: string, { principal, repl
 
 /** H25. Increments merge with anything. A large undo would never count while others write to any of its documents. */
 const needsCondition = ({ kind, changes }: PlannedUndo, documents: number): boolean =>
-  kind !== 'updated' || (documents <= limits.undo.requiredDocuments && changes.every(({ by }) => by === undefined));
+  kind !== 'updated' || (documents <= undoLimits.requiredDocuments && changes.every(({ by }) => by === undefined));
 
 /** H31. Each claim takes a few old claims away, so they do not pile up. */
 function claim(writer: DocumentWriter, { collection, id }: DocumentName): void {
   const [first, second, third] = writer.all(collection);
   for (const old of [first, second, third])
-    if (old && old.id !== id && millisecondsOf(writer.time - old.state.lastStamp.time) > limits.undo.claimMilliseconds)
+    if (old && old.id !== id && millisecondsOf(writer.time - old.state.lastStamp.time) > undoLimits.claimMilliseconds)
       writer.remove(collection, old.id);
   putRecord(writer, collection, id, {});
 }

@@ -2,9 +2,9 @@
 
 import { authorOfJob } from '../../access/author.ts';
 import { BadUserInputError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
-import { cascadesJob } from '../../replica/cascades.ts';
+import { undoLimits } from '../../common/limits/history.ts';
 import { converted, type MaybePromise, type Steps } from '../../replica/environment/turns.ts';
+import { cascadesJob } from '../../replica/hub-records/pending-cascades.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { Lineages } from '../../replica/undo/lineage.ts';
@@ -58,7 +58,7 @@ export function undoDocuments(_: unknown, asked: UndoArguments, context: Context
 
 const resultOf = ({ written, skipped }: Undone) => ({
   restored: written.length,
-  skipped: skipped.slice(0, limits.undo.listedSkips).map(({ version: { collection, id }, path, reason }) => {
+  skipped: skipped.slice(0, undoLimits.listedSkips).map(({ version: { collection, id }, path, reason }) => {
     return { collection, id, path: path.length === 0 ? null : formatKeypath(path), reason };
   }),
 });
@@ -68,7 +68,7 @@ function reportOf(undone: Undone, cascades: readonly string[], writer: DocumentW
   for (const { version, kind } of undone.written) count(counts, version.collection, kind);
   const shown = (document: StoredDocument | undefined) => (document ? value(document, {}, context) : null);
   // The log records the result of a request with an idempotency key, where no erasure would find the values.
-  const sampled = context.isDryRun ? undone.written.slice(0, limits.undo.samples) : [];
+  const sampled = context.isDryRun ? undone.written.slice(0, undoLimits.samples) : [];
   const samples = sampled.map(({ version: { collection, id }, present }) => {
     return { collection, id, before: shown(present), after: shown(writer.stored(collection, id)) };
   });
@@ -109,7 +109,7 @@ function* listed({ subject, collection, after, ...search }: Search, context: Con
   let next: string | null = null;
   for (const version of versions.since(since, after ? Number(after) : undefined)) {
     const { transaction, time } = version;
-    if (last && transaction !== last.transaction && read >= limits.undo.searchedVersions) {
+    if (last && transaction !== last.transaction && read >= undoLimits.searchedVersions) {
       next = String(last.number);
       break;
     }

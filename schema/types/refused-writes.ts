@@ -1,13 +1,13 @@
 /** Adds the writes that a hub has refused to the schema, for the operators of both sites. */
 
-import { limits } from '../../common/limits.ts';
+import { linkStatusLimits } from '../../common/limits/linked-sites.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { type Connection, totalCount } from '../../resolvers/documents.ts';
 import type { AppliedWrites } from '../../resolvers/link-status.ts';
 import * as refused from '../../resolvers/refused-writes.ts';
 import type { Builder } from '../builder/builder.ts';
 
-const { refusedPage, dismissals } = limits.linkStatus;
+const { refusedPage, dismissals } = linkStatusLimits;
 
 export function addRefusedWrites(builder: Builder): void {
   const write = writeType(builder);

@@ -3,7 +3,7 @@
  * journal of a replica that was cut off; the folder follows the log by a second.
  */
 import { LogUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { backupLimits } from '../../common/limits/backups.ts';
 import type { Head } from '../../replica/crdt/version.ts';
 import { pause, type Timers } from '../../replica/environment/timers.ts';
 
@@ -27,7 +27,7 @@ export async function awaitWrites(replica: AwaitedReplica, patience: Patience): 
   const comesTrue = async (condition: () => Promise<boolean>): Promise<boolean> => {
     while (!(await condition())) {
       if (timers.now() >= until) return false;
-      await pause(timers, limits.backupLookMilliseconds);
+      await pause(timers, backupLimits.backupLookMilliseconds);
       signal.throwIfAborted();
     }
     return true;

@@ -10,14 +10,15 @@ import { pipeline } from 'node:stream/promises';
 import { everyRight } from '../../access/rules.ts';
 import { BadUserInputError, ConfigurationError, RateLimitedError, StoreUnavailableError } from '../../common/errors.ts';
 import { answerError, answerThrown } from '../../common/http/answers.ts';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
+import { backupLimits } from '../../common/limits/backups.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { pause, type Timers } from '../../replica/environment/timers.ts';
 import type { CopiedFolder } from '../../replica/lmdb/copied-folder.ts';
 import { storeFile } from '../../replica/lmdb/store.ts';
+import { decodeToken } from '../../replica/names/causality-token.ts';
 import type { Store } from '../../replica/store/store.ts';
-import { decodeToken } from '../../replica/token.ts';
 import { searchOf } from '../http/request-target.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
 import type { Sender } from '../traffic/clients.ts';
@@ -65,7 +66,7 @@ export class Backups {
     try {
       const asked = askedIn(searchOf(request));
       if (!store.replica.status.ready) throw new StoreUnavailableError('this replica is not ready', {}, 'read');
-      if (this.#running >= limits.backupsAtOnce)
+      if (this.#running >= backupLimits.backupsAtOnce)
         throw new RateLimitedError('this replica is sending another backup', retrySeconds);
       this.#running += 1;
       await this.#send(store.folder, dataFolder, asked, response, sender).finally(() => {
@@ -112,7 +113,7 @@ export class Backups {
     const { store, timers } = this.#options;
     const isWorking = ([own] = store.replica.forgetting.status().replicas) => own?.state === 'WORKING' && !own.problem;
     for (const until = timers.now() + waitMilliseconds; isWorking() && timers.now() < until; signal.throwIfAborted())
-      await pause(timers, limits.backupLookMilliseconds);
+      await pause(timers, backupLimits.backupLookMilliseconds);
   }
 
   async #awaitWrites(folder: CopiedFolder, { waitMilliseconds }: Asked, signal: AbortSignal) {
@@ -127,7 +128,7 @@ export class Backups {
 
 /** @throws {BadUserInputError} */
 function askedIn(parameters: URLSearchParams): Asked {
-  const wait = parameters.get('wait') ?? String(limits.backupWaitMilliseconds / 1_000);
+  const wait = parameters.get('wait') ?? String(backupLimits.backupWaitMilliseconds / 1_000);
   if (!/^\d{1,5}$/.test(wait)) throw new BadUserInputError('wait', 'must be a whole number of seconds, below 100000');
   return { waitMilliseconds: Number(wait) * 1_000, allowsIncomplete: parameters.has('allow-incomplete') };
 }
@@ -136,7 +137,7 @@ function signsOfLife(response: ServerResponse, timers: Timers): Disposable {
   let next: Disposable;
   const send = () => {
     response.write('\n');
-    next = timers.after(limits.backupSignOfLifeMilliseconds, send);
+    next = timers.after(backupLimits.backupSignOfLifeMilliseconds, send);
   };
   send();
   return { [Symbol.dispose]: () => next[Symbol.dispose]() };
@@ -163,7 +164,10 @@ async function openCopy(folder: CopiedFolder, dataFolder: string): Promise<FileH
 async function* bodyOf(preamble: Preamble, copy: FileHandle): AsyncGenerator<Uint8Array | string> {
   yield lineOf(preamble);
   const hash = createHash('sha256');
-  for await (const bytes of copy.createReadStream({ autoClose: false, highWaterMark: limits.downloadPieceBytes })) {
+  for await (const bytes of copy.createReadStream({
+    autoClose: false,
+    highWaterMark: attachmentLimits.downloadPieceBytes,
+  })) {
     hash.update(bytes);
     yield bytes;
   }

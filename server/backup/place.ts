@@ -2,7 +2,7 @@
 import { mkdir, open, readdir, rename, rm, rmdir, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { ConfigurationError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 import { parseBucketAddress } from '../../uploads/blobs/bucket-address.ts';
 import { flush } from '../../uploads/blobs/folder.ts';
 import { whereThere } from '../../uploads/blobs/partials.ts';
@@ -37,7 +37,9 @@ function folderPlace(folder: string): Place {
     list,
     names: async () => (await whereThere(() => readdir(folder))) ?? [],
     open: async (path) =>
-      (await whereThere(() => open(locate(path))))?.createReadStream({ highWaterMark: limits.downloadPieceBytes }),
+      (await whereThere(() => open(locate(path))))?.createReadStream({
+        highWaterMark: attachmentLimits.downloadPieceBytes,
+      }),
     async take(file, path) {
       const target = locate(path);
       const created = await mkdir(dirname(target), { recursive: true });

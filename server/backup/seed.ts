@@ -1,7 +1,7 @@
 /** Fetches the store that SEED_FROM names: from a running peer, as a backup does, or from the newest backup. */
 import { asError } from '../../common/as-error.ts';
 import { SeedUnusableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { seedLimits } from '../../common/limits/snapshots.ts';
 import { printable } from '../../common/printable.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import type { FetchStore } from '../../replica/lmdb/copied-folder.ts';
@@ -37,7 +37,7 @@ function fromBackup(target: string, environment: Environment | undefined): Fetch
 }
 
 function fromPeer(peer: URL, adminSecret: string | undefined, timers: Timers): FetchStore {
-  const { waitMilliseconds, busyMilliseconds, retryMilliseconds } = limits.seed;
+  const { waitMilliseconds, busyMilliseconds, retryMilliseconds } = seedLimits;
   // The log has whatever the copy lacks.
   const url = new URL(`backup?wait=${waitMilliseconds / 1_000}&allow-incomplete`, peer.href.replace(/\/$/, ''));
   const headers = {
@@ -94,7 +94,7 @@ class SilenceWatch implements Disposable {
 
   #restart(): void {
     this.#timer?.[Symbol.dispose]();
-    this.#timer = this.#timers.after(limits.seed.silenceMilliseconds, () =>
+    this.#timer = this.#timers.after(seedLimits.silenceMilliseconds, () =>
       this.#ended.abort(new SeedUnusableError('the peer has stopped sending')),
     );
   }

@@ -3,14 +3,14 @@
  * socket needs no compressor of its own.
  */
 import { constants, deflateRawSync } from 'node:zlib';
-import { limits } from '../../common/limits.ts';
+import { socketLimits } from '../../common/limits/sockets.ts';
 
 /** The receiver adds the end of a flush again (section 7.2.1). */
 const flushEndBytes = 4;
 
 /** Whether compression is worth its time, and does not hold up other work. */
 export const isWorthDeflating = ({ length }: string): boolean =>
-  length >= limits.leastCompressedMessageBytes && length <= limits.mostCompressedMessageBytes;
+  length >= socketLimits.leastCompressedMessageBytes && length <= socketLimits.mostCompressedMessageBytes;
 
 export function deflated(text: string): Buffer {
   const options = { level: constants.Z_BEST_SPEED, finishFlush: constants.Z_SYNC_FLUSH };

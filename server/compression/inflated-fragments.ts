@@ -2,7 +2,7 @@
  * ws inflates each fragment of a message as it comes, and keeps it until the last. It tells nobody how much it keeps,
  * so this reads the heads of a client's frames (RFC 6455, section 5.2), and assumes the worst.
  */
-import { limits } from '../../common/limits.ts';
+import { httpLimits } from '../../common/limits/http.ts';
 
 /** The highest ratio that DEFLATE reaches. */
 const mostInflation = 1_032;
@@ -19,7 +19,7 @@ export class InflatedFragments {
 
   /** At most so much is kept of the unfinished message. */
   get bytes(): number {
-    return Math.min(this.#fragmentBytes * mostInflation, limits.requestBytes);
+    return Math.min(this.#fragmentBytes * mostInflation, httpLimits.requestBytes);
   }
 
   receive(chunk: Buffer): void {

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { asVariable, ConfigurationError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { rateLimits } from '../../common/limits/rates.ts';
 import { isLoopback } from '../http/origin-policy.ts';
 import type { IdentitySettings, KeySource } from '../identity/settings.ts';
 import type { HubSettings } from '../sites/hub-settings.ts';
@@ -128,10 +128,10 @@ function configurationOf(values: Values<typeof commonSettings>, listening: Liste
 /** Whoever sets only the cost may spend all of it on the cheapest operations, at a millisecond each. */
 function clientBudgetsOf(values: Values<typeof commonSettings>) {
   const { clientCostPerMinute: cost, clientMillisecondsPerMinute: milliseconds } = values;
-  const forCost = cost && Math.max(cost / limits.costOfOperation, limits.leastClientMillisecondsPerMinute);
+  const forCost = cost && Math.max(cost / rateLimits.costOfOperation, rateLimits.leastClientMillisecondsPerMinute);
   return {
-    clientCostPerMinute: cost ?? limits.clientCostPerMinute,
-    clientMillisecondsPerMinute: milliseconds ?? forCost ?? limits.clientMillisecondsPerMinute,
+    clientCostPerMinute: cost ?? rateLimits.clientCostPerMinute,
+    clientMillisecondsPerMinute: milliseconds ?? forCost ?? rateLimits.clientMillisecondsPerMinute,
   };
 }
 

@@ -4,7 +4,10 @@
  * `npx vitest run test/server/config/table.test.ts --update`, which writes the last two.
  */
 import type { Wording } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { accessLimits } from '../../common/limits/access.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
+import { httpLimits } from '../../common/limits/http.ts';
+import { rateLimits } from '../../common/limits/rates.ts';
 import { parseClaimPath } from '../../definitions/claims.ts';
 import { parseRedisUrl } from '../../replica/redis/connection/address.ts';
 import { parseBucketAddress } from '../../uploads/blobs/bucket-address.ts';
@@ -91,13 +94,13 @@ export const processSettings = {
   idleSeconds: {
     variable: 'IDLE_TIMEOUT_SECONDS',
     kind: wholeNumber(1, 86_400, 'give a number of seconds from 1 to 86400'),
-    default: String(limits.idleConnectionMilliseconds / 1_000),
+    default: String(httpLimits.idleConnectionMilliseconds / 1_000),
     help: 'The server closes an HTTP connection that is idle for so long. Give it more time than your proxy has.',
     see: 'deploy.md#other-proxies',
   },
 } satisfies Settings;
 
-const leastMilliseconds = limits.leastClientMillisecondsPerMinute;
+const leastMilliseconds = rateLimits.leastClientMillisecondsPerMinute;
 
 /** A process reads these as variables, and `createTideline` as options. */
 export const commonSettings = {
@@ -239,35 +242,35 @@ export const commonSettings = {
   maximumUploadBytes: {
     variable: 'MAX_UPLOAD_BYTES',
     kind: someBytes,
-    default: String(limits.uploadBytes),
-    defaultInWords: inGibibytes(limits.uploadBytes),
+    default: String(attachmentLimits.uploadBytes),
+    defaultInWords: inGibibytes(attachmentLimits.uploadBytes),
     help: 'The size of the largest file, in bytes.',
   },
   clientCostPerMinute: {
     variable: 'CLIENT_COST_PER_MINUTE',
     kind: wholeNumber(1, Number.MAX_SAFE_INTEGER, 'give a whole number above 0'),
-    defaultInWords: `\`${limits.clientCostPerMinute}\``,
+    defaultInWords: `\`${rateLimits.clientCostPerMinute}\``,
     help: 'What the operations of one client may cost in a minute.',
     see: 'rate-limits.md',
   },
   clientMillisecondsPerMinute: {
     variable: 'CLIENT_MILLISECONDS_PER_MINUTE',
     kind: wholeNumber(leastMilliseconds, Number.MAX_SAFE_INTEGER, `give a whole number from ${leastMilliseconds} on`),
-    defaultInWords: `\`${limits.clientMillisecondsPerMinute}\`, or a tenth of \`CLIENT_COST_PER_MINUTE\` if that is set`,
+    defaultInWords: `\`${rateLimits.clientMillisecondsPerMinute}\`, or a tenth of \`CLIENT_COST_PER_MINUTE\` if that is set`,
     help: 'How much processor time the operations of one client may take at a replica in a minute.',
     see: 'rate-limits.md#processor-time',
   },
   clientUploadBytesPerDay: {
     variable: 'CLIENT_UPLOAD_BYTES_PER_DAY',
     kind: someBytes,
-    default: String(limits.clientUploadBytesPerDay),
-    defaultInWords: inGibibytes(limits.clientUploadBytesPerDay),
+    default: String(rateLimits.clientUploadBytesPerDay),
+    defaultInWords: inGibibytes(rateLimits.clientUploadBytesPerDay),
     help: 'How many bytes one client may upload in a day.',
   },
   sharedSecret: {
     variable: 'JWT_SECRET',
     kind: parsedBy(checkedSharedSecret),
-    help: `The secret that signs tokens with HS256, HS384 or HS512: at least ${limits.secretBytes} characters.`,
+    help: `The secret that signs tokens with HS256, HS384 or HS512: at least ${accessLimits.secretBytes} characters.`,
     see: 'tokens.md',
     otherNames: /^JWT(?:SECRET(?:KEY|FILE|PATH)|(?:SIGNING)?KEY|SIGNINGSECRET)$/,
   },
@@ -321,14 +324,14 @@ export const commonSettings = {
   adminSecret: {
     variable: 'ADMIN_SECRET',
     kind: textThat(isAdminSecret, `${secretRemedy}, and no spaces`),
-    help: `The secret of operators, who may do everything: at least ${limits.secretBytes} characters.`,
+    help: `The secret of operators, who may do everything: at least ${accessLimits.secretBytes} characters.`,
     otherNames: /^ADMINSECRET(?:KEY|FILE|PATH)$/,
   },
   spokeSecret: {
     variable: 'SPOKE_SECRET',
     kind: parsedBy(checkedSharedSecret),
     defaultInWords: '`JWT_SECRET`',
-    help: `The secret with which a hub signs the tokens of its spokes: at least ${limits.secretBytes} characters. No spoke needs it.`,
+    help: `The secret with which a hub signs the tokens of its spokes: at least ${accessLimits.secretBytes} characters. No spoke needs it.`,
     see: 'hub-and-spokes.md#tokens-of-spokes',
   },
   access: {

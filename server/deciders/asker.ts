@@ -1,6 +1,6 @@
 /** S42. Asks the deciders for what a transaction lacks. The requests travel as documents, so any replica can ask. */
 import { StoreUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { deciderLimits } from '../../common/limits/unique-values.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { namesOf, type UniqueKey } from '../../definitions/unique-keys.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
@@ -72,14 +72,14 @@ export class Asker implements OwnSite {
     const [collection, spoke] = from === hubSite ? [spokeLinksCollection, decider] : [hubLinkCollection, from];
     const holds = (read: Read) =>
       !isDown(read, collection, spoke) || this.#replica.spokes.connected.some(({ name }) => name === spoke);
-    if (!(await this.#until(timers, { milliseconds: limits.deciders.linkMilliseconds, collection, holds })))
+    if (!(await this.#until(timers, { milliseconds: deciderLimits.linkMilliseconds, collection, holds })))
       throw unavailable(key, from, decider, 'cannot be reached');
   }
 
   async #awaitAnswer(timers: Timers, from: string, request: Request & { readonly id: string }): Promise<KeyAnswer> {
     let answer: KeyAnswer | undefined;
     await this.#until(timers, {
-      milliseconds: limits.deciders.answerMilliseconds,
+      milliseconds: deciderLimits.answerMilliseconds,
       collection: answersCollection,
       filter: { kind: 'eq', path: ['request'], value: request.id },
       holds(read) {
@@ -94,7 +94,7 @@ export class Asker implements OwnSite {
   async #awaitRelease(timers: Timers, { key, values }: Wanted['reserved'][number]): Promise<void> {
     // S13. A large refresh may take the request away before it brings the document.
     const holds = (read: Read) => this.#replica.isWhole && !isReserved(read, key, values);
-    const milliseconds = limits.deciders.answerMilliseconds;
+    const milliseconds = deciderLimits.answerMilliseconds;
     if (await this.#until(timers, { milliseconds, collection: requestsCollection, holds })) return;
     const problem = `a write at another site has reserved this ${inWords(key)}, and its outcome has not arrived`;
     throw new StoreUnavailableError(problem, { retry: 'same' });

@@ -1,5 +1,5 @@
 /** Reads, writes and watches the system documents by which linked sites decide unique keys. */
-import { limits } from '../../common/limits.ts';
+import { deciderLimits } from '../../common/limits/unique-values.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { DocumentChange } from '../../replica/query/live/result-change.ts';
@@ -22,7 +22,7 @@ export async function write(replica: Replica, work: (writer: DocumentWriter) => 
 }
 
 export function* batchesOf<Item>(items: readonly Item[]): Generator<readonly Item[]> {
-  const size = limits.deciders.batchRecords;
+  const size = deciderLimits.batchRecords;
   for (let start = 0; start < items.length; start += size) yield items.slice(start, start + size);
 }
 

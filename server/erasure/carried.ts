@@ -4,8 +4,8 @@ import { nextRound, putRecord, queueFiles, requestErasure } from '../../access/e
 import type { DocumentName } from '../../replica/crdt/delta.ts';
 import type { Time } from '../../replica/crdt/version.ts';
 import { each } from '../../replica/environment/turns.ts';
+import { carriedCollection, erasuresCollection, tombstoneId } from '../../replica/erasure/tombstones.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { carriedCollection, erasuresCollection, tombstoneId } from '../../replica/tombstones.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { attachmentsCollection, endedSessionsCollection } from '../../replica/values/collections.ts';
 import type { ValueObject } from '../../replica/values/value.ts';

@@ -4,11 +4,9 @@ import { uploadId } from '../../access/attachments.ts';
 import { putRecord } from '../../access/erasure.ts';
 import { unusedCollection } from '../../access/unused.ts';
 import { StoreUnavailableError } from '../../common/errors.ts';
-import { attachmentOfNote, owedCollection } from '../../replica/attachment-debts.ts';
 import type { DocumentName } from '../../replica/crdt/delta.ts';
 import { updatedAt } from '../../replica/crdt/document.ts';
 import type { DocumentState } from '../../replica/crdt/document-node.ts';
-import type { Replica } from '../../replica/replica.ts';
 import {
   erasedFilesCollection,
   hubTombstonesCollection,
@@ -17,7 +15,9 @@ import {
   tombstoneId,
   tombstoneOf,
   tombstonesCollection,
-} from '../../replica/tombstones.ts';
+} from '../../replica/erasure/tombstones.ts';
+import { attachmentOfNote, owedCollection } from '../../replica/hub-records/owed-attachments.ts';
+import type { Replica } from '../../replica/replica.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { attachmentsCollection, uploadsCollection } from '../../replica/values/collections.ts';
 import type { Finding } from '../../resolvers/inspection.ts';

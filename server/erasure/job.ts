@@ -1,13 +1,15 @@
 /** The work of the lease `erasure`. All its progress is in the log, so any replica continues after a kill. */
 
 import { nextRound, putRecord } from '../../access/erasure.ts';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
+import { erasureLimits } from '../../common/limits/erasure.ts';
+import { jobLimits } from '../../common/limits/jobs.ts';
 import type { Logger } from '../../common/logger.ts';
 import { millisecondsOf } from '../../replica/crdt/clock.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import { each } from '../../replica/environment/turns.ts';
+import { erasuresCollection, statesOf } from '../../replica/erasure/tombstones.ts';
 import { HubRecords } from '../../replica/sites/records.ts';
-import { erasuresCollection, statesOf } from '../../replica/tombstones.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { equalValues } from '../../replica/values/value.ts';
 import { constraining } from '../../resolvers/constraints/constrained-writer.ts';
@@ -72,7 +74,7 @@ export class ErasureJob {
       await this.#advance().catch((error: unknown) => {
         if (!isPassing(error)) throw error;
       });
-      await alarm.wait(this.#open.size > 0 ? limits.erasure.lookMilliseconds : limits.jobLeaseLookMilliseconds);
+      await alarm.wait(this.#open.size > 0 ? erasureLimits.lookMilliseconds : jobLimits.jobLeaseLookMilliseconds);
     }
   }
 
@@ -81,7 +83,7 @@ export class ErasureJob {
     const { reader } = replica.watches;
     await advanceCarried(this.#options, this.#signal);
     if (timers.now() >= this.#nextSweep) {
-      this.#nextSweep = timers.now() + limits.erasure.retryMilliseconds;
+      this.#nextSweep = timers.now() + erasureLimits.retryMilliseconds;
       await discardStranded(replica, timers.now());
     }
     const log = replica.status.version[0]?.log;
@@ -92,7 +94,7 @@ export class ErasureJob {
     for (const key of [...this.#open]) {
       const erasure = erasureIn(key, reader.get(erasuresCollection, key));
       const follows = Number(fieldsOf(reader.get(hubErasuresCollection, key)).removedAt ?? erasure.follows);
-      const isRecent = timers.now() - millisecondsOf(erasure.removedAt) < limits.expiredKeepMilliseconds;
+      const isRecent = timers.now() - millisecondsOf(erasure.removedAt) < attachmentLimits.expiredKeepMilliseconds;
       if (follows !== erasure.follows) await this.#write((writer) => nextRound(writer, key, { follows }));
       else if (erasure.removed < erasure.round) {
         if (erasure.problem === null || timers.now() >= (this.#retries.get(key) ?? 0)) removing.push(erasure);
@@ -161,14 +163,14 @@ export class ErasureJob {
   async #holdUp(erasure: Erasure, problem: string): Promise<void> {
     const { timers, logger } = this.#options;
     logger.error({ problem }, 'an erasure is held up, and is tried again');
-    this.#retries.set(erasure.key, timers.now() + limits.erasure.retryMilliseconds);
+    this.#retries.set(erasure.key, timers.now() + erasureLimits.retryMilliseconds);
     if (problem !== erasure.problem) await this.#write((writer) => saveErasure(writer, erasure.key, { problem }));
   }
 
   /** S12. A refresh replays the unconfirmed writes, which would make new versions of erased documents. */
   async #awaitBacklog(): Promise<boolean> {
     const { replica, timers } = this.#options;
-    const { lookMilliseconds, retryMilliseconds } = limits.erasure;
+    const { lookMilliseconds, retryMilliseconds } = erasureLimits;
     const hub = new HubRecords(statesOf(replica.watches.reader));
     const { newest } = hub;
     for (let waited = 0; hub.settled < newest && waited < retryMilliseconds; waited += lookMilliseconds)

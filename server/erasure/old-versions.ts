@@ -1,8 +1,8 @@
 /** X34. Deletes what buckets with versioning keep of the objects that erasures have deleted. */
-import { limits } from '../../common/limits.ts';
+import { erasureLimits } from '../../common/limits/erasure.ts';
+import { tombstonesCollection } from '../../replica/erasure/tombstones.ts';
 import { logOfKey, logsFolder } from '../../replica/log/bucket-keys.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { tombstonesCollection } from '../../replica/tombstones.ts';
 import type { KeptVersion } from '../../uploads/blobs/bucket-versions.ts';
 import { openVersions } from '../../uploads/blobs/open-bucket.ts';
 import { attachmentsWith } from '../../uploads/records/attachments.ts';
@@ -29,7 +29,7 @@ export async function deleteOldVersions(
   let reason = '';
   for (const versions of [ofFiles(options, erasures, signal), ofSnapshots(options, signal)])
     for await (const kept of versions) {
-      if (addresses.size < limits.erasure.listedKeys) addresses.add(kept.address);
+      if (addresses.size < erasureLimits.listedKeys) addresses.add(kept.address);
       else unlisted += 1;
       reason ||= kept.reason;
     }

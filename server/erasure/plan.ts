@@ -8,10 +8,6 @@ import { type DocumentName, keyOf } from '../../replica/crdt/delta.ts';
 import { stampsInNode } from '../../replica/crdt/document.ts';
 import type { Time } from '../../replica/crdt/version.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
-import { readAt } from '../../replica/query/members.ts';
-import { matching } from '../../replica/query/plans/matching.ts';
-import type { StoredDocument } from '../../replica/query/stored-document.ts';
-import { departuresRecordOf } from '../../replica/sites/departures.ts';
 import {
   hubTombstonesCollection,
   isWhole,
@@ -20,7 +16,11 @@ import {
   tombstoneId,
   tombstoneOf,
   tombstonesCollection,
-} from '../../replica/tombstones.ts';
+} from '../../replica/erasure/tombstones.ts';
+import { readAt } from '../../replica/query/members.ts';
+import { matching } from '../../replica/query/plans/matching.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import { departuresRecordOf } from '../../replica/sites/departures.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import type { ErasureCount } from '../../resolvers/erasure-report.ts';
 import type { Erasure, Site } from './records.ts';

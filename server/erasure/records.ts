@@ -1,12 +1,12 @@
 /** The record of an erasure, from which any replica continues its work. docs/internals/erasure.md, "Records". */
 import { putRecord } from '../../access/erasure.ts';
-import { limits } from '../../common/limits.ts';
+import { erasureLimits } from '../../common/limits/erasure.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { documentValue } from '../../replica/crdt/document.ts';
 import type { Time } from '../../replica/crdt/version.ts';
+import { erasuresCollection } from '../../replica/erasure/tombstones.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { erasuresCollection } from '../../replica/tombstones.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import type { ValueObject } from '../../replica/values/value.ts';
 import type { ErasureCount } from '../../resolvers/erasure-report.ts';
@@ -92,7 +92,7 @@ export async function* documentsOf(replica: Replica, collection: string): AsyncG
 }
 
 export function* inBatches<Item>(items: readonly Item[]): Generator<readonly Item[]> {
-  const size = limits.erasure.batchDocuments;
+  const size = erasureLimits.batchDocuments;
   for (let start = 0; start < items.length; start += size) yield items.slice(start, start + size);
 }
 

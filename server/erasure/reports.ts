@@ -1,12 +1,12 @@
 /** X13. Tells the admin how far erasures are, and which places they do not reach. */
 
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 import { millisecondsOf } from '../../replica/crdt/clock.ts';
 import { type DocumentName, keyOf } from '../../replica/crdt/delta.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import { each } from '../../replica/environment/turns.ts';
+import { droppedWritesCollection, erasuresCollection, tombstoneId } from '../../replica/erasure/tombstones.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
-import { droppedWritesCollection, erasuresCollection, tombstoneId } from '../../replica/tombstones.ts';
 import type { ErasurePlace, ErasurePreview, ErasureReport, ErasureReports } from '../../resolvers/erasure-report.ts';
 import type { Finding } from '../../resolvers/inspection.ts';
 import type { Links } from '../../resolvers/link-status.ts';
@@ -104,7 +104,7 @@ export class Reports implements ErasureReports {
     for await (const record of documentsOf(this.#options.replica, droppedWritesCollection)) {
       const { collection, id, time } = fieldsOf(record);
       const droppedAt = millisecondsOf(Number(time));
-      if (this.#options.timers.now() - droppedAt > limits.expiredKeepMilliseconds) continue;
+      if (this.#options.timers.now() - droppedAt > attachmentLimits.expiredKeepMilliseconds) continue;
       const text = `A client's late write to the erased ${collection} ${JSON.stringify(id)}, or below it, was dropped at ${new Date(droppedAt).toISOString()}: if it meant a new document, its user must write it again.`;
       found.push({ kind: 'advice', text });
     }

@@ -1,10 +1,11 @@
 /** X11. Reads all that a site remembers of documents beside their present states, as no index has their references. */
-import { limits } from '../../common/limits.ts';
+
+import { erasureLimits } from '../../common/limits/erasure.ts';
+import { eventLimits } from '../../common/limits/sinks.ts';
 import { dependenciesIn, targetsOf } from '../../definitions/owners.ts';
 import { timeAt } from '../../replica/crdt/clock.ts';
 import { type DocumentName, keyOf } from '../../replica/crdt/delta.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
-import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import {
   hubTombstonesCollection,
   isWhole,
@@ -12,7 +13,8 @@ import {
   tombstoneAt,
   tombstoneOf,
   tombstonesCollection,
-} from '../../replica/tombstones.ts';
+} from '../../replica/erasure/tombstones.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { isSystemCollection } from '../../replica/values/collections.ts';
 import { copiesIn, type Sighting, sightingOf } from './copies.ts';
 import { append, documentsOf, fieldsOf, type Site } from './records.ts';
@@ -73,7 +75,7 @@ export class Survey {
 
   *#readEvents(sink: string): Steps<void> {
     const { events } = this.#site.replica;
-    const limit = { events: limits.erasure.batchDocuments, bytes: limits.events.valueBytes };
+    const limit = { events: erasureLimits.batchDocuments, bytes: eventLimits.valueBytes };
     let { oldest: cursor, storedEvents: left = 0 } = events.status(sink) ?? {};
     while (cursor !== undefined && left > 0) {
       const page = events.read(sink, cursor, limit) ?? [];

@@ -2,9 +2,10 @@
 
 import { nextRound, queueFiles } from '../../access/erasure.ts';
 import { StoreUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
+import { erasureLimits } from '../../common/limits/erasure.ts';
+import { jobLimits } from '../../common/limits/jobs.ts';
 import { millisecondsOf } from '../../replica/crdt/clock.ts';
-import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import {
   awaitedErasures,
   carriedCollection,
@@ -14,7 +15,8 @@ import {
   statesOf,
   tombstoneAt,
   tombstonesCollection,
-} from '../../replica/tombstones.ts';
+} from '../../replica/erasure/tombstones.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { refusedCollection } from '../../replica/values/collections.ts';
 import { isErasedCopy } from '../../uploads/erased.ts';
 import { attachmentsWith, recordOf } from '../../uploads/records/attachments.ts';
@@ -63,18 +65,18 @@ export class ErasureUpkeep {
     const { reader } = replica.watches;
     const lists = [erasuresCollection, hubErasuresCollection, carriedCollection];
     while (!signal.aborted && lists.every((name) => reader.count(name) === 0))
-      await alarm.wait(limits.erasure.retryMilliseconds);
+      await alarm.wait(erasureLimits.retryMilliseconds);
     const deleteFiles = () =>
       this.#follow([erasuresCollection, tombstonesCollection].map((name) => documentsOf(replica, name)));
     jobs.run('erasure', (held) => new ErasureJob({ ...this.#options, deleteFiles }, held).run());
     while (!signal.aborted) {
       try {
         await this.#advance();
-        await alarm.wait(limits.erasure.retryMilliseconds);
+        await alarm.wait(erasureLimits.retryMilliseconds);
       } catch (err) {
         this.#changed = undefined;
         if (!isPassing(err) && !signal.aborted) logger.error({ err }, 'an erasure has failed here, and is tried again');
-        await wait(timers, limits.jobLeaseLookMilliseconds, signal);
+        await wait(timers, jobLimits.jobLeaseLookMilliseconds, signal);
       }
     }
   }
@@ -85,7 +87,7 @@ export class ErasureUpkeep {
     const awaited = awaitedErasures(replica.watches.reader);
     if (awaited !== undefined) logger.info({}, `${awaited}, and is not ready before`);
     while (awaitedErasures(replica.watches.reader) !== undefined)
-      if (!(await wait(timers, limits.erasure.lookMilliseconds, jobs.signal)))
+      if (!(await wait(timers, erasureLimits.lookMilliseconds, jobs.signal)))
         throw new StoreUnavailableError('this replica is stopping');
   }
 
@@ -97,7 +99,7 @@ export class ErasureUpkeep {
       return removed < round && problem === null;
     };
     while (!signal.aborted && [...replica.watches.reader.all(erasuresCollection)].some(isRemoving))
-      await wait(timers, limits.erasure.lookMilliseconds, signal);
+      await wait(timers, erasureLimits.lookMilliseconds, signal);
   }
 
   async #advance(): Promise<void> {
@@ -120,7 +122,7 @@ export class ErasureUpkeep {
         const { collection, id, sha256, subject, time } = fieldsOf(record);
         const erasedAt = millisecondsOf(Number(time));
         // U5. The collector deletes what is older.
-        if (timers.now() - erasedAt > limits.expiredKeepMilliseconds) continue;
+        if (timers.now() - erasedAt > attachmentLimits.expiredKeepMilliseconds) continue;
         if (record.collection === erasuresCollection && subject && !reader.get(String(collection), String(id)))
           subjects.add(subject);
         else if (typeof sha256 === 'string') {

@@ -3,10 +3,10 @@
  * less then, and so loses nothing.
  */
 import { ReplicaBehindError, TokenUnreachableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { operationLimits } from '../../common/limits/operations.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
+import { encodeToken } from '../../replica/names/causality-token.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { encodeToken } from '../../replica/token.ts';
 import { type EarlierRequest, nothingSeen } from '../operation/earlier.ts';
 import { codeOf, type Result } from '../operation/result.ts';
 
@@ -47,6 +47,6 @@ async function waitFor(replica: Replica, token: string, milliseconds = 0): Promi
     if (!(error instanceof ReplicaBehindError)) throw error;
     // Nothing reaches a replica that is cut off, and each write of an outbox would wait in vain.
     const mayCome = milliseconds === 0 && replica.status.connected;
-    return mayCome ? waitFor(replica, token, limits.tokenWaitMilliseconds) : error;
+    return mayCome ? waitFor(replica, token, operationLimits.tokenWaitMilliseconds) : error;
   }
 }

@@ -8,7 +8,7 @@ import type { Principal } from '../../access/principal.ts';
 import type { Refusal } from '../../access/refusals.ts';
 import { shortHash } from '../../access/text.ts';
 import { StoreUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { operationLimits } from '../../common/limits/operations.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
 import type { Presence } from '../../replica/presence/presence.ts';
 import type { SlowOperation } from '../../resolvers/inspection.ts';
@@ -295,7 +295,7 @@ export class Execution {
   }
 
   async #waitFor(tokens: readonly string[]): Promise<void> {
-    for (const token of tokens) await this.#options.replica.waitFor(token, limits.tokenWaitMilliseconds);
+    for (const token of tokens) await this.#options.replica.waitFor(token, operationLimits.tokenWaitMilliseconds);
   }
 
   async #query(operation: Operation, request: OperationRequest): Promise<Result> {

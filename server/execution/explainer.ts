@@ -1,5 +1,7 @@
 /** Turns the profiles of operations into `extensions.explain`, the log and list of slow ones, and warnings of scans. */
-import { limits } from '../../common/limits.ts';
+
+import { inspectionLimits } from '../../common/limits/inspection.ts';
+import { telemetryLimits } from '../../common/limits/telemetry.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { indexName, suggestedLine } from '../../definitions/index-names.ts';
@@ -39,8 +41,12 @@ export class Explainer {
   constructor(options: ExplainerOptions) {
     this.#options = options;
     this.slowest = new SlowOperations(options.now);
-    this.#slow = new OncePerShape(options.elapsed, limits.slowOperationLines, limits.slowOperationWindowMilliseconds);
-    this.#scans = new OncePerShape(options.elapsed, limits.scanWarningLines, Number.POSITIVE_INFINITY);
+    this.#slow = new OncePerShape(
+      options.elapsed,
+      telemetryLimits.slowOperationLines,
+      telemetryLimits.slowOperationWindowMilliseconds,
+    );
+    this.#scans = new OncePerShape(options.elapsed, telemetryLimits.scanWarningLines, Number.POSITIVE_INFINITY);
   }
 
   /** Q15. Only those whom no rule limits get an explanation: its counts tell of documents that rules hide. */
@@ -56,7 +62,7 @@ export class Explainer {
     const scans = this.#largeScans(profile).map((reads) => this.#warningOf(reads));
     const added = isAsked && !profile.isExplained ? [refusal, ...scans] : scans;
     if (!isAsked && added.length === 0) return result;
-    const warnings = [...(result.extensions?.warnings ?? []), ...added].slice(0, limits.warnings);
+    const warnings = [...(result.extensions?.warnings ?? []), ...added].slice(0, telemetryLimits.warnings);
     const explain = profile.isExplained && profile.reads.filter(isShown).map((reads) => this.#explanationOf(reads));
     return {
       ...result,
@@ -68,7 +74,7 @@ export class Explainer {
   finished(operation: Operation, profile: Profile, milliseconds: number): void {
     const { schema, slowMilliseconds = Number.POSITIVE_INFINITY } = this.#options;
     this.#log(operation, profile);
-    if (milliseconds < Math.min(slowMilliseconds, limits.inspection.slowMilliseconds) || operation.isIntrospection)
+    if (milliseconds < Math.min(slowMilliseconds, inspectionLimits.slowMilliseconds) || operation.isIntrospection)
       return;
     const explain = this.#slowestOf(profile);
     const plans = explain.map(shapeOf).sort().join();
@@ -79,7 +85,7 @@ export class Explainer {
   #log({ definition }: Operation, profile: Profile): void {
     const { logger, slowMilliseconds = Number.POSITIVE_INFINITY } = this.#options;
     if (!profile.reads.some(isQuery)) return;
-    const operation = definition.name?.value.slice(0, limits.loggedNameCharacters);
+    const operation = definition.name?.value.slice(0, telemetryLimits.loggedNameCharacters);
     for (const reads of this.#largeScans(profile)) {
       const line = this.#loggedOf(reads);
       if (this.#scans.admits(shapeOf(line))) logger.warn({ operation, ...line }, 'a query scans a large collection');
@@ -95,12 +101,12 @@ export class Explainer {
 
   #slowestOf({ reads }: Profile): readonly Explanation[] {
     const queries = reads.filter(isQuery).sort((a, b) => b.milliseconds - a.milliseconds);
-    return queries.slice(0, limits.slowOperationFields).map((one) => this.#loggedOf(one));
+    return queries.slice(0, telemetryLimits.slowOperationFields).map((one) => this.#loggedOf(one));
   }
 
   #largeScans({ reads }: Profile): readonly Reads[] {
     if (!this.#options.warns) return [];
-    return reads.filter((one) => one.lastScan && one.documents >= limits.scanWarningDocuments && isShown(one));
+    return reads.filter((one) => one.lastScan && one.documents >= telemetryLimits.scanWarningDocuments && isShown(one));
   }
 
   #warningOf(reads: Reads): string {
@@ -127,7 +133,7 @@ export class Explainer {
   /** A client chooses the aliases of a path. */
   #loggedOf(reads: Reads): Explanation {
     const explanation = this.#explanationOf(reads);
-    return { ...explanation, path: explanation.path.slice(0, limits.loggedNameCharacters) };
+    return { ...explanation, path: explanation.path.slice(0, telemetryLimits.loggedNameCharacters) };
   }
 }
 

@@ -1,7 +1,9 @@
 /** Executes the events of a subscription, once for all of its readers, and for others who see the same. */
-import { limits } from '../../common/limits.ts';
+
+import { httpLimits } from '../../common/limits/http.ts';
+import { liveLimits } from '../../common/limits/live-queries.ts';
 import { chained, type MaybePromise } from '../../replica/environment/turns.ts';
-import { withoutTag } from '../../replica/token.ts';
+import { withoutTag } from '../../replica/names/causality-token.ts';
 import type { Context } from '../../resolvers/context.ts';
 import { adoptEvent, executeEvent, isWatched, type RecordedEvent } from '../../resolvers/live-selection.ts';
 import { admissionOf } from '../../resolvers/operation-turns.ts';
@@ -126,13 +128,13 @@ export class EventExecutor {
 
   #payloadOf(execution: SharedExecution, pieces: readonly string[], { token, initial }: LiveResult): Payload {
     const json = pieces.join(token);
-    if (initial && execution.recorded && json.length <= limits.keptFirstCharacters) this.first = execution;
+    if (initial && execution.recorded && json.length <= liveLimits.keptFirstCharacters) this.first = execution;
     return new Payload({}, json);
   }
 
   /** Events that take several turns, as there are many or large ones, get their JSON in steps, too. */
   #inSteps(result: Result): MaybePromise<string> {
-    return this.#services.turns.run(jsonText(result, limits.answerPieceCharacters));
+    return this.#services.turns.run(jsonText(result, httpLimits.answerPieceCharacters));
   }
 
   #showInTurn(event: unknown, use?: PersonalUse, recorded?: (event: RecordedEvent) => void): MaybePromise<Result> {

@@ -6,7 +6,7 @@ import { tokenFor } from '../../access/token-tags.ts';
 import { IdempotencyExpiredError, IdempotencyMismatchError, StoreUnavailableError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import type { StagingObserver } from '../../replica/environment/write-observer.ts';
-import { eventIdOf } from '../../replica/event-id.ts';
+import { eventIdOf } from '../../replica/names/event-id.ts';
 import type { Committed, IdempotencyKey, Replay } from '../../replica/replica.ts';
 import type { EarlierWrite, Transaction } from '../../replica/transaction.ts';
 import { commitCheck } from '../../resolvers/typed/commit-check.ts';

@@ -1,5 +1,5 @@
 /** The slowest operations of a server, for its admin. Clients choose their shapes, so only the slowest are kept. */
-import { limits } from '../../common/limits.ts';
+import { inspectionLimits } from '../../common/limits/inspection.ts';
 import type { OperationText, SlowOperation } from '../../resolvers/inspection.ts';
 import type { Explanation } from '../../resolvers/profile.ts';
 import { keyOf } from '../operation/operation-text.ts';
@@ -34,13 +34,13 @@ export class SlowOperations {
       lastAtMilliseconds: this.#now(),
       explain: longest?.explain ?? explain,
     });
-    if (this.#byKey.size <= limits.inspection.operations) return;
-    for (const fastest of this.list().slice(limits.inspection.operations)) this.#byKey.delete(fastest.key);
+    if (this.#byKey.size <= inspectionLimits.operations) return;
+    for (const fastest of this.list().slice(inspectionLimits.operations)) this.#byKey.delete(fastest.key);
   }
 
   /** The slowest first. */
   list(): readonly SlowOperation[] {
-    const oldest = this.#now() - limits.inspection.operationKeptMilliseconds;
+    const oldest = this.#now() - inspectionLimits.operationKeptMilliseconds;
     for (const { key, lastAtMilliseconds } of this.#byKey.values())
       if (lastAtMilliseconds < oldest) this.#byKey.delete(key);
     return [...this.#byKey.values()].sort((a, b) => b.longestMilliseconds - a.longestMilliseconds);

@@ -1,8 +1,13 @@
 /** X49. Marks the uploads of a device's mutation that has met an erased document. */
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { timeAt } from '../../replica/crdt/clock.ts';
+import {
+  hubTombstonesCollection,
+  statesOf,
+  tombstoneAt,
+  tombstonesCollection,
+} from '../../replica/erasure/tombstones.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { hubTombstonesCollection, statesOf, tombstoneAt, tombstonesCollection } from '../../replica/tombstones.ts';
 import type { EarlierWrite } from '../../replica/transaction.ts';
 import { isSystemCollection } from '../../replica/values/collections.ts';
 import { attachmentIdsIn } from '../../uploads/records/attachments.ts';
@@ -25,7 +30,7 @@ export async function runMarkingFiles(
   earlier: EarlierWrite,
   run: (earlier: EarlierWrite) => Promise<Result>,
 ): Promise<Result> {
-  const files = attachmentIdsIn(JSON.stringify([query, variables])).slice(0, limits.transactionDocuments);
+  const files = attachmentIdsIn(JSON.stringify([query, variables])).slice(0, documentLimits.transactionDocuments);
   if (files.length === 0) return await run(earlier);
   const states = statesOf(replica.watches.reader);
   const time = earlier.writtenAt === undefined ? Number.POSITIVE_INFINITY : timeAt(earlier.writtenAt);

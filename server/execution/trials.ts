@@ -2,7 +2,7 @@
 import type { Principal } from '../../access/principal.ts';
 import type { Rights } from '../../access/rights.ts';
 import { BadUserInputError, ForbiddenError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { accessLimits } from '../../common/limits/access.ts';
 import type { Operation } from '../operation/operation-cache.ts';
 import { isDryRun, type OperationRequest } from '../operation/request.ts';
 import type { Result } from '../operation/result.ts';
@@ -34,7 +34,7 @@ export function asTried(request: OperationRequest, { definition }: Operation, op
   return { ...request, principal: { ...options.viewedAs(viewAs), viewed } };
 }
 
-const cut = `extensions.access lists only ${limits.accessDecisions} decisions: ask for fewer documents to see others`;
+const cut = `extensions.access lists only ${accessLimits.accessDecisions} decisions: ask for fewer documents to see others`;
 
 /** The result with the mark of a dry run, and with the decisions of the rules. */
 export function shownAsTried(result: Result, request: OperationRequest, { rightsOf }: TrialOptions): Result {

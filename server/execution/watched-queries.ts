@@ -3,7 +3,7 @@
  * L83. A reader's first message is a result no older than its request. Each later one is a patch of the result before.
  */
 import { type Patch, patchBetween } from '../../common/json-patch.ts';
-import { limits } from '../../common/limits.ts';
+import { httpLimits } from '../../common/limits/http.ts';
 import { chained, type MaybePromise } from '../../replica/environment/turns.ts';
 import type { Profile } from '../../resolvers/profile.ts';
 import { type Merging, Source } from '../../resolvers/streams.ts';
@@ -60,7 +60,7 @@ export class WatchedQueries {
       if (change) return patchMessage(change.patch, after, token);
       const shown = shows(token, after.result, { messages: after.warnings });
       const result = explained ? this.#explainer.shown(shown, explained, true) : shown;
-      const json = this.#services.turns.run(jsonText(result, limits.answerPieceCharacters));
+      const json = this.#services.turns.run(jsonText(result, httpLimits.answerPieceCharacters));
       return chained(json, (text) => new Payload({ errors: after.errors }, text));
     };
   }

@@ -9,7 +9,9 @@ import { shortHash } from '../../access/text.ts';
 import { asError } from '../../common/as-error.ts';
 import { PayloadTooLargeError, ServerBusyError } from '../../common/errors.ts';
 import { type Patch, patchBetween, patched } from '../../common/json-patch.ts';
-import { limits } from '../../common/limits.ts';
+import { httpLimits } from '../../common/limits/http.ts';
+import { watchedQueryLimits } from '../../common/limits/live-queries.ts';
+import { operationLimits } from '../../common/limits/operations.ts';
 import { Backoff } from '../../replica/environment/timers.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
 import type { Context } from '../../resolvers/context.ts';
@@ -64,7 +66,7 @@ export class WatchedQuery {
   readonly #operation: Operation;
   readonly #reads: QueryReads;
   readonly #closed: () => void;
-  readonly #backoff = new Backoff(limits.watchedQuery.retryMilliseconds);
+  readonly #backoff = new Backoff(watchedQueryLimits.retryMilliseconds);
   /** Those who wait for the next execution. */
   readonly #waiting: (() => void)[] = [];
   /** Those who wait for the present execution; undefined if there is none. */
@@ -133,10 +135,11 @@ export class WatchedQuery {
     meter?.took(meter.begin());
     if (this.#isClosed) return;
     // S18. Halfway through a large refresh, a spoke has parts of transactions.
-    if (!replica.isWhole) return replica.waitFor(replica.token, limits.tokenWaitMilliseconds).catch(() => undefined);
+    if (!replica.isWhole)
+      return replica.waitFor(replica.token, operationLimits.tokenWaitMilliseconds).catch(() => undefined);
     const begun = elapsed();
     await this.#execute(this.#request);
-    const rest = Math.min((elapsed() - begun) * limits.watchedQuery.restFactor, limits.watchedQuery.restMilliseconds);
+    const rest = Math.min((elapsed() - begun) * watchedQueryLimits.restFactor, watchedQueryLimits.restMilliseconds);
     await sleep(Math.ceil(rest), undefined, { ref: false });
   }
 
@@ -145,7 +148,9 @@ export class WatchedQuery {
     this.#served = this.#waiting.splice(0);
     this.#isOutdated = false;
     // A custom resolver that never returns would keep all later readers waiting, too.
-    this.#after(limits.viewMilliseconds, () => this.#close(new ServerBusyError('a watched query took too long')));
+    this.#after(operationLimits.viewMilliseconds, () =>
+      this.#close(new ServerBusyError('a watched query took too long')),
+    );
     using view = replica.read();
     const context = runner.contextOf(request, view);
     const run = (recorded: Context) => runner.execute(this.#operation, request, recorded);
@@ -194,16 +199,11 @@ function* compared(
   about: Pick<Shown, 'errors' | 'token' | 'warnings'>,
 ): Steps<WatchEvent> {
   let json = '';
-  for (const piece of jsonPieces(result, limits.answerPieceCharacters)) {
+  for (const piece of jsonPieces(result, httpLimits.answerPieceCharacters)) {
     json += piece;
-    if (json.length > limits.watchedQuery.characters) {
+    if (json.length > watchedQueryLimits.characters) {
       const remedy = 'ask for shorter pages, or subscribe to the list';
-      throw new PayloadTooLargeError(
-        'the result of a watched query',
-        undefined,
-        limits.watchedQuery.characters,
-        remedy,
-      );
+      throw new PayloadTooLargeError('the result of a watched query', undefined, watchedQueryLimits.characters, remedy);
     }
     yield;
   }

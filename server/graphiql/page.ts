@@ -4,7 +4,7 @@
  * a moment, and shows a browser event as the error.
  */
 import { readFile } from 'node:fs/promises';
-import { limits } from '../../common/limits.ts';
+import { consoleLimits } from '../../common/limits/console.ts';
 import { readAssets } from './assets.ts';
 import { anyCollection, type Example } from './examples.ts';
 
@@ -175,8 +175,8 @@ export async function graphiqlPage(tabs: readonly Example[]): Promise<GraphiQLPa
     icon,
     tabs,
     anyCollection,
-    retryMilliseconds: limits.pageRetryMilliseconds,
-    longestRetryMilliseconds: limits.pageLongestRetryMilliseconds,
+    retryMilliseconds: consoleLimits.pageRetryMilliseconds,
+    longestRetryMilliseconds: consoleLimits.pageLongestRetryMilliseconds,
   };
   const workers = { editorWorkerService, json: jsonWorker, graphql: graphqlWorker };
   const script = inScript(`

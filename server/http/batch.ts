@@ -1,6 +1,7 @@
 /** Batches: several operations in one POST request, as a JSON array, as Apollo's batching link sends them. */
 import type { GraphQLParams } from 'graphql-yoga';
-import { limits } from '../../common/limits.ts';
+import { syncLimits } from '../../common/limits/devices.ts';
+import { httpLimits } from '../../common/limits/http.ts';
 import type { Execution } from '../execution/execution.ts';
 import { isFromDevice } from '../operation/device.ts';
 import { requestError } from '../operation/graphql-errors.ts';
@@ -11,7 +12,7 @@ import { runJsonPost } from './json-post.ts';
 /** @throws {GraphQLError} with code BAD_REQUEST if the batch is empty or too large */
 export function checkBatch(operations: readonly unknown[]): void {
   const isQueued = operations.length > 0 && operations.every(isFromDevice);
-  const most = isQueued ? limits.sync.batchedOperations : limits.batchedOperations;
+  const most = isQueued ? syncLimits.batchedOperations : httpLimits.batchedOperations;
   if (operations.length > 0 && operations.length <= most) return;
   const problem = `a batch must have 1 to ${most} operations, not ${operations.length}`;
   throw requestError(problem, 'BAD_REQUEST');

@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
 import { ConfigurationError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { httpLimits } from '../../common/limits/http.ts';
 import type { Logger } from '../../common/logger.ts';
 
 /** Absolute paths of PEM files. */
@@ -50,7 +50,10 @@ export class Certificate {
     this.#served = pair;
     this.#judged = JSON.stringify(pair);
     this.#seen = this.#judged;
-    this.#looks = setInterval(() => void this.#look(), options.lookMilliseconds ?? limits.certificateLookMilliseconds);
+    this.#looks = setInterval(
+      () => void this.#look(),
+      options.lookMilliseconds ?? httpLimits.certificateLookMilliseconds,
+    );
     this.#looks.unref();
   }
 

@@ -5,7 +5,7 @@
  */
 import type { ServerResponse } from 'node:http';
 import type { GraphQLError } from 'graphql';
-import { limits } from '../../common/limits.ts';
+import { socketLimits } from '../../common/limits/sockets.ts';
 import type { Execution } from '../execution/execution.ts';
 import type { Identity } from '../identity/identity.ts';
 import type { Prepared } from '../operation/request.ts';
@@ -102,8 +102,8 @@ export async function streamEvents(
   response.write(ping);
   const pings = setInterval(() => {
     if (response.writableLength === 0) response.write(ping);
-  }, limits.signOfLifeMilliseconds);
-  const looks = setInterval(() => connection.look(), limits.lookMilliseconds);
+  }, socketLimits.signOfLifeMilliseconds);
+  const looks = setInterval(() => connection.look(), socketLimits.lookMilliseconds);
   // Clients reconnect after a stream that breaks off, and then send a new token.
   using _ = identity.hold({ principal, refused: () => response.destroy() });
   const stream = {

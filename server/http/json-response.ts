@@ -4,7 +4,7 @@ import type { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { constants, createGzip, gzipSync } from 'node:zlib';
 import { ServerBusyError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { httpLimits } from '../../common/limits/http.ts';
 import { turns } from '../../replica/store/machine.ts';
 import { mayBeOfFetchProxy } from '../compression/fetch-proxies.ts';
 import { clientError } from '../operation/graphql-errors.ts';
@@ -73,7 +73,7 @@ export function sendBatch(
 
 /** Whether a response is sent in pieces, and counts as bytes in flight. */
 export const isLarge = (result: unknown): boolean =>
-  roughBytes(result, limits.largeAnswerBytes) > limits.largeAnswerBytes;
+  roughBytes(result, httpLimits.largeAnswerBytes) > httpLimits.largeAnswerBytes;
 
 /** A response with its errors, which may need headers of their own. */
 interface Sent {
@@ -96,7 +96,7 @@ export function secretsFor(
 }
 
 export const mayBeCompressed = (response: ServerResponse, answer: Answer): boolean =>
-  roughBytes(answer.result, limits.leastCompressedAnswerBytes) >= limits.leastCompressedAnswerBytes &&
+  roughBytes(answer.result, httpLimits.leastCompressedAnswerBytes) >= httpLimits.leastCompressedAnswerBytes &&
   secretsFor(response, answer) !== undefined;
 
 /** @param headers in addition to those of every response */
@@ -110,7 +110,7 @@ export function send(
   if (isLarge(value)) return sendLarge(response, headers, sent, budget);
   const text = JSON.stringify(value);
   const isCompressed =
-    text.length >= limits.leastCompressedAnswerBytes && secretsFor(response, sent)?.areIn(text) === false;
+    text.length >= httpLimits.leastCompressedAnswerBytes && secretsFor(response, sent)?.areIn(text) === false;
   const body = isCompressed ? gzipSync(text, gzipOptions) : text;
   const responseHeaders = headersFor(sent, isCompressed ? withGzip(headers) : headers);
   responseHeaders.push('Content-Length', String(Buffer.byteLength(body)));
@@ -134,7 +134,7 @@ async function sendLarge(response: ServerResponse, headers: HeaderList, sent: Se
     const errors = [publicServerBusy()];
     return await send(response, headers, { ...sent, status: 503, json: { errors }, errors }, budget);
   }
-  const pieces = () => jsonPieces(sent.json, limits.answerPieceCharacters);
+  const pieces = () => jsonPieces(sent.json, httpLimits.answerPieceCharacters);
   const secrets = secretsFor(response, sent);
   const isCompressed = secrets !== undefined && !(await turns.run(secrets.areInPieces(pieces())));
   response.writeHead(sent.status, headersFor(sent, isCompressed ? withGzip(headers) : headers));

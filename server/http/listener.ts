@@ -4,7 +4,8 @@ import { createServer as createTlsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { awaitExpectation } from '../../common/http/expectation.ts';
-import { limits } from '../../common/limits.ts';
+import { httpLimits } from '../../common/limits/http.ts';
+import { shutdownLimits } from '../../common/limits/shutdown.ts';
 import type { Certificate } from './certificate.ts';
 
 /** What answers the requests. */
@@ -31,15 +32,15 @@ export interface Listener {
 export function createListener(
   { handler, upgrade }: RequestHandler,
   certificate: Certificate | undefined,
-  idleMilliseconds: number = limits.idleConnectionMilliseconds,
+  idleMilliseconds: number = httpLimits.idleConnectionMilliseconds,
 ): Listener {
   const times = {
-    headersTimeout: limits.headersMilliseconds,
-    requestTimeout: limits.requestMilliseconds,
+    headersTimeout: httpLimits.headersMilliseconds,
+    requestTimeout: httpLimits.requestMilliseconds,
     keepAliveTimeout: idleMilliseconds,
   };
   const { server, cutConnections } = certificate === undefined ? plain(times) : overTls(times, certificate);
-  server.maxConnections = limits.connections;
+  server.maxConnections = httpLimits.connections;
   /** The requests that wait until the port is closed. */
   let held: (() => void)[] | undefined;
   server.on('request', (request, response) => {
@@ -56,7 +57,7 @@ export function createListener(
       return new Promise((resolve, reject) => {
         server.once('error', reject);
         // All clients may return at once. The system caps the backlog, on Linux at net.core.somaxconn.
-        server.listen({ host, port, backlog: limits.connections }, () => {
+        server.listen({ host, port, backlog: httpLimits.connections }, () => {
           server.off('error', reject);
           const address = server.address();
           const bound = typeof address === 'object' && address !== null ? address.port : port;
@@ -92,7 +93,7 @@ async function untilLull(server: Server, nextTurn: () => Promise<void>): Promise
   server.on('connection', accepted);
   const begun = performance.now();
   await nextTurn();
-  for (let waited = 0; waited < limits.lullMilliseconds; ) {
+  for (let waited = 0; waited < shutdownLimits.lullMilliseconds; ) {
     const before = performance.now();
     hasAccepted = false;
     await nextTurn();
@@ -114,7 +115,7 @@ function plain(times: ServerOptions): Connections {
 }
 
 function overTls(times: ServerOptions, certificate: Certificate): Connections {
-  const server = createTlsServer({ ...times, ...certificate.served, handshakeTimeout: limits.headersMilliseconds });
+  const server = createTlsServer({ ...times, ...certificate.served, handshakeTimeout: httpLimits.headersMilliseconds });
   certificate.renewed = (pair) => server.setSecureContext(pair);
   // Node's closeAllConnections leaves out those whose handshake is not finished.
   const sockets = new Set<Socket>();

@@ -4,13 +4,14 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { PayloadTooLargeError, ServerBusyError } from '../../common/errors.ts';
 import { withoutByteOrderMark } from '../../common/http/byte-order-mark.ts';
 import { askForBody, isBodyHeldBack } from '../../common/http/expectation.ts';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
+import { httpLimits } from '../../common/limits/http.ts';
 import { checkIntegers, hasManyDigits, jsonProblem, keepDigits } from '../../replica/values/json-text.ts';
 import type { HasRoom } from '../../uploads/http/form.ts';
 import { requestError } from '../operation/graphql-errors.ts';
 
 /**
- * @throws {PayloadTooLargeError} once the body exceeds limits.requestBytes. The rest is read and discarded for a
+ * @throws {PayloadTooLargeError} once the body exceeds httpLimits.requestBytes. The rest is read and discarded for a
  * moment, so that the client gets to read the response; then the connection closes
  * @throws {ServerBusyError} other requests and responses leave no memory for it
  * @throws {GraphQLError} with code BAD_REQUEST: not JSON, too large or too deep; it does not quote the body
@@ -18,9 +19,9 @@ import { requestError } from '../operation/graphql-errors.ts';
  */
 export function readJson(request: IncomingMessage, response: ServerResponse, hasRoom: HasRoom): Promise<unknown> {
   const announced = Number(request.headers['content-length'] ?? 0);
-  if (announced > limits.requestBytes) return refuse(request, response, announced);
+  if (announced > httpLimits.requestBytes) return refuse(request, response, announced);
   askForBody(request, response);
-  return readUpTo(request, limits.requestBytes, hasRoom).then(
+  return readUpTo(request, httpLimits.requestBytes, hasRoom).then(
     (bytes) => (bytes === undefined ? refuse(request, response, announced) : parse(bytes)),
     (error: unknown) => {
       if (error instanceof ServerBusyError) response.setHeader('Connection', 'close');
@@ -32,7 +33,7 @@ export function readJson(request: IncomingMessage, response: ServerResponse, has
 async function refuse(request: IncomingMessage, response: ServerResponse, announced: number): Promise<never> {
   response.setHeader('Connection', 'close');
   if (!isBodyHeldBack(request)) await discard(request);
-  throw new PayloadTooLargeError('the request', announced > 0 ? announced : undefined, limits.requestBytes);
+  throw new PayloadTooLargeError('the request', announced > 0 ? announced : undefined, httpLimits.requestBytes);
 }
 
 function parse(bytes: Buffer): unknown {
@@ -65,7 +66,7 @@ function readUpTo(request: IncomingMessage, maximumBytes: number, hasRoom: HasRo
       if (isSettled) return;
       received += chunk.length;
       chunks.push(chunk);
-      if (received <= limits.smallBodyBytes) return;
+      if (received <= httpLimits.smallBodyBytes) return;
       if (received <= maximumBytes) {
         if (hasRoom(received)) return;
         isSettled = true;
@@ -93,7 +94,7 @@ function readUpTo(request: IncomingMessage, maximumBytes: number, hasRoom: HasRo
 
 function discard(request: IncomingMessage): Promise<void> {
   return new Promise((resolve) => {
-    const timer = setTimeout(resolve, limits.uploadDrainMilliseconds);
+    const timer = setTimeout(resolve, attachmentLimits.uploadDrainMilliseconds);
     for (const event of ['end', 'close'] as const) {
       request.once(event, () => {
         clearTimeout(timer);

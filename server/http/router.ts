@@ -7,7 +7,9 @@ import { anonymous, type Principal } from '../../access/principal.ts';
 import { hiddenMessage, StoreUnavailableError, TidelineError, UnauthenticatedError } from '../../common/errors.ts';
 import { heapBytes } from '../../common/heap.ts';
 import { answerError, answerThrown, errorCodes } from '../../common/http/answers.ts';
-import { limits } from '../../common/limits.ts';
+import { httpLimits } from '../../common/limits/http.ts';
+import { drainLimits, shutdownLimits } from '../../common/limits/shutdown.ts';
+import { socketLimits } from '../../common/limits/sockets.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
 import type { Presence } from '../../replica/presence/presence.ts';
@@ -148,8 +150,8 @@ export class Router {
 
   /** Refuses new requests, lets running ones finish, and then cuts them off; within limits of time. */
   async close(): Promise<void> {
-    const { settleMilliseconds, goodbyeMilliseconds } = limits;
-    if (this.#isDraining) await sleep(limits.drain.lingerMilliseconds);
+    const { settleMilliseconds, goodbyeMilliseconds } = shutdownLimits;
+    if (this.#isDraining) await sleep(drainLimits.lingerMilliseconds);
     const begun = this.#options.elapsed();
     this.#isClosing = true;
     await Promise.all([this.#webSockets.close(this.#isDraining), this.#options.spokeSockets.close()]);
@@ -293,7 +295,7 @@ export class Router {
   /** Logs each origin and host once: a refused page tries again and again. */
   #logRefusal(request: IncomingMessage, { problem, subject }: Refusal): void {
     this.#audited(request, 'FORBIDDEN');
-    if (this.#loggedRefusals.has(subject) || this.#loggedRefusals.size >= limits.loggedRefusals) return;
+    if (this.#loggedRefusals.has(subject) || this.#loggedRefusals.size >= httpLimits.loggedRefusals) return;
     this.#loggedRefusals.add(subject);
     this.#options.logger.warn({ refused: subject, client: clientAddress(request, this.#policy) }, problem);
   }
@@ -331,7 +333,8 @@ export class Router {
   }
 }
 
-const bufferedBytesAllowed = () => Math.min(limits.socketsBufferedBytes, heapBytes * limits.socketsBufferedHeapShare);
+const bufferedBytesAllowed = () =>
+  Math.min(socketLimits.socketsBufferedBytes, heapBytes * socketLimits.socketsBufferedHeapShare);
 
 const unresolved = "the request's target must be a path or an http URL";
 

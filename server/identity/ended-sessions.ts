@@ -1,9 +1,9 @@
 /** Passes ended sessions to the identity, whichever replica ended them. */
 
 import { endedAtMilliseconds, endedAtSpokeCollection } from '../../access/ended-sessions.ts';
-import { limits } from '../../common/limits.ts';
+import { siteLimits } from '../../common/limits/linked-sites.ts';
+import { spokeOf } from '../../replica/names/spoke-names.ts';
 import type { LiveEvent, Replica } from '../../replica/replica.ts';
-import { spokeOf } from '../../replica/spoke-names.ts';
 import { endedSessionsCollection } from '../../replica/values/collections.ts';
 import type { Identity } from './identity.ts';
 
@@ -42,7 +42,7 @@ export async function keepEndedSessions(replica: Pick<Replica, 'hub' | 'read' | 
   using view = replica.read();
   const subjects = Array.from(view.all(endedSessionsCollection), ({ id }) => id);
   while (subjects.length > 0) {
-    const some = subjects.splice(0, limits.sites.pageDocuments);
+    const some = subjects.splice(0, siteLimits.pageDocuments);
     const transaction = replica.begin();
     try {
       transaction.request((writer) => {

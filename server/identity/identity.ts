@@ -7,7 +7,7 @@ import { timingSafeEqual } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import { anonymous, type Principal } from '../../access/principal.ts';
 import { UnauthenticatedError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { accessLimits } from '../../common/limits/access.ts';
 import type { Logger } from '../../common/logger.ts';
 import { type KeyName, type Keys, openKeys } from './keys.ts';
 import { type IdentitySettings, isOpen } from './settings.ts';
@@ -56,7 +56,7 @@ export class Identity {
   /** The key that verified the token of each principal. */
   readonly #signers = new WeakMap<Principal, KeyName>();
   /** Principals by header. */
-  readonly #verified = new LRUCache<string, Principal>({ max: limits.verifiedTokens });
+  readonly #verified = new LRUCache<string, Principal>({ max: accessLimits.verifiedTokens });
   /** When the sessions of each subject were ended, in milliseconds since 1970. */
   #endedSessions: ReadonlyMap<string, number> = new Map();
   readonly #holders = new Set<Holder>();
@@ -68,7 +68,7 @@ export class Identity {
     const { adminSecret } = options.settings;
     this.#adminSecret = adminSecret === undefined ? undefined : Buffer.from(adminSecret);
     this.isOpen = isOpen(options.settings);
-    this.#looks = setInterval(() => this.#look(), limits.tokenLookMilliseconds);
+    this.#looks = setInterval(() => this.#look(), accessLimits.tokenLookMilliseconds);
     this.#looks.unref();
   }
 
@@ -147,7 +147,7 @@ export class Identity {
     this.#signers.set(principal, key);
     const refusal = this.refusalOf(principal);
     if (refusal !== undefined) throw refusal;
-    if (authorization.length <= limits.verifiedTokenCharacters) this.#verified.set(authorization, principal);
+    if (authorization.length <= accessLimits.verifiedTokenCharacters) this.#verified.set(authorization, principal);
     return principal;
   }
 

@@ -15,7 +15,7 @@ import {
   jwtVerify,
 } from 'jose';
 import { ConfigurationError, StoreUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { accessLimits } from '../../common/limits/access.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { KeySource } from './settings.ts';
 
@@ -59,13 +59,13 @@ export async function openKeys(source: KeySource, options: KeysOptions): Promise
   if (source.kind === 'SECRET') return sharedSecret(Buffer.from(source.secret));
   if (source.kind === 'URL') {
     // Early enough that no request waits for it.
-    const interval = limits.keySetAgeMilliseconds - limits.keySetPauseMilliseconds;
+    const interval = accessLimits.keySetAgeMilliseconds - accessLimits.keySetPauseMilliseconds;
     const keys = new KeySet(() => download(source.url), interval, options);
     // The issuer may be away: the server starts without it.
     void keys.refresh();
     return keys;
   }
-  const keys = new KeySet(() => readFile(source.path, 'utf8'), limits.keySetPauseMilliseconds, options);
+  const keys = new KeySet(() => readFile(source.path, 'utf8'), accessLimits.keySetPauseMilliseconds, options);
   await keys.refresh();
   const problem = keys.problem ?? (keys.isEmpty ? 'the JWKS has no keys' : undefined);
   if (problem !== undefined) throw new ConfigurationError([(name) => `${name('JWT_JWKS_FILE')}: ${problem}`]);
@@ -114,7 +114,7 @@ class KeySet implements Keys {
   }
 
   get isOverdue(): boolean {
-    return this.#age > limits.keySetAgeMilliseconds;
+    return this.#age > accessLimits.keySetAgeMilliseconds;
   }
 
   has(key: KeyName): boolean {
@@ -122,13 +122,15 @@ class KeySet implements Keys {
   }
 
   refresh(): Promise<void> {
-    return this.#readAfter(this.problem === undefined ? this.#intervalMilliseconds : limits.keySetPauseMilliseconds);
+    return this.#readAfter(
+      this.problem === undefined ? this.#intervalMilliseconds : accessLimits.keySetPauseMilliseconds,
+    );
   }
 
   async verify(token: string, options: JWTVerifyOptions): Promise<Verified> {
     const verified = await verifyByAny(this.#keys, token, options);
     if (verified !== undefined) return verified;
-    await this.#readAfter(limits.keySetPauseMilliseconds);
+    await this.#readAfter(accessLimits.keySetPauseMilliseconds);
     const byNewKey = await verifyByAny(this.#keys, token, options);
     if (byNewKey !== undefined) return byNewKey;
     if (this.problem === undefined) throw new errors.JWKSNoMatchingKey();
@@ -219,14 +221,14 @@ const isKeySet = (json: unknown): json is JSONWebKeySet =>
 
 /** @throws {Error} it is away, too slow or too large */
 async function download(url: URL): Promise<string> {
-  const signal = AbortSignal.timeout(limits.keySetMilliseconds);
+  const signal = AbortSignal.timeout(accessLimits.keySetMilliseconds);
   const response = await fetch(url, { headers: { accept: 'application/json' }, signal });
   if (!response.ok || response.body === null) throw new Error(`${url} answers with status ${response.status}`);
   const pieces: Uint8Array[] = [];
   let bytes = 0;
   for await (const piece of response.body) {
     bytes += piece.length;
-    if (bytes > limits.keySetBytes) throw new Error(`${url} has more than ${limits.keySetBytes} bytes`);
+    if (bytes > accessLimits.keySetBytes) throw new Error(`${url} has more than ${accessLimits.keySetBytes} bytes`);
     pieces.push(piece);
   }
   return Buffer.concat(pieces).toString('utf8');

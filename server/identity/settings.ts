@@ -1,6 +1,6 @@
 /** The settings by which the server identifies clients, and the checks of its secrets. */
 import { ConfigurationError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { accessLimits } from '../../common/limits/access.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import type { RequiredClaim } from './required-claims.ts';
 import { otherFormOf } from './secret-forms.ts';
@@ -31,8 +31,8 @@ export interface IdentitySettings {
 export const isOpen = ({ keys, adminSecret }: IdentitySettings): boolean =>
   keys === undefined && adminSecret === undefined;
 
-export const secretRemedy = `give at least ${limits.secretBytes} characters, such as \`openssl rand -hex 32\` prints`;
-const isLongSecret = (text: string): boolean => Buffer.byteLength(text) >= limits.secretBytes;
+export const secretRemedy = `give at least ${accessLimits.secretBytes} characters, such as \`openssl rand -hex 32\` prints`;
+const isLongSecret = (text: string): boolean => Buffer.byteLength(text) >= accessLimits.secretBytes;
 /** It travels in a header, as one word. */
 export const isAdminSecret = (text: string): boolean => isLongSecret(text) && /^[!-~]+$/.test(text);
 

@@ -5,7 +5,7 @@
 import { createHmac } from 'node:crypto';
 import { base64url, CompactSign, compactVerify, decodeProtectedHeader } from 'jose';
 import { UnauthenticatedError } from '../../common/errors.ts';
-import { isSpokeName } from '../../replica/spoke-names.ts';
+import { isSpokeName } from '../../replica/names/spoke-names.ts';
 import type { ValueObject } from '../../replica/values/value.ts';
 import { parseClaims, stringifyClaims } from './claims-json.ts';
 import type { IdentitySettings } from './settings.ts';

@@ -1,5 +1,7 @@
 /** The last minutes of a replica's work, so that a chart has a past when somebody opens it. */
-import { limits } from '../../common/limits.ts';
+
+import { inspectionLimits } from '../../common/limits/inspection.ts';
+import { liveLimits } from '../../common/limits/live-queries.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import type { ActivitySample } from '../../resolvers/inspection.ts';
 
@@ -56,13 +58,13 @@ export class Activity implements Disposable {
     this.#before = totals;
     this.#begun = this.#options.elapsed();
     this.#durations.fill(0);
-    this.#timer = this.#options.timers.after(limits.statusMilliseconds, () => this.#sample());
+    this.#timer = this.#options.timers.after(liveLimits.statusMilliseconds, () => this.#sample());
   }
 
   #sample(): void {
     const totals = this.#options.totals();
     // A busy process calls its timers late.
-    const seconds = Math.max(this.#options.elapsed() - this.#begun, limits.statusMilliseconds) / 1_000;
+    const seconds = Math.max(this.#options.elapsed() - this.#begun, liveLimits.statusMilliseconds) / 1_000;
     const rate = (count: number) => Math.round((10 * count) / seconds) / 10;
     const rateOf = (name: keyof Totals) => rate(totals[name] - this.#before[name]);
     const operations = this.#durations.reduce((sum, count) => sum + count, 0);
@@ -76,7 +78,7 @@ export class Activity implements Disposable {
       medianMilliseconds: this.#durationAt(operations * 0.5),
       p99Milliseconds: this.#durationAt(operations * 0.99),
     });
-    if (this.#samples.length > limits.inspection.samples) this.#samples.shift();
+    if (this.#samples.length > inspectionLimits.samples) this.#samples.shift();
     this.#begin(totals);
     for (const watcher of [...this.#watchers]) watcher();
   }

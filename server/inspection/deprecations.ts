@@ -1,7 +1,8 @@
 /** Counts the uses of deprecated fields. Each replica adds its counts to the site's once a minute, if it has any. */
 import type { GraphQLSchema } from 'graphql';
 import { shortHash } from '../../access/text.ts';
-import { limits } from '../../common/limits.ts';
+import { deprecationLimits } from '../../common/limits/inspection.ts';
+import { jobLimits } from '../../common/limits/jobs.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { documentValue } from '../../replica/crdt/document.ts';
@@ -93,7 +94,7 @@ export class Deprecations {
 
   async close(): Promise<void> {
     this.#timer?.[Symbol.dispose]();
-    if (this.#unstored.size > 0) await withinTime(this.#storeOrWarn(), limits.jobStopMilliseconds);
+    if (this.#unstored.size > 0) await withinTime(this.#storeOrWarn(), jobLimits.jobStopMilliseconds);
   }
 
   #add(tally: Tally): void {
@@ -106,13 +107,13 @@ export class Deprecations {
       lastAtMilliseconds: Math.max(tally.lastAtMilliseconds, lastAt),
     });
     this.#unstored.set(tally.field, own);
-    if (own.size <= 2 * limits.deprecations.users) return;
+    if (own.size <= 2 * deprecationLimits.users) return;
     const [oldest = ''] = [...own].find(([, { of }]) => of === 'user') ?? [];
     own.delete(oldest);
   }
 
   #storeLater(): void {
-    this.#timer = this.#options.timers.after(limits.deprecations.storeMilliseconds, () => {
+    this.#timer = this.#options.timers.after(deprecationLimits.storeMilliseconds, () => {
       if (this.#fields.length > 0 || !this.#options.replica.status.ready) this.#storeLater();
       void this.#storeOrWarn();
     });
@@ -166,7 +167,7 @@ export class Deprecations {
 function writeField(writer: DocumentWriter, stored: readonly Tally[], added: readonly Tally[]): void {
   const all = [...added, ...stored].sort(latestFirst);
   const users = new Set(all.filter(({ of }) => of === 'user').map(idOf));
-  const dropped = new Set([...users].slice(limits.deprecations.users));
+  const dropped = new Set([...users].slice(deprecationLimits.users));
   for (const id of stored.map(idOf)) if (dropped.has(id)) writer.remove(collection, id);
   for (const tally of added.filter((one) => !dropped.has(idOf(one)))) {
     // Another replica may have stored a later use.
@@ -188,7 +189,7 @@ function storedIn(reader: DocumentReader): ReadonlyMap<string, Tally[]> {
 
 function userOf({ definition }: Operation, request: OperationRequest) {
   const shown = (name: unknown) =>
-    typeof name === 'string' ? name.slice(0, limits.deprecations.nameCharacters).replace(/[\p{Cc}\p{Cs}]/gu, '') : null;
+    typeof name === 'string' ? name.slice(0, deprecationLimits.nameCharacters).replace(/[\p{Cc}\p{Cs}]/gu, '') : null;
   const { 'apollographql-client-name': name, 'apollographql-client-version': version } = request.traceHeaders ?? {};
   const sender = request.replicated ? 'an adapter' : isFromDevice(request) ? 'a device' : null;
   return { operation: shown(definition.name?.value), client: shown(name) ?? sender, version: shown(version) };

@@ -3,7 +3,8 @@
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { isUndecodable, StoreUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { forgettingLimits } from '../../common/limits/erasure.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { ruleWarnings } from '../../definitions/rule-warnings.ts';
 import { runsHere } from '../../definitions/runs-at.ts';
@@ -112,7 +113,7 @@ async function diagnoseDisk({ dataFolder }: Configuration): Promise<readonly Fin
   const { bavail, bsize } = await statfs(dataFolder).catch(() => statfs(dirname(dataFolder)));
   const free = `${((bavail * bsize) / 1e9).toFixed(1)} GB are free on the disk of ${dataFolder}`;
   // The journal needs that much while Redis is away.
-  const isEnough = bavail * bsize > limits.journalBytes;
+  const isEnough = bavail * bsize > logLimits.journalBytes;
   return [isEnough ? good(free) : fault(`Only ${free}: make room, or the server will refuse writes`)];
 }
 
@@ -140,7 +141,7 @@ async function diagnoseRedis(url: string, { namespace, snapshotBucket }: Configu
     address,
     key: keys.log,
     name: 'tideline:doctor',
-    commandTimeoutMilliseconds: limits.readDeadlineMilliseconds,
+    commandTimeoutMilliseconds: logLimits.readDeadlineMilliseconds,
     failed: (text) => {
       problem = text;
     },
@@ -216,7 +217,7 @@ export function judgeSettings(settings: ReadonlyMap<string, string>): readonly F
 function judgeStreamNodes(settings: ReadonlyMap<string, string>): readonly Finding[] {
   const bytes = Number(settings.get('stream-node-max-bytes'));
   const text = `Erased values may stay in Redis' memory and files (stream-node-max-bytes ${bytes}): set it to 4096, and repeat the last erasure, if any`;
-  return bytes === 0 || bytes > limits.forgetting.paddingBytes ? [advice(text)] : [];
+  return bytes === 0 || bytes > forgettingLimits.paddingBytes ? [advice(text)] : [];
 }
 
 function judgeDurability(settings: ReadonlyMap<string, string>): readonly Finding[] {

@@ -1,5 +1,5 @@
 /** D12. Tells the operator of the documents that typed reads leave out. */
-import { limits } from '../../common/limits.ts';
+import { inspectionLimits } from '../../common/limits/inspection.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { CollectionDefinition, Definitions, FieldDefinition } from '../../definitions/definitions.ts';
 import { completeFilter, type Gap, gapsIn } from '../../definitions/non-null.ts';
@@ -43,7 +43,7 @@ export class IncompleteDocuments {
     using view = this.#replica.read();
     const index = view.index(definition.name, complete.index);
     if (index === undefined || index.length === 0) return undefined;
-    const named = Math.min(index.length, limits.inspection.incompleteIds);
+    const named = Math.min(index.length, inspectionLimits.incompleteIds);
     const documents = [...index.ids(0, named)].flatMap((id) => view.get(definition.name, id) ?? []);
     const ids = documents.map(({ id }) => JSON.stringify(id)).join(', ');
     const problem = `Typed reads leave out ${counted(index.length, 'document')} of ${definition.name} without a required value`;

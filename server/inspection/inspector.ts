@@ -1,6 +1,6 @@
 /** Gathers what the parts of a server know of themselves. Only the samples of its activity are taken unasked. */
 import type { GraphQLSchema } from 'graphql';
-import { limits } from '../../common/limits.ts';
+import { inspectionLimits } from '../../common/limits/inspection.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { indexName } from '../../definitions/index-names.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
@@ -118,7 +118,7 @@ export class Inspector implements Inspection, Disposable {
       behindWhenSeen: behindBy,
       lastSeenAtMilliseconds: now,
     };
-    const isHeard = (peer: PeerStatus) => now - peer.lastSeenAtMilliseconds <= limits.inspection.silenceMilliseconds;
+    const isHeard = (peer: PeerStatus) => now - peer.lastSeenAtMilliseconds <= inspectionLimits.silenceMilliseconds;
     const others = [
       ...peers.map((peer) => memberOf(peer, isHeard(peer) ? 'CONNECTED' : 'SILENT')),
       ...silentPeers.map((peer) => memberOf(peer, 'SILENT')),

@@ -1,6 +1,6 @@
 /** What `doctor` says about a site's link to its hub, or about its spokes. */
 
-import { limits } from '../../common/limits.ts';
+import { linkStatusLimits } from '../../common/limits/linked-sites.ts';
 import type { Finding } from '../../resolvers/inspection.ts';
 import {
   backlogShare,
@@ -115,7 +115,7 @@ function judgeSpokes(spokes: readonly SpokeLinkStatus[], takesSpokes: boolean, n
   const found = [linked === spokes.length ? good(count) : advice(count)];
   const add = (say: (names: string) => Finding, detailOf: (spoke: SpokeLinkStatus) => string | false) => {
     const all = spokes.flatMap((spoke) => (detailOf(spoke) ? [`${spoke.name} (${detailOf(spoke)})`] : []));
-    const { namedSpokes } = limits.linkStatus;
+    const { namedSpokes } = linkStatusLimits;
     const more = all.length > namedSpokes ? ` and ${all.length - namedSpokes} more` : '';
     if (all.length > 0) found.push(say(all.slice(0, namedSpokes).join(', ') + more));
   };

@@ -1,5 +1,6 @@
 /** Stores what this replica sees of its links, so that every replica can show it. At most one transaction a look. */
-import { limits } from '../../common/limits.ts';
+import { jobLimits } from '../../common/limits/jobs.ts';
+import { linkStatusLimits } from '../../common/limits/linked-sites.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -69,7 +70,7 @@ export class LinkKeeper implements LinkObserver {
   /** Call it while the replica still takes writes: the last look stores that its connections have ended. */
   async close(): Promise<void> {
     this.#stop.abort();
-    if (this.#running) await withinTime(this.#running, limits.jobStopMilliseconds);
+    if (this.#running) await withinTime(this.#running, jobLimits.jobStopMilliseconds);
   }
 
   /** The first link starts the looks, so a site without links has none. */
@@ -89,7 +90,7 @@ export class LinkKeeper implements LinkObserver {
     const { timers, logger } = this.#options;
     let hasFailed = false;
     for (let goesOn = true; goesOn; ) {
-      goesOn = await wait(timers, limits.linkStatus.lookMilliseconds, this.#stop.signal);
+      goesOn = await wait(timers, linkStatusLimits.lookMilliseconds, this.#stop.signal);
       try {
         await this.#look(goesOn);
         hasFailed = false;

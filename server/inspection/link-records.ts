@@ -2,7 +2,9 @@
  * The record of a link, which the replica with the connection keeps in the log for the others. Pure: it says what a
  * record means, and what to write to it. Each look repairs what a concurrent write of another replica has broken.
  */
-import { limits } from '../../common/limits.ts';
+
+import { linkStatusLimits } from '../../common/limits/linked-sites.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import type { LinkState, SpokeLinkStatus } from '../../resolvers/link-status.ts';
 
 /** What changes with each write that crosses, and so is stored only now and then. */
@@ -93,7 +95,7 @@ export function changeOf(record: LinkRecord | undefined, look: Look): Partial<Li
 /** S52. A time from a clock that was ahead would hide the link's lag and its later problems. */
 function corrected(record: LinkRecord, now: number): LinkRecord {
   const times = ['since', 'behindSince', 'problemAt', 'hinderedAt'] as const;
-  const wrong = times.filter((key) => (record[key] ?? 0) > now + limits.clockDriftMilliseconds);
+  const wrong = times.filter((key) => (record[key] ?? 0) > now + logLimits.clockDriftMilliseconds);
   return wrong.length === 0 ? record : { ...record, ...Object.fromEntries(wrong.map((key) => [key, now])) };
 }
 
@@ -110,7 +112,7 @@ function standingOf(former: LinkRecord, { replica, now, sighting, endedAt = now 
 }
 
 function isDue(former: LinkRecord, figures: Figures, now: number): boolean {
-  const { figuresMilliseconds, renewalMilliseconds } = limits.linkStatus;
+  const { figuresMilliseconds, renewalMilliseconds } = linkStatusLimits;
   const age = Math.abs(now - former.storedAt);
   const keys = ['backlog', 'waitingDocuments', 'lagSeconds', 'clockAheadSeconds'] as const;
   const changed = keys.filter((key) => former[key] !== figures[key]);

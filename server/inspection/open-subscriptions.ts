@@ -1,6 +1,6 @@
 /** Sums up the open subscriptions of a server by their texts, for its admin. */
 import type { GraphQLSchema } from 'graphql';
-import { limits } from '../../common/limits.ts';
+import { inspectionLimits } from '../../common/limits/inspection.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
 import type { OpenSubscription } from '../../resolvers/inspection.ts';
 import { operationText } from '../operation/operation-text.ts';
@@ -29,5 +29,5 @@ export function* openSubscriptions(
   yield* each(topics, add, topicsAtOnce);
   return [...byKey.values()]
     .sort((a, b) => b.stalledReaders - a.stalledReaders || b.readers - a.readers)
-    .slice(0, limits.inspection.operations);
+    .slice(0, inspectionLimits.operations);
 }

@@ -3,7 +3,7 @@
  * other replica adds its list to that document, and the first removes it. So a failure alone never writes to the site.
  */
 import { randomUUID } from 'node:crypto';
-import { limits } from '../../common/limits.ts';
+import { failureLimits } from '../../common/limits/inspection.ts';
 import type { Logger } from '../../common/logger.ts';
 import { documentValue } from '../../replica/crdt/document.ts';
 import { ageOf, pause, type Timers } from '../../replica/environment/timers.ts';
@@ -59,7 +59,7 @@ export class SiteFailures {
     using view = replica.read();
     const key = keyOf(replica.id);
     const isLeft = (question: StoredDocument) =>
-      !(ageOf(Number(membersOf(question).askedAt), timers) < limits.failures.questionMilliseconds);
+      !(ageOf(Number(membersOf(question).askedAt), timers) < failureLimits.questionMilliseconds);
     const due = [...view.all(collection)].filter((question) => isLeft(question) || !(key in membersOf(question)));
     if (due.length === 0) return;
     const list = JSON.stringify(failures.list());
@@ -77,7 +77,7 @@ export class SiteFailures {
 
   async #ask(others: readonly SiteMember[]) {
     const { replica, timers } = this.#options;
-    const { waitMilliseconds, lookMilliseconds } = limits.failures;
+    const { waitMilliseconds, lookMilliseconds } = failureLimits;
     const [id, question] = [randomUUID(), { askedAt: Math.floor(timers.now()), [keyOf(replica.id)]: '' }];
     if (!(await this.#write((writer) => writer.upsert(collection, id, question, 'MERGE', () => false)))) return {};
     for (let waited = 0; ; waited += lookMilliseconds) {

@@ -1,8 +1,8 @@
 /** The links of a site as each of its replicas sees them: by their records, and by who still sends heartbeats. */
 
-import { owedCollection } from '../../replica/attachment-debts.ts';
 import { documentValue } from '../../replica/crdt/document.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
+import { owedCollection } from '../../replica/hub-records/owed-attachments.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import { countMatches } from '../../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';

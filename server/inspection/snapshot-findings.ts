@@ -1,6 +1,6 @@
 /** What `doctor` says about a site's snapshots: whether Redis has room for them, or their bucket has a recent one. */
 import { BucketUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 import { bucketOfNamespace, copiesFolder } from '../../replica/log/bucket.ts';
 import { memoryNeededFor } from '../../replica/redis/memory.ts';
 import type { Finding } from '../../resolvers/inspection.ts';
@@ -33,7 +33,7 @@ export async function diagnoseBucket(
   log: LogState,
   now: number,
 ): Promise<Finding> {
-  using bucket = await openBucket(address, limits.bucketConnectMilliseconds);
+  using bucket = await openBucket(address, attachmentLimits.bucketConnectMilliseconds);
   let newest = 0;
   try {
     for await (const copy of bucketOfNamespace(bucket, namespace).list(copiesFolder))

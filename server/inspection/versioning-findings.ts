@@ -1,5 +1,5 @@
 /** What `doctor` says about buckets that keep the versions of deleted objects. */
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 import type { Finding } from '../../resolvers/inspection.ts';
 import { type BucketAddress, formatBucketAddress } from '../../uploads/blobs/bucket-address.ts';
 import { openVersions } from '../../uploads/blobs/open-bucket.ts';
@@ -11,7 +11,7 @@ export async function diagnoseVersioning(
   address: BucketAddress | undefined,
 ): Promise<readonly Finding[]> {
   if (address === undefined) return [];
-  using versions = await openVersions(address, AbortSignal.timeout(limits.bucketConnectMilliseconds));
+  using versions = await openVersions(address, AbortSignal.timeout(attachmentLimits.bucketConnectMilliseconds));
   if (!(await versions.isVersioned())) return [];
   const hasExpiry = await versions.hasExpiry();
   if (hasExpiry) return [];

@@ -6,7 +6,7 @@
  *      prolongation that is in the log by then keeps the document.
  */
 import { OutcomeUnknownError, StoreUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { expiryLimits } from '../../common/limits/jobs.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { expiringPaths, expiryAt, instantPath } from '../../definitions/expiry.ts';
@@ -64,14 +64,14 @@ export class Expiry {
   async work(signal: AbortSignal): Promise<void> {
     const { timers, elapsed } = this.#options;
     // After an outage, the journals of the other replicas may still have prolongations.
-    let pause: number = limits.expiry.graceMilliseconds;
+    let pause: number = expiryLimits.graceMilliseconds;
     let hasMore = false;
     try {
       while (await wait(timers, pause, signal, hasMore ? 'breather' : 'poll')) {
         const began = elapsed();
         hasMore = false;
         for (const sweep of this.#sweeps) if (!signal.aborted && (await sweep.step())) hasMore = true;
-        pause = hasMore ? Math.min(elapsed() - began, limits.expiry.lookMilliseconds) : limits.expiry.lookMilliseconds;
+        pause = hasMore ? Math.min(elapsed() - began, expiryLimits.lookMilliseconds) : expiryLimits.lookMilliseconds;
       }
     } finally {
       for (const { figures } of this.#sweeps) figures.lagSeconds = 0;
@@ -88,7 +88,7 @@ class Sweep {
   readonly #options: ExpiryOptions;
   /** The cursor of the last document that the walk has passed. */
   #after: string | undefined;
-  #size: number = limits.expiry.batch;
+  #size: number = expiryLimits.batch;
   /** Whether the walk has passed a document that stays. */
   #hasLeftovers = false;
   /** The log gets one refusal of each walk. */
@@ -111,7 +111,7 @@ class Sweep {
    */
   async step(): Promise<boolean> {
     const now = this.#options.timers.now();
-    const upTo = now - limits.expiry.graceMilliseconds;
+    const upTo = now - expiryLimits.graceMilliseconds;
     // S52. With a clock that was ahead, the walk has passed instants that are yet to come.
     if (now < this.#lookedAt || now >= (this.#againAt ?? Number.POSITIVE_INFINITY)) this.#beginAnew();
     this.#lookedAt = now;
@@ -123,7 +123,7 @@ class Sweep {
     const last = due[passed - 1];
     if (last !== undefined) this.#after = cursorOf(last, this.#order);
     if (passed < due.length || due.length === size) return true;
-    if (this.#hasLeftovers) this.#againAt ??= now + limits.expiry.retryMilliseconds;
+    if (this.#hasLeftovers) this.#againAt ??= now + expiryLimits.retryMilliseconds;
     else this.#beginAnew();
     return false;
   }
@@ -154,7 +154,7 @@ class Sweep {
       const { passed, removed } = await this.#remove(due, upTo);
       this.figures.removed += removed;
       this.#hasLeftovers ||= removed < passed;
-      this.#size = Math.min(2 * this.#size, limits.expiry.batch);
+      this.#size = Math.min(2 * this.#size, expiryLimits.batch);
       return passed;
     } catch (err) {
       if (err instanceof StoreUnavailableError || err instanceof OutcomeUnknownError) throw err;
@@ -181,7 +181,7 @@ class Sweep {
           counts = { passed: 0, removed: 0 };
           let steps = 0;
           for (const { id } of due) {
-            if (steps >= limits.expiry.steps) break;
+            if (steps >= expiryLimits.steps) break;
             counts.passed += 1;
             const document = writer.get(collection, id);
             if (document === undefined || expiryAt(document, path) > upTo) continue;

@@ -3,7 +3,7 @@
  * O30. A holder stops its work when it has not renewed the lease in time, which is before another replica can take it.
  *      A holder that stops releases the lease.
  */
-import { limits } from '../../common/limits.ts';
+import { jobLimits } from '../../common/limits/jobs.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import type { Leases } from '../../replica/log/leases.ts';
@@ -35,10 +35,10 @@ export async function whileLeased(options: LeaseOptions, name: string, work: Wor
       if (leases !== undefined && (tenure.wasTaken || stop.aborted))
         await withinTime(
           leases.releaseLease(name, token).catch(() => undefined),
-          limits.jobStopMilliseconds,
+          jobLimits.jobStopMilliseconds,
         );
     }
-    await wait(timers, limits.jobLeaseLookMilliseconds, stop);
+    await wait(timers, jobLimits.jobLeaseLookMilliseconds, stop);
   }
 }
 
@@ -50,7 +50,7 @@ async function hold({ logger }: LeaseOptions, name: string, work: Work, tenure: 
   const working = (async () => (signal.aborted ? undefined : await work(signal)))().catch((err: unknown) => {
     if (!signal.aborted) logger.error({ err, job: name }, 'a job has failed, and starts again');
   });
-  await untilAborted(working, signal).catch(() => withinTime(working, limits.jobStopMilliseconds));
+  await untilAborted(working, signal).catch(() => withinTime(working, jobLimits.jobStopMilliseconds));
   stop.removeEventListener('abort', end);
   end();
 }
@@ -90,7 +90,7 @@ class Tenure implements Disposable {
 
   async #keep(leases: Leases): Promise<void> {
     const { timers, isAble } = this.#options;
-    while (await wait(timers, limits.jobLeaseLookMilliseconds, this.signal)) {
+    while (await wait(timers, jobLimits.jobLeaseLookMilliseconds, this.signal)) {
       // Without an answer, the lease lasts until it expires.
       const isKept = !isAble() || (await this.#ask(leases, 'renewLease').catch(() => true));
       if (!isKept) this.end();
@@ -100,10 +100,10 @@ class Tenure implements Disposable {
   /** The lease's time counts from the question, since Redis starts it later. */
   async #ask(leases: Leases, method: 'takeLease' | 'renewLease'): Promise<boolean> {
     const { timers, token } = this.#options;
-    const expiry = timers.after(limits.jobLeaseMilliseconds, () => this.end());
+    const expiry = timers.after(jobLimits.jobLeaseMilliseconds, () => this.end());
     let isHeld = false;
     try {
-      isHeld = await leases[method](this.#name, token, limits.jobLeaseMilliseconds);
+      isHeld = await leases[method](this.#name, token, jobLimits.jobLeaseMilliseconds);
     } finally {
       (isHeld ? this.#expiry : expiry)?.[Symbol.dispose]();
     }

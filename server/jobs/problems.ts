@@ -1,6 +1,6 @@
 /** The errors of jobs as texts, which the site stores for its operators. */
 import { inspect } from 'node:util';
-import { limits } from '../../common/limits.ts';
+import { sinkLimits } from '../../common/limits/sinks.ts';
 import { printable } from '../../common/printable.ts';
 
 /** Own code may throw anything, and an error of several addresses has only a code. */
@@ -11,4 +11,4 @@ export function problemOf(thrown: unknown): string {
 
 /** Through UTF-8, since a document takes no half of a surrogate pair. */
 export const shortened = (problem: string): string =>
-  Buffer.from(printable(problem.slice(0, limits.sinks.problemCharacters))).toString();
+  Buffer.from(printable(problem.slice(0, sinkLimits.problemCharacters))).toString();

@@ -1,15 +1,15 @@
 /** H35. The job that takes out of documents what only a concurrent undo has saved from a removal. */
 import { putRecord } from '../../access/erasure.ts';
 import { StoreUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { undoLimits } from '../../common/limits/history.ts';
 import type { Logger } from '../../common/logger.ts';
-import { cascadeId, cascadesCollection } from '../../replica/cascades.ts';
 import { type DocumentName, keyOf } from '../../replica/crdt/delta.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
+import { cascadeId, cascadesCollection } from '../../replica/hub-records/pending-cascades.ts';
+import { spokeOf } from '../../replica/names/spoke-names.ts';
 import { storedRoot } from '../../replica/query/stored-document.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { spokeOf } from '../../replica/spoke-names.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { type Completion, ConcurrentRemovals } from '../../replica/undo/concurrent-removals.ts';
 import { lastUndo } from '../../replica/undo/lineage.ts';
@@ -37,7 +37,7 @@ const refused =
 /** A site takes the lease only once its history has something to look at. Never rejects. */
 export async function startCompletingRemovals(options: RemovalCompletionOptions, signal: AbortSignal): Promise<void> {
   const { replica, timers, jobs } = options;
-  while (await wait(timers, limits.undo.lookMilliseconds, signal))
+  while (await wait(timers, undoLimits.lookMilliseconds, signal))
     if (mayHaveWork(replica)) return jobs.run('undo', (held) => completeRemovals(options, held));
 }
 
@@ -73,15 +73,15 @@ async function completeRemovals(options: RemovalCompletionOptions, signal: Abort
         }
     }
     done = last;
-  } while (await wait(timers, limits.undo.lookMilliseconds, signal));
+  } while (await wait(timers, undoLimits.lookMilliseconds, signal));
 }
 
-/** Takes whole transactions, until it has `limits.undo.searchedVersions` documents. */
+/** Takes whole transactions, until it has `undoLimits.searchedVersions` documents. */
 function* arrivalsAfter(versions: Versions, done: number): Steps<{ documents: Iterable<Arrivals>; last: number }> {
   const documents = new Map<string, Arrivals>();
   let last = done;
   for (const { collection, id, number, firstNumber } of versions.undosAndOutlivedAfter(done)) {
-    if (documents.size >= limits.undo.searchedVersions && firstNumber > last) break;
+    if (documents.size >= undoLimits.searchedVersions && firstNumber > last) break;
     const arrivals = documents.get(keyOf({ collection, id })) ?? { collection, id, numbers: new Set<number>() };
     arrivals.numbers.add(number);
     documents.set(keyOf(arrivals), arrivals);

@@ -5,7 +5,9 @@
  * O50. Due times that pass while nothing can run give one run, for the last of them.
  * O56. The moment at which an operator asks for a run is one more due time, with keys of its own.
  */
-import { limits } from '../../common/limits.ts';
+
+import { scheduleLimits } from '../../common/limits/jobs.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { ScheduleDefinition } from '../../definitions/schedules.ts';
 import { valueAt } from '../../replica/crdt/document.ts';
@@ -90,11 +92,11 @@ export class Schedule {
   /** The work of the lease's holder. @throws the record cannot be written */
   async work(signal: AbortSignal): Promise<void> {
     const { timers } = this.#options;
-    const { lookMilliseconds } = limits.schedules;
+    const { lookMilliseconds } = scheduleLimits;
     let doneUpTo = this.#recordedTime('doneUpTo') ?? Number.POSITIVE_INFINITY;
     while (!signal.aborted) {
       const now = timers.now();
-      if (doneUpTo > now + limits.clockDriftMilliseconds) {
+      if (doneUpTo > now + logLimits.clockDriftMilliseconds) {
         await this.#beginAt(now);
         doneUpTo = now;
         continue;
@@ -125,7 +127,7 @@ export class Schedule {
     const { timers, logger } = this.#options;
     const dueAt = new Date(due).toISOString();
     const next = this.#definition.dueAfter(due) ?? Number.POSITIVE_INFINITY;
-    const backoff = new Backoff(limits.schedules.retryMilliseconds);
+    const backoff = new Backoff(scheduleLimits.retryMilliseconds);
     for (let attempt = 1; ; attempt += 1) {
       const about = { schedule: this.name, dueAt, attempt };
       const delay = backoff.next();
@@ -139,7 +141,7 @@ export class Schedule {
         this.#here.failures += 1;
         // Nothing waits for it: it is for operators, who have the log as well.
         this.#record({ failedAt: timers.now(), problem: shortened(problemOf(err)) }).catch(() => undefined);
-        if (attempt === limits.schedules.attempts || timers.now() + delay >= next) {
+        if (attempt === scheduleLimits.attempts || timers.now() + delay >= next) {
           this.#here.givenUp += 1;
           logger.error({ ...about, err }, 'a schedule has failed, and waits for its next due time');
           return false;

@@ -4,7 +4,7 @@
  * neither variables nor the text of a query. Each line is bounded in length.
  */
 import type { Principal } from '../../access/principal.ts';
-import { limits } from '../../common/limits.ts';
+import { accessLimits } from '../../common/limits/access.ts';
 import type { Operation } from './operation-cache.ts';
 import { isDryRun, type OperationRequest } from './request.ts';
 import { codeOf, type Result } from './result.ts';
@@ -95,7 +95,7 @@ const codeOfThrown = (error: unknown): string =>
   error instanceof Error && 'code' in error ? String(error.code) : 'INTERNAL_SERVER_ERROR';
 
 const shortened = (text: unknown): string | undefined =>
-  typeof text === 'string' ? text.slice(0, limits.auditedNameCharacters) : undefined;
+  typeof text === 'string' ? text.slice(0, accessLimits.auditedNameCharacters) : undefined;
 
 /** The hash that names an automatic persisted query. */
 function hashIn(extensions: OperationRequest['extensions']): unknown {

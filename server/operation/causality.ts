@@ -1,6 +1,6 @@
 /** Causality tokens in requests, and whether the response has one in its body. docs/guide/read-your-writes.md */
 import { BadUserInputError } from '../../common/errors.ts';
-import { decodeToken } from '../../replica/token.ts';
+import { decodeToken } from '../../replica/names/causality-token.ts';
 import type { OperationRequest } from './request.ts';
 
 type Bringing = Pick<OperationRequest, 'token' | 'extensions'>;

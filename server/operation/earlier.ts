@@ -2,8 +2,9 @@
 import { authorOf, clientHashOf } from '../../access/author.ts';
 import type { Principal } from '../../access/principal.ts';
 import { BadUserInputError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
-import { decodeToken, type Token } from '../../replica/token.ts';
+import { syncLimits } from '../../common/limits/devices.ts';
+import { operationLimits } from '../../common/limits/operations.ts';
+import { decodeToken, type Token } from '../../replica/names/causality-token.ts';
 import type { EarlierWrite } from '../../replica/transaction.ts';
 
 export interface EarlierRequest {
@@ -75,21 +76,25 @@ function checkedTime(time: unknown, argument: string): number {
 }
 
 function checkedClient(client: unknown, argument: string): string {
-  if (typeof client === 'string' && client !== '' && client.length <= limits.clientNameCharacters) return client;
-  throw new BadUserInputError(argument, `must be a string of 1 to ${limits.clientNameCharacters} characters`);
+  if (typeof client === 'string' && client !== '' && client.length <= operationLimits.clientNameCharacters)
+    return client;
+  throw new BadUserInputError(argument, `must be a string of 1 to ${operationLimits.clientNameCharacters} characters`);
 }
 
 function checkedNames(names: unknown, argument: string): readonly string[] {
-  if (Array.isArray(names) && names.length <= limits.sync.scopes && names.every((name) => typeof name === 'string'))
+  if (Array.isArray(names) && names.length <= syncLimits.scopes && names.every((name) => typeof name === 'string'))
     return names;
-  throw new BadUserInputError(argument, `must be a list of at most ${limits.sync.scopes} names of collections`);
+  throw new BadUserInputError(argument, `must be a list of at most ${syncLimits.scopes} names of collections`);
 }
 
 function checkedSeen(seen: unknown, argument: string): EarlierWrite['seen'] {
   const { tokens, clients = [] }: Readonly<Record<string, unknown>> = Object(seen);
   const listOf = (list: unknown, name: string): readonly unknown[] => {
-    if (Array.isArray(list) && list.length <= limits.seenItems) return list;
-    throw new BadUserInputError(`${argument}.${name}`, `must be a list of at most ${limits.seenItems} strings`);
+    if (Array.isArray(list) && list.length <= operationLimits.seenItems) return list;
+    throw new BadUserInputError(
+      `${argument}.${name}`,
+      `must be a list of at most ${operationLimits.seenItems} strings`,
+    );
   };
   return {
     tokens: listOf(tokens, 'tokens').map((token, at) => checkedBase(token, `${argument}.tokens.${at}`)),

@@ -6,7 +6,7 @@
 import { listedRules } from '../../access/listed-rules.ts';
 import type { Principal } from '../../access/principal.ts';
 import { type Failure, problemOf, type Refusal } from '../../access/refusals.ts';
-import { limits } from '../../common/limits.ts';
+import { failureLimits } from '../../common/limits/inspection.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import type { Denial, FailedRequest } from '../../resolvers/inspection.ts';
 import { refusalBehind } from './graphql-errors.ts';
@@ -28,8 +28,8 @@ interface Entry {
 }
 
 const named = (name: string | null | undefined): string | undefined =>
-  typeof name === 'string' ? cut(name, limits.failures.nameCharacters) : undefined;
-const few = (names: readonly string[]) => names.slice(0, limits.failures.names).flatMap((name) => named(name) ?? []);
+  typeof name === 'string' ? cut(name, failureLimits.nameCharacters) : undefined;
+const few = (names: readonly string[]) => names.slice(0, failureLimits.names).flatMap((name) => named(name) ?? []);
 
 export class FailedRequests {
   readonly #definitions: Definitions;
@@ -76,7 +76,7 @@ export class FailedRequests {
 
   /** The latest first. */
   list(): readonly FailedRequest[] {
-    const oldest = this.#now() - limits.failures.keptMilliseconds;
+    const oldest = this.#now() - failureLimits.keptMilliseconds;
     for (const entry of this.#entries.values()) if (entry.failure.lastAtMilliseconds < oldest) this.#remove(entry);
     return Array.from(this.#entries.values(), ({ failure }) => failure).reverse();
   }
@@ -91,7 +91,7 @@ export class FailedRequests {
     const bytes = Buffer.byteLength(key);
     this.#entries.set(key, { key, bytes, failure });
     this.#bytes += bytes;
-    while (this.#entries.size > limits.failures.entries || this.#bytes > limits.failures.bytes) {
+    while (this.#entries.size > failureLimits.entries || this.#bytes > failureLimits.bytes) {
       // Addresses are easy to come by, so all anonymous clients have one share together.
       const ofSubject = largestGroup(this.#entries.values(), ({ subject, isAdmin }) => subject ?? isAdmin);
       const [oldest] = largestGroup(ofSubject, ({ address }) => address);
@@ -109,12 +109,12 @@ export class FailedRequests {
     const listed = listedRules(this.#definitions).find(({ name }) => name === defined)?.rules;
     const shown = (failure: Failure) => {
       const rule = listed?.find(({ name }) => name === failure.rule);
-      const text = rule && cut([rule.users, ...rule.conditions].join('; '), limits.failures.ruleCharacters);
+      const text = rule && cut([rule.users, ...rule.conditions].join('; '), failureLimits.ruleCharacters);
       // `unsettled` has the id of a document.
       const problem = problemOf('unsettled' in failure ? { ...failure, unsettled: undefined } : failure);
-      return { name: failure.rule, text, problem: cut(problem, limits.failures.ruleCharacters) };
+      return { name: failure.rule, text, problem: cut(problem, failureLimits.ruleCharacters) };
     };
-    return { action, field, rules: rules.slice(0, limits.failures.names).map(shown) };
+    return { action, field, rules: rules.slice(0, failureLimits.names).map(shown) };
   }
 }
 
@@ -127,7 +127,7 @@ const whoIs = ({ subject, roles, isAdmin }: Principal, address: string | undefin
 
 /** The group with the most bytes, in the order given. Small entries count alike, so that of equals the oldest goes. */
 function largestGroup(entries: Iterable<Entry>, groupOf: (failure: FailedRequest) => unknown): readonly Entry[] {
-  const usualBytes = limits.failures.bytes / limits.failures.entries;
+  const usualBytes = failureLimits.bytes / failureLimits.entries;
   const groups = new Map<unknown, { readonly entries: Entry[]; bytes: number }>();
   for (const entry of entries) {
     const name = groupOf(entry.failure);

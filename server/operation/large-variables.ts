@@ -17,7 +17,9 @@ import {
   visitWithTypeInfo,
 } from 'graphql';
 import { BadUserInputError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
+import { httpLimits } from '../../common/limits/http.ts';
+import { queryLimits } from '../../common/limits/queries.ts';
 import { memoized } from '../../common/memoized.ts';
 import { isRecord } from '../../definitions/check-conditions.ts';
 import { checkDocumentCount } from '../../replica/transaction.ts';
@@ -42,7 +44,7 @@ const lengthChecks = new Map([
 ]);
 
 /** A shorter list is left to the resolver, whose error has the path of its field. */
-const longList = 2 * limits.transactionDocuments;
+const longList = 2 * documentLimits.transactionDocuments;
 
 /** @throws {BadUserInputError} @throws {PayloadTooLargeError} */
 export function checkLargeVariables(
@@ -101,7 +103,7 @@ function checkFields(
   const unknown = names.find((name) => fields[name] === undefined);
   if (unknown !== undefined) {
     // For a small object, graphql-js has the better message.
-    if (names.length < limits.smallBodyBytes && JSON.stringify(value).length < limits.smallBodyBytes) return;
+    if (names.length < httpLimits.smallBodyBytes && JSON.stringify(value).length < httpLimits.smallBodyBytes) return;
     throw new BadUserInputError(argument, `${type.name} has no field ${JSON.stringify(unknown)}: leave it out`);
   }
   for (const name of names) {
@@ -110,8 +112,11 @@ function checkFields(
     const isJunction = (name === 'and' || name === 'or' || name === 'not') && getNamedType(inner) === type;
     if (isJunction) filter.conditions += Array.isArray(member) ? member.length : 1;
     // For a smaller filter, the resolver names the first condition too many.
-    if (filter.conditions > 10 * limits.filterNodes)
-      throw new BadUserInputError(`${argument}.${name}`, `a filter may have at most ${limits.filterNodes} conditions`);
+    if (filter.conditions > 10 * queryLimits.filterNodes)
+      throw new BadUserInputError(
+        `${argument}.${name}`,
+        `a filter may have at most ${queryLimits.filterNodes} conditions`,
+      );
     check(inner, member, `${argument}.${name}`, isJunction ? filter : undefined);
   }
 }

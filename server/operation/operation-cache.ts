@@ -23,7 +23,7 @@ import {
 } from 'graphql';
 import { LRUCache } from 'lru-cache';
 import { withoutStack } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { operationLimits } from '../../common/limits/operations.ts';
 import { withBuiltInNames } from '../../schema/built-in-names.ts';
 import { isCustomField, isPersonalField } from '../../schema/extension.ts';
 import { isWrappedField } from '../../schema/plugin-context.ts';
@@ -69,7 +69,7 @@ export class Operations {
   readonly #schema: GraphQLSchema;
   readonly #options: ValidationOptions;
   readonly #documentsByQuery = new LRUCache<string, KnownDocument>({
-    maxSize: limits.cachedQueryCharacters,
+    maxSize: operationLimits.cachedQueryCharacters,
     sizeCalculation: (_, query) => query.length,
   });
   /** The operation requested last, which is the most likely next one: found without hashing the text. */
@@ -107,7 +107,7 @@ export class Operations {
     characters: number,
   ): Operation {
     // Where a plan fails, the operation starts over: what a custom resolver does elsewhere would happen twice.
-    const room = runsCustomResolvers ? 0 : characters / limits.charactersPerPlannedField;
+    const room = runsCustomResolvers ? 0 : characters / operationLimits.charactersPerPlannedField;
     const readsSchemaOnly = isIntrospection(definition, document);
     return {
       schema: this.#schema,
@@ -172,7 +172,7 @@ export function selects(
 
 /** Parses a document, within the limits. */
 export function parsedDocument(query: string): DocumentNode | GraphQLError {
-  const { queryCharacters, queryNesting, queryTokens, queryDepth } = limits;
+  const { queryCharacters, queryNesting, queryTokens, queryDepth } = operationLimits;
   const refuse = (problem: string) => requestError(problem, 'GRAPHQL_VALIDATION_FAILED');
   if (query.length > queryCharacters) {
     return refuse(

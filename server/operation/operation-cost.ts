@@ -1,9 +1,9 @@
 /**
  * Estimates what an operation costs before it runs. The unit is one object in a response. The cost is
- * `limits.costOfOperation`, plus 1 for each object that the operation may return, plus `writeCost` for each document
- * that it writes, plus what its custom fields declare. The schema and the requested sizes of lists determine these
- * numbers. Nothing tells the length of a list without a size, or the work of a scan, so a client's time has a budget of
- * its own (Q50). Source: IBM, GraphQL Cost Directives (slicing arguments and sized fields).
+ * `rateLimits.costOfOperation`, plus 1 for each object that the operation may return, plus `writeCost` for each
+ * document that it writes, plus what its custom fields declare. The schema and the requested sizes of lists determine
+ * these numbers. Nothing tells the length of a list without a size, or the work of a scan, so a client's time has a
+ * budget of its own (Q50). Source: IBM, GraphQL Cost Directives (slicing arguments and sized fields).
  */
 
 import {
@@ -24,7 +24,8 @@ import {
   type SelectionSetNode,
   type ValueNode,
 } from 'graphql';
-import { limits } from '../../common/limits.ts';
+import { queryLimits } from '../../common/limits/queries.ts';
+import { rateLimits } from '../../common/limits/rates.ts';
 import { fragmentsOf } from './fragments.ts';
 
 /** A document that is written goes to the log, and from there to every replica. */
@@ -109,7 +110,7 @@ class Estimator {
   estimate(): Estimate {
     const { operation, selectionSet } = this.#definition;
     const { once, perItem } = this.#objectsIn(selectionSet, this.#schema.getRootType(operation));
-    return { cost: limits.costOfOperation + once + perItem, sizes: this.#sizes };
+    return { cost: rateLimits.costOfOperation + once + perItem, sizes: this.#sizes };
   }
 
   #objectsIn({ selections }: SelectionSetNode, type: GraphQLNamedType | null | undefined): Objects {
@@ -163,7 +164,7 @@ class Estimator {
     for (const { name, value } of argumentNodes) {
       const size = sizeArguments.has(name.value) ? this.#sizeOf(value) : undefined;
       // Resolvers refuse larger sizes.
-      if (size !== undefined) return Math.min(Math.max(size, 0), limits.pageSize);
+      if (size !== undefined) return Math.min(Math.max(size, 0), queryLimits.pageSize);
     }
     return undefined;
   }

@@ -1,7 +1,7 @@
 /** The names by which an operator knows an operation, whether or not it is valid. */
 import { type DocumentNode, type FieldNode, getOperationAST, Kind, parse, valueFromASTUntyped } from 'graphql';
 import { withoutStack } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { failureLimits } from '../../common/limits/inspection.ts';
 import { memoized } from '../../common/memoized.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { derivedNames, rootFields } from '../../definitions/names.ts';
@@ -47,7 +47,7 @@ export function outlineOf(valid: Operation | undefined, request: OperationReques
 
 /** Undefined if the text is no GraphQL, or too long to parse once more. */
 function parsed(query: string): DocumentNode | undefined {
-  if (query.length > limits.failures.parsedCharacters) return undefined;
+  if (query.length > failureLimits.parsedCharacters) return undefined;
   try {
     return withoutStack(() => parse(query, { noLocation: true }));
   } catch {

@@ -14,7 +14,8 @@ import {
   visit,
   visitWithTypeInfo,
 } from 'graphql';
-import { limits } from '../../common/limits.ts';
+import { inspectionLimits } from '../../common/limits/inspection.ts';
+import { telemetryLimits, tracingLimits } from '../../common/limits/telemetry.ts';
 import { memoized } from '../../common/memoized.ts';
 import type { OperationText } from '../../resolvers/inspection.ts';
 import type { Operation } from './operation-cache.ts';
@@ -31,9 +32,9 @@ function textOf(schema: GraphQLSchema, operation: Operation): OperationText {
   const text = print(withoutValues(schema, operation));
   return {
     key: keyOf(text),
-    name: name && cut(name, limits.loggedNameCharacters),
+    name: name && cut(name, telemetryLimits.loggedNameCharacters),
     kind: definition.operation,
-    text: cut(text, limits.inspection.operationCharacters),
+    text: cut(text, inspectionLimits.operationCharacters),
   };
 }
 
@@ -42,7 +43,7 @@ export function operationLine(schema: GraphQLSchema, operation: Operation): stri
   const shape = visit(withoutValues(schema, operation), {
     Field: (node) => node.alias && { ...node, alias: undefined },
   });
-  return cut(print(shape).replace(/\s+/g, ' '), limits.tracing.documentCharacters);
+  return cut(print(shape).replace(/\s+/g, ' '), tracingLimits.documentCharacters);
 }
 
 function withoutValues(schema: GraphQLSchema, { document, definition }: Operation): DocumentNode {

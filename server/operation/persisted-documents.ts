@@ -5,7 +5,8 @@
  */
 import { createHash } from 'node:crypto';
 import { parse, stripIgnoredCharacters } from 'graphql';
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
+import { operationLimits } from '../../common/limits/operations.ts';
 import { fenceDocument, syncDocument } from '../../common/sync-documents.ts';
 import { adapterCollectionDocuments, adapterProbes } from './adapter-documents.ts';
 import { clientError, requestError } from './graphql-errors.ts';
@@ -91,7 +92,7 @@ export class PersistedDocuments {
     const problem = trustedOnlyProblem;
     if (typeof collection !== 'string') throw untrusted(`${problem}: send the documentId of one`);
     if (this.#options.collections?.includes(collection)) return;
-    const name = JSON.stringify(collection.slice(0, limits.collectionCharacters));
+    const name = JSON.stringify(collection.slice(0, documentLimits.collectionCharacters));
     const extensions = { code: 'UNTRUSTED_DOCUMENT', ...(scope && { scope }) };
     throw clientError(`${problem}: to let the adapters use ${name}, add it to the setting TRUSTED_COLLECTIONS`, {
       extensions,
@@ -107,7 +108,7 @@ export class PersistedDocuments {
     }
     if (query === stored) return stored;
     // Too long to be executed.
-    if (query.length > limits.queryCharacters) return query;
+    if (query.length > operationLimits.queryCharacters) return query;
     if (sha256Of(query) !== hash) {
       throw requestError('extensions.persistedQuery.sha256Hash is not the SHA-256 of the query, in hex', 'BAD_REQUEST');
     }
@@ -121,8 +122,8 @@ const trustedOnlyProblem = 'this server runs trusted documents only';
 /** Equal for texts that differ only in their layout, comments, and the order of their definitions. */
 function spellingOf(text: string): string {
   try {
-    if (text.length > limits.queryCharacters) return text;
-    const { definitions } = parse(text, { maxTokens: limits.queryTokens });
+    if (text.length > operationLimits.queryCharacters) return text;
+    const { definitions } = parse(text, { maxTokens: operationLimits.queryTokens });
     return definitions
       .map(({ loc }) => stripIgnoredCharacters(text.slice(loc?.start, loc?.end)).replace(/^query\{/, '{'))
       .sort()

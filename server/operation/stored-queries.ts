@@ -4,7 +4,7 @@
  * displace those of the others.
  */
 import { LRUCache } from 'lru-cache';
-import { limits } from '../../common/limits.ts';
+import { operationLimits } from '../../common/limits/operations.ts';
 
 interface StoredQuery {
   readonly query: string;
@@ -20,7 +20,7 @@ interface Share {
 export class StoredQueries {
   readonly #sharesByClient = new Map<string, Share>();
   readonly #queriesByHash = new LRUCache<string, StoredQuery>({
-    maxSize: limits.storedQueryCharacters,
+    maxSize: operationLimits.storedQueryCharacters,
     sizeCalculation: ({ query }) => query.length,
     dispose: (stored, hash) => this.#dropped(hash, stored),
   });
@@ -37,7 +37,7 @@ export class StoredQueries {
     share.characters += query.length;
     // Its own first, so that a client at its share displaces nobody else's.
     for (const oldest of share.hashes) {
-      if (share.characters <= limits.storedQueryCharactersPerClient) break;
+      if (share.characters <= operationLimits.storedQueryCharactersPerClient) break;
       this.#queriesByHash.delete(oldest);
     }
     this.#queriesByHash.set(hash, { query, client });

@@ -1,5 +1,5 @@
 import type { Refusal } from '../../access/refusals.ts';
-import { limits } from '../../common/limits.ts';
+import { accessLimits } from '../../common/limits/access.ts';
 
 /** The documents to which an operation writes. Its requests may run again at the commit, and may then add others. */
 export class TouchedDocuments {
@@ -17,7 +17,7 @@ export class TouchedDocuments {
 
   add(collection: string, id: string): void {
     if (this.#ids === undefined || this.#ids.get(collection)?.has(id)) return;
-    if (this.#listed >= limits.auditedDocuments) {
+    if (this.#listed >= accessLimits.auditedDocuments) {
       this.#more += 1;
       return;
     }

@@ -8,12 +8,12 @@ import { mayHaveLostSight } from '../../access/lost-sight.ts';
 import type { Rights } from '../../access/rights.ts';
 import { shortHash } from '../../access/text.ts';
 import { TidelineError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { liveLimits } from '../../common/limits/live-queries.ts';
 import { memoized } from '../../common/memoized.ts';
 import { ApiNames } from '../../definitions/api-names.ts';
+import { erasuresCollection, hubTombstonesCollection, tombstonesCollection } from '../../replica/erasure/tombstones.ts';
+import { decodeToken } from '../../replica/names/causality-token.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { decodeToken } from '../../replica/token.ts';
-import { erasuresCollection, hubTombstonesCollection, tombstonesCollection } from '../../replica/tombstones.ts';
 import { tokensOf } from '../operation/causality.ts';
 import { type Operation, selects } from '../operation/operation-cache.ts';
 import { actsAsAdmin, type OperationRequest } from '../operation/request.ts';
@@ -136,7 +136,7 @@ export class ResultMarks {
   }
 
   #hasKeptSightSince(token: string): boolean {
-    const changesIn = (name: string) => this.#replica.changesSince(name, token, limits.cachedResultChanges);
+    const changesIn = (name: string) => this.#replica.changesSince(name, token, liveLimits.cachedResultChanges);
     return !mayHaveLostSight(this.#rights, this.#replica.watches.reader, changesIn);
   }
 

@@ -4,7 +4,7 @@ import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import type { GraphQLParams, Plugin, processRegularResult } from 'graphql-yoga';
-import { limits } from '../../common/limits.ts';
+import { httpLimits } from '../../common/limits/http.ts';
 import { pluginHooks } from '../../definitions/check-plugins.ts';
 import { eventStream } from '../http/accept.ts';
 import { gzipOptions, secretsFor } from '../http/json-response.ts';
@@ -59,7 +59,7 @@ export async function sendResponse(res: ServerResponse, response: Response, secr
     return;
   }
   const text = await response.text();
-  const isLong = text.length >= limits.leastCompressedAnswerBytes;
+  const isLong = text.length >= httpLimits.leastCompressedAnswerBytes;
   const isCompressed = isLong && secretsFor(res, { compressUnless: secrets })?.areIn(text) === false;
   if (isCompressed) res.setHeader('Content-Encoding', 'gzip').appendHeader('Vary', 'Accept-Encoding');
   res.end(isCompressed ? await promisify(gzip)(text, gzipOptions) : text);

@@ -5,7 +5,7 @@
  */
 import type { GraphQLError } from 'graphql';
 import { handled } from '../../common/handled.ts';
-import { limits } from '../../common/limits.ts';
+import { operationLimits } from '../../common/limits/operations.ts';
 import type { Payload } from '../subscriptions/payload.ts';
 import type { Relay } from '../subscriptions/subscription.ts';
 import { withCause } from './results.ts';
@@ -74,7 +74,7 @@ export class Inbox implements Relay, AsyncIterableIterator<Payload> {
   }
 
   #give(step: Step | Promise<Step>): void {
-    const milliseconds = limits.customResolverMilliseconds;
+    const milliseconds = operationLimits.customResolverMilliseconds;
     this.#timer ??= setTimeout(() => {
       this.#close(Promise.reject(new Error(`a plugin has kept an event for ${milliseconds} ms`)));
       this.left();

@@ -16,7 +16,7 @@ import {
 } from 'graphql';
 import type { GraphQLParams } from 'graphql-yoga';
 import { LRUCache } from 'lru-cache';
-import { limits } from '../../common/limits.ts';
+import { operationLimits } from '../../common/limits/operations.ts';
 import type { Execution } from '../execution/execution.ts';
 import type { Spending } from '../execution/spending.ts';
 import { parsedDocument } from '../operation/operation-cache.ts';
@@ -40,7 +40,7 @@ export type Outcome = ExecutionResult | AsyncIterable<ExecutionResult> | undefin
 
 /** All callers get the same document, so it is frozen. Plugins remember what they derive from it by its identity. */
 const documentsByText = new LRUCache<string, DocumentNode>({
-  maxSize: limits.cachedQueryCharacters,
+  maxSize: operationLimits.cachedQueryCharacters,
   sizeCalculation: (_, text) => text.length,
 });
 
@@ -154,7 +154,7 @@ export class Passage {
   }
 
   #awaitPlugins(): void {
-    const milliseconds = limits.customResolverMilliseconds;
+    const milliseconds = operationLimits.customResolverMilliseconds;
     const expire = () => this.#expire(new Error(`the plugins have no result after ${milliseconds} ms`));
     clearTimeout(this.#timer);
     if (!this.#isOver) this.#timer = setTimeout(expire, milliseconds).unref();

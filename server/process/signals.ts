@@ -1,6 +1,6 @@
 /** Signals that ask the process to end: the first ends it gracefully, a later one sooner. */
 import { constants } from 'node:os';
-import { limits } from '../../common/limits.ts';
+import { shutdownLimits } from '../../common/limits/shutdown.ts';
 
 const endingSignals = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
 type EndingSignal = (typeof endingSignals)[number];
@@ -19,7 +19,7 @@ export function onEndingSignal(stop: (signal: EndingSignal) => void, hasten = ()
   for (const signal of endingSignals) {
     process.on(signal, () => {
       const now = performance.now();
-      if (countedAt !== undefined && now - countedAt <= limits.sameSignalMilliseconds) return;
+      if (countedAt !== undefined && now - countedAt <= shutdownLimits.sameSignalMilliseconds) return;
       const isFirst = countedAt === undefined;
       countedAt = now;
       if (isFirst) stop(signal);

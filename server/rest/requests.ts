@@ -4,7 +4,8 @@
  */
 import { z } from 'zod';
 import { BadUserInputError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { operationLimits } from '../../common/limits/operations.ts';
+import { queryLimits } from '../../common/limits/queries.ts';
 import { LongNumber } from '../../replica/values/long-number.ts';
 import type { FilterInput } from '../../resolvers/filters.ts';
 
@@ -80,7 +81,7 @@ const causalitySchema = z
 const causality = causalitySchema.optional();
 
 export const writeSchema = z
-  .strictObject({ commands: z.array(commandSchema).min(1).max(limits.commands), causality })
+  .strictObject({ commands: z.array(commandSchema).min(1).max(operationLimits.commands), causality })
   .register(components, { id: 'WriteRequest' });
 const replayed = z
   .strictObject({ idempotency: z.strictObject({ replayed: z.literal(true) }) })
@@ -132,7 +133,7 @@ export const findSchema = z
     where: filterSchema.optional(),
     search: z.string().optional().meta({ description: 'Words to find in the `search` fields of the collection.' }),
     orderBy: z.array(orderSchema).optional(),
-    first: z.int().min(0).max(limits.pageSize).optional().meta({ description: 'The size of the page.' }),
+    first: z.int().min(0).max(queryLimits.pageSize).optional().meta({ description: 'The size of the page.' }),
     after: z.string().optional().meta({ description: 'The `next` of the page before.' }),
     offset: z.int32().min(0).optional().meta({ description: 'Leaves out this many documents before the page.' }),
   })
@@ -159,7 +160,7 @@ export const pullSchema = z
   .strictObject({
     checkpoint: checkpointSchema.nullable().optional(),
     where: filterSchema.optional(),
-    limit: z.int().min(1).max(limits.pageSize).optional(),
+    limit: z.int().min(1).max(queryLimits.pageSize).optional(),
     conflicts: z.boolean().optional().meta({ description: 'Whether the answer lists the conflicts of its documents.' }),
   })
   .register(components, { id: 'PullRequest' });
@@ -207,7 +208,7 @@ export const pushSchema = z
     rows: z
       .array(rowSchema)
       .min(1)
-      .max(limits.commands / 2),
+      .max(operationLimits.commands / 2),
     counters: z.array(keypath).optional().meta({ description: 'Counters that no definition names.' }),
     causality,
   })

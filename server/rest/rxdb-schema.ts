@@ -1,6 +1,6 @@
 /** The JSON schema of a collection, in the form that RxDB takes. */
 
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import type { CollectionDefinition, FieldDefinition, FieldDefinitions } from '../../definitions/definitions.ts';
 
 /** Any field may be null. */
@@ -51,6 +51,6 @@ export const rxdbSchema = (name: string, definition: CollectionDefinition | unde
   version: 0,
   primaryKey: '_id',
   type: 'object',
-  properties: { _id: { type: 'string', maxLength: limits.idBytes }, ...schemasOf(definition?.fields ?? {}) },
+  properties: { _id: { type: 'string', maxLength: documentLimits.idBytes }, ...schemasOf(definition?.fields ?? {}) },
   required: ['_id'],
 });

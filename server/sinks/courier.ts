@@ -4,7 +4,8 @@
  * O8. So a failing event blocks its sink, and the site records why. With `deadLetterAfter` it becomes a dead letter.
  */
 
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
+import { sinkLimits } from '../../common/limits/sinks.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import type { Pushed, SinkDefinition } from '../../definitions/sinks.ts';
@@ -58,13 +59,13 @@ interface Setback {
   readonly isRecorded: boolean;
 }
 
-const { lookMilliseconds, saveMilliseconds, batchBytes } = limits.sinks;
+const { lookMilliseconds, saveMilliseconds, batchBytes } = sinkLimits;
 
 export class Courier {
   readonly #options: CourierOptions;
   readonly #signal: AbortSignal;
   readonly #consumer: EventConsumer;
-  readonly #backoff = new Backoff(limits.sinks.backoffMilliseconds);
+  readonly #backoff = new Backoff(sinkLimits.backoffMilliseconds);
   readonly #batchSize: BatchSize;
   #setback: Setback | undefined;
   /** So many events go one by one, to find those for which their batch has failed. */
@@ -122,7 +123,7 @@ export class Courier {
     }
     const rest = setback === undefined ? 0 : setback.retryAt - timers.now();
     // S52. No delay is longer, unless a clock was ahead when it began.
-    if (rest > 0 && rest <= limits.sinks.retryAfterMilliseconds + limits.clockDriftMilliseconds)
+    if (rest > 0 && rest <= sinkLimits.retryAfterMilliseconds + logLimits.clockDriftMilliseconds)
       return Math.min(rest, lookMilliseconds);
     const events = peek();
     const [first] = events;
@@ -224,7 +225,7 @@ export class Courier {
   async #giveUp(event: SinkEvent, problem: string): Promise<boolean> {
     const { records, definitions, timers, logger, sink } = this.#options;
     const [shown] = await this.#shown([event]);
-    if (shown === undefined || records.read().deadLetters >= limits.sinks.deadLetters) return false;
+    if (shown === undefined || records.read().deadLetters >= sinkLimits.deadLetters) return false;
     const letter = { id: event.id, time: timers.now(), problem, json: JSON.stringify(jsonOfEvent(shown, definitions)) };
     const isKept = await this.#record((writer) => {
       writer.keepLetter(letter);

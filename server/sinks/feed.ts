@@ -17,13 +17,15 @@ import {
   UnauthenticatedError,
 } from '../../common/errors.ts';
 import { answerError, answerJson, answerThrown, errorAnswer } from '../../common/http/answers.ts';
-import { limits } from '../../common/limits.ts';
+import { operationLimits } from '../../common/limits/operations.ts';
+import { sinkLimits } from '../../common/limits/sinks.ts';
+import { socketLimits } from '../../common/limits/sockets.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { ageOf, type Timers } from '../../replica/environment/timers.ts';
+import { awaitedErasures } from '../../replica/erasure/tombstones.ts';
 import type { EventCursor, SinkEvent } from '../../replica/events.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { awaitedErasures } from '../../replica/tombstones.ts';
 import { isOpenTo } from '../../resolvers/open-collections.ts';
 import { acceptedTypes, eventStream } from '../http/accept.ts';
 import { beginEventStream, ping } from '../http/event-stream.ts';
@@ -182,7 +184,7 @@ export class Feed implements FeedHandler {
       if (!response.headersSent) beginEventStream(response);
       const text = page.lines.map((line) => `id: ${line.cursor}\ndata: ${line.json}\n\n`).join('');
       // A sign of life moves the reader past hidden events, without telling when they came.
-      const isDue = ageOf(sentAt, timers) >= limits.signOfLifeMilliseconds;
+      const isDue = ageOf(sentAt, timers) >= socketLimits.signOfLifeMilliseconds;
       if (text !== '' || isDue) {
         sentAt = timers.now();
         const isTaken = response.write(text || `id: ${page.cursor}\n${ping}`);
@@ -192,13 +194,13 @@ export class Feed implements FeedHandler {
       const isAtEnd = page.cursor === cursor;
       cursor = page.cursor;
       if (!isAtEnd) await replica.turns.pause('requests');
-      else if (await wait(timers, restMilliseconds, signal)) await alarm.wait(limits.signOfLifeMilliseconds);
+      else if (await wait(timers, restMilliseconds, signal)) await alarm.wait(socketLimits.signOfLifeMilliseconds);
     }
   }
 
   /** @throws {RateLimitedError} @throws {StoreUnavailableError} */
   #admit(response: ServerResponse, client: string | undefined): void {
-    const { feedStreams, feedStreamsOfClient } = limits.sinks;
+    const { feedStreams, feedStreamsOfClient } = sinkLimits;
     const own = client === undefined ? 0 : [...this.#streams.values()].filter((other) => other === client).length;
     if (own >= feedStreamsOfClient)
       throw new RateLimitedError(`you have ${own} streams of events open, which is the limit`, 1);
@@ -253,14 +255,15 @@ export class Feed implements FeedHandler {
   /** Waits a little if another replica, which gave the cursor, is ahead. @throws {ReplicaBehindError} */
   async #read({ sink, limit, alarm, signal }: Reading, after: EventCursor): Promise<readonly SinkEvent[]> {
     const { replica, timers } = this.#options;
-    const until = timers.now() + limits.tokenWaitMilliseconds;
+    const until = timers.now() + operationLimits.tokenWaitMilliseconds;
     for (;;) {
       const events = replica.events.read(sink.definition.name, after, {
         events: limit,
-        bytes: limits.sinks.batchBytes,
+        bytes: sinkLimits.batchBytes,
       });
       if (events !== undefined) return events;
-      if (timers.now() >= until || signal.aborted) throw new ReplicaBehindError(1, limits.tokenWaitMilliseconds);
+      if (timers.now() >= until || signal.aborted)
+        throw new ReplicaBehindError(1, operationLimits.tokenWaitMilliseconds);
       await alarm.wait(until - timers.now());
     }
   }
@@ -272,7 +275,7 @@ function wantsMarks(text: string | null): boolean {
 }
 
 function limitIn(text: string | null): number {
-  const most = limits.sinks.feedEvents;
+  const most = sinkLimits.feedEvents;
   const limit = text === null ? most : Number(text);
   if (Number.isInteger(limit) && limit >= 1 && limit <= most) return limit;
   throw new BadUserInputError('limit', `must be a whole number from 1 to ${most}`);

@@ -3,7 +3,7 @@
  * O32. A sink does not get the writes of its own handler. The author of a handler's write tells how many such writes
  *      have led to it, and such a chain has a limit: so handlers cannot feed each other for ever.
  */
-import { limits } from '../../common/limits.ts';
+import { sinkLimits } from '../../common/limits/sinks.ts';
 import type { HandlerTarget, SinkDefinition } from '../../definitions/sinks.ts';
 import { type Actor, actorOf, type JobAccess } from '../jobs/tools.ts';
 import type { Receiver } from './receiver.ts';
@@ -15,7 +15,7 @@ export interface Cause {
   readonly chain: number;
 }
 
-const chains = Array.from({ length: limits.sinks.chain }, (_, index) => index + 1);
+const chains = Array.from({ length: sinkLimits.chain }, (_, index) => index + 1);
 
 /** @param chain 0 for the sink's own records */
 export const actorOfSink = ({ name, role }: SinkDefinition, chain = 0): Actor => ({
@@ -48,5 +48,5 @@ export function handlerReceiver(sink: SinkDefinition, { handle, batch }: Handler
   };
 }
 
-const loop = `${limits.sinks.chain} writes of handlers have led to this event, one causing the next: end the loop, with a filter for example`;
+const loop = `${sinkLimits.chain} writes of handlers have led to this event, one causing the next: end the loop, with a filter for example`;
 const unnamed = 'a transaction of handleBatch needs a name, by which it counts once: transaction(run, event.id)';

@@ -2,7 +2,7 @@
  * O34. The notes and dead letters of a sink go once the site has dropped the sink. Letters hold the values of
  * documents, and no command reaches those of a sink that the definitions lack.
  */
-import { limits } from '../../common/limits.ts';
+import { eventLimits } from '../../common/limits/sinks.ts';
 import { wait } from '../jobs/waiting.ts';
 import { SinkRecords, sinksWithRecords } from './records.ts';
 import type { SinkOptions } from './sink.ts';
@@ -24,5 +24,5 @@ export async function removeLeftovers(
     } catch (err) {
       if (!signal.aborted) logger.warn({ err }, 'the dead letters of a removed sink cannot be removed yet');
     }
-  } while (await wait(timers, limits.events.tidyMilliseconds, signal));
+  } while (await wait(timers, eventLimits.tidyMilliseconds, signal));
 }

@@ -4,7 +4,7 @@
  */
 import type { FormerParents } from '../../access/former-parents.ts';
 import { HistoryUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { sinkLimits } from '../../common/limits/sinks.ts';
 import { keyOf } from '../../replica/crdt/delta.ts';
 import type { Stamp } from '../../replica/crdt/stamp.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
@@ -100,8 +100,8 @@ export class ParentWrites {
     }
   }
 
-  #read(after: EventCursor, events: number = limits.sinks.usualBatch): readonly SinkEvent[] | undefined {
-    return this.#replica.events.read(this.#sink, after, { events, bytes: limits.sinks.batchBytes });
+  #read(after: EventCursor, events: number = sinkLimits.usualBatch): readonly SinkEvent[] | undefined {
+    return this.#replica.events.read(this.#sink, after, { events, bytes: sinkLimits.batchBytes });
   }
 
   /** Also forgets the writes whose events the sink has dropped. @returns the cursor after the events */

@@ -4,7 +4,7 @@ import type { Principal } from '../../access/principal.ts';
 import type { Rights } from '../../access/rights.ts';
 import { isGranted } from '../../access/rule-list.ts';
 import { BadUserInputError, StoreUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { sinkLimits } from '../../common/limits/sinks.ts';
 import { testedInParents } from '../../definitions/rule-reach.ts';
 import type { SinkDefinition } from '../../definitions/sinks.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
@@ -148,7 +148,7 @@ export class Sink {
   skip(): Promise<void> {
     const { failure, deadLetters } = this.records.read();
     if (failure === undefined) throw new BadUserInputError('sink', 'no event is failing, so there is none to skip');
-    if (deadLetters >= limits.sinks.deadLetters)
+    if (deadLetters >= sinkLimits.deadLetters)
       throw new BadUserInputError('sink', `has ${deadLetters} dead letters, which is the limit: resend or drop some`);
     return this.records.write((records) => records.note('skip', { event: failure.event }));
   }

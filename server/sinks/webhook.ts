@@ -7,7 +7,7 @@ import { createHash, createHmac } from 'node:crypto';
 import { type IncomingMessage, request as plainRequest, type RequestOptions } from 'node:http';
 import { request as secureRequest } from 'node:https';
 import { slowHandshakes } from '../../common/http/handshakes.ts';
-import { limits } from '../../common/limits.ts';
+import { sinkLimits } from '../../common/limits/sinks.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import type { WebhookTarget } from '../../definitions/sinks.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
@@ -108,9 +108,9 @@ async function beginningOf(response: IncomingMessage, timers: Timers): Promise<s
   const chunks: Buffer[] = [];
   let bytes = 0;
   response.on('data', (chunk: Buffer) => {
-    if (bytes < limits.sinks.problemCharacters) chunks.push(chunk);
+    if (bytes < sinkLimits.problemCharacters) chunks.push(chunk);
     bytes += chunk.length;
-    if (bytes > limits.sinks.answerBytes) response.destroy();
+    if (bytes > sinkLimits.answerBytes) response.destroy();
   });
   await new Promise((ended) => response.on('close', ended).on('error', ended));
   return Buffer.concat(chunks).toString().trim();
@@ -135,5 +135,5 @@ function refusalIn(
 /** Seconds, or a date. Source: RFC 9110, section 10.2.3. */
 function retryAfterIn(header: string, now: number): number | undefined {
   const milliseconds = /^\d+$/.test(header) ? Number(header) * 1_000 : Date.parse(header) - now;
-  return milliseconds > 0 ? Math.min(milliseconds, limits.sinks.retryAfterMilliseconds) : undefined;
+  return milliseconds > 0 ? Math.min(milliseconds, sinkLimits.retryAfterMilliseconds) : undefined;
 }

@@ -13,9 +13,11 @@ import {
   UnauthenticatedError,
 } from '../../common/errors.ts';
 import { answerError, answerJson, answerThrown } from '../../common/http/answers.ts';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
+import { linkedFileLimits } from '../../common/limits/linked-sites.ts';
+import { transferLimits } from '../../common/limits/transfers.ts';
 import type { Logger } from '../../common/logger.ts';
-import { owedCollection, owedId } from '../../replica/attachment-debts.ts';
+import { owedCollection, owedId } from '../../replica/hub-records/owed-attachments.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { withFields } from '../../replica/sites/records.ts';
 import type { Request, RequestResult } from '../../replica/transaction.ts';
@@ -66,7 +68,7 @@ export class AttachmentRoutes {
       const spoke = await admission.admit(request.headers.authorization);
       using _counted = this.#count(spoke.name);
       using _held = admission.hold(spoke, () => response.destroy());
-      response.setTimeout(limits.linkedFiles.silenceMilliseconds, () => response.destroy());
+      response.setTimeout(linkedFileLimits.silenceMilliseconds, () => response.destroy());
       response.setHeader('Cache-Control', 'no-store');
       const wish = wishIn((request.url ?? '').slice(linkedAttachmentsPath.length + 1));
       if (request.method === 'POST' && wish.attachment)
@@ -85,7 +87,7 @@ export class AttachmentRoutes {
 
   #count(spoke: string): Disposable {
     const counts = this.#requestsBySpoke;
-    const { requestsAtOnce } = limits.linkedFiles;
+    const { requestsAtOnce } = linkedFileLimits;
     const add = (by: number) => {
       const count = (counts.get(spoke) ?? 0) + by;
       if (count > requestsAtOnce) throw new RateLimitedError(`a spoke may have ${requestsAtOnce} requests at once`, 1);
@@ -106,9 +108,9 @@ export class AttachmentRoutes {
 
   /** Says for each line whether a GET would bring the bytes. */
   async #locate(request: IncomingMessage, response: ServerResponse, spoke: AdmittedSpoke): Promise<void> {
-    const lines = (await text(part(request, 0, limits.linkedFiles.questionBytes, 'the question'))).split('\n');
-    if (lines.length > limits.locateContents)
-      throw new BadUserInputError('body', `may name ${limits.locateContents} attachments`);
+    const lines = (await text(part(request, 0, linkedFileLimits.questionBytes, 'the question'))).split('\n');
+    if (lines.length > transferLimits.locateContents)
+      throw new BadUserInputError('body', `may name ${transferLimits.locateContents} attachments`);
     const isGiven = async (line: string) => {
       const record = await this.#wished(spoke, wishIn(line));
       return record !== undefined && (await this.#options.attachments.isAvailable(record));
@@ -163,7 +165,7 @@ export class AttachmentRoutes {
 
   /** S51. @throws {BadUserInputError} the fields do not make the id */
   async #takeRecord(request: IncomingMessage, response: ServerResponse, spoke: AdmittedSpoke, id: string) {
-    const form = new URLSearchParams(await text(part(request, 0, limits.linkedFiles.questionBytes, 'the record')));
+    const form = new URLSearchParams(await text(part(request, 0, linkedFileLimits.questionBytes, 'the record')));
     const keys = ['sha256', 'filename', 'contentType', 'detectedType', 'metadata'];
     const texts = [...form].filter(([key]) => keys.includes(key));
     const fields = { ...Object.fromEntries(texts), size: Number(form.get('size')) };
@@ -201,7 +203,7 @@ export class AttachmentRoutes {
     if (size > uploads.maximumFileBytes) throw new PayloadTooLargeError('the file', size, uploads.maximumFileBytes);
     let upload = await resumable.find(id);
     if (upload === undefined) {
-      uploads.spend(limits.resumableUploadBytes);
+      uploads.spend(attachmentLimits.resumableUploadBytes);
       await resumable.create(id, { size, subject: `spoke:${spoke}`, metadata: {} });
       upload = await resumable.find(id);
     }

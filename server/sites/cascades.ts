@@ -1,15 +1,22 @@
 /** S35. The hub applies `onRemove` to the documents that a spoke did not have when it removed what they refer to. */
 import { detach, referenceAt } from '../../access/dependents.ts';
 import { OutcomeUnknownError, StoreUnavailableError, UndoUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { expiryLimits } from '../../common/limits/jobs.ts';
+import { siteLimits } from '../../common/limits/linked-sites.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { refersTo } from '../../definitions/reference-paths.ts';
-import { type Cascade, cascadeId, cascadeIn, cascadesCollection, cascadesJob } from '../../replica/cascades.ts';
 import { stampsInNode } from '../../replica/crdt/document.ts';
 import { isRemnant } from '../../replica/crdt/unsettled.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
+import {
+  type Cascade,
+  cascadeId,
+  cascadeIn,
+  cascadesCollection,
+  cascadesJob,
+} from '../../replica/hub-records/pending-cascades.ts';
 import { matching } from '../../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -34,7 +41,7 @@ const actor = actorOf(cascadesJob);
 /** The work of the lease `cascades`. @throws {StoreUnavailableError} @throws {OutcomeUnknownError} */
 export async function completeCascades(options: CascadesOptions, signal: AbortSignal): Promise<void> {
   const { replica, definitions, access, timers, logger } = options;
-  const { lookMilliseconds, retryMilliseconds } = limits.expiry;
+  const { lookMilliseconds, retryMilliseconds } = expiryLimits;
   const refused = new Set<string>();
   for (let rest = 0, rested = 0; await wait(timers, rest, signal); rested += rest) {
     if (rested >= retryMilliseconds) {
@@ -93,7 +100,7 @@ function openCascades(replica: CascadesOptions['replica'], refused: ReadonlySet<
   using view = replica.read();
   const open: Cascade[] = [];
   for (const { id, state } of view.all(cascadesCollection))
-    if (!refused.has(id) && open.push(cascadeIn(state)) === limits.sites.cascadeDocuments) break;
+    if (!refused.has(id) && open.push(cascadeIn(state)) === siteLimits.cascadeDocuments) break;
   return open;
 }
 
@@ -101,7 +108,7 @@ function openCascades(replica: CascadesOptions['replica'], refused: ReadonlySet<
 function* advance(writer: DocumentWriter, definitions: Definitions, cascade: Cascade): Steps<readonly string[]> {
   const removed = writer.get(cascade.collection, cascade.id);
   const isBack = removed !== undefined && !isRemnant(removed.state);
-  let room: number = limits.sites.cascadeDocuments;
+  let room: number = siteLimits.cascadeDocuments;
   for (const dependents of isBack ? [] : (definitions.get(cascade.collection)?.dependents ?? [])) {
     const { collection, path, onRemove } = dependents;
     const found: StoredDocument[] = [];

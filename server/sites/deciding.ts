@@ -1,6 +1,7 @@
 /** S42 to S45. The jobs by which a site answers for the keys that it decides. Several replicas may run them at once. */
 import { TidelineError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
+import { deciderLimits } from '../../common/limits/unique-values.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { type UniqueKey, uniqueKeysOf } from '../../definitions/unique-keys.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
@@ -96,7 +97,7 @@ async function repeat(alarm: Alarm, signal: AbortSignal, look: () => Promise<voi
     } catch (error) {
       if (!(error instanceof TidelineError)) throw error;
     }
-    await alarm.wait(limits.deciders.lookMilliseconds);
+    await alarm.wait(deciderLimits.lookMilliseconds);
   }
 }
 
@@ -112,9 +113,7 @@ function* workAt({ replica, timers, site }: Deciding, keys: Keys) {
   });
   const abandoned = yield* found(requestsCollection, (stored) => {
     const { from, at } = recordIn(stored);
-    return from === site && Math.abs(timers.now() - Number(at)) > limits.deciders.requestMilliseconds
-      ? [stored.id]
-      : [];
+    return from === site && Math.abs(timers.now() - Number(at)) > deciderLimits.requestMilliseconds ? [stored.id] : [];
   });
   const spent = yield* found(answersCollection, ({ id }) => (isSpent(read, site, id) ? [id] : []));
   const leaving = [...(site === hubSite ? [] : partsIn(view))].flatMap(([part, { next, term }]) => {
@@ -130,7 +129,8 @@ function requestIn(stored: StoredDocument, keys: Keys): StoredRequest | undefine
   const { key: name, from, values, count, holders } = recordIn(stored);
   const key = keys.get(name);
   if (!key || typeof from !== 'string' || !Array.isArray(values) || !Array.isArray(holders)) return undefined;
-  if (typeof count !== 'number' || !Number.isInteger(count) || count > limits.transactionDocuments) return undefined;
+  if (typeof count !== 'number' || !Number.isInteger(count) || count > documentLimits.transactionDocuments)
+    return undefined;
   const fits =
     count > 0
       ? key.isSequence && values.length === key.fields.length - 1

@@ -1,5 +1,6 @@
 /** S33. Drops the notes of departures once every spoke has long heard of them. */
-import { limits } from '../../common/limits.ts';
+import { expiryLimits } from '../../common/limits/jobs.ts';
+import { siteLimits } from '../../common/limits/linked-sites.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import { cursorOf } from '../../replica/query/pages/cursor.ts';
 import { readPage } from '../../replica/query/pages/page.ts';
@@ -18,14 +19,14 @@ export interface DepartureSweepOptions {
 
 /** The work of the lease `departures`. */
 export async function sweepDepartures(options: DepartureSweepOptions, signal: AbortSignal): Promise<void> {
-  while (await wait(options.timers, limits.sites.departureSweepMilliseconds, signal))
+  while (await wait(options.timers, siteLimits.departureSweepMilliseconds, signal))
     await dropOldDepartures(options, signal);
 }
 
 export async function dropOldDepartures(options: DepartureSweepOptions, signal: AbortSignal): Promise<void> {
   const { replica, links, timers } = options;
   const longestLag = links.spokes().reduce((most, { lagSeconds }) => Math.max(most, lagSeconds * 1_000), 0);
-  const before = timers.now() - longestLag - limits.sites.departureMilliseconds;
+  const before = timers.now() - longestLag - siteLimits.departureMilliseconds;
   for (let after: string | undefined; !signal.aborted; ) {
     const records = await recordsAfter(replica, after);
     const last = records.at(-1);
@@ -49,7 +50,7 @@ async function recordsAfter(
   after: string | undefined,
 ): Promise<readonly StoredDocument[]> {
   using view = replica.read();
-  const request = { collection: departuresCollection, filter: undefined, order: [], first: limits.expiry.batch, after };
+  const request = { collection: departuresCollection, filter: undefined, order: [], first: expiryLimits.batch, after };
   return (await replica.turns.inBackground(readPage(view, request))).documents;
 }
 

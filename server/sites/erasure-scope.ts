@@ -1,9 +1,9 @@
 /** X9. The system documents by which a spoke learns of the hub's erasures, and reports on its own part. */
 import { putRecord } from '../../access/erasure.ts';
 import { documentValue } from '../../replica/crdt/document.ts';
+import { erasuresCollection, hubTombstonesCollection, tombstonesCollection } from '../../replica/erasure/tombstones.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { HorizonStore, Shadows, SharedCollection, Spoke } from '../../replica/sites.ts';
-import { erasuresCollection, hubTombstonesCollection, tombstonesCollection } from '../../replica/tombstones.ts';
 import { lastErasureIn } from '../../uploads/erased.ts';
 import { writeEach } from '../deciders/records.ts';
 

@@ -5,10 +5,11 @@
 
 import { setMaxListeners } from 'node:events';
 import { AttachmentUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { linkedFileLimits } from '../../common/limits/linked-sites.ts';
+import { transferLimits } from '../../common/limits/transfers.ts';
 import type { Logger } from '../../common/logger.ts';
-import { attachmentOfNote, owedCollection } from '../../replica/attachment-debts.ts';
 import { Backoff, type Timers } from '../../replica/environment/timers.ts';
+import { attachmentOfNote, owedCollection } from '../../replica/hub-records/owed-attachments.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { FaultLog } from '../../uploads/blobs/fault-log.ts';
 import { type AttachmentRecord, recordOf } from '../../uploads/records/attachments.ts';
@@ -36,8 +37,8 @@ interface Attempts {
   problem?: string;
 }
 
-const { retryMilliseconds, refusedRetryMilliseconds, sentAtOnce } = limits.linkedFiles;
-const { pieceBytes, leastPieceBytes, leastCutPieceBytes, pieceOffers } = limits.linkedFiles;
+const { retryMilliseconds, refusedRetryMilliseconds, sentAtOnce } = linkedFileLimits;
+const { pieceBytes, leastPieceBytes, leastCutPieceBytes, pieceOffers } = linkedFileLimits;
 
 const noAttempts = (): Attempts => ({ backoff: new Backoff(refusedRetryMilliseconds), nextAt: 0, pieceBytes });
 
@@ -151,7 +152,7 @@ export class FileSender {
   async #sendBytes(record: AttachmentRecord, attempts: Attempts): Promise<Reception> {
     const { size } = record;
     let offers = 0;
-    for (let offset = size > limits.transferChunkBytes ? size : 0; ; ) {
+    for (let offset = size > transferLimits.transferChunkBytes ? size : 0; ; ) {
       const reception = await this.#sendPiece(record, offset, attempts);
       if (reception.kind !== 'PART' || reception.offset === offset || reception.offset > size) return reception;
       const isFarBehind = offset < size && reception.offset < Math.min(offset, size - attempts.pieceBytes);

@@ -6,10 +6,11 @@
 import type * as http from 'node:http';
 import { pipeline, type Readable } from 'node:stream';
 import { json } from 'node:stream/consumers';
-import { limits } from '../../common/limits.ts';
+import { linkedFileLimits } from '../../common/limits/linked-sites.ts';
+import { transferLimits } from '../../common/limits/transfers.ts';
 import type { Logger } from '../../common/logger.ts';
-import { owedCollection, owedId } from '../../replica/attachment-debts.ts';
 import { pause, type Timers } from '../../replica/environment/timers.ts';
+import { owedCollection, owedId } from '../../replica/hub-records/owed-attachments.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { FaultLog } from '../../uploads/blobs/fault-log.ts';
 import { type AttachmentRecord, attachmentsWith, fieldsOf } from '../../uploads/records/attachments.ts';
@@ -66,14 +67,14 @@ export class HubFiles implements HubAttachments, Disposable {
   constructor(options: HubFilesOptions) {
     this.#options = options;
     this.isOffline = options.isOffline;
-    this.#agent = agentFor(options.settings, { keepAlive: true, maxSockets: limits.linkedFiles.connections });
+    this.#agent = agentFor(options.settings, { keepAlive: true, maxSockets: linkedFileLimits.connections });
     this.#faults = new FaultLog(options.logger, 'the bytes of an attachment could not be fetched from the hub');
   }
 
   async has({ id }: AttachmentRecord): Promise<boolean> {
     const wish = this.#wishFor(id);
     if (wish === undefined || this.#isSilent) return false;
-    if (this.#question === undefined || this.#question.wishes.length >= limits.locateContents) {
+    if (this.#question === undefined || this.#question.wishes.length >= transferLimits.locateContents) {
       const wishes: string[] = [];
       this.#question = { wishes, answers: this.#ask(wishes) };
     }
@@ -122,7 +123,7 @@ export class HubFiles implements HubAttachments, Disposable {
   get #isSilent(): boolean {
     if (this.#silentAt === undefined) return false;
     const age = Math.abs(this.#options.timers.now() - this.#silentAt);
-    return age < limits.linkedFiles.questionMilliseconds || this.isOffline();
+    return age < linkedFileLimits.questionMilliseconds || this.isOffline();
   }
 
   /** Undefined if no shared document contains the attachment: the hub never hears of those. */
@@ -140,10 +141,10 @@ export class HubFiles implements HubAttachments, Disposable {
   /** Undefined if the hub does not answer. */
   async #ask(wishes: readonly string[]): Promise<unknown> {
     const { timers } = this.#options;
-    await pause(timers, limits.locateGatherMilliseconds);
+    await pause(timers, transferLimits.locateGatherMilliseconds);
     if (this.#question?.wishes === wishes) this.#question = undefined;
     const late = new AbortController();
-    using _ = timers.after(limits.linkedFiles.questionMilliseconds, () => late.abort());
+    using _ = timers.after(linkedFileLimits.questionMilliseconds, () => late.abort());
     try {
       return await json(await this.#request('', { method: 'POST', body: wishes.join('\n'), signal: late.signal }));
     } catch {
@@ -155,7 +156,7 @@ export class HubFiles implements HubAttachments, Disposable {
 
   /** Gives up at once if nothing comes. Once bytes have come, it goes on after a cut. */
   async *#bytes(wish: string, start: number, size: number, signal: AbortSignal): AsyncGenerator<Uint8Array> {
-    const { retryMilliseconds, fetchRetries } = limits.linkedFiles;
+    const { retryMilliseconds, fetchRetries } = linkedFileLimits;
     let retries = 0;
     for (let offset = start; offset < size && !signal.aborted; ) {
       try {
@@ -188,7 +189,7 @@ export class HubFiles implements HubAttachments, Disposable {
     return new Promise((resolve, reject) => {
       const request = protocolOf(url).request(url + linkedAttachmentsPath + path, {
         ...{ method, signal, agent: this.#agent, headers: { ...headers, authorization } },
-        timeout: limits.linkedFiles.silenceMilliseconds,
+        timeout: linkedFileLimits.silenceMilliseconds,
       });
       let isOver = false;
       request.once('response', (response) => {
@@ -220,7 +221,7 @@ async function receptionOf(response: http.IncomingMessage): Promise<Reception> {
   if (status === 204) return { kind: 'WHOLE' };
   if (status === 409 && Number.isSafeInteger(offset) && offset >= 0) return { kind: 'PART', offset };
   // The pages of proxies say nothing of use.
-  const remedy = `its proxy must pass PATCH with bodies of ${limits.linkedFiles.leastPieceBytes} bytes below ${linkedAttachmentsPath}`;
+  const remedy = `its proxy must pass PATCH with bodies of ${linkedFileLimits.leastPieceBytes} bytes below ${linkedAttachmentsPath}`;
   const [, problem = `the hub's address answered with the status ${status}: ${remedy}`] =
     /^\{"errors":\[\{"message":"((?:[^"\\]|\\.)*)"/.exec(said) ?? [];
   return { kind: 'REFUSED', status, problem };

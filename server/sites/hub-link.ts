@@ -1,7 +1,7 @@
 /** S2. The spoke's end of the link: connects to the hub, and again after each failure, while it holds the lease. */
 import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
-import { limits as allLimits } from '../../common/limits.ts';
+import { shutdownLimits } from '../../common/limits/shutdown.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Bridge, SiteSocket } from '../../replica/sites.ts';
 import { shortened } from '../jobs/problems.ts';
@@ -70,7 +70,7 @@ export class HubLink {
     );
     const stop = () => {
       link.connection.end();
-      void withinTime(link.ended, allLimits.goodbyeMilliseconds).then(() => link.terminate());
+      void withinTime(link.ended, shutdownLimits.goodbyeMilliseconds).then(() => link.terminate());
     };
     signal.addEventListener('abort', stop);
     this.bridge = link.connection;

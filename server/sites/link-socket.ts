@@ -1,11 +1,11 @@
 /** S2. The WebSocket between two sites, at either end: compression, signs of life, and bounds on what passes. */
 import type { Duplex } from 'node:stream';
 import type { PerMessageDeflateOptions, WebSocket } from 'ws';
-import type { limits } from '../../common/limits.ts';
+import type { linkLimits } from '../../common/limits/linked-sites.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import type { SiteConnection, SiteSocket } from '../../replica/sites.ts';
 
-export type LinkLimits = { readonly [Name in keyof typeof limits.link]: number };
+export type LinkLimits = { readonly [Name in keyof typeof linkLimits]: number };
 
 /**
  * Without a shared context, ws leaves short messages as they are, and so a single write waits for no thread. The window

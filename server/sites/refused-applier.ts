@@ -7,27 +7,28 @@
 import { followRemoval } from '../../access/dependents.ts';
 import { unusedCollection } from '../../access/unused.ts';
 import { ForbiddenError, OutcomeUnknownError, StoreUnavailableError, TidelineError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
+import { linkedFileLimits, linkStatusLimits } from '../../common/limits/linked-sites.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
+import { namedAttachments } from '../../replica/crdt/attachments.ts';
+import { pause, type Timers } from '../../replica/environment/timers.ts';
+import { each, type Steps } from '../../replica/environment/turns.ts';
 import {
   type AttachmentRight,
   awaitedCollection,
   awaitedId,
   owedCollection,
   owedId,
-} from '../../replica/attachment-debts.ts';
-import { namedAttachments } from '../../replica/crdt/attachments.ts';
-import { pause, type Timers } from '../../replica/environment/timers.ts';
-import { each, type Steps } from '../../replica/environment/turns.ts';
-import type { Filter } from '../../replica/query/filters/filter.ts';
-import type { StoredDocument } from '../../replica/query/stored-document.ts';
+} from '../../replica/hub-records/owed-attachments.ts';
 import {
   contentOf,
   partIdsOf,
   refusedPartsCollection,
   rightsOfRefused,
   type Written,
-} from '../../replica/refused-writes.ts';
+} from '../../replica/hub-records/refused-writes.ts';
+import type { Filter } from '../../replica/query/filters/filter.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { DocumentWriter, EarlierWrite } from '../../replica/transaction.ts';
 import { attachmentsCollection, isSystemCollection, refusedCollection } from '../../replica/values/collections.ts';
@@ -72,7 +73,7 @@ export class RefusedApplier {
   async apply(filter: Filter): Promise<AppliedWrites> {
     const ids = await this.#inOrder(filter);
     let isLate = false;
-    using _ = this.#options.timers.after(limits.linkStatus.applyingMilliseconds, () => {
+    using _ = this.#options.timers.after(linkStatusLimits.applyingMilliseconds, () => {
       isLate = true;
     });
     let applied = 0;
@@ -141,7 +142,7 @@ export class RefusedApplier {
     const unknown = content.flatMap(attachmentsOf).filter(isUnknown);
     if (unknown.length === 0) return;
     await this.#commit((writer) => each(unknown, (attachment) => noteDebt(writer, attachment, spoke)));
-    let left = isLinked(spoke) ? limits.linkedFiles.questionMilliseconds : 0;
+    let left = isLinked(spoke) ? linkedFileLimits.questionMilliseconds : 0;
     for (; left > 0 && unknown.some(isUnknown); left -= pollMilliseconds) await pause(timers, pollMilliseconds);
   }
 
@@ -167,7 +168,7 @@ export class RefusedApplier {
 
 /** S22. A spoke may send anything, and "apply all" must not let it end sessions or forge records. */
 const isForged = ({ collection, id }: Written): boolean =>
-  isSystemCollection(collection) || collection === '' || id === '' || Buffer.byteLength(id) > limits.idBytes;
+  isSystemCollection(collection) || collection === '' || id === '' || Buffer.byteLength(id) > documentLimits.idBytes;
 
 const attachmentsOf = ({ operations }: Written): readonly string[] =>
   operations

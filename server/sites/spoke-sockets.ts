@@ -5,7 +5,8 @@ import { LRUCache } from 'lru-cache';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { anonymous } from '../../access/principal.ts';
 import { ForbiddenError, hiddenMessage, TidelineError, UnauthenticatedError } from '../../common/errors.ts';
-import { limits as allLimits } from '../../common/limits.ts';
+import { siteLimits } from '../../common/limits/linked-sites.ts';
+import { shutdownLimits } from '../../common/limits/shutdown.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { SiteConnection } from '../../replica/sites.ts';
 import type { SpokeToken } from '../identity/spoke-tokens.ts';
@@ -57,7 +58,7 @@ export class SpokeSockets {
   readonly #server = new WebSocketServer({
     noServer: true,
     clientTracking: false,
-    maxPayload: allLimits.sites.pushMessageBytes,
+    maxPayload: siteLimits.pushMessageBytes,
     perMessageDeflate: compression,
     autoPong: false,
   });
@@ -91,7 +92,7 @@ export class SpokeSockets {
     this.decline();
     const links = [...this.#open.keys()];
     for (const link of links) link.connection.end();
-    await withinTime(Promise.all(links.map(({ ended }) => ended)), allLimits.goodbyeMilliseconds);
+    await withinTime(Promise.all(links.map(({ ended }) => ended)), shutdownLimits.goodbyeMilliseconds);
     for (const link of links) link.terminate();
   }
 
@@ -171,7 +172,7 @@ export class SpokeSockets {
   /** The replica has ended these. A spoke that does not close them could keep most of a large message in each. */
   #dropOldest(name: string): void {
     const own = [...this.#open.keys()].filter((link) => this.#open.get(link)?.spoke.name === name);
-    for (const link of own.slice(0, -allLimits.sites.connections - 1)) {
+    for (const link of own.slice(0, -siteLimits.connections - 1)) {
       link.terminate();
       this.#open.delete(link);
     }

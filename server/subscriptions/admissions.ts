@@ -4,7 +4,8 @@
  */
 import { ServerBusyError } from '../../common/errors.ts';
 import { heapBytes } from '../../common/heap.ts';
-import { limits } from '../../common/limits.ts';
+import { rateLimits } from '../../common/limits/rates.ts';
+import { socketLimits } from '../../common/limits/sockets.ts';
 import type { MaybePromise, Turns } from '../../replica/environment/turns.ts';
 
 /** A client starts so many before the next client does, so that a page is complete at once. */
@@ -38,7 +39,7 @@ export class Admissions {
   #bytes = 0;
   #hasNewSocket = false;
 
-  constructor(turns: Pick<Turns, 'isOver' | 'later'>, mostBytes = heapBytes * limits.waitingHeapShare) {
+  constructor(turns: Pick<Turns, 'isOver' | 'later'>, mostBytes = heapBytes * socketLimits.waitingHeapShare) {
     this.#turns = turns;
     this.#mostBytes = mostBytes;
   }
@@ -63,7 +64,7 @@ export class Admissions {
     const isIdle = this.#byClient.size === 0;
     if (isIdle && !this.#turns.isOver) return undefined;
     const queue = this.#byClient.get(client) ?? { client, starts: new Map(), bytes: 0 };
-    if (this.isFull || (client !== undefined && queue.bytes >= this.#mostBytes * limits.clientShare))
+    if (this.isFull || (client !== undefined && queue.bytes >= this.#mostBytes * rateLimits.clientShare))
       throw new ServerBusyError('too many subscriptions are waiting to start');
     if (!this.#byClient.has(client)) this.#line(queue, group);
     queue.bytes += bytes;

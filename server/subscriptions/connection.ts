@@ -11,7 +11,7 @@
  *      is unsent when there is more to send.
  */
 import type { GraphQLError } from 'graphql';
-import { limits } from '../../common/limits.ts';
+import { socketLimits } from '../../common/limits/sockets.ts';
 import type { SecretFinder } from '../operation/result.ts';
 import type { Payload, SharedEvent } from './payload.ts';
 import type { SubscriberConnection, Subscription } from './subscription.ts';
@@ -67,8 +67,8 @@ export class Connection implements SubscriberConnection {
     this.client = client;
     this.#outlet = outlet;
     this.#elapsed = elapsed;
-    this.#unsentBytes = unsentBytes ?? limits.connectionUnsentBytes;
-    this.#unreadMilliseconds = unreadMilliseconds ?? limits.unreadMilliseconds;
+    this.#unsentBytes = unsentBytes ?? socketLimits.connectionUnsentBytes;
+    this.#unreadMilliseconds = unreadMilliseconds ?? socketLimits.unreadMilliseconds;
   }
 
   /** The number of open subscriptions. */
@@ -180,7 +180,7 @@ export class Connection implements SubscriberConnection {
 
   /** Called when the connection is full and there is more to send. */
   #checkUnread(): void {
-    if (this.#outlet.unsentBytes > limits.socketUnsentBytes) this.#outlet.closeUnread();
+    if (this.#outlet.unsentBytes > socketLimits.socketUnsentBytes) this.#outlet.closeUnread();
     else this.#checkStall();
   }
 
@@ -189,14 +189,14 @@ export class Connection implements SubscriberConnection {
     const { takenBytes, unsentBytes } = this.#outlet;
     const now = this.#elapsed();
     if (this.#stall?.takenBytes !== takenBytes) this.#stall = { takenBytes, since: now };
-    const atOnce = Math.min(unsentBytes, limits.takenAtOnceBytes);
-    const allowed = this.#unreadMilliseconds + (atOnce * 1_000) / limits.slowestBytesPerSecond;
+    const atOnce = Math.min(unsentBytes, socketLimits.takenAtOnceBytes);
+    const allowed = this.#unreadMilliseconds + (atOnce * 1_000) / socketLimits.slowestBytesPerSecond;
     if (now - this.#stall.since > allowed) this.#outlet.closeUnread();
   }
 
   get #mustFallBehind(): boolean {
     const queued = (this.#queue?.length ?? 0) - this.#next;
-    return this.#behind !== undefined || queued >= limits.queuedEvents || this.#isFull;
+    return this.#behind !== undefined || queued >= socketLimits.queuedEvents || this.#isFull;
   }
 
   #fallBehind(subscription: Subscription, first: unknown): void {
@@ -206,7 +206,7 @@ export class Connection implements SubscriberConnection {
   }
 
   #queueOrFail(subscription: Subscription, event: SharedEvent): void {
-    if (subscription.queued < limits.unreadTransactions) this.#push(subscription, event);
+    if (subscription.queued < socketLimits.unreadTransactions) this.#push(subscription, event);
     else {
       const error = subscription.topic.tooSlow(subscription.lastQueued);
       subscription.topic.stop(subscription);

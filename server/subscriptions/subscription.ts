@@ -4,7 +4,7 @@
  * L14. Leaving releases everything at once and exactly once, however the subscription ends.
  */
 import type { GraphQLError } from 'graphql';
-import { limits } from '../../common/limits.ts';
+import { socketLimits } from '../../common/limits/sockets.ts';
 import type { SecretFinder } from '../operation/result.ts';
 import type { Payload, SharedEvent } from './payload.ts';
 
@@ -93,7 +93,7 @@ export class Subscription implements AsyncIterable<never> {
 
   /** L33, L34. Whether it has fallen behind, or events that cannot be merged pile up for it. */
   get isStalled(): boolean {
-    return this.missed !== undefined || this.queued >= limits.queuedEvents;
+    return this.missed !== undefined || this.queued >= socketLimits.queuedEvents;
   }
 
   [Symbol.asyncIterator](): AsyncIterator<never> {

@@ -6,7 +6,9 @@
  */
 import type { GraphQLError } from 'graphql';
 import { BadUserInputError, TooManySubscriptionsError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { operationLimits } from '../../common/limits/operations.ts';
+import { rateLimits } from '../../common/limits/rates.ts';
+import { socketLimits } from '../../common/limits/sockets.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { SubscriptionRoom } from '../../resolvers/context.ts';
 import { ClientShares } from '../traffic/client-shares.ts';
@@ -67,7 +69,7 @@ export class Subscriptions implements TopicHost {
 
   constructor(options: SubscriptionsOptions) {
     this.#options = options;
-    this.#shares = new ClientShares(options.maximum ?? limits.subscriptions);
+    this.#shares = new ClientShares(options.maximum ?? socketLimits.subscriptions);
   }
 
   /** The numbers of open subscriptions and of distinct topics. */
@@ -86,15 +88,15 @@ export class Subscriptions implements TopicHost {
 
   /** @throws {TooManySubscriptionsError} @throws {BadUserInputError} */
   check(key: string, { client }: Connection): void {
-    const maximum = this.#options.maximum ?? limits.subscriptions;
+    const maximum = this.#options.maximum ?? socketLimits.subscriptions;
     if (this.#size >= maximum) throw new TooManySubscriptionsError(`this server has ${maximum} subscriptions open`);
     if (!this.#shares.hasRoom(client)) {
-      throw new TooManySubscriptionsError(`you have ${maximum * limits.clientShare} subscriptions open here`);
+      throw new TooManySubscriptionsError(`you have ${maximum * rateLimits.clientShare} subscriptions open here`);
     }
     const refusal = this.#options.heap?.refusal;
     if (refusal !== undefined) throw refusal;
-    if (key.length > limits.subscriptionCharacters) {
-      const problem = `a subscription's query and variables may have at most ${limits.subscriptionCharacters} characters`;
+    if (key.length > socketLimits.subscriptionCharacters) {
+      const problem = `a subscription's query and variables may have at most ${socketLimits.subscriptionCharacters} characters`;
       throw new BadUserInputError('variables', problem);
     }
   }
@@ -127,7 +129,7 @@ export class Subscriptions implements TopicHost {
 
   async #untilWhole(replica: Pick<Replica, 'isWhole' | 'waitFor'>): Promise<void> {
     // Each wait has an end, so that none outlives the last subscription.
-    do await replica.waitFor(this.token(), limits.tokenWaitMilliseconds).catch(() => undefined);
+    do await replica.waitFor(this.token(), operationLimits.tokenWaitMilliseconds).catch(() => undefined);
     while (!replica.isWhole && this.#size > 0);
     this.#held = undefined;
   }
@@ -146,10 +148,10 @@ export class Subscriptions implements TopicHost {
   firstRendered(name: string, payload: Payload): void {
     const first = this.#firsts.get(name);
     if (first === undefined) return;
-    const bytes = payload.bytes + limits.sharedFirstOverheadBytes;
+    const bytes = payload.bytes + socketLimits.sharedFirstOverheadBytes;
     this.#firstsBytes += bytes - first.bytes;
     first.bytes = bytes;
-    if (this.#firstsBytes > limits.sharedFirstBytes) this.#forgetFirsts();
+    if (this.#firstsBytes > socketLimits.sharedFirstBytes) this.#forgetFirsts();
   }
 
   forgetFirst(name: string): void {

@@ -5,7 +5,7 @@
  * be allocated outside the heap. A queued large frame holds the shared bytes and its own beginning.
  */
 import type { Writable } from 'node:stream';
-import { limits } from '../../common/limits.ts';
+import { socketLimits } from '../../common/limits/sockets.ts';
 import { deflated, storedBlocks } from '../compression/deflated-message.ts';
 import { SharedBytes } from '../traffic/socket-buffers.ts';
 
@@ -45,7 +45,7 @@ export class WebSocketFrames {
   write(stream: Writable, plainHead: string, taken?: () => void): void {
     const head = this.#flags === finalText ? plainHead : storedBlocks(plainHead);
     const length = head.length + this.#tail.length;
-    if (length > limits.copiedFrameBytes) {
+    if (length > socketLimits.copiedFrameBytes) {
       stream.cork();
       stream.write(frameHead(this.#flags, length) + head, 'latin1');
       stream.write(this.#tail, taken);
@@ -70,7 +70,7 @@ export function deflatedFrame(text: string): Buffer {
 
 /** @returns undefined for small buffers, which count in full for each connection */
 export function sharedBytes({ length }: Buffer): SharedBytes | undefined {
-  return length > limits.connectionUnsentBytes ? new SharedBytes(length) : undefined;
+  return length > socketLimits.connectionUnsentBytes ? new SharedBytes(length) : undefined;
 }
 
 /** @param length of the payload that follows, in bytes */

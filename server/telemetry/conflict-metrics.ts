@@ -1,6 +1,6 @@
 /** The number of documents with conflicts, which the index of each collection knows without reading any. */
 import type { Registry } from 'prom-client';
-import { limits } from '../../common/limits.ts';
+import { telemetryLimits } from '../../common/limits/telemetry.ts';
 import { conflictsIndexOf } from '../../definitions/conflicts.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -32,7 +32,7 @@ function counts(replica: Replica, definitions: Definitions): readonly Count[] {
       const documents = view.index(collection, conflictsIndexOf(definitions.get(collection)))?.length;
       return documents ? [{ collection, documents }] : [];
     });
-    return found.sort((a, b) => b.documents - a.documents).slice(0, limits.conflictSeries);
+    return found.sort((a, b) => b.documents - a.documents).slice(0, telemetryLimits.conflictSeries);
   } finally {
     view.close();
   }

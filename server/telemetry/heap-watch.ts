@@ -6,7 +6,8 @@ import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf
 import { getHeapStatistics } from 'node:v8';
 import { TooManySubscriptionsError } from '../../common/errors.ts';
 import { heapBytes } from '../../common/heap.ts';
-import { limits } from '../../common/limits.ts';
+import { memoryLimits } from '../../common/limits/memory.ts';
+import { socketLimits } from '../../common/limits/sockets.ts';
 import type { SubscriptionRoom } from '../../resolvers/context.ts';
 
 const mebibyte = 1024 * 1024;
@@ -50,7 +51,10 @@ export class HeapWatch implements SubscriptionRoom, Disposable {
 
   constructor(heap: Heap = heapOfProcess) {
     this.#heap = heap;
-    this.#fullBytes = Math.min(limits.fullHeapShare * heap.limitBytes, heap.limitBytes - limits.freeHeapBytes);
+    this.#fullBytes = Math.min(
+      memoryLimits.fullHeapShare * heap.limitBytes,
+      heap.limitBytes - memoryLimits.freeHeapBytes,
+    );
     this.#stop = heap.onFullCollection(() => {
       this.#usedBytes = heap.usedBytes();
       // L80. A collection keeps what was in use when it began, and Node reports it some turns after its end.
@@ -74,7 +78,7 @@ export class HeapWatch implements SubscriptionRoom, Disposable {
 
   /** L80. Between two full collections, the heap is taken to grow and shrink with the number of subscriptions. */
   get refusal(): TooManySubscriptionsError | undefined {
-    const mostBytes = limits.subscribedHeapShare * this.#fullBytes;
+    const mostBytes = socketLimits.subscribedHeapShare * this.#fullBytes;
     const estimate = (this.#usedBytes * this.#subscriptions) / this.#measuredSubscriptions;
     if (estimate < mostBytes || this.#heap.usedBytes() < mostBytes) return undefined;
     const open = this.#subscriptions - baseSubscriptions;

@@ -1,6 +1,6 @@
 /** The metrics of a site's links. All its replicas report the same. */
 import { Gauge, type Registry } from 'prom-client';
-import { limits } from '../../common/limits.ts';
+import { linkStatusLimits } from '../../common/limits/linked-sites.ts';
 import {
   backlogShare,
   type HubLinkStatus,
@@ -89,4 +89,4 @@ export function addLinkMetrics(registers: Registry[], links: Links): void {
 
 /** The others count only in `tideline_spokes`. Equals stay in the order of their names. */
 const furthestBehind = (spokes: readonly SpokeLinkStatus[]): readonly SpokeLinkStatus[] =>
-  spokes.toSorted((a, b) => b.lagSeconds - a.lagSeconds).slice(0, limits.linkStatus.spokeSeries);
+  spokes.toSorted((a, b) => b.lagSeconds - a.lagSeconds).slice(0, linkStatusLimits.spokeSeries);

@@ -1,5 +1,5 @@
 /** How far each other replica is behind this one, by its last heartbeat. */
-import { limits } from '../../common/limits.ts';
+import { telemetryLimits } from '../../common/limits/telemetry.ts';
 import type { PeerStatus, VersionEntry } from '../../replica/status.ts';
 
 export interface Lag {
@@ -60,6 +60,6 @@ export class ReplicaLag implements Disposable {
     if (head === undefined || (head.log === last?.log && head.position === last.position)) return;
     if (head.log !== last?.log) this.#samples = [];
     this.#samples.push({ ...head, milliseconds: this.#now() });
-    if (this.#samples.length > limits.lagSamples) this.#samples.shift();
+    if (this.#samples.length > telemetryLimits.lagSamples) this.#samples.shift();
   }
 }

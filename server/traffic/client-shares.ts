@@ -1,5 +1,7 @@
-/** Shares of a resource that all clients of this process use: no client may hold more than limits.clientShare of it. */
-import { limits } from '../../common/limits.ts';
+/**
+ * Shares of a resource that all clients of this process use: no client may hold more than rateLimits.clientShare of it.
+ */
+import { rateLimits } from '../../common/limits/rates.ts';
 
 export class ClientShares {
   readonly #maximum: number;
@@ -7,7 +9,7 @@ export class ClientShares {
 
   /** @param total the amount that all clients together may hold */
   constructor(total: number) {
-    this.#maximum = total * limits.clientShare;
+    this.#maximum = total * rateLimits.clientShare;
   }
 
   /** @param client its name from `clientOf`; undefined for a client without limits */

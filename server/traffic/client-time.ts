@@ -4,7 +4,7 @@
  * Q50. A client without time left is slowed down, not locked out: its long work waits between turns until the bucket
  *      has refilled, and its short operations run at once. Only one that keeps adding to its debt is refused.
  */
-import { limits } from '../../common/limits.ts';
+import { rateLimits } from '../../common/limits/rates.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import { Queue } from '../../replica/values/queue.ts';
 
@@ -16,7 +16,7 @@ export interface ClientTimeOptions {
   readonly timers: Pick<Timers, 'after'>;
 }
 
-const { clientReserveMilliseconds: reserve, clientDebtMilliseconds: allowedDebt } = limits;
+const { clientReserveMilliseconds: reserve, clientDebtMilliseconds: allowedDebt } = rateLimits;
 /** Work that cannot wait may take any time, and its client must not be refused for minutes because of it. */
 const greatestDebt = 2 * allowedDebt;
 
@@ -58,7 +58,7 @@ export class ClientTime {
     const account = this.#refilled(client);
     if (account === undefined) return 0;
     const untilPaid = (-account.balance - allowedDebt) / this.#options.share;
-    return account.operations.size < limits.clientWaitingOperations ? untilPaid : Math.max(untilPaid, 1_000);
+    return account.operations.size < rateLimits.clientWaitingOperations ? untilPaid : Math.max(untilPaid, 1_000);
   }
 
   /**

@@ -3,7 +3,7 @@
  * after another, so that the other replicas do not get all their clients at once.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { limits } from '../../common/limits.ts';
+import { drainLimits } from '../../common/limits/shutdown.ts';
 
 export interface Dismissible {
   /** Ends the connection so that its client reconnects. Called at most once; never rejects. */
@@ -38,6 +38,6 @@ export class Dismissals {
 
 /** Resolves once a connection that is being dismissed has nothing left to say. It looks first in a later turn. */
 export async function untilIdle(isBusy: () => boolean): Promise<void> {
-  do await sleep(limits.drain.stepMilliseconds);
+  do await sleep(drainLimits.stepMilliseconds);
   while (isBusy());
 }

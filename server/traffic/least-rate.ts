@@ -5,7 +5,8 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { limits } from '../../common/limits.ts';
+import { httpLimits } from '../../common/limits/http.ts';
+import { socketLimits } from '../../common/limits/sockets.ts';
 import { takenBytes } from './taken-bytes.ts';
 import { withinTime } from './within-time.ts';
 
@@ -16,8 +17,9 @@ export interface Pace {
 }
 
 const usualPace: Pace = {
-  windowMilliseconds: limits.bodyWindowMilliseconds,
-  unreadMilliseconds: limits.unreadMilliseconds + (limits.takenAtOnceBytes * 1_000) / limits.slowestBytesPerSecond,
+  windowMilliseconds: httpLimits.bodyWindowMilliseconds,
+  unreadMilliseconds:
+    socketLimits.unreadMilliseconds + (socketLimits.takenAtOnceBytes * 1_000) / socketLimits.slowestBytesPerSecond,
 };
 
 /** Checks per window: a slow client is detected at most a quarter of a window late. */
@@ -96,7 +98,7 @@ export class Exchange {
     if (complete || readableLength > 0 || this.request.isPaused()) this.#received = undefined;
     else if (this.#received === undefined) this.#received = { at: now, bytes: socket.bytesRead };
     else if (now - this.#received.at >= windowMilliseconds) {
-      const least = (windowMilliseconds * limits.slowestBodyBytesPerSecond) / 1_000;
+      const least = (windowMilliseconds * httpLimits.slowestBodyBytesPerSecond) / 1_000;
       if (socket.bytesRead - this.#received.bytes < least) return true;
       this.#received = { at: now, bytes: socket.bytesRead };
     }

@@ -1,10 +1,10 @@
 /**
  * Slows down clients that go on although they were refused. A refusal takes the server as long as a small query, so a
  * client that sends hundreds a second would slow down the others. Each request waits behind the others of its client,
- * but for limits.longestSlowdownMilliseconds at most. Requests go on in batches: a refusal that follows another takes a
- * fraction of the time of one for which the process wakes up.
+ * but for rateLimits.longestSlowdownMilliseconds at most. Requests go on in batches: a refusal that follows another
+ * takes a fraction of the time of one for which the process wakes up.
  */
-import { limits } from '../../common/limits.ts';
+import { rateLimits } from '../../common/limits/rates.ts';
 import type { ClientBudget } from './client-budget.ts';
 
 interface WaitingRequest {
@@ -12,7 +12,7 @@ interface WaitingRequest {
   readonly proceed: () => void;
 }
 
-const mostBatches = limits.longestSlowdownMilliseconds / limits.slowdownMilliseconds;
+const mostBatches = rateLimits.longestSlowdownMilliseconds / rateLimits.slowdownMilliseconds;
 
 export class Slowdown {
   readonly #budget: Pick<ClientBudget, 'secondsSinceRefusal'>;
@@ -29,7 +29,7 @@ export class Slowdown {
   before(client: string | undefined): Promise<void> | undefined {
     if (client === undefined || this.#budget.secondsSinceRefusal(client) >= 1) return undefined;
     // One connection can send many requests at once. Beyond this number, refusing them costs less memory.
-    if (this.#waiting >= limits.slowedRequests) return undefined;
+    if (this.#waiting >= rateLimits.slowedRequests) return undefined;
     if (this.#batches.length === 0) this.#scheduleTick();
     const ticks = Math.min(this.#count(client, 1), mostBatches);
     while (this.#batches.length < ticks) this.#batches.push([]);
@@ -43,7 +43,7 @@ export class Slowdown {
         proceed();
       }
       if (this.#batches.length > 0) this.#scheduleTick();
-    }, limits.slowdownMilliseconds);
+    }, rateLimits.slowdownMilliseconds);
   }
 
   /** @returns how many requests of the client wait now */

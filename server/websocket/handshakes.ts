@@ -3,7 +3,7 @@
  *      When all clients return at once, the connection of a write would time out behind them in the system's backlog.
  *      So handshakes wait for a turn in which no socket has arrived.
  */
-import { limits } from '../../common/limits.ts';
+import { socketLimits } from '../../common/limits/sockets.ts';
 import type { Turns } from '../../replica/environment/turns.ts';
 
 /** More than one, so that handshakes keep up with sockets that arrive in most turns. */
@@ -35,7 +35,7 @@ export class Handshakes {
 
   #answerSome(): void {
     const [oldest = 0] = this.#waiting.values();
-    const isOverdue = this.#elapsed() - oldest >= limits.handshakeWaitMilliseconds;
+    const isOverdue = this.#elapsed() - oldest >= socketLimits.handshakeWaitMilliseconds;
     let left = this.#hasArrival ? Number(isOverdue) : answeredInLull;
     this.#hasArrival = false;
     for (const answer of this.#waiting.keys()) {

@@ -1,7 +1,7 @@
 /** The request in a message, and the messages of its answer. */
 import type { GraphQLError } from 'graphql';
 import { MessageType, type SubscribePayload } from 'graphql-ws';
-import { limits } from '../../common/limits.ts';
+import { socketLimits } from '../../common/limits/sockets.ts';
 import { checkIntegers, keepDigits } from '../../replica/values/json-text.ts';
 import type { InterceptedAnswer } from '../execution/interceptor.ts';
 import { publicError, requestError } from '../operation/graphql-errors.ts';
@@ -27,8 +27,8 @@ export function requestIn(
   const { logger, address, isClosing } = options;
   if (isClosing()) return [requestError('this server is shutting down', 'STORE_UNAVAILABLE')];
   try {
-    if (running >= limits.subscriptionsPerSocket) {
-      const problem = `a connection may run ${limits.subscriptionsPerSocket} operations at once: open another, or complete some`;
+    if (running >= socketLimits.subscriptionsPerSocket) {
+      const problem = `a connection may run ${socketLimits.subscriptionsPerSocket} operations at once: open another, or complete some`;
       throw requestError(problem, 'BAD_REQUEST');
     }
     checkIntegers(withManyDigits, '', ['payload', 'variables']);

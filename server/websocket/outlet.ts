@@ -5,7 +5,7 @@
 import type { Socket } from 'node:net';
 import type { GraphQLError } from 'graphql';
 import { WebSocket } from 'ws';
-import { limits } from '../../common/limits.ts';
+import { socketLimits } from '../../common/limits/sockets.ts';
 import { isWorthDeflating } from '../compression/deflated-message.ts';
 import { InflatedFragments } from '../compression/inflated-fragments.ts';
 import type { SecretFinder } from '../operation/result.ts';
@@ -81,7 +81,7 @@ export class WebSocketOutlet implements Outlet, Line {
   }
 
   get unsentBytes(): number {
-    return this.#stream.writableLength + this.#unsentFrames * limits.frameOverheadBytes;
+    return this.#stream.writableLength + this.#unsentFrames * socketLimits.frameOverheadBytes;
   }
 
   get bufferedBytes(): number {
@@ -120,7 +120,7 @@ export class WebSocketOutlet implements Outlet, Line {
   }
 
   get #holdsUnfinished(): boolean {
-    return this.#unfinishedBytes > limits.connectionUnsentBytes;
+    return this.#unfinishedBytes > socketLimits.connectionUnsentBytes;
   }
 
   /** @param id the beginning of the message, from `messageHead` */
@@ -174,7 +174,7 @@ export class WebSocketOutlet implements Outlet, Line {
     if (isDeflated) this.#stream.write(deflatedFrame(text), this.#taken);
     else {
       // Node reserves three bytes for each character of a queued string.
-      const data = text.length > limits.copiedFrameBytes ? Buffer.from(text) : text;
+      const data = text.length > socketLimits.copiedFrameBytes ? Buffer.from(text) : text;
       this.#socket.send(data, { binary: false, compress: false }, this.#taken);
     }
     this.#measure();
@@ -202,13 +202,13 @@ export class WebSocketOutlet implements Outlet, Line {
 
   /** Cuts the connection off if too much is unsent, as a close frame would wait behind all that. */
   closeUnread(): void {
-    if (this.unsentBytes > limits.socketUnsentBytes) this.#buffer.cutOff();
+    if (this.unsentBytes > socketLimits.socketUnsentBytes) this.#buffer.cutOff();
     else this.close(tryAgainLater, 'the client does not read what was sent');
   }
 
   #mayWrite(): boolean {
     if (!this.isOpen) return false;
-    if (this.unsentBytes <= limits.socketUnsentBytes) return true;
+    if (this.unsentBytes <= socketLimits.socketUnsentBytes) return true;
     this.closeUnread();
     return false;
   }

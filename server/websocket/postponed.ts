@@ -2,7 +2,7 @@
  * E12. The answers to moves in a crowded room wait for the next thing that is sent to their connection, usually the
  *      room's event: a system call costs more than the move itself. The wait and the waiting text are bounded.
  */
-import { limits } from '../../common/limits.ts';
+import { presenceLimits } from '../../common/limits/presence.ts';
 
 const none: readonly string[] = [];
 
@@ -22,13 +22,13 @@ export class PostponedAnswers {
   /** Lets the messages of this operation wait. */
   expect(id: string): void {
     this.#head = `{"id":${JSON.stringify(id)},`;
-    this.#timer ??= setTimeout(this.#due, limits.postponedAnswerMilliseconds).unref();
+    this.#timer ??= setTimeout(this.#due, presenceLimits.postponedAnswerMilliseconds).unref();
   }
 
   /** @returns false if the message must be sent now */
   keep(text: string): boolean {
     if (this.#head === undefined || !text.startsWith(this.#head)) return false;
-    if (this.#characters + text.length > limits.postponedAnswerCharacters) return false;
+    if (this.#characters + text.length > presenceLimits.postponedAnswerCharacters) return false;
     this.#characters += text.length;
     this.#texts.push(text);
     return true;

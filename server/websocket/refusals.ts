@@ -2,7 +2,7 @@
 import type { GraphQLError } from 'graphql';
 import { CloseCode } from 'graphql-ws';
 import type { Principal } from '../../access/principal.ts';
-import { limits } from '../../common/limits.ts';
+import { httpLimits } from '../../common/limits/http.ts';
 import type { Logger } from '../../common/logger.ts';
 import { jsonProblem } from '../../replica/values/json-text.ts';
 import { isStackOverflow, publicError, requestError } from '../operation/graphql-errors.ts';
@@ -18,7 +18,7 @@ export function refusalOf(
   { principal, client }: Pick<Sender, 'principal' | 'client'>,
   { costs, logger, audit, address }: SessionOptions,
 ): GraphQLError | undefined {
-  if (message.length > limits.smallBodyBytes) {
+  if (message.length > httpLimits.smallBodyBytes) {
     try {
       costs.spend(client, costOfText(message.length));
     } catch (error) {

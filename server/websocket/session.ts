@@ -9,7 +9,7 @@ import { CloseCode, type Context, MessageType, type SubscribePayload } from 'gra
 import type { WebSocket } from 'ws';
 import { anonymous, type Principal } from '../../access/principal.ts';
 import { StoreUnavailableError, UnauthenticatedError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { socketLimits } from '../../common/limits/sockets.ts';
 import type { Visitor } from '../../replica/presence/visitor.ts';
 import { hasManyDigits } from '../../replica/values/json-text.ts';
 import type { Intercept, Transport } from '../execution/interceptor.ts';
@@ -259,8 +259,8 @@ export class WebSocketSession implements Holder, Dismissible {
    * @returns false if it is too long; the connection is then closed
    */
   checkPlain(): boolean {
-    if (this.#characters <= limits.plainMessageCharacters) return true;
-    const problem = `a message without an operation may have at most ${limits.plainMessageCharacters} characters`;
+    if (this.#characters <= socketLimits.plainMessageCharacters) return true;
+    const problem = `a message without an operation may have at most ${socketLimits.plainMessageCharacters} characters`;
     this.outlet.close(CloseCode.BadRequest, problem);
     return false;
   }

@@ -4,7 +4,7 @@
  *      pinged only if nothing is unsent, because the ping would have to wait. The answer may take as long as a slow
  *      line needs for the bytes that the operating system may have buffered before it.
  */
-import { limits } from '../../common/limits.ts';
+import { socketLimits } from '../../common/limits/sockets.ts';
 
 /** The observable state of a connection. Bytes are counted from its beginning, except the unsent ones. */
 export interface Line {
@@ -46,7 +46,7 @@ export class SignsOfLife {
     }
     const since = this.#elapsed() - this.#askedAt;
     if (this.#isAwaited) return since > this.#allowedMilliseconds() ? 'leave' : 'wait';
-    if (since < limits.signOfLifeMilliseconds) return 'wait';
+    if (since < socketLimits.signOfLifeMilliseconds) return 'wait';
     this.#askedAt += since;
     this.#takenAtPing = takenBytes;
     this.#isAwaited = true;
@@ -55,7 +55,7 @@ export class SignsOfLife {
 
   #allowedMilliseconds(): number {
     // What follows the ping does not delay it. Counting that would keep a dead client for as long as it gets events.
-    const onTheWay = Math.min(this.#takenAtPing - this.#takenAtAnsweredPing, limits.systemBufferBytes);
-    return limits.unreadMilliseconds + (onTheWay * 1_000) / limits.slowestBytesPerSecond;
+    const onTheWay = Math.min(this.#takenAtPing - this.#takenAtAnsweredPing, socketLimits.systemBufferBytes);
+    return socketLimits.unreadMilliseconds + (onTheWay * 1_000) / socketLimits.slowestBytesPerSecond;
   }
 }

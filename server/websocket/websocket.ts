@@ -5,7 +5,9 @@ import type { ExecutionArgs, GraphQLSchema } from 'graphql';
 import { CloseCode, handleProtocols, makeServer, type Server } from 'graphql-ws';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { anonymous } from '../../access/principal.ts';
-import { limits } from '../../common/limits.ts';
+import { httpLimits } from '../../common/limits/http.ts';
+import { shutdownLimits } from '../../common/limits/shutdown.ts';
+import { socketLimits } from '../../common/limits/sockets.ts';
 import type { Turns } from '../../replica/environment/turns.ts';
 import type { Intercept } from '../execution/interceptor.ts';
 import { Prepared } from '../operation/request.ts';
@@ -41,7 +43,7 @@ export class WebSockets {
   readonly #server: WebSocketServer;
   readonly #options: WebSocketsOptions;
   readonly #protocol: Server<WebSocketSession>;
-  readonly #sessions = new Rounds<WebSocketSession>(limits.lookMilliseconds, (session) => session.look());
+  readonly #sessions = new Rounds<WebSocketSession>(socketLimits.lookMilliseconds, (session) => session.look());
   readonly #shares: ClientShares;
   readonly #handshakes: Handshakes;
   #declines = false;
@@ -52,7 +54,7 @@ export class WebSockets {
     this.#server = new WebSocketServer({
       noServer: true,
       handleProtocols,
-      maxPayload: limits.requestBytes,
+      maxPayload: httpLimits.requestBytes,
       // L81. With a context, a client would compress its token together with later messages.
       perMessageDeflate: options.compressesSockets && { serverNoContextTakeover: true, clientNoContextTakeover: true },
       // Pongs go through the outlet, so that they are counted.
@@ -64,7 +66,7 @@ export class WebSockets {
     this.#handshakes = new Handshakes(options.elapsed, options.turns);
     const { schema } = options;
     this.#protocol = makeServer<Record<string, unknown> | undefined, WebSocketSession>({
-      connectionInitWaitTimeout: limits.connectionInitMilliseconds,
+      connectionInitWaitTimeout: socketLimits.connectionInitMilliseconds,
       onConnect: (context) => context.extra.connect(context),
       onSubscribe: ({ extra: session }, id, payload) => {
         const asked = session.begin(id, payload);
@@ -128,13 +130,16 @@ export class WebSockets {
   async close(hasDrained: boolean): Promise<void> {
     const { clients } = this.#server;
     for (const client of clients) client.pause();
-    await withinTime(this.#options.execution.settled(), limits.settleMilliseconds);
+    await withinTime(this.#options.execution.settled(), shutdownLimits.settleMilliseconds);
     this.#isClosing = true;
     for (const client of clients) client.resume();
     const { code, reason } = hasDrained ? serviceRestart : goingAway;
     for (const client of clients) client.close(code, reason);
     this.#sessions[Symbol.dispose]();
-    await withinTime(new Promise<void>((resolve) => this.#server.close(() => resolve())), limits.goodbyeMilliseconds);
+    await withinTime(
+      new Promise<void>((resolve) => this.#server.close(() => resolve())),
+      shutdownLimits.goodbyeMilliseconds,
+    );
     for (const client of clients) client.terminate();
   }
 

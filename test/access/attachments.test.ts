@@ -1,13 +1,16 @@
 import { expect, it } from 'vitest';
 import { GuardedReader } from '../../access/guarded-reader.ts';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 import { AttachmentToken } from '../../replica/values/value.ts';
 import { storeOf } from '../replica/query/store.ts';
 import { rightsBy } from './rights.ts';
 
 it('a request searches a limited number of invisible documents for an attachment', () => {
   const photo = new AttachmentToken('one');
-  const others = Array.from({ length: limits.documentsSearchedForAttachments - 1 }, (_, n) => [`d${n}`, { photo }]);
+  const others = Array.from({ length: attachmentLimits.documentsSearchedForAttachments - 1 }, (_, n) => [
+    `d${n}`,
+    { photo },
+  ]);
   const store = storeOf({ ...Object.fromEntries(others), own: { photo, isOpen: true } });
   const read = { kind: 'eq', path: ['isOpen'], value: true } as const;
   const reader = () => new GuardedReader(store, rightsBy('', { things: { read } }), 'ann');

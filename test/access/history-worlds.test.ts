@@ -1,13 +1,13 @@
 /** Two worlds, one reader: sites whose pasts differ only in what a reader may not see give the reader one history. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { historyLimits } from '../../common/limits/history.ts';
 import { scaled } from '../seed.ts';
 import { itemsWithoutRules, randomReaders } from './random-readers.ts';
 import { fields, ids, looseIds, writes } from './requests.ts';
 import { Worlds } from './worlds.ts';
 
-const definitions = { ...itemsWithoutRules, history: { days: 30, bytes: limits.history.keptBytes } };
+const definitions = { ...itemsWithoutRules, history: { days: 30, bytes: historyLimits.keptBytes } };
 const all = [...ids, ...looseIds];
 const anyId = fc.constantFrom(...all);
 const earlier = fc.option(fc.record({ writesAgo: fc.integer({ min: 1, max: 8 }), secondsAgo: fc.nat(12) }), {

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { GuardedReplica } from '../../access/live/guarded-replica.ts';
 import { rightsByRules } from '../../access/rules.ts';
-import { limits } from '../../common/limits.ts';
+import { liveLimits } from '../../common/limits/live-queries.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import { claim, collection, int, reference, signedIn, string } from '../../definitions/language.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
@@ -128,7 +128,7 @@ describe('A14: a rule that follows a reference', () => {
 });
 
 it('A14: a live list is refused if its rule holds for too many documents behind a reference, and nothing else is', async () => {
-  await using api = await openWith(limits.liveDocuments + 1, 10);
+  await using api = await openWith(liveLimits.liveDocuments + 1, 10);
   const owner = api.as(person('owner'));
   const refusal = { code: 'PAYLOAD_TOO_LARGE', message: expect.stringContaining('access rule finds in projects') };
 

@@ -28,11 +28,11 @@ import {
 } from '../../definitions/language.ts';
 import { conflictsOf, documentValue } from '../../replica/crdt/document.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
+import { decodeToken } from '../../replica/names/causality-token.ts';
 import type { OrderField } from '../../replica/query/filters/order.ts';
 import { LiveQueries } from '../../replica/query/live/live-queries.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { searchPath } from '../../replica/query/text/search.ts';
-import { decodeToken } from '../../replica/token.ts';
 import { storedSet } from '../../replica/values/sets.ts';
 import type { Value, ValueObject } from '../../replica/values/value.ts';
 import { Site, SiteReplica, settleAll } from '../replica/query/site.ts';

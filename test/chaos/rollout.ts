@@ -3,7 +3,7 @@
  * one. P83 and P84.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import { formerReads, newReads } from '../replica/former-version.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Site } from './site.ts';
@@ -12,7 +12,7 @@ import type { Site } from './site.ts';
  * The time within which the format must be raised: replicas wait for peers that they have heard, and some
  * seconds come on top.
  */
-const patienceMilliseconds = (2 * limits.formatHeartbeats + 30) * limits.heartbeatMilliseconds;
+const patienceMilliseconds = (2 * logLimits.formatHeartbeats + 30) * logLimits.heartbeatMilliseconds;
 
 export class Rollout {
   readonly #site: Site;

@@ -7,7 +7,7 @@ import { stringifyExactly } from '../../cli/client/exact-json.ts';
 import type { Field } from '../../cli/client/fields.ts';
 import { fileNameOf } from '../../cli/export/file-names.ts';
 import { asCsv } from '../../cli/export/spooled-csv.ts';
-import { limits } from '../../common/limits.ts';
+import { commandLimits } from '../../common/limits/commands.ts';
 import { blockOf } from '../guide/pages.ts';
 import { collect } from './collect.ts';
 import { documentsIn, mapOf, type Options, read } from './read-content.ts';
@@ -228,7 +228,7 @@ it.each<[string | Buffer, RegExp, Options?]>([
   ['a,b\n1,"x\n2,"y"\n3,z\n', /^line 2: .*quote that is not closed/],
   [Buffer.from('a,b\n1,\xcc\xee\xf1\xea\xe2\xe0', 'latin1'), /^line 2 is not UTF-8.*--encoding/],
   [Buffer.from('PK\x03\x04…'), /workbook.*save the sheet as CSV/],
-  [Array.from({ length: limits.csvColumns + 1 }, (_, index) => `c${index}`).join(), /may have 16384 columns/],
+  [Array.from({ length: commandLimits.csvColumns + 1 }, (_, index) => `c${index}`).join(), /may have 16384 columns/],
 ])('asks one question about table %#', async (content, message, options) => {
   await expect(read(content, options)).rejects.toThrow(message);
 });
@@ -326,8 +326,10 @@ describe('an export', () => {
 
   it('keeps an object with many keys in one column, and refuses more columns than a table has', async () => {
     const wide = (keys: number) => Object.fromEntries(Array.from({ length: keys }, (_, index) => [`k${index}`, 1]));
-    expect(await exported([{ _id: 'a', votes: wide(limits.csvObjectColumns + 1) }])).toMatch(/^_id,votes:json\n/);
-    await expect(exported([wide(limits.csvColumns)])).rejects.toThrow(/more than 16384 columns/);
+    expect(await exported([{ _id: 'a', votes: wide(commandLimits.csvObjectColumns + 1) }])).toMatch(
+      /^_id,votes:json\n/,
+    );
+    await expect(exported([wide(commandLimits.csvColumns)])).rejects.toThrow(/more than 16384 columns/);
   });
 
   it.each([

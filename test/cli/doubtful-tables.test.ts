@@ -1,6 +1,6 @@
 /** An import changes no value on a weak guess, and loses no row or column in silence. */
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { documentsIn, mapOf, type Options, read } from './read-content.ts';
 
 const warningsOf = async (content: string, options?: Options) => (await read(content, options)).warnings;
@@ -174,7 +174,7 @@ describe('a damaged table', () => {
   });
 
   it('is refused for the size of a row, not for a quote that it lacks', async () => {
-    const table = `a,b\nx,${'y'.repeat(limits.documentBytes * 1.1)}\n`;
+    const table = `a,b\nx,${'y'.repeat(documentLimits.documentBytes * 1.1)}\n`;
     await expect(read(table)).rejects.toThrow(/^line 2: the row is larger .*16 MiB\): shorten or remove it$/);
   });
 });

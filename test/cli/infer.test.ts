@@ -8,7 +8,8 @@ import { collectionFor, fieldNames } from '../../cli/infer/names.ts';
 import { proposalOfFile } from '../../cli/infer/proposals.ts';
 import { definitionsSource } from '../../cli/infer/source.ts';
 import type { ProposedFields } from '../../cli/infer/survey.ts';
-import { limits } from '../../common/limits.ts';
+import { inferLimits } from '../../common/limits/commands.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
 import { buildSchema } from '../../schema/schema.ts';
 import { blockOf } from '../guide/pages.ts';
@@ -72,12 +73,12 @@ describe('the kind of a column', () => {
   });
 
   it('is json for mixed values, and for an object whose keys are data', async () => {
-    const rows = times(limits.infer.mapFields + 1, (at) => JSON.stringify({ a: at || 'x', b: { [at]: 1 }, c: [null] }));
+    const rows = times(inferLimits.mapFields + 1, (at) => JSON.stringify({ a: at || 'x', b: { [at]: 1 }, c: [null] }));
     expect((await proposed(rows.join('\n'))).fields.map(([, { kind }]) => kind)).toEqual(['json', 'json', 'json']);
   });
 
   it('is not proposed for documents with too many keys, or with none', async () => {
-    const rows = times(limits.infer.fields + 1, (at) => JSON.stringify({ [at]: 1 }));
+    const rows = times(inferLimits.fields + 1, (at) => JSON.stringify({ [at]: 1 }));
     await expect(proposed(rows.join('\n'))).rejects.toThrow('more than 2000 keys');
     await expect(proposed('[]')).rejects.toThrow('nothing to define');
   });
@@ -91,7 +92,7 @@ it.each([
   ['year', times(30, String), undefined],
   ['id', [...times(1_000, String), '7'], undefined],
   ['id', ['1', ''], undefined],
-  ['id', ['a', 'b'.repeat(limits.idBytes + 1)], undefined],
+  ['id', ['a', 'b'.repeat(documentLimits.idBytes + 1)], undefined],
 ])('takes a column %s as the id only if it tells all rows apart (%#)', async (name, cells, idField) => {
   expect((await proposed(columnOf(name, cells))).idField).toBe(idField);
 });

@@ -12,7 +12,7 @@ import type { Outgoing, Place } from '../../cli/import/batcher.ts';
 import { batchesOf } from '../../cli/import/batches.ts';
 import { DocumentSorter } from '../../cli/import/document-sorter.ts';
 import { importFile } from '../../cli/import/import-file.ts';
-import { limits } from '../../common/limits.ts';
+import { commandLimits } from '../../common/limits/commands.ts';
 import { scaled } from '../seed.ts';
 import { openServer, type TestServer } from '../servers/tideline.ts';
 import { collect } from './collect.ts';
@@ -72,7 +72,7 @@ it.each([
         stopped: new AbortController().signal,
       }),
     );
-  const sorts = fc.constantFrom(undefined, littleMemory, limits.importRunBytes);
+  const sorts = fc.constantFrom(undefined, littleMemory, commandLimits.importRunBytes);
   const lines = fc.array(fc.constantFrom('a', 'b', 'c', 'd', 'no id', 'damaged'), { maxLength: 30, size: 'max' });
   await fc.assert(
     fc.asyncProperty(lines, sorts, fc.array(fc.nat(3), { maxLength: 3 }), async (all, sortBytes, stops) => {
@@ -105,7 +105,7 @@ it.each([
 it('Q81: writes a large file in the order of ids unless it must keep its own, and reports by its lines', async () => {
   const path = join(folder, 'large.ndjson');
   const lines = ['{"_id":"c","n":1,"m":1}', '{"_id":"b","__proto__":1}', '{"_id":"a"}', '{"_id":"c","n":2}', '[]'];
-  await writeFile(path, `${lines.join('\n')}\n${' '.repeat(limits.importSortedBytes)}`);
+  await writeFile(path, `${lines.join('\n')}\n${' '.repeat(commandLimits.importSortedBytes)}`);
   const run = (collection: string, ...flags: readonly string[]) =>
     runCommand(importing, collection, path, '--batch', '1', '--url', server.url, ...flags);
   const nodes = z.object({ changes: z.object({ documents: z.array(z.object({ value: z.unknown() })) }) });

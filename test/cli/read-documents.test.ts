@@ -3,7 +3,8 @@ import { gzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseExactly, stringifyExactly } from '../../cli/client/exact-json.ts';
-import { limits } from '../../common/limits.ts';
+import { commandLimits } from '../../common/limits/commands.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { scaled } from '../seed.ts';
 import { documentsIn, mapOf, read } from './read-content.ts';
 
@@ -97,7 +98,7 @@ it.each([
 
 it('refuses a document that is nested more deeply than the server accepts', async () => {
   const deep = (levels: number) => `{"a":${'['.repeat(levels)}${']'.repeat(levels)}}`;
-  const { items } = await read(`${deep(5_000)}\n${deep(limits.documentDepth)}\n`);
+  const { items } = await read(`${deep(5_000)}\n${deep(documentLimits.documentDepth)}\n`);
   expect(items[0]).toEqual({ number: 1, problem: 'it is nested more than 64 levels deep' });
   expect(items[1]).toHaveProperty('document');
 });
@@ -132,7 +133,7 @@ it('returns the same documents in each form and encoding, however they are cut i
 it('reads pretty documents of a file of any size, also behind one on a single line', async () => {
   const notes = Array.from({ length: 2_000 }, (_, index) => ({ _id: `n${index}`, tags: [{}] }));
   const pretty = notes.map((note) => JSON.stringify(note, null, 2)).join('\n');
-  expect(pretty.length).toBeGreaterThan(limits.importPeekBytes);
+  expect(pretty.length).toBeGreaterThan(commandLimits.importPeekBytes);
   expect(await documentsIn(pretty)).toEqual(notes);
   expect(await documentsIn(gzipSync(pretty))).toEqual(notes);
   expect(await documentsIn(`{"_id":"first"}\n${pretty}`)).toEqual([{ _id: 'first' }, ...notes]);
@@ -151,7 +152,7 @@ it.each([
 });
 
 it('rejects a line that is too long, and continues', async () => {
-  const { items } = await read(`{"a":"${'x'.repeat(limits.documentBytes)}"}\n{"a":1}\n`);
+  const { items } = await read(`{"a":"${'x'.repeat(documentLimits.documentBytes)}"}\n{"a":1}\n`);
   expect(items).toEqual([
     { number: 1, problem: expect.stringMatching(/^longer than \d+ bytes.*--list/) },
     { number: 2, document: { a: 1 } },

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import { limits } from '../../common/limits.ts';
+import { shutdownLimits } from '../../common/limits/shutdown.ts';
 import { freePort } from '../servers/free-port.ts';
 import { openTerminal, type Terminal } from '../servers/terminal.ts';
 import { root } from '../tidy/source-files.ts';
@@ -63,7 +63,7 @@ describe('npm start in a terminal', () => {
     unfinished.write('{');
     terminal.press('Ctrl-C');
     await terminal.said(/(shutting down)/);
-    await new Promise((resolve) => setTimeout(resolve, limits.sameSignalMilliseconds + 100));
+    await new Promise((resolve) => setTimeout(resolve, shutdownLimits.sameSignalMilliseconds + 100));
     terminal.press('Ctrl-C');
     expect(await terminal.ended).toBe(130);
     await cut;

@@ -4,7 +4,7 @@ import { zipSync } from 'fflate';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { sheetsOf } from '../../cli/formats/workbook/workbook-sheets.ts';
 import { readDocuments } from '../../cli/import/read-documents.ts';
-import { limits } from '../../common/limits.ts';
+import { commandLimits } from '../../common/limits/commands.ts';
 import { documentsIn, mapOf, read } from './read-content.ts';
 import { dated, edited, formatted, formula, workbookOf } from './workbooks.ts';
 
@@ -159,8 +159,8 @@ it('reads the first sheet with cells and names the others, or reads the one that
 it('refuses a workbook by the size that its archive declares, and by the area of its sheets', async () => {
   const large = Buffer.from(zipSync({ 'xl/workbook.xml': new Uint8Array(1) }, { level: 0 }));
   const unpackedSizeAt = large.lastIndexOf('PK\x01\x02') + 24;
-  large.writeUInt32LE(limits.workbookBytes + 1, unpackedSizeAt);
-  const sparse = [[...Array(10_000).fill(null), 'far'], ...Array(limits.workbookCells / 10_000).fill([1])];
+  large.writeUInt32LE(commandLimits.workbookBytes + 1, unpackedSizeAt);
+  const sparse = [[...Array(10_000).fill(null), 'far'], ...Array(commandLimits.workbookCells / 10_000).fill([1])];
 
   await expect(read(large)).rejects.toThrow(/may have 100 MiB.*CSV/);
   await expect(read(workbookOf({ sparse }))).rejects.toThrow(/may have 10,000,000 cells.*CSV/);

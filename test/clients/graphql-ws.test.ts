@@ -2,7 +2,8 @@
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import { limits } from '../../common/limits.ts';
+import { httpLimits } from '../../common/limits/http.ts';
+import { socketLimits } from '../../common/limits/sockets.ts';
 import { type EmbeddedServer, openServer, startServer } from '../servers/tideline.ts';
 
 let server: EmbeddedServer;
@@ -225,7 +226,7 @@ describe('a client over WebSocket', () => {
     const socket = await openAcknowledged();
     const received: unknown[] = [];
     socket.on('message', (data) => received.push(JSON.parse(String(data))));
-    for (let id = 0; id <= limits.subscriptionsPerSocket; id += 1) {
+    for (let id = 0; id <= socketLimits.subscriptionsPerSocket; id += 1) {
       socket.send(
         JSON.stringify({
           id: `${id}`,
@@ -236,12 +237,12 @@ describe('a client over WebSocket', () => {
     }
     const refusal = {
       type: 'error',
-      id: `${limits.subscriptionsPerSocket}`,
+      id: `${socketLimits.subscriptionsPerSocket}`,
       payload: [{ extensions: { code: 'BAD_REQUEST' } }],
     };
     await expect.poll(() => received).toContainEqual(expect.objectContaining({ type: 'error' }));
     expect(received.filter((one) => JSON.stringify(one).includes('"error"'))).toMatchObject([refusal]);
-    expect(await readers()).toBe(limits.subscriptionsPerSocket);
+    expect(await readers()).toBe(socketLimits.subscriptionsPerSocket);
     socket.terminate();
     await expect.poll(readers).toBe(0);
   });
@@ -263,7 +264,7 @@ describe('a client that breaks the protocol', () => {
     const other = await openAcknowledged();
     const socket = await openAcknowledged();
     const close = closed(socket);
-    socket.send('x'.repeat(limits.requestBytes + 1), () => undefined);
+    socket.send('x'.repeat(httpLimits.requestBytes + 1), () => undefined);
     expect(await close).toBe(1009);
     const answer = message(other);
     other.send('{"type":"ping"}');

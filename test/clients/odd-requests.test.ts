@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { buildClientSchema, type GraphQLSchema, getIntrospectionQuery, type IntrospectionQuery } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import { limits } from '../../common/limits.ts';
+import { jsonLimits } from '../../common/limits/json.ts';
 import { scaled } from '../seed.ts';
 import { type Choose, chooseBy } from '../server/plans/any-schema.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
@@ -296,14 +296,14 @@ describe('JSON that is nested too deeply', () => {
 
 describe('JSON with too many values', () => {
   const query = 'mutation ($v: JSON!) { upsert(collection: "t", document: $v) { document { _id } } }';
-  const value = `{"a":[${'{},'.repeat(limits.requestValues)}{}]}`;
+  const value = `{"a":[${'{},'.repeat(jsonLimits.requestValues)}{}]}`;
   const body = `{"query":${JSON.stringify(query)},"variables":{"v":${value}}}`;
 
   it('is refused by POST with the limit in the error, and the server continues', async () => {
     for (const accept of ['application/json', 'text/event-stream']) {
       const headers = { 'content-type': 'application/json', accept };
       const received = await read(await fetch(`${server.url}/graphql`, { method: 'POST', headers, body }));
-      expect(received).toContain(`a request may have at most ${limits.requestValues} JSON values`);
+      expect(received).toContain(`a request may have at most ${jsonLimits.requestValues} JSON values`);
       expect(received).toContain('BAD_REQUEST');
     }
   });
@@ -313,7 +313,7 @@ describe('JSON with too many values', () => {
     form.set('operations', body);
     form.set('map', '{}');
     const received = await read(await fetch(`${server.url}/graphql`, { method: 'POST', body: form }));
-    expect(received).toContain(`operations: a request may have at most ${limits.requestValues} JSON values`);
+    expect(received).toContain(`operations: a request may have at most ${jsonLimits.requestValues} JSON values`);
     expect(received).toContain('BAD_USER_INPUT');
   });
 

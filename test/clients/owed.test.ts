@@ -3,7 +3,7 @@
  * connection and in total.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { socketLimits } from '../../common/limits/sockets.ts';
 import { type ServerProcess, startServer } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
 import { clientFrame, openRawWebSocket, writeOften } from './raw-web-socket.ts';
@@ -40,7 +40,7 @@ const invalid = Array.from({ length: 5 }, (_, index) => `field${index}`).join(' 
 
 describe('L43: a client that never reads', () => {
   it.each([
-    ['pings as long as they may be', often(ping(limits.plainMessageCharacters - 100))],
+    ['pings as long as they may be', often(ping(socketLimits.plainMessageCharacters - 100))],
     ['small pings', often(ping(10))],
     ['pings of RFC 6455', often(clientFrame('x'.repeat(125), 9))],
     ['errors that quote what it sent', often(operation(`{ ${invalid} }`, 'x'.repeat(100_000)))],
@@ -56,7 +56,7 @@ describe('L43: a client that never reads', () => {
     await writeOften(socket, ping(mebibyte), 100);
     let received = '';
     socket.on('data', (bytes) => (received += bytes)).resume();
-    await expect.poll(() => received).toContain(`may have at most ${limits.plainMessageCharacters} characters`);
+    await expect.poll(() => received).toContain(`may have at most ${socketLimits.plainMessageCharacters} characters`);
     expect(received).not.toContain('pong');
     socket.destroy();
     expect(await server.run('{ __typename }')).toEqual({ __typename: 'Query' });

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { DeleteObjectCommand } from '@aws-sdk/client-s3';
 import { Upload } from 'tus-js-client';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 import { openBucketBlobs } from '../../uploads/blobs/bucket.ts';
 import { parseBucketAddress } from '../../uploads/blobs/bucket-address.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../server/identity/tokens.ts';
@@ -31,7 +31,7 @@ export default defineCollections({
   films: collection('Film', { team: reference('teams'), file: attachment() }, { access: { read: member, create: member } }),
 });`;
 const tus = { 'Tus-Resumable': '1.0.0', 'Content-Type': 'application/offset+octet-stream' };
-const part = limits.bucketPartBytes;
+const part = attachmentLimits.bucketPartBytes;
 
 let folder: string;
 let redis: RedisServer;
@@ -207,7 +207,9 @@ describe('replicas that share a bucket', () => {
   });
 
   it('count the bytes at each against one budget, and tiny segments as more', async () => {
-    const CLIENT_UPLOAD_BYTES_PER_DAY = String(limits.resumableUploadBytes + 10 * limits.leastSegmentCostBytes);
+    const CLIENT_UPLOAD_BYTES_PER_DAY = String(
+      attachmentLimits.resumableUploadBytes + 10 * attachmentLimits.leastSegmentCostBytes,
+    );
     await using c = await openServer({ ...site, ...bucket.environment, CLIENT_UPLOAD_BYTES_PER_DAY, REPLICA_ID: 'c' });
     await using d = await openServer({ ...site, ...bucket.environment, CLIENT_UPLOAD_BYTES_PER_DAY, REPLICA_ID: 'd' });
     const eve = bearer(await tokenOf({ sub: 'eve' }));
@@ -258,9 +260,9 @@ describe('replicas that share a bucket', () => {
     const options = { address, partialFolder: folder, nowMilliseconds: Date.now(), logger: silentLogger };
     using blobs = await openBucketBlobs(options);
 
-    await blobs.prune(Date.now() + limits.partialKeepMilliseconds - 600_000);
+    await blobs.prune(Date.now() + attachmentLimits.partialKeepMilliseconds - 600_000);
     expect(await offsetAt(b, path)).toBe(4);
-    await blobs.prune(Date.now() + limits.partialKeepMilliseconds + 600_000);
+    await blobs.prune(Date.now() + attachmentLimits.partialKeepMilliseconds + 600_000);
     expect((await bucket.keys()).filter((key) => key.includes('uploads/'))).toEqual([]);
   });
 });

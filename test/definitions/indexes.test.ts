@@ -1,5 +1,5 @@
 import { describe, expect, expectTypeOf, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { indexLimits } from '../../common/limits/indexes.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import {
   type CollectionOptions,
@@ -73,8 +73,8 @@ describe('the option indexes', () => {
     [[['prices', 'notes']], 'only one list, set or mapOf: give prices and notes an index each'],
     [[[]], 'it needs at least one field'],
     [['shop', 'title'], 'must be a list of lists of fields'],
-    [[Array(limits.indexFields + 1).fill('shop')], `at most ${limits.indexFields} fields`],
-    [Array(limits.indexesOfCollection + 1).fill(['shop']), `may have ${limits.indexesOfCollection}`],
+    [[Array(indexLimits.indexFields + 1).fill('shop')], `at most ${indexLimits.indexFields} fields`],
+    [Array(indexLimits.indexesOfCollection + 1).fill(['shop']), `may have ${indexLimits.indexesOfCollection}`],
   ])('refuses %j', (indexes, problem) => {
     expect(() => withIndexes(indexes)).toThrow(problem);
   });

@@ -1,6 +1,6 @@
 /** A global id in the place of an `_id` names the same document, at the server and on a device. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import { claim, collection, defineCollections, id, reference, signedIn, string } from '../../definitions/language.ts';
 import type { Variables } from '../../device/engine-types.ts';
@@ -43,7 +43,7 @@ const definitions = checkDefinitions(
 );
 
 const globalId = (id: string, collection = 'chats') => encodeGlobalId({ view: 'typed', collection, id });
-const longest = 'x'.repeat(limits.idBytes);
+const longest = 'x'.repeat(documentLimits.idBytes);
 /** The `_id`s that earlier programs may have stored. */
 const twin = globalId('b');
 const ofTeam = globalId('red', 'teams');

@@ -1,9 +1,13 @@
 /** The numbers of docs/guide/limits.md are those of the code. A comment after each number names its limit. */
+
+import { readdirSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
 import { readPage } from './pages.ts';
 
 const page = readPage('docs/guide/limits.md');
+const folder = new URL('../../common/limits/', import.meta.url);
+const modules: object[] = await Promise.all(readdirSync(folder).map((name) => import(new URL(name, folder).href)));
+const tables = Object.fromEntries(modules.flatMap((module) => Object.entries(module)));
 
 /** Every other unit, such as bytes or levels, counts one. */
 const factorsByUnit: Readonly<Record<string, number>> = {
@@ -17,7 +21,7 @@ const factorsByUnit: Readonly<Record<string, number>> = {
   '%': 1 / 100,
 };
 
-it('docs/guide/limits.md gives each limit the value that it has in common/limits.ts', () => {
+it('docs/guide/limits.md gives each limit the value that it has in common/limits/', () => {
   const stated = [...page.matchAll(/(\d[\d,]*)(?: (\S+))? <!-- ([\w.]+) -->/g)].map(
     ([, digits = '', unit = '', name = '']) => ({
       name,
@@ -25,7 +29,7 @@ it('docs/guide/limits.md gives each limit the value that it has in common/limits
     }),
   );
   expect(stated).toHaveLength(page.split('<!--').length - 1);
-  const limitNamed = (name: string) => name.split('.').reduce((group: unknown, key) => Object(group)[key], limits);
+  const limitNamed = (name: string) => name.split('.').reduce((group: unknown, key) => Object(group)[key], tables);
   expect(stated).toEqual(stated.map(({ name }) => ({ name, value: limitNamed(name) })));
 });
 

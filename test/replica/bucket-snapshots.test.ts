@@ -1,7 +1,7 @@
 /** Replicas on a real Redis that keep their snapshots in a bucket. docs/internals/snapshots-in-a-bucket.md. */
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { bucketLimits } from '../../common/limits/snapshots.ts';
 import { encodeDocument } from '../../replica/codec/document-codec.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
 import { bucketOfNamespace } from '../../replica/log/bucket.ts';
@@ -208,7 +208,7 @@ describe('snapshots in a bucket', () => {
     ];
     const young = [`logs/own/${two}/0`, `logs/used/${two}/0`];
     await put([...gone, ...old]);
-    now = limits.bucket.closedLogMilliseconds;
+    now = bucketLimits.closedLogMilliseconds;
     await put(young);
     const listing = await listBucket(bucket);
     const prefix = prefixAt({ log: 'own', position: 0, mark: markAtStart('own') });

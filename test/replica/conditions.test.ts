@@ -1,6 +1,6 @@
 /** Conditional transactions over real adapters. test/simulation/conditions.test.ts has the cases with faults. */
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { transactionLimits } from '../../common/limits/transactions.ts';
 import { DraftWriter } from '../../replica/crdt/writers.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { rulingReach, wasVoid, withVoid } from '../../replica/state/prefix/rulings.ts';
@@ -67,7 +67,7 @@ describe('an embedded site', () => {
   it('C1: takes a large transaction, beside small ones at the same sequence', async () => {
     await using store = await open({ folder: await newPath() });
     const { replica } = store;
-    const count = limits.appliedDocuments + 1;
+    const count = transactionLimits.appliedDocuments + 1;
 
     await Promise.all([
       send(replica, numbering('before')),
@@ -112,7 +112,7 @@ it('C9: two replicas on Redis give twenty writers every number once', async () =
 
 it('C5: a ruling is known until a later range takes its document', () => {
   const writer = new DraftWriter('a.aaaaaaaa', 1, 1);
-  const { positions } = limits.rulings;
+  const { positions } = transactionLimits.rulings;
   const early = withVoid(withVoid(undefined, 'log', 5, writer), 'log', positions - 1, writer);
   const late = withVoid(early, 'log', rulingReach + positions + 6, writer);
   const rulingsIn = (state: typeof early, log: string) =>

@@ -1,6 +1,6 @@
 /** Two versions on one real Redis. test/simulation/formats.test.ts has more cases over a simulated one. */
 import { expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import { decodeEntry } from '../../replica/log/entry.ts';
 import { startRedis } from '../servers/redis.ts';
 import { eventually } from '../servers/wait.ts';
@@ -27,7 +27,7 @@ it('P83, P84: a site adopts a new format once all replicas read it, and then ref
     let beats = 0;
     const listener = redis.client.duplicate({ lazyConnect: false }).on('message', () => (beats += 1));
     await listener.subscribe('{test}:heartbeats');
-    await eventually('both have listened for long enough', () => beats > 3 * limits.formatHeartbeats);
+    await eventually('both have listened for long enough', () => beats > 3 * logLimits.formatHeartbeats);
     listener.disconnect();
     expect(await format()).toBe('1');
   }

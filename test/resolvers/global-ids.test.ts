@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { decodeGlobalId, encodeGlobalId } from '../../resolvers/global-ids.ts';
 
 const names = fc.string({ unit: 'binary', minLength: 1 }).filter((name) => !/[\p{Cc}\p{Cs}]/u.test(name));
@@ -19,10 +19,10 @@ describe('global ids', () => {
   });
 
   it('can name the longest collections and ids; longer text is not a global id', () => {
-    const parts = { view: 'document', collection: '😀'.repeat(limits.collectionCharacters) } as const;
-    const longest = { ...parts, id: 'x'.repeat(limits.idBytes) };
+    const parts = { view: 'document', collection: '😀'.repeat(documentLimits.collectionCharacters) } as const;
+    const longest = { ...parts, id: 'x'.repeat(documentLimits.idBytes) };
     expect(decodeGlobalId(encodeGlobalId(longest))).toEqual(longest);
-    expect(decodeGlobalId(encodeGlobalId({ ...parts, id: 'x'.repeat(limits.idBytes + 1) }))).toBeUndefined();
+    expect(decodeGlobalId(encodeGlobalId({ ...parts, id: 'x'.repeat(documentLimits.idBytes + 1) }))).toBeUndefined();
   });
 
   it('are unique: each document has one in each view, and no other text stands for it', () => {

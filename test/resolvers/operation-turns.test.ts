@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { queryLimits } from '../../common/limits/queries.ts';
+import { turnLimits } from '../../common/limits/turns.ts';
 import { Turns } from '../../replica/environment/turns.ts';
 import { OperationTurns, PacedList } from '../../resolvers/operation-turns.ts';
 import { scaled } from '../seed.ts';
@@ -36,7 +37,7 @@ const numbersBelow = (length: number) => Array.from({ length }, (_, index) => in
 
 describe('L70: long lists', () => {
   it('promise no more items together than the limit, and all come to their end', async () => {
-    const lengths = fc.array(fc.integer({ min: 1_000, max: limits.pageSize }), { minLength: 6, maxLength: 12 });
+    const lengths = fc.array(fc.integer({ min: 1_000, max: queryLimits.pageSize }), { minLength: 6, maxLength: 12 });
     await fc.assert(
       fc.asyncProperty(lengths, async (lengths) => {
         const { promised, complete } = lists();
@@ -45,7 +46,7 @@ describe('L70: long lists', () => {
           lengths.map((length) => [length, true]),
         );
         // The last few items of a list are completed just after it has left.
-        expect(promised.most).toBeLessThanOrEqual(limits.promisedItems + 100);
+        expect(promised.most).toBeLessThanOrEqual(turnLimits.promisedItems + 100);
       }),
       { numRuns: scaled(5) },
     );
@@ -54,16 +55,16 @@ describe('L70: long lists', () => {
   it('let a shorter one pass', async () => {
     const { complete } = lists();
     const ended: number[] = [];
-    const lengths = [...Array.from({ length: 5 }, () => limits.pageSize), 2_000];
+    const lengths = [...Array.from({ length: 5 }, () => queryLimits.pageSize), 2_000];
     await Promise.all(lengths.map((length) => complete(length).then(() => ended.push(length))));
     expect(ended).toEqual([...lengths].reverse());
   });
 
   it('do not wait for a list that nobody reads, because its operation has failed', async () => {
     const { listOf, complete } = lists();
-    const begun = [complete(limits.pageSize), complete(limits.pageSize)];
-    const unread = [listOf(limits.pageSize), listOf(limits.pageSize), listOf(limits.pageSize)];
-    expect(await complete(limits.pageSize)).toHaveLength(limits.pageSize);
+    const begun = [complete(queryLimits.pageSize), complete(queryLimits.pageSize)];
+    const unread = [listOf(queryLimits.pageSize), listOf(queryLimits.pageSize), listOf(queryLimits.pageSize)];
+    expect(await complete(queryLimits.pageSize)).toHaveLength(queryLimits.pageSize);
     await Promise.all([...begun, ...unread]);
   });
 });

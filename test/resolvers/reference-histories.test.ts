@@ -10,7 +10,7 @@ import { GuardedReplica } from '../../access/live/guarded-replica.ts';
 import { allRights } from '../../access/rights.ts';
 import { rightsByRules } from '../../access/rules.ts';
 import { invariant } from '../../common/invariant.ts';
-import { limits } from '../../common/limits.ts';
+import { liveLimits } from '../../common/limits/live-queries.ts';
 import { atOnce, Turns } from '../../replica/environment/turns.ts';
 import type { GroupingDefinition } from '../../replica/query/aggregates/grouping.ts';
 import { LiveQueries } from '../../replica/query/live/live-queries.ts';
@@ -240,7 +240,7 @@ describe('live queries and aggregates that follow references', () => {
     const mostFor = (where: Where) =>
       atOnce(liveBy(definition, { where, first: 0 }, { definitions, replica, reader }, true)).definition.most;
     expect(mostFor({ n: { lt: 1 } })).toBeUndefined();
-    expect(mostFor({ project: { is: {} } })).toBe(limits.liveDocuments);
+    expect(mostFor({ project: { is: {} } })).toBe(liveLimits.liveDocuments);
   });
 
   it(

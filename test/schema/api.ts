@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { anonymous, type Principal } from '../../access/principal.ts';
 import { allRights, type Rights } from '../../access/rights.ts';
-import { limits } from '../../common/limits.ts';
+import { presenceLimits } from '../../common/limits/presence.ts';
+import { turnLimits } from '../../common/limits/turns.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { impliedByCollection } from '../../definitions/implied-defaults.ts';
@@ -86,7 +87,7 @@ export async function openApi(
   {
     rightsOf = () => allRights,
     warns = false,
-    turnMilliseconds = limits.turnMilliseconds,
+    turnMilliseconds = turnLimits.turnMilliseconds,
     parentFolder,
     ...given
   }: ApiOptions = {},
@@ -119,7 +120,12 @@ export async function openApi(
     definitions,
     attachments,
     logger: quiet,
-    presence: new Presence({ timers, elapsed, random: randomBytes, shares: new ClientShares(limits.presenceMembers) }),
+    presence: new Presence({
+      timers,
+      elapsed,
+      random: randomBytes,
+      shares: new ClientShares(presenceLimits.presenceMembers),
+    }),
     observer: { finished: () => {}, subscriptions: () => {} },
     rightsOf,
     viewedAs: () => anonymous,

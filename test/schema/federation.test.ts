@@ -2,7 +2,8 @@
 import { buildSchema as buildFromText, parse, printSchema } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { rightsByRules } from '../../access/rules.ts';
-import { limits } from '../../common/limits.ts';
+import { queryLimits } from '../../common/limits/queries.ts';
+import { rateLimits } from '../../common/limits/rates.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import * as t from '../../definitions/language.ts';
 import { encodeGlobalId } from '../../resolvers/global-ids.ts';
@@ -79,13 +80,13 @@ describe('_entities', () => {
   });
 
   it('takes a page of representations, each of which costs as an object does', async () => {
-    const all = Array.from({ length: limits.pageSize }, () => post({ _id: 'own' }));
-    expect(await entities(all)).toHaveLength(limits.pageSize);
+    const all = Array.from({ length: queryLimits.pageSize }, () => post({ _id: 'own' }));
+    expect(await entities(all)).toHaveLength(queryLimits.pageSize);
     expect(await api.refused(query, { all: [...all, ...all] })).toMatchObject({ argument: 'representations' });
 
     const prepared = api.execution.prepare({ principal: operator, client: undefined, query, mayWrite: false });
     expect(prepared instanceof Prepared && prepared.operation.cost.of({ all })).toBe(
-      limits.costOfOperation + all.length,
+      rateLimits.costOfOperation + all.length,
     );
   });
 });

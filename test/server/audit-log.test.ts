@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import { limits } from '../../common/limits.ts';
+import { accessLimits } from '../../common/limits/access.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { bearer, jwtSecret, tokenOf } from './identity/tokens.ts';
 
@@ -90,7 +90,7 @@ it('keeps a line short, whatever a client sends', async () => {
   const name = 'N'.repeat(10_000);
   const lines = await linesOf(() => server.ask(addNotes.replace('AddNotes', name), { notes }, ada));
   expect(lines).toMatchObject([
-    { operationName: name.slice(0, limits.auditedNameCharacters), more: 1_000 - limits.auditedDocuments },
+    { operationName: name.slice(0, accessLimits.auditedNameCharacters), more: 1_000 - accessLimits.auditedDocuments },
   ]);
   expect(JSON.stringify(lines).length).toBeLessThan(2_000);
 });

@@ -2,7 +2,7 @@
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
-import { limits } from '../../common/limits.ts';
+import { rateLimits } from '../../common/limits/rates.ts';
 import type { RedisServer } from '../servers/redis.ts';
 import { startRedisWithLog } from '../servers/redis-with-log.ts';
 import { type EmbeddedServer, openServer, type TestServer } from '../servers/tideline.ts';
@@ -10,7 +10,7 @@ import { eventually } from '../servers/wait.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from './identity/tokens.ts';
 
 const costAtOnce = 105_000;
-const costPerMinute = costAtOnce / limits.clientCostBurst;
+const costPerMinute = costAtOnce / rateLimits.clientCostBurst;
 /** Costs a little more than 10,000. */
 const page = '{ documents(collection: "notes", first: 10000) { nodes { _id } } }';
 const pagesAtOnce = Math.floor(costAtOnce / 10_000);
@@ -188,7 +188,7 @@ it('a client may hold a share of the WebSockets of a replica, and does not use u
       socket.on('error', ({ message }) => resolve(message));
     });
   };
-  const share = maximumSockets * limits.clientShare;
+  const share = maximumSockets * rateLimits.clientShare;
   const [ada, ben] = [await signedInAs('ada'), await signedInAs('ben')];
   for (let open = 0; open < share; open += 1) expect(await connect(ada)).toBe('connection_ack');
   const tryAgainLater = 1013;

@@ -2,7 +2,7 @@
 import { createClient } from 'graphql-ws';
 import { expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
-import { limits } from '../../common/limits.ts';
+import { deprecationLimits } from '../../common/limits/inspection.ts';
 import { syncDocument } from '../../common/sync-documents.ts';
 import { collection, counter, int, list, map, reference, setOf, string } from '../../definitions/language.ts';
 import type { Deprecation } from '../../resolvers/inspection.ts';
@@ -130,8 +130,8 @@ it('keeps only the latest users of a field, with short names, and all in its tot
   }
 
   const [title] = await listed(site);
-  expect([title?.totals[0]?.count, title?.users.length]).toEqual([50, limits.deprecations.users]);
-  expect(title?.users[0]?.operation).toBe('Q50'.padEnd(limits.deprecations.nameCharacters, 'x'));
+  expect([title?.totals[0]?.count, title?.users.length]).toEqual([50, deprecationLimits.users]);
+  expect(title?.users[0]?.operation).toBe('Q50'.padEnd(deprecationLimits.nameCharacters, 'x'));
 });
 
 it('adds up the replicas of a site, which store their counts each minute and when they stop', async () => {
@@ -142,7 +142,7 @@ it('adds up the replicas of a site, which store their counts each minute and whe
   for (const site of [a, b, b, c]) await site.run(ofTitle);
 
   await c.close();
-  timers.skip(limits.deprecations.storeMilliseconds);
+  timers.skip(deprecationLimits.storeMilliseconds);
 
   await expect.poll(() => totalsAt(a)).toEqual(['title READ 4']);
   for (const site of [a, b]) await site.close();

@@ -7,7 +7,7 @@ import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import { Connection } from '../../clients/connection/connection.ts';
-import { limits } from '../../common/limits.ts';
+import { shutdownLimits } from '../../common/limits/shutdown.ts';
 import { Dismissals } from '../../server/traffic/dismissals.ts';
 import { type RedisServer, startRedis } from '../servers/redis.ts';
 import { type Environment, openServer, startServer, type TestServer } from '../servers/tideline.ts';
@@ -204,7 +204,7 @@ it('a process opens its port once it is ready, serves after SIGTERM, and closes 
   server.child.process.kill('SIGTERM');
   await expect.poll(readiness).toBe(503);
   await write(server, 'projects', { _id: 'p', members: { ada: true } });
-  await sleep(limits.sameSignalMilliseconds + 50);
+  await sleep(shutdownLimits.sameSignalMilliseconds + 50);
 
   expect(await server.stop()).toBe(0);
 });

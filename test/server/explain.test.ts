@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import { limits } from '../../common/limits.ts';
+import { telemetryLimits } from '../../common/limits/telemetry.ts';
 import type { Explanation } from '../../resolvers/profile.ts';
 import { OncePerShape } from '../../server/execution/once-per-shape.ts';
 import type { Result } from '../../server/operation/result.ts';
@@ -42,7 +42,7 @@ export default defineCollections({
 });`;
 
 const admin = bearer(adminSecret);
-const orders = limits.scanWarningDocuments;
+const orders = telemetryLimits.scanWarningDocuments;
 const logged: { readonly message: string; readonly fields: object }[] = [];
 const logger = { info() {}, error() {}, warn: (fields: object, message: string) => logged.push({ message, fields }) };
 let folder: string;

@@ -6,7 +6,7 @@ import { WebSocket } from 'ws';
 import { anonymous } from '../../access/principal.ts';
 import { Refusal } from '../../access/refusals.ts';
 import { createClient, memoryStorage } from '../../clients/client/client.ts';
-import { limits } from '../../common/limits.ts';
+import { failureLimits } from '../../common/limits/inspection.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import type { FailedRequest } from '../../resolvers/inspection.ts';
 import { FailedRequests } from '../../server/operation/failed-requests.ts';
@@ -187,7 +187,7 @@ describe('the failed requests of a site', () => {
 });
 
 describe('the list of one replica', () => {
-  const { entries, bytes, nameCharacters, keptMilliseconds } = limits.failures;
+  const { entries, bytes, nameCharacters, keptMilliseconds } = failureLimits;
   const definitions = checkDefinitions({});
   const as = (subject: string | undefined, address = '192.0.2.1') => ({
     principal: { ...anonymous, subject },

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createClient } from 'graphql-ws';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
-import { limits } from '../../common/limits.ts';
+import { inspectionLimits } from '../../common/limits/inspection.ts';
 import { collection, defineCollections, int, schedule, signedIn, sink, string } from '../../definitions/language.ts';
 import { SlowOperations } from '../../server/execution/slow-operations.ts';
 import { Activity } from '../../server/inspection/activity.ts';
@@ -215,7 +215,7 @@ describe('an inspection', () => {
 });
 
 it('Only the slowest operations are kept, each for a day after its last slow run', () => {
-  const { operations, operationKeptMilliseconds } = limits.inspection;
+  const { operations, operationKeptMilliseconds } = inspectionLimits;
   let now = 0;
   const slow = new SlowOperations(() => now);
   const add = (key: string, milliseconds: number) =>
@@ -241,7 +241,7 @@ it('The samples of activity are rates and percentiles, and only the newest are k
   };
   const totals = () => ({ commits, transactions: 0, liveEvents: 0, sinkEvents: 0 });
   using activity = new Activity({ timers: { now: () => now, after }, elapsed: () => now, totals });
-  for (let second = 0; second <= limits.inspection.samples; second += 1) {
+  for (let second = 0; second <= inspectionLimits.samples; second += 1) {
     now += 1_000;
     sample();
   }
@@ -249,7 +249,7 @@ it('The samples of activity are rates and percentiles, and only the newest are k
   [now, commits] = [now + 2_000, 10];
   sample();
 
-  expect(activity.samples).toHaveLength(limits.inspection.samples);
+  expect(activity.samples).toHaveLength(inspectionLimits.samples);
   expect(activity.samples.slice(-2)).toMatchObject([
     { commits: 0, operations: 0, medianMilliseconds: undefined },
     {

@@ -6,8 +6,8 @@ import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { serverAudits } from 'graphql-http';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
-import { decodeToken } from '../../replica/token.ts';
+import { httpLimits } from '../../common/limits/http.ts';
+import { decodeToken } from '../../replica/names/causality-token.ts';
 import { mediaTypeOf } from '../../server/http/accept.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
@@ -133,7 +133,7 @@ const bodies: readonly (readonly [string, string | Uint8Array])[] = [
   ['null', 'null'],
   ['nothing', ''],
   ['bytes that are not UTF-8', new Uint8Array([0x22, 0xff, 0xfe, 0x22])],
-  ['more than the limit', `{"query":"{ __typename }","variables":{"x":"${'x'.repeat(limits.requestBytes)}"}}`],
+  ['more than the limit', `{"query":"{ __typename }","variables":{"x":"${'x'.repeat(httpLimits.requestBytes)}"}}`],
 ];
 
 const accepts = [

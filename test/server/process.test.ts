@@ -144,7 +144,7 @@ describe('the start of a server', () => {
 
 const upsert = 'mutation ($document: JSON!) { upsert(collection: "kept", document: $document) { document { _id } } }';
 
-// A server that has not closed within limits.shutdownMilliseconds exits with 1, so each 0 here means "in time".
+// A server that has not closed within shutdownLimits.shutdownMilliseconds exits with 1, so each 0 here means "in time".
 describe('the shutdown of a server', () => {
   it('is graceful on SIGTERM, even with an open subscription and half of a request', async () => {
     await using server = await startServer();

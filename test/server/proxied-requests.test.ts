@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { httpLimits } from '../../common/limits/http.ts';
 import { program } from '../servers/programs.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 
@@ -176,7 +176,7 @@ describe('Expect: 100-continue', () => {
   });
 
   it.each([
-    ['too large a body', '/graphql', expects(limits.requestBytes + 1), 413],
+    ['too large a body', '/graphql', expects(httpLimits.requestBytes + 1), 413],
     [
       'a form that is too large',
       '/attachments',

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { command as importing } from '../../cli/commands/import.ts';
-import { limits } from '../../common/limits.ts';
+import { queryLimits } from '../../common/limits/queries.ts';
 import { runCommand } from '../cli/start-script.ts';
 import { openServer, type TestServer } from '../servers/tideline.ts';
 
@@ -82,7 +82,7 @@ describe('store/find', () => {
 
 describe('Q17: a list with more members than its index takes', () => {
   const tags = (length: number) => Array.from({ length }, (_, at) => `t${at}`);
-  const [most, tooMany] = [tags(limits.indexEntries), tags(limits.indexEntries + 1)];
+  const [most, tooMany] = [tags(queryLimits.indexEntries), tags(queryLimits.indexEntries + 1)];
   const problem = `tags would have more than ${most.length} members, and its index takes at most ${most.length}`;
   const titled = (title: string) => find('posts', { where: { path: 'title', eq: title } });
 

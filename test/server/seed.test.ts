@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { backUp } from '../../cli/site/backup.ts';
 import { BackupSource } from '../../cli/site/backup-source.ts';
-import { limits } from '../../common/limits.ts';
+import { seedLimits } from '../../common/limits/snapshots.ts';
 import { collection, counter, string } from '../../definitions/language.ts';
 import { Store, storeFile } from '../../replica/lmdb/store.ts';
 import { keysOf } from '../../replica/redis/keys.ts';
@@ -148,7 +148,7 @@ describe('P101: a new replica', { timeout: 120_000 }, () => {
     const peer = await open();
     const ids = [...'abcdefghijkl'];
     const write = 'mutation ($note: JSON!) { upsert(collection: "notes", document: $note) { __typename } }';
-    const title = 'x'.repeat(limits.seed.commitBytes / 5);
+    const title = 'x'.repeat(seedLimits.commitBytes / 5);
     for (const _id of ids) await clientOf(peer.url).ask(write, { note: { _id, text: _id, title } }, admin);
 
     const fresh = await open({ SEED_FROM: await backupOf(peer) });
@@ -245,7 +245,7 @@ describe('P103: a new replica loads from the site', { timeout: 120_000 }, () => 
       await expectLoaded({ SEED_FROM: await standIn(answer) }, reason);
 
     const after: typeof timers.after = (delay, work) =>
-      timers.after(delay === limits.seed.silenceMilliseconds ? 200 : delay, work);
+      timers.after(delay === seedLimits.silenceMilliseconds ? 200 : delay, work);
     const SEED_FROM = await standIn((response) => response.write(part));
     await expectLoaded({ SEED_FROM }, 'stopped sending', { timers: { ...timers, after } });
   });

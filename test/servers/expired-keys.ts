@@ -1,6 +1,6 @@
 /** Lets a server of this process forget its idempotency keys. `vi.restoreAllMocks()` sets the clock right again. */
 import { vi } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { transactionLimits } from '../../common/limits/transactions.ts';
 
 const realNow = Date.now;
 
@@ -16,8 +16,8 @@ export async function outliveKeys(url: string, headers: Readonly<Record<string, 
     const answer = await response.text();
     if (!response.ok) throw new Error(answer);
   };
-  for (let number = 0; number < limits.keyBlockBytes / 200; number++) await write(number);
-  const ahead = Date.now() - realNow() + 7 * limits.keyMilliseconds;
+  for (let number = 0; number < transactionLimits.keyBlockBytes / 200; number++) await write(number);
+  const ahead = Date.now() - realNow() + 7 * transactionLimits.keyMilliseconds;
   vi.spyOn(Date, 'now').mockImplementation(() => realNow() + ahead);
   await write(0);
 }

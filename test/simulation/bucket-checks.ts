@@ -1,6 +1,6 @@
 /** What must hold of a site's buckets: at each change, and once all faults are over. */
 
-import { limits } from '../../common/limits.ts';
+import { bucketLimits } from '../../common/limits/snapshots.ts';
 import { copiesFolder } from '../../replica/log/bucket.ts';
 import { chunkKey, generationFolder } from '../../replica/log/bucket-keys.ts';
 import type { Generation, Manifest } from '../../replica/log/snapshots.ts';
@@ -136,7 +136,7 @@ export class BucketChecks {
     const { scheduler, snapshotTiming } = this.#world;
     const { generation, before } = this.#manifest ?? {};
     const age = scheduler.now - (this.#begunByFolder.get(generationFolder(begin.log, name)) ?? scheduler.now);
-    const isOld = age >= (snapshotTiming.bucketGraceMilliseconds ?? limits.bucket.graceMilliseconds);
+    const isOld = age >= (snapshotTiming.bucketGraceMilliseconds ?? bucketLimits.graceMilliseconds);
     return isOld && name !== generation?.name && name !== before?.name;
   }
 

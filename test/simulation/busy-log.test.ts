@@ -1,6 +1,6 @@
 /** A replica far from Redis, beside a near one that keeps writing: the far one rarely or never finds the log's end. */
 import { describe, expect, it } from 'vitest';
-import { decodeToken, encodeToken } from '../../replica/token.ts';
+import { decodeToken, encodeToken } from '../../replica/names/causality-token.ts';
 import { simulate } from './site.ts';
 
 /** @param latency of the far replica, one way */

@@ -1,6 +1,6 @@
 /** Transactions with conditions: one scenario per test. Every fifth random schedule has them, too. */
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import { documentValue } from '../../replica/crdt/document.ts';
 import type { IdempotencyKey } from '../../replica/replica.ts';
 import type { DocumentWriter, Request, RequestResult } from '../../replica/transaction.ts';
@@ -17,7 +17,7 @@ async function site(options: SiteOptions) {
   const simulated = await simulate(options);
   await simulated.world.until(simulated.a.send(numbering('first')));
   await simulated.settle();
-  await simulated.pass(limits.heartbeatMilliseconds);
+  await simulated.pass(logLimits.heartbeatMilliseconds);
   return simulated;
 }
 
@@ -325,7 +325,7 @@ describe('format 3 of a site', () => {
   it('C6: comes only with the first conditional write, within seconds', async () => {
     const { a, world, pass } = await simulate({ seed: 16 });
     await a.upsert('cars', { _id: 'vw' });
-    await pass(2 * limits.formatHeartbeats * limits.heartbeatMilliseconds);
+    await pass(2 * logLimits.formatHeartbeats * logLimits.heartbeatMilliseconds);
     expect(world.server.redis.format).toBe(2);
     const { now } = world.scheduler;
 

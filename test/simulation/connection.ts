@@ -4,7 +4,7 @@
  * unanswered one is unknown.
  */
 import { LogUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { redisLimits } from '../../common/limits/redis.ts';
 import type { GossipHandlers } from '../../replica/gossip/gossip.ts';
 import { decodeUnlessKnown } from '../../replica/log/entry.ts';
 import type { Process } from './process.ts';
@@ -173,7 +173,7 @@ export class Connection {
   /** The server may not answer for a while. If it is still unreachable after that, the connection is dropped. */
   mayFallSilent(): void {
     const { scheduler, random, link } = this.#parts;
-    const milliseconds = limits.redisSilenceMilliseconds + random.below(limits.redisProbeMilliseconds);
+    const milliseconds = redisLimits.redisSilenceMilliseconds + random.below(redisLimits.redisProbeMilliseconds);
     const generation = this.#generation;
     scheduler.after(milliseconds, () => {
       if (generation === this.#generation && !(link.isUp && link.server.isReachable)) this.drop('no answer');
@@ -193,7 +193,7 @@ export class Connection {
 
   #connect(tries: number): void {
     const { scheduler, random, link, process } = this.#parts;
-    const wait = Math.min(25 * 2 ** Math.min(tries, longestRetryExponent), limits.redisRetryMilliseconds);
+    const wait = Math.min(25 * 2 ** Math.min(tries, longestRetryExponent), redisLimits.redisRetryMilliseconds);
     scheduler.after(tries === 0 ? this.#delay() : random.within([wait / 2, wait]), () => {
       if (this.#isClosed) return;
       if (!link.isUp || !link.server.isReachable) {

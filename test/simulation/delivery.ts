@@ -4,7 +4,8 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { TidelineError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { historyLimits } from '../../common/limits/history.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import type { EventChange, SinkSelection } from '../../replica/events.ts';
 import { documentJson } from '../../replica/store/documents.ts';
 import { eventsCollection } from '../../replica/values/collections.ts';
@@ -37,7 +38,7 @@ export async function runDelivery(seed: number) {
   const { faults: weights, interval } = random.pick([...kinds, ...kinds.filter(({ faults }) => faults.redisSplit)]);
   const canRollBack = Boolean(weights.redisWipe ?? weights.redisSplit);
   world.snapshotTiming = {
-    newLogKeepMilliseconds: canRollBack ? limits.newLogKeepMilliseconds : 0,
+    newLogKeepMilliseconds: canRollBack ? logLimits.newLogKeepMilliseconds : 0,
     snapshotMinimumBytes: random.pick([1, 1, 2_000, Number.POSITIVE_INFINITY]),
     chunkDocuments: random.pick([3, 20, 1_000]),
     ...{ leaseMilliseconds: 500, chunkKeepMilliseconds: 5_000, keepMilliseconds: random.pick([50, 500]) },
@@ -46,7 +47,7 @@ export async function runDelivery(seed: number) {
   world.bucketOperator = operator;
   world.keepsPrefix = random.chance(0.7);
   // In every other schedule, it drops versions all the time.
-  const history = historySelection({ days: 30, bytes: seed % 2 === 0 ? 20_000 : limits.history.keptBytes });
+  const history = historySelection({ days: 30, bytes: seed % 2 === 0 ? 20_000 : historyLimits.keptBytes });
   const receiver = new Receiver(world, collections);
   const declared = new WeakSet<Running>();
   const pursue = (work: Promise<unknown>) => work.catch((error: unknown) => world.violation('client', String(error)));
@@ -163,7 +164,7 @@ function checkHistory({ machines }: World): void {
       .sort((one, other) => one.number - other.number)
       .map((one) => factsOf(one.transaction, { ...one, before: one.before(), after: one.after() }));
     const kept = [...versions.since(0)].filter(({ collection }) => collections.includes(collection)).length;
-    const expected = status.keptBytes === limits.history.keptBytes ? changes : changes.slice(changes.length - kept);
+    const expected = status.keptBytes === historyLimits.keptBytes ? changes : changes.slice(changes.length - kept);
     if (!isDeepStrictEqual(found, expected)) throw new InvariantError('the history differs from the events of a sink');
   }
 }

@@ -1,8 +1,8 @@
 /** A simulated site with one issue, and clients whose writes were made earlier. */
 import { expect } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import type { UpdateOperation, WriteStrategy } from '../../replica/crdt/writes.ts';
-import { decodeToken } from '../../replica/token.ts';
+import { decodeToken } from '../../replica/names/causality-token.ts';
 import type { EarlierWrite } from '../../replica/transaction.ts';
 import { objectFromJson, valueFromJson } from '../../replica/values/json.ts';
 import { type Request, type SimulatedReplica, type SiteOptions, simulate } from './site.ts';
@@ -48,7 +48,7 @@ export const earlierOf = ({ basedOn, writtenAt, client, isDefaultClient = false 
 export async function siteWith(issue: object, options: Partial<SiteOptions> = {}) {
   const site = await simulate({ seed: 1, ...options });
   const { world, a, pass, settle } = site;
-  await pass((limits.wantedFormatHeartbeats + 1) * limits.heartbeatMilliseconds);
+  await pass((logLimits.wantedFormatHeartbeats + 1) * logLimits.heartbeatMilliseconds);
   /** An ordinary write, some time after the last one. */
   const write = async (at: SimulatedReplica, ...requests: readonly Request[]) => {
     await pass(10);

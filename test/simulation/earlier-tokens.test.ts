@@ -1,7 +1,7 @@
 /** Writes that were made earlier, where replicas lag, restart, are cut off, lose their log or run another version. */
 import { describe, expect, it } from 'vitest';
 import { orderedFormat } from '../../replica/log/formats.ts';
-import { decodeToken, encodeToken, type Token } from '../../replica/token.ts';
+import { decodeToken, encodeToken, type Token } from '../../replica/names/causality-token.ts';
 import { newReads } from '../replica/former-version.ts';
 import { ann, merging, removing, setting, siteWith, unsetting } from './earlier-site.ts';
 import { emptyServer } from './server.ts';

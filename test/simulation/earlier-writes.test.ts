@@ -1,6 +1,6 @@
 /** What a write that was made earlier does to a document. */
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { millisecondsOf } from '../../replica/crdt/clock.ts';
 import { conflictsOf, documentValue, updatedAt } from '../../replica/crdt/document.ts';
 import { isRemnant } from '../../replica/crdt/unsettled.ts';
@@ -153,7 +153,7 @@ describe('the writes of one client', () => {
     const stale = earlierOf({ basedOn: a.replica.token });
     const send = (title: number) => a.sendEarlier(stale, setting('title', title));
     await world.until(send(0));
-    await world.until(Promise.all(Array.from({ length: limits.siblings - 1 }, (_, index) => send(index + 1))));
+    await world.until(Promise.all(Array.from({ length: documentLimits.siblings - 1 }, (_, index) => send(index + 1))));
 
     await expect(send(-1)).rejects.toMatchObject({ code: 'TRANSACTION_CONFLICT', details: { retry: 'never' } });
     await world.until(a.sendEarlier(earlierOf({ basedOn: a.replica.token }), setting('title', 'settled')));
@@ -163,7 +163,9 @@ describe('the writes of one client', () => {
 });
 
 describe('a crowd that was offline', () => {
-  const voters = Array.from({ length: limits.siblings + 10 }, (_, index) => index.toString(16).padStart(16, '0'));
+  const voters = Array.from({ length: documentLimits.siblings + 10 }, (_, index) =>
+    index.toString(16).padStart(16, '0'),
+  );
 
   async function afterVotes(vote: (voter: string) => Request) {
     const site = await siteWith({ title: 'poll', stock: 0 });
@@ -175,7 +177,7 @@ describe('a crowd that was offline', () => {
 
   it('M34: counts on one counter, and a removal by the last of them leaves the increments', async () => {
     const { a, basedOn, arrive, outcome } = await afterVotes(() => counting(1));
-    expect(stateAt(a).root.map?.get('stock')?.counter?.presence).toHaveLength(limits.siblings);
+    expect(stateAt(a).root.map?.get('stock')?.counter?.presence).toHaveLength(documentLimits.siblings);
 
     await arrive(a, { basedOn, client: voters.at(-1) }, removing);
 

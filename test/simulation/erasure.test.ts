@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { nextRound, putRecord } from '../../access/erasure.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
-import { tombstoneId, tombstonesCollection } from '../../replica/tombstones.ts';
+import { tombstoneId, tombstonesCollection } from '../../replica/erasure/tombstones.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { emptyServer } from './server.ts';
 import { fresh, simulate, upserting } from './site.ts';

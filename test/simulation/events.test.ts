@@ -1,6 +1,6 @@
 /** The stored events of a simulated site: one scenario per test. delivery.test.ts has random schedules. */
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { eventLimits } from '../../common/limits/sinks.ts';
 import type { EventConsumer } from '../../replica/events.ts';
 import { decodeEntry, deltasOf } from '../../replica/log/entry.ts';
 import { there } from '../servers/there.ts';
@@ -101,7 +101,7 @@ describe('an event', () => {
 
   it('O12: says where it has left values out', async () => {
     const { a, world } = await siteWith({ ...mail, before: false }, { seed: 3 });
-    const text = 'x'.repeat(0.4 * limits.events.valueBytes);
+    const text = 'x'.repeat(0.4 * eventLimits.valueBytes);
 
     await world.until(a.send(...['a', 'b', 'c'].map((_id) => upserting('cars', { _id, text: _id + text }))));
 

@@ -1,6 +1,7 @@
 /** A reader of `transactions`. It knows the log, and therefore which transaction must come next. */
+
+import type { Token } from '../../replica/names/causality-token.ts';
 import type { LoggedTransaction } from '../../replica/replica.ts';
-import type { Token } from '../../replica/token.ts';
 import type { Oracle } from './oracle.ts';
 
 export class FeedReader {

@@ -1,6 +1,6 @@
 /** What forgetting costs a site that then loses its Redis. docs/internals/forgetting.md. */
 import { expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { forgettingLimits } from '../../common/limits/erasure.ts';
 import { emptyServer } from './server.ts';
 import { type SimulatedReplica, simulate } from './site.ts';
 import type { World } from './world.ts';
@@ -71,7 +71,7 @@ it('X33: takes a replica for retired that has missed a request for a week', asyn
   await world.run(() => false, 70_000);
   expect(states()).toEqual(['DONE', 'AWAY']);
 
-  a.machine.clock.jump(limits.forgetting.retiredMilliseconds);
+  a.machine.clock.jump(forgettingLimits.retiredMilliseconds);
 
   expect(states()).toEqual(['DONE']);
 });

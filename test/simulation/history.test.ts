@@ -1,6 +1,6 @@
 /** The history of a simulated site: one scenario per test. delivery.test.ts has random schedules. */
 import { expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { historyLimits } from '../../common/limits/history.ts';
 import { documentJson } from '../../replica/store/documents.ts';
 import { dayMilliseconds } from '../../replica/values/time-zones.ts';
 import { historySelection } from '../../replica/versions.ts';
@@ -8,7 +8,7 @@ import { siteWith } from './sinks.ts';
 import { fresh, type SimulatedReplica, simulate, upserting } from './site.ts';
 import type { World } from './world.ts';
 
-const month = historySelection({ days: 30, bytes: limits.history.keptBytes });
+const month = historySelection({ days: 30, bytes: historyLimits.keptBytes });
 
 /** Newest first: the doors before and after. */
 const doorsOf = ({ replica }: SimulatedReplica, id: string) =>

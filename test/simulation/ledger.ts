@@ -8,9 +8,9 @@ import type { Delta } from '../../replica/crdt/delta.ts';
 import { documentValue } from '../../replica/crdt/document.ts';
 import type { Origin } from '../../replica/crdt/version.ts';
 import type { JournaledTransaction } from '../../replica/log/journal.ts';
+import { decodeToken } from '../../replica/names/causality-token.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Missing, PreparedTransaction } from '../../replica/state/prefix/prefix.ts';
-import { decodeToken } from '../../replica/token.ts';
 import type { DiskContents } from './disk.ts';
 import { eventCollection, type Oracle } from './oracle.ts';
 

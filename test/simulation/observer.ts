@@ -6,10 +6,10 @@
 
 import { conflictsOf, documentExists, documentValue } from '../../replica/crdt/document.ts';
 import type { DocumentState } from '../../replica/crdt/document-node.ts';
+import { decodeToken, type Token } from '../../replica/names/causality-token.ts';
 import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { LiveEvent, Replica } from '../../replica/replica.ts';
-import { decodeToken, type Token } from '../../replica/token.ts';
 import { isSystemCollection } from '../../replica/values/collections.ts';
 import type { View } from '../../replica/view.ts';
 import { FeedReader } from './feed-reader.ts';

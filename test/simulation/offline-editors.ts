@@ -3,8 +3,8 @@
  * a value of its own, its event's id. Whatever fails, only an edit that had seen a value takes it away (W1).
  */
 import { DocumentNotFoundError, TypeMismatchError } from '../../common/errors.ts';
+import { decodeToken } from '../../replica/names/causality-token.ts';
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
-import { decodeToken } from '../../replica/token.ts';
 import type { DocumentWriter, EarlierWrite } from '../../replica/transaction.ts';
 import { keyOf, sendUntilAnswered } from './keyed-writes.ts';
 import type { Machine } from './machine.ts';

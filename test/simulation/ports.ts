@@ -1,6 +1,7 @@
 /** The ports of a replica, over a connection to the simulated Redis. */
 import { LogUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
+import { redisLimits } from '../../common/limits/redis.ts';
 import type { Gossip } from '../../replica/gossip/gossip.ts';
 import { type FormatRange, firstFormat } from '../../replica/log/formats.ts';
 import type { Log } from '../../replica/log/log.ts';
@@ -10,11 +11,11 @@ import type { Connection } from './connection.ts';
 import type { SimulatedRedis } from './redis.ts';
 
 /** An unanswered read ends with its connection, which is given up for silence long before the deadline of a read. */
-const silentReadMilliseconds = limits.redisSilenceMilliseconds + limits.redisProbeMilliseconds;
+const silentReadMilliseconds = redisLimits.redisSilenceMilliseconds + redisLimits.redisProbeMilliseconds;
 
 export function logOver(connection: Pick<Connection, 'request' | 'watch'>): Log {
   const write = <Answer>(perform: (redis: SimulatedRedis) => Answer) =>
-    connection.request(limits.appendDeadlineMilliseconds, perform);
+    connection.request(logLimits.appendDeadlineMilliseconds, perform);
   const read = <Answer>(perform: (redis: SimulatedRedis) => Answer) =>
     connection.request(silentReadMilliseconds, perform);
   let format = firstFormat;
@@ -57,7 +58,7 @@ export function logOver(connection: Pick<Connection, 'request' | 'watch'>): Log 
  */
 export function snapshotsOver(connection: Pick<Connection, 'request'>): Snapshots {
   const write = <Answer>(perform: (redis: SimulatedRedis) => Answer) =>
-    connection.request(limits.appendDeadlineMilliseconds, perform);
+    connection.request(logLimits.appendDeadlineMilliseconds, perform);
   const read = <Answer>(perform: (redis: SimulatedRedis) => Answer) =>
     connection.request(silentReadMilliseconds, perform);
   return {
@@ -96,8 +97,8 @@ export function gossipOver(connection: Connection): Gossip {
 
 /** @returns false if one of them returned false; later groups are then not tried */
 async function ofEach(chunks: number, one: (index: number) => Promise<boolean>): Promise<boolean> {
-  for (let first = 0; first < chunks; first += limits.chunkCommandsAtOnce) {
-    const count = Math.min(limits.chunkCommandsAtOnce, chunks - first);
+  for (let first = 0; first < chunks; first += redisLimits.chunkCommandsAtOnce) {
+    const count = Math.min(redisLimits.chunkCommandsAtOnce, chunks - first);
     const done = await Promise.all(Array.from({ length: count }, (_, at) => one(first + at)));
     if (done.includes(false)) return false;
   }

@@ -3,7 +3,7 @@
  * as the real bytes. Each call is atomic.
  */
 import { LogUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import type { Head, LogId, Origin, Position } from '../../replica/crdt/version.ts';
 import { admit } from '../../replica/log/admission.ts';
 import { decodeEntry, encodeEntry, makeEntry, markAtStart } from '../../replica/log/entry.ts';
@@ -142,7 +142,7 @@ export class SimulatedRedis {
   read(log: LogId, after: Position, limit: number): readonly LogEntry[] {
     const stored: StoredEntry[] = [];
     let bytes = 0;
-    for (let index = this.#indexAfter(after); stored.length < limit && bytes < limits.readBytes; index += 1) {
+    for (let index = this.#indexAfter(after); stored.length < limit && bytes < logLimits.readBytes; index += 1) {
       const entry = this.#stream[index];
       if (!entry) break;
       stored.push(entry);

@@ -4,8 +4,8 @@
  */
 
 import { ReplicaBehindError, TokenUnreachableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
-import { decodeToken } from '../../replica/token.ts';
+import { logLimits } from '../../common/limits/log.ts';
+import { decodeToken } from '../../replica/names/causality-token.ts';
 import { BucketOperator } from './bucket-operator.ts';
 import { Faults } from './faults.ts';
 import { finishForgetting, forgets, keepAskingToForget } from './forgetting.ts';
@@ -73,7 +73,7 @@ async function run(world: World, kind: Kind, seed: number): Promise<void> {
   world.isHeavy = random.chance(0.01);
   world.snapshotTiming = {
     // A replica that comes back after a longer time finds a log that began without it, and may not take part.
-    newLogKeepMilliseconds: canRollBack(kind) ? limits.newLogKeepMilliseconds : random.pick([0, 0, 0, 3_000]),
+    newLogKeepMilliseconds: canRollBack(kind) ? logLimits.newLogKeepMilliseconds : random.pick([0, 0, 0, 3_000]),
     // Some schedules have no snapshots; others have one at each heartbeat.
     snapshotMinimumBytes: random.pick([1, 1, 2_000, 20_000, Number.POSITIVE_INFINITY]),
     leaseMilliseconds: random.pick([500, 2_000]),

@@ -1,7 +1,7 @@
 /**
  * The sizes of caches, pages and turns in a world. Most are so small that a few documents take the ways of millions.
  */
-import { limits } from '../../common/limits.ts';
+import { transactionLimits } from '../../common/limits/transactions.ts';
 import type { ReplicaOptions, ReplicaTiming } from '../../replica/options.ts';
 
 export interface Sizes {
@@ -22,9 +22,9 @@ export const sizesOf = (seed: number): Sizes => ({
   },
   timing: {
     // In two of three, entries of more than one or two documents are committed and applied in several turns.
-    appliedDocuments: seed % 3 === 0 ? limits.appliedDocuments : seed % 3,
+    appliedDocuments: seed % 3 === 0 ? transactionLimits.appliedDocuments : seed % 3,
     // In three of seven, most swaps of the state have no list of changes (P95).
-    swappedDocuments: [0, 0, 5][seed % 7] ?? limits.swappedDocuments,
+    swappedDocuments: [0, 0, 5][seed % 7] ?? transactionLimits.swappedDocuments,
   },
   // In three of four, long work pauses after one step or a few.
   stepsPerTurn: [1, 2, 10][Math.floor(seed / 2) % 4] ?? 1_000,

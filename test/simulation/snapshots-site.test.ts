@@ -1,6 +1,6 @@
 /** Snapshots of a simulated site: replicas write and load them, and trim the log, in virtual time. */
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { snapshotLimits } from '../../common/limits/snapshots.ts';
 import type { UpdateOperation } from '../../replica/crdt/writes.ts';
 import type { LiveEvent } from '../../replica/replica.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
@@ -114,11 +114,11 @@ describe('P26 and P27: a generation of many chunks', () => {
 describe('P21: a generation of more chunks than are listed at once', () => {
   it('is listed with all of them, and deleted with all of them', async () => {
     const { a, world } = await simulate({ seed: 102, snapshots: { ...often, chunkDocuments: 1 } });
-    const ids = Array.from({ length: limits.chunksListedAtOnce + 1 }, (_, index) => `${index}`);
+    const ids = Array.from({ length: snapshotLimits.chunksListedAtOnce + 1 }, (_, index) => `${index}`);
     await world.until(a.send(...ids.map((_id) => upserting('cars', { _id }))));
     await world.run(() => manifestOf(world) !== undefined, 10_000);
     const { name = '', chunks = 0 } = manifestOf(world)?.generation ?? {};
-    expect(chunks).toBeGreaterThan(limits.chunksListedAtOnce);
+    expect(chunks).toBeGreaterThan(snapshotLimits.chunksListedAtOnce);
 
     await writeOver(world, a, 2);
     await world.run(() => !generations(world).includes(name), 10_000);
@@ -130,9 +130,9 @@ describe('P21: a generation of more chunks than are listed at once', () => {
 
 describe('P26: a first generation of large documents', () => {
   it('has more chunks than for as many small ones, so that no chunk takes a long turn', async () => {
-    const minimum = 4 * limits.chunkBytes;
+    const minimum = 4 * snapshotLimits.chunkBytes;
     const { a, world } = await simulate({ seed: 101, snapshots: { ...often, snapshotMinimumBytes: minimum } });
-    const text = 'x'.repeat(limits.chunkBytes / 2);
+    const text = 'x'.repeat(snapshotLimits.chunkBytes / 2);
     for (let number = 0; number < 10; number += 1) await a.upsert('texts', { _id: `${number}`, text });
     await world.run(() => manifestOf(world) !== undefined, 10_000);
 

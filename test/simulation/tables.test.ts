@@ -1,6 +1,7 @@
 /** The simulated disk passes the contract suite of tables, as LMDB does. Replicas start from their checkpoints. */
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { snapshotLimits } from '../../common/limits/snapshots.ts';
+import { turnLimits } from '../../common/limits/turns.ts';
 import { describeLastingTables, type TablesUnderTest } from '../../replica/contracts/table.ts';
 import type { DocumentTable } from '../../replica/table/table.ts';
 import { Disk, emptyDisk, SimulatedJournal } from './disk.ts';
@@ -170,16 +171,16 @@ describe('P33: a replica with a disk', () => {
     const kept = () => (a.machine.disk?.contents.kept.documents.size ?? 0) - 1;
 
     for (let time = 1; time <= 3; time += 1) {
-      const ids = Array.from({ length: limits.checkpointDocuments }, (_, index) => `${time} ${index}`);
+      const ids = Array.from({ length: snapshotLimits.checkpointDocuments }, (_, index) => `${time} ${index}`);
       await world.until(a.send(...ids.map((_id) => upserting('cars', { _id }))));
-      await world.run(() => kept() === time * limits.checkpointDocuments, 10_000);
-      expect(kept()).toBe(time * limits.checkpointDocuments);
+      await world.run(() => kept() === time * snapshotLimits.checkpointDocuments, 10_000);
+      expect(kept()).toBe(time * snapshotLimits.checkpointDocuments);
     }
   });
 
   it('writes the first checkpoint in parts, and starts from it', async () => {
     const { a, b, world, settle } = await simulate({ seed: 39 });
-    const text = 'x'.repeat(limits.entryBytesPerTurn / 4);
+    const text = 'x'.repeat(turnLimits.entryBytesPerTurn / 4);
     for (let number = 0; number < 12; number += 1) await b.upsert('cars', { _id: `${number}`, text });
     await settle();
     a.crash();
@@ -205,7 +206,7 @@ describe('P33: a replica with a disk', () => {
   it('keeps its former checkpoint until the next one is complete, whatever happens to Redis', async () => {
     const { a, b, world, settle, pass } = await simulate({ seed: 40 });
     // More than are written at once.
-    const ids = Array.from({ length: limits.chunkDocuments + 1 }, (_, index) => `${index}`);
+    const ids = Array.from({ length: snapshotLimits.chunkDocuments + 1 }, (_, index) => `${index}`);
     await world.until(a.send(...ids.map((_id) => upserting('cars', { _id }))));
     await settle();
     await pass(2_000);

@@ -1,7 +1,7 @@
 /** Whether a document is unchanged since a token, where replicas lag, are cut off, or lose their log. */
 import { expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
-import { decodeToken } from '../../replica/token.ts';
+import { logLimits } from '../../common/limits/log.ts';
+import { decodeToken } from '../../replica/names/causality-token.ts';
 import { emptyServer } from './server.ts';
 import { type SimulatedReplica, simulate, upserting } from './site.ts';
 
@@ -25,7 +25,7 @@ async function site(seed: number) {
   // The first condition gives the site its format.
   await editSince(a, await a.upsert('cars', { _id: 'vw' }));
   await settle();
-  await pass(limits.heartbeatMilliseconds);
+  await pass(logLimits.heartbeatMilliseconds);
   return { ...simulated, editSince };
 }
 

@@ -8,17 +8,18 @@ import {
   TransactionConflictError,
   TypeMismatchError,
 } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
+import { transactionLimits } from '../../common/limits/transactions.ts';
 import { documentValue } from '../../replica/crdt/document.ts';
 import type { LastWriter } from '../../replica/crdt/document-node.ts';
 import type { UpdateOperation, WriteStrategy } from '../../replica/crdt/writes.ts';
+import { decodeToken, type Token } from '../../replica/names/causality-token.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { IndexField } from '../../replica/query/indexes/index-fields.ts';
 import type { IndexDefinition } from '../../replica/query/indexes/index-shape.ts';
 import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { searchPath } from '../../replica/query/text/search.ts';
-import { decodeToken, type Token } from '../../replica/token.ts';
 import type { DocumentWriter, RequestResult, Transaction } from '../../replica/transaction.ts';
 import { objectFromJson, valueFromJson } from '../../replica/values/json.ts';
 import type { View } from '../../replica/view.ts';
@@ -164,7 +165,7 @@ export async function readSlowly(world: World, machine: Machine, running: Runnin
         world.violation(machine.name, `a view showed ${name} as ${before.get(name)}, and then as ${after.get(name)}`);
   } catch (error) {
     // The machine's clock jumped, so that the view expired; or the state was swapped without a list of changes (P95).
-    const mayBeAbandoned = world.sizes.timing.swappedDocuments < limits.swappedDocuments;
+    const mayBeAbandoned = world.sizes.timing.swappedDocuments < transactionLimits.swappedDocuments;
     const codes = ['HISTORY_UNAVAILABLE', ...(mayBeAbandoned ? ['STORE_UNAVAILABLE'] : [])];
     if (!(error instanceof TidelineError) || !codes.includes(error.code)) throw error;
   } finally {
@@ -261,7 +262,7 @@ function raise(writer: DocumentWriter, serial: string): StoredDocument {
 }
 
 /** A value so large that one append carries only a few. */
-const bulk = objectFromJson({ text: 'bulk'.repeat(limits.appendBytes / 12) }, 'bulk');
+const bulk = objectFromJson({ text: 'bulk'.repeat(logLimits.appendBytes / 12) }, 'bulk');
 
 const writeBulk: Request = (writer) => writer.upsert('bulk', 'b', bulk, 'MERGE', noCounters);
 

@@ -1,7 +1,7 @@
 /** All parts of a simulated site, and the methods by which schedules and tests act on it. */
 
 import { UnknownFormatError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { logLimits } from '../../common/limits/log.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { ReplicaTiming } from '../../replica/options.ts';
 import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
@@ -79,7 +79,7 @@ export class World {
   /** Undefined if the site never has a bucket. */
   bucketOperator: BucketOperator | undefined;
   /** How long a transaction waits for its causal context before it is overdue. */
-  contextMilliseconds: number = limits.contextMilliseconds;
+  contextMilliseconds: number = logLimits.contextMilliseconds;
   /** Called in the turn in which a replica becomes ready. */
   onReady: (machine: Machine) => void = () => {};
   /** Whether the log was wiped or set back. */

@@ -17,6 +17,7 @@ const inside = { packages: nothing, seenBy: ['replica/'] };
 
 /** All folders from the bottom up. A file belongs to the folder with the longest path that its own path begins with. */
 export const folders: readonly Folder[] = [
+  { path: 'common/limits/', packages: nothing },
   // node:v8 for the limit of the heap, a constant of the process.
   { path: 'common/', packages: ['node:v8', '@noble/hashes'] },
   {
@@ -33,7 +34,7 @@ export const folders: readonly Folder[] = [
       'y-protocols',
       'yjs',
     ],
-    seenBy: ['clients/', 'console/'],
+    seenBy: ['clients/', 'testing/', 'console/'],
   },
   { path: 'clients/storage/value-file.ts', seenBy: ['clients/storage/file-storage.ts'] },
   { path: 'clients/storage/file-storage.ts', seenBy: ['clients/client/'] },
@@ -55,11 +56,15 @@ export const folders: readonly Folder[] = [
   { path: 'replica/query/pages/', packages: hashing },
   { path: 'replica/query/aggregates/', packages: nothing },
   { path: 'replica/query/live/', packages: nothing },
+  { path: 'replica/query/past/', packages: nothing },
   { path: 'replica/log/', packages: hashing, seenBy: ['replica/', 'server/', 'uploads/', 'cli/site/'] },
   { path: 'replica/table/', packages: nothing, seenBy: ['replica/'] },
   { path: 'replica/gossip/', packages: nothing },
   { path: 'replica/presence/', packages: nothing },
+  { path: 'replica/names/', packages: nothing },
+  { path: 'replica/erasure/', packages: nothing },
   { path: 'replica/', packages: nothing },
+  { path: 'replica/hub-records/', packages: nothing },
   { path: 'replica/undo/', packages: nothing },
   { path: 'replica/history/', ...inside },
   { path: 'replica/events/', ...inside },
@@ -73,6 +78,7 @@ export const folders: readonly Folder[] = [
   { path: 'replica/sync/healing/', ...inside },
   { path: 'replica/sync/start/', ...inside },
   { path: 'replica/sync/forgetting/', ...inside },
+  { path: 'replica/transactions/recorded-transaction.ts', packages: nothing, seenBy: ['replica/', 'access/'] },
   { path: 'replica/transactions/', ...inside },
   { path: 'replica/readers/', ...inside },
   { path: 'replica/sites/connection/', ...inside },
@@ -104,7 +110,7 @@ export const folders: readonly Folder[] = [
   { path: 'device/', packages: ['graphql'], seenBy: ['device/', 'clients/client/'] },
   { path: 'clients/files/', packages: ['@noble/hashes'], seenBy: ['clients/'] },
   { path: 'clients/react/', seenBy: nothing },
-  { path: 'clients/client/', packages: ['graphql'], seenBy: ['clients/'] },
+  { path: 'clients/client/', packages: ['graphql'], seenBy: ['clients/', 'testing/'] },
   { path: 'clients/libraries/', packages: ['graphql'], seenBy: ['clients/'] },
   { path: 'clients/apollo/', seenBy: nothing },
   { path: 'clients/urql/', seenBy: nothing },
@@ -137,7 +143,7 @@ export const folders: readonly Folder[] = [
   { path: 'server/inspection/' },
   { path: 'server/backup/' },
   { path: 'server/' },
-  { path: 'clients/testing/', seenBy: nothing },
+  { path: 'testing/', seenBy: nothing },
   { path: 'server/process/' },
   // Deployments start `dist/server/main.js`, so it stays outside server/process/.
   { path: 'server/main.ts' },

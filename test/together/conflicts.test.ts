@@ -1,6 +1,6 @@
 /** What an operator finds after merges, and how each kind is settled. Writes that were made earlier make the merges. */
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { telemetryLimits } from '../../common/limits/telemetry.ts';
 import { edit, openApp, remove, upsert } from './earlier/site.ts';
 
 type App = Awaited<ReturnType<typeof openApp>>;
@@ -81,7 +81,7 @@ describe('the documents with conflicts', () => {
 
   it('have a time series only in the collections that have most', async () => {
     const { admin, url } = await openApp();
-    const names = Array.from({ length: limits.conflictSeries + 1 }, (_, index) => `c${index}`);
+    const names = Array.from({ length: telemetryLimits.conflictSeries + 1 }, (_, index) => `c${index}`);
     const places = [...names.map((name) => [name, 'a']), [names.at(-1), 'b']];
     const writeAll = (x: number) =>
       places.map(([name = '', id]) => `${name}${id}: ${upsert(name, `_id: "${id}", x: ${x}`)}`).join(' ');
@@ -90,7 +90,7 @@ describe('the documents with conflicts', () => {
 
     const metrics = await (await fetch(`${url}/metrics`, { headers: admin.headers })).text();
 
-    expect(metrics.match(/^tideline_conflicts{/gm)).toHaveLength(limits.conflictSeries);
+    expect(metrics.match(/^tideline_conflicts{/gm)).toHaveLength(telemetryLimits.conflictSeries);
     expect(metrics).toContain(`tideline_conflicts{collection="${names.at(-1)}"} 2`);
   });
 

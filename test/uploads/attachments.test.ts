@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { BadUserInputError, PayloadTooLargeError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { attachmentsCollection } from '../../replica/values/collections.ts';
 import type { Json } from '../../replica/values/json.ts';
 import type { ValueObject } from '../../replica/values/value.ts';
@@ -95,9 +95,13 @@ describe("an attachment's record", () => {
   });
 
   it('may not have metadata that is too large, too deep, or with a prototype', () => {
-    const deep = JSON.parse(`${'['.repeat(limits.documentDepth + 1)}${']'.repeat(limits.documentDepth + 1)}`);
+    const deep = JSON.parse(
+      `${'['.repeat(documentLimits.documentDepth + 1)}${']'.repeat(documentLimits.documentDepth + 1)}`,
+    );
 
-    expect(() => attachmentOf(file(), 'x'.repeat(limits.attachmentMetadataBytes))).toThrow(PayloadTooLargeError);
+    expect(() => attachmentOf(file(), 'x'.repeat(documentLimits.attachmentMetadataBytes))).toThrow(
+      PayloadTooLargeError,
+    );
     expect(() => attachmentOf(file(), deep)).toThrow(BadUserInputError);
     expect(() => attachmentOf(file(), JSON.parse('{"__proto__":1}'))).toThrow(BadUserInputError);
   });

@@ -2,7 +2,8 @@
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
+import { historyLimits } from '../../common/limits/history.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import { historySelection } from '../../replica/versions.ts';
 import { openFolderBlobs } from '../../uploads/blobs/folder.ts';
@@ -15,7 +16,7 @@ import { type EmbeddedServer, type Environment, openServer } from '../servers/ti
 import { eventually } from '../servers/wait.ts';
 import { keepBlob, sha256 } from './blobs/contract.ts';
 
-const { unusedMilliseconds, expiredKeepMilliseconds } = limits;
+const { unusedMilliseconds, expiredKeepMilliseconds } = attachmentLimits;
 
 class Clock implements Timers {
   #ahead = 0;
@@ -64,7 +65,7 @@ describe('an attachment', () => {
     const clock = new Clock();
     await using site = await open(clock);
     const { server, collector } = site;
-    await server.tideline.replica.events.declare([historySelection({ days: 365, bytes: limits.history.keptBytes })]);
+    await server.tideline.replica.events.declare([historySelection({ days: 365, bytes: historyLimits.keptBytes })]);
     const [kept, never] = [await upload(server, 'a flag'), await upload(server, 'in no document')];
     await put(server, kept.id);
     await removeNote(server);

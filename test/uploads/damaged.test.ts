@@ -2,7 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 import { blobPath } from '../../uploads/blobs/folder.ts';
 import { startRedis } from '../servers/redis.ts';
 import { silentLogger } from '../servers/silent-logger.ts';
@@ -21,7 +21,7 @@ const fileAt = ({ dataFolder }: TestServer, bytes: Uint8Array) => blobPath(join(
 const hashAt = async (url: string) => sha256(new Uint8Array(await (await fetch(url)).arrayBuffer()));
 const altered = (bytes: Uint8Array) => bytes.with(7, (bytes[7] ?? 0) ^ 1);
 
-describe.each([100, 3 * limits.checkedPieceBytes + 1])('a file of %d bytes', (size) => {
+describe.each([100, 3 * attachmentLimits.checkedPieceBytes + 1])('a file of %d bytes', (size) => {
   it.each([
     ['altered', altered, 1],
     ['truncated', (bytes: Uint8Array) => bytes.subarray(0, -1), 2],

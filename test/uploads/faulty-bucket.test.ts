@@ -7,7 +7,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 import { openBucketBlobs } from '../../uploads/blobs/bucket.ts';
 import { parseBucketAddress } from '../../uploads/blobs/bucket-address.ts';
 import { FaultLog } from '../../uploads/blobs/fault-log.ts';
@@ -75,7 +75,7 @@ it('logs a fault that lasts again after a while, with how often it came', () => 
   vi.useFakeTimers({ toFake: ['performance'] });
   const faults = new FaultLog({ ...silentLogger, error }, 'it fails');
 
-  for (const milliseconds of [0, 1, limits.faultLogMilliseconds - 2, 1]) {
+  for (const milliseconds of [0, 1, attachmentLimits.faultLogMilliseconds - 2, 1]) {
     vi.advanceTimersByTime(milliseconds);
     faults.add(new Error('full'));
   }

@@ -3,7 +3,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { transferLimits } from '../../common/limits/transfers.ts';
 import { openRedisSite } from '../../replica/redis/site.ts';
 import type { BlobStore } from '../../uploads/blobs/blobs.ts';
 import { type Attachment, attachmentOf, type FetchEvent, UploadedFile } from '../../uploads/records/attachments.ts';
@@ -14,7 +14,7 @@ import { eventually } from '../servers/wait.ts';
 import { keepBlob, sha256 } from './blobs/contract.ts';
 import { patterned, temporaryBlobs } from './fixtures.ts';
 
-const content = patterned(40 * limits.transferChunkBytes + 7);
+const content = patterned(40 * transferLimits.transferChunkBytes + 7);
 const file = new UploadedFile(sha256(content), content.length, 'a', 'a/b');
 const record: Attachment = { ...attachmentOf(file, {}).record, through: undefined };
 

@@ -1,6 +1,6 @@
 /** Resumable uploads and lists of attachments on a server with keys. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 import { adminSecret, bearer, jwtSecret } from '../server/identity/tokens.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { person } from './people.ts';
@@ -37,7 +37,7 @@ it('attack: nobody but its uploader sees a resumable upload, or continues or del
 });
 
 it('attack: nobody fills the disk with uploads that have no bytes', async () => {
-  const maximum = String(2 * limits.resumableUploadBytes);
+  const maximum = String(2 * attachmentLimits.resumableUploadBytes);
   await using limited = await openServer({ JWT_SECRET: jwtSecret, CLIENT_UPLOAD_BYTES_PER_DAY: maximum });
   const { headers } = await person(limited, 'ada');
   const begin = () => statusOf('POST', `${limited.url}/attachments/uploads`, { ...headers, 'Upload-Length': '6' });

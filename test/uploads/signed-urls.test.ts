@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { anonymous } from '../../access/principal.ts';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 import { attachmentOf, UploadedFile } from '../../uploads/records/attachments.ts';
 import { seal, sealingKeyBytes, unseal } from '../../uploads/signing/sealing.ts';
 import { SignedUrls } from '../../uploads/signing/signed-urls.ts';
@@ -93,10 +93,10 @@ describe('the signature of a URL', () => {
     const { urls } = opened;
     const signature = urls.sign(attachment, ada);
     expect(urls.sign(attachment, ada)).toBe(signature);
-    site.pass(limits.signedUrlMilliseconds);
+    site.pass(attachmentLimits.signedUrlMilliseconds);
     expect(urls.check(signature, attachment.id).principal.subject).toBe('ada');
     expect(urls.sign(attachment, ada)).not.toBe(signature);
-    site.pass(limits.signedUrlMilliseconds);
+    site.pass(attachmentLimits.signedUrlMilliseconds);
     expect(() => urls.check(signature, attachment.id)).toThrow(refusal);
   });
 
@@ -116,7 +116,7 @@ describe('the signature of a URL', () => {
     using opened = await site.openUrls();
     const wrong = opened.keys.newest;
 
-    site.pass(-365 * limits.siteKeyMilliseconds);
+    site.pass(-365 * attachmentLimits.siteKeyMilliseconds);
     await opened.keys.renew();
 
     expect(opened.keys.newest).not.toEqual(wrong);
@@ -130,14 +130,14 @@ describe('the signature of a URL', () => {
     await keys.renew();
     expect(keys.all).toEqual([first]);
 
-    site.pass(limits.siteKeyMilliseconds);
+    site.pass(attachmentLimits.siteKeyMilliseconds);
     const signature = urls.sign(attachment, ada);
     await keys.renew();
     expect(keys.all).toHaveLength(2);
     expect(keys.all[1]).toEqual(first);
     expect(urls.check(signature, attachment.id).principal.subject).toBe('ada');
 
-    site.pass(limits.siteKeyMilliseconds);
+    site.pass(attachmentLimits.siteKeyMilliseconds);
     await keys.renew();
     expect(keys.all).toHaveLength(2);
     expect(keys.all).not.toContainEqual(first);

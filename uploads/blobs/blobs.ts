@@ -95,8 +95,8 @@ export interface BlobStore {
   /** Undefined if the blob is not here. Deleting a blob does not disturb its open readers. */
   open(sha256: Sha256, range?: ByteRange): Promise<Readable | undefined>;
   /**
-   * A URL of another server, from which anybody can download the blob for limits.signedUrlMilliseconds. Undefined if
-   * the blob is not there, or clients are not to be sent there.
+   * A URL of another server, from which anybody can download the blob for attachmentLimits.signedUrlMilliseconds.
+   * Undefined if the blob is not there, or clients are not to be sent there.
    */
   directUrl?(sha256: Sha256, presentation: Presentation): Promise<string | undefined>;
   /**
@@ -116,7 +116,7 @@ export interface BlobStore {
   list(): AsyncIterable<StoredBlob>;
   /**
    * Deletes named partials, the objects of uploads and the remains of an interrupted `keep`, once idle for
-   * limits.partialKeepMilliseconds.
+   * attachmentLimits.partialKeepMilliseconds.
    * @param now milliseconds since 1970
    */
   prune(now: number): Promise<void>;

@@ -1,7 +1,7 @@
 /** The one way to an S3 client. Load it by `import()`: the SDK takes a fifth of a second, and memory. */
 
 import { slowHandshakes } from '../../common/http/handshakes.ts';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 import type { BucketAddress } from './bucket-address.ts';
 import { ListObjectsV2Command, type ListObjectsV2CommandOutput, S3Client, S3ServiceException } from './s3.ts';
 
@@ -23,7 +23,7 @@ const withoutChecksums = {
  */
 export function openBucketClient(
   { endpoint, region, hasChecksums }: BucketAddress,
-  silenceMilliseconds: number = limits.bucketSilenceMilliseconds,
+  silenceMilliseconds: number = attachmentLimits.bucketSilenceMilliseconds,
 ): S3Client {
   // The SDK's version is pinned, so its notice about later versions and Node 20 would only break a log of JSON lines.
   process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= 'true';
@@ -33,10 +33,10 @@ export function openBucketClient(
     ...(endpoint === undefined ? {} : { endpoint, forcePathStyle: true }),
     ...(hasChecksums ? {} : withoutChecksums),
     requestHandler: {
-      connectionTimeout: limits.bucketConnectMilliseconds,
+      connectionTimeout: attachmentLimits.bucketConnectMilliseconds,
       socketTimeout: silenceMilliseconds,
-      httpAgent: { ...slowHandshakes, maxSockets: limits.bucketSockets },
-      httpsAgent: { ...slowHandshakes, maxSockets: limits.bucketSockets },
+      httpAgent: { ...slowHandshakes, maxSockets: attachmentLimits.bucketSockets },
+      httpsAgent: { ...slowHandshakes, maxSockets: attachmentLimits.bucketSockets },
     },
   });
 }

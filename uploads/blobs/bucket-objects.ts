@@ -2,7 +2,8 @@
 
 import { asError } from '../../common/as-error.ts';
 import { BucketUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
+import { bucketLimits } from '../../common/limits/snapshots.ts';
 import type { Bucket, BucketObject } from '../../replica/log/bucket.ts';
 import { type BucketAddress, formatBucketAddress } from './bucket-address.ts';
 import { ifAbsent, listObjects, openBucketClient, statusOf } from './bucket-client.ts';
@@ -18,7 +19,7 @@ export class BucketObjects implements Bucket, Disposable {
   #isClosed = false;
 
   /** @param deadlineMilliseconds for one request, with its repetitions and its body */
-  constructor(address: BucketAddress, deadlineMilliseconds: number = limits.bucketSilenceMilliseconds) {
+  constructor(address: BucketAddress, deadlineMilliseconds: number = attachmentLimits.bucketSilenceMilliseconds) {
     this.address = formatBucketAddress(address);
     this.#place = address;
     this.#client = openBucketClient(address);
@@ -45,8 +46,8 @@ export class BucketObjects implements Bucket, Disposable {
       this.#ask('s3:DeleteObject', (abortSignal) =>
         this.#client.send(new DeleteObjectCommand(this.#object(key)), { abortSignal }).catch(ifAbsent),
       );
-    for (let first = 0; first < keys.length; first += limits.bucket.deletesAtOnce)
-      await Promise.all(keys.slice(first, first + limits.bucket.deletesAtOnce).map(deleteOne));
+    for (let first = 0; first < keys.length; first += bucketLimits.deletesAtOnce)
+      await Promise.all(keys.slice(first, first + bucketLimits.deletesAtOnce).map(deleteOne));
   }
 
   async *list(beginning: string): AsyncGenerator<BucketObject, void, undefined> {

@@ -4,7 +4,7 @@
  */
 
 import { asError } from '../../common/as-error.ts';
-import { limits } from '../../common/limits.ts';
+import { bucketLimits } from '../../common/limits/snapshots.ts';
 import { checkedSha256, type Sha256 } from './blobs.ts';
 import type { BucketAddress } from './bucket-address.ts';
 import { ifAbsent, isDirectoryBucket, listObjects, openBucketClient, statusOf } from './bucket-client.ts';
@@ -74,7 +74,7 @@ export class BucketVersions implements Disposable {
    */
   async *deleteOld(beginning: string, isMeant: (key: string) => boolean): AsyncGenerator<KeptVersion> {
     const { prefix } = this.#address;
-    const { deletesAtOnce } = limits.bucket;
+    const { deletesAtOnce } = bucketLimits;
     try {
       for await (const page of this.#pages(prefix + beginning)) {
         const old = page.filter(({ Key = '', IsLatest }) => IsLatest === false && isMeant(Key.slice(prefix.length)));

@@ -7,7 +7,7 @@
 import { rm } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { StoreUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 import type { Logger } from '../../common/logger.ts';
 import {
   type BlobStore,
@@ -38,7 +38,9 @@ export interface BucketBlobsOptions {
   readonly address: BucketAddress;
   /** Whether clients download from the bucket itself. */
   readonly redirects?: boolean;
-  /** How long the bucket may leave a request without any byte; limits.bucketSilenceMilliseconds by default. */
+  /**
+   * How long the bucket may leave a request without any byte; attachmentLimits.bucketSilenceMilliseconds by default.
+   */
   readonly silenceMilliseconds?: number;
   /** A folder for partials. */
   readonly partialFolder: string;
@@ -91,7 +93,7 @@ class BucketBlobs extends StoreWithPartials implements BlobStore, Disposable {
 
   async directUrl(sha256: Sha256, { contentType, contentDisposition }: Presentation): Promise<string | undefined> {
     if (!this.#redirects || (await this.#head(sha256)) === undefined) return undefined;
-    const expiresIn = limits.signedUrlMilliseconds / 1_000;
+    const expiresIn = attachmentLimits.signedUrlMilliseconds / 1_000;
     const download = new GetObjectCommand({
       ...this.#object(sha256),
       ResponseContentType: contentType,
@@ -123,7 +125,7 @@ class BucketBlobs extends StoreWithPartials implements BlobStore, Disposable {
   }
 
   async deleteOldVersions(sha256: Sha256): Promise<void> {
-    using versions = new BucketVersions(this.#address, AbortSignal.timeout(limits.bucketSilenceMilliseconds));
+    using versions = new BucketVersions(this.#address, AbortSignal.timeout(attachmentLimits.bucketSilenceMilliseconds));
     if ((await versions.isVersioned()) === false) return;
     for await (const kept of versions.deleteOldOfBlob(sha256))
       this.#logger.warn({ ...kept }, 'the bucket keeps an old version of an erased file: delete it at your provider');
@@ -143,10 +145,12 @@ class BucketBlobs extends StoreWithPartials implements BlobStore, Disposable {
 
   override async prune(now: number): Promise<void> {
     await super.prune(now);
-    await this.uploadObjects.prune(now - limits.partialKeepMilliseconds).catch((error) => this.#logFault(error));
+    await this.uploadObjects
+      .prune(now - attachmentLimits.partialKeepMilliseconds)
+      .catch((error) => this.#logFault(error));
     const isBlob = (key: string) => this.#contentAt(key) !== undefined;
     try {
-      await abortAbandoned(this.#client, this.#address, isBlob, now - limits.partialKeepMilliseconds);
+      await abortAbandoned(this.#client, this.#address, isBlob, now - attachmentLimits.partialKeepMilliseconds);
     } catch (err) {
       // This takes permissions that nothing else needs, so the collector goes on without it.
       this.#logger.warn({ err }, 'the parts of interrupted uploads could not be deleted from the bucket');

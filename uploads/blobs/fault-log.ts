@@ -1,6 +1,6 @@
 /** Logs the faults of a bucket or disk, each kind once in a while: a fault meets every request while it lasts. */
 import { asError } from '../../common/as-error.ts';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 import type { Logger } from '../../common/logger.ts';
 
 export class FaultLog {
@@ -21,7 +21,7 @@ export class FaultLog {
     const kind = `${code} ${status}`;
     const now = performance.now();
     const former = this.#kinds.get(kind);
-    if (former !== undefined && now - former.loggedAt < limits.faultLogMilliseconds) {
+    if (former !== undefined && now - former.loggedAt < attachmentLimits.faultLogMilliseconds) {
       former.unlogged += 1;
       return;
     }

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import type { Stats } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { LRUCache } from 'lru-cache';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 import type { Sha256 } from './blobs.ts';
 
 interface Check {
@@ -16,7 +16,7 @@ interface Check {
 }
 
 export class FileChecks {
-  readonly #checksByContent = new LRUCache<Sha256, Check>({ max: limits.checkedFiles });
+  readonly #checksByContent = new LRUCache<Sha256, Check>({ max: attachmentLimits.checkedFiles });
   readonly #damaged: (sha256: Sha256) => void;
 
   /** @param damaged called once for each version of a file that has the wrong hash */
@@ -57,7 +57,7 @@ export class FileChecks {
 
   async #compare(sha256: Sha256, file: FileHandle, { size }: Stats): Promise<boolean> {
     const hash = createHash('sha256');
-    const memory = Buffer.allocUnsafe(Math.min(size, limits.checkedPieceBytes));
+    const memory = Buffer.allocUnsafe(Math.min(size, attachmentLimits.checkedPieceBytes));
     for (let next = 0; next < size; ) {
       const { bytesRead } = await file.read(memory, 0, memory.length, next);
       if (bytesRead === 0) break;
@@ -70,7 +70,7 @@ export class FileChecks {
   }
 }
 
-const isLarge = ({ size }: Stats): boolean => size > limits.alwaysCheckedFileBytes;
+const isLarge = ({ size }: Stats): boolean => size > attachmentLimits.alwaysCheckedFileBytes;
 
 /** No program can set the time of the last change back, as it can that of the last write. */
 const versionOf = ({ ino, size, ctimeMs }: Stats): string => `${ino} ${size} ${ctimeMs}`;

@@ -7,7 +7,7 @@
 import { type FileHandle, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 import type { Logger } from '../../common/logger.ts';
 import { type BlobStore, type ByteRange, checkedSha256, isSha256, type Sha256, type StoredBlob } from './blobs.ts';
 import { FileChecks } from './file-checks.ts';
@@ -50,7 +50,10 @@ class FolderBlobs extends StoreWithPartials implements BlobStore {
   }
 
   async open(sha256: Sha256, range?: ByteRange): Promise<Readable | undefined> {
-    return (await this.#openWhole(sha256))?.createReadStream({ ...range, highWaterMark: limits.downloadPieceBytes });
+    return (await this.#openWhole(sha256))?.createReadStream({
+      ...range,
+      highWaterMark: attachmentLimits.downloadPieceBytes,
+    });
   }
 
   async read(sha256: Sha256, start: number, into: Uint8Array): Promise<boolean> {

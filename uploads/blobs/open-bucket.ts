@@ -6,7 +6,7 @@ import type { BucketVersions } from './bucket-versions.ts';
 
 /**
  * Asks the bucket nothing yet.
- * @param deadlineMilliseconds for one request; limits.bucketSilenceMilliseconds by default
+ * @param deadlineMilliseconds for one request; attachmentLimits.bucketSilenceMilliseconds by default
  */
 export async function openBucket(address: BucketAddress, deadlineMilliseconds?: number): Promise<Bucket & Disposable> {
   const { BucketObjects } = await import('./bucket-objects.ts');

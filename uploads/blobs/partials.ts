@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { type FileHandle, mkdir, open, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 import { type ByteRange, checkedSha256, isSha256, type PartialBlob, type Sha256 } from './blobs.ts';
 
 const uploadSuffix = '.upload';
@@ -42,7 +42,8 @@ export abstract class StoreWithPartials {
       if (!name.endsWith(namedSuffix)) continue;
       const path = join(this.#folder, name);
       const changed = await whereThere(async () => (await stat(path)).mtimeMs);
-      if (changed !== undefined && now - changed > limits.partialKeepMilliseconds) await rm(path, { force: true });
+      if (changed !== undefined && now - changed > attachmentLimits.partialKeepMilliseconds)
+        await rm(path, { force: true });
     }
   }
 
@@ -103,7 +104,7 @@ class FilePartial implements PartialBlob {
     for (let written = 0; written < bytes.length; ) written += (await this.#file.write(bytes, written)).bytesWritten;
     this.#size += bytes.length;
     this.#unflushedBytes += bytes.length;
-    if (this.#unflushedBytes < limits.partialFlushBytes) return;
+    if (this.#unflushedBytes < attachmentLimits.partialFlushBytes) return;
     await this.#flushing;
     this.#unflushedBytes = 0;
     this.#flushing = this.#file.datasync();

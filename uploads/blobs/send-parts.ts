@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 import type { BucketAddress } from './bucket-address.ts';
 import { fill } from './fill.ts';
 import {
@@ -34,7 +34,7 @@ const maximumParts = 10_000;
 export async function sendToBucket(client: S3Client, object: ObjectName, path: string): Promise<void> {
   await using file = await open(path, 'r');
   const { size } = await file.stat();
-  const partBytes = Math.max(limits.bucketPartBytes, Math.ceil(size / maximumParts));
+  const partBytes = Math.max(attachmentLimits.bucketPartBytes, Math.ceil(size / maximumParts));
   if (size > partBytes) return await sendParts(client, object, file, size, partBytes);
   const body = await bodyOf(client, await filled(Buffer.allocUnsafeSlow(size), file, 0));
   await client.send(new PutObjectCommand({ ...object, ...body }));
@@ -76,7 +76,7 @@ async function sendParts(
     }
   };
   try {
-    await Promise.all(Array.from({ length: limits.bucketPartsAtOnce }, sendSome));
+    await Promise.all(Array.from({ length: attachmentLimits.bucketPartsAtOnce }, sendSome));
     await client.send(new CompleteMultipartUploadCommand({ ...object, UploadId, MultipartUpload: { Parts: parts } }));
   } catch (error) {
     next = Number.POSITIVE_INFINITY;

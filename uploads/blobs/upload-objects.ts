@@ -1,6 +1,6 @@
 /** The objects of resumable uploads in a bucket: `uploads/ID/NAME`, beside the blobs. */
 
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 import { checkedSha256, isSha256, type UploadObjects } from './blobs.ts';
 import type { BucketAddress } from './bucket-address.ts';
 import { ifAbsent, isAbsent, isDirectoryBucket, type ListedObject, listObjects, statusOf } from './bucket-client.ts';
@@ -72,7 +72,7 @@ export class BucketUploadObjects implements UploadObjects {
         await this.#client.send(new DeleteObjectCommand({ Bucket, Key: key })).catch(ifAbsent);
     };
     try {
-      await Promise.all(Array.from({ length: limits.segmentDeletionsAtOnce }, deleteSome));
+      await Promise.all(Array.from({ length: attachmentLimits.segmentDeletionsAtOnce }, deleteSome));
     } catch (error) {
       throw this.#unavailable(error, 'write');
     }

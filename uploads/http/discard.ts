@@ -6,7 +6,7 @@ import type { Principal } from '../../access/principal.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import { answerError } from '../../common/http/answers.ts';
 import type { DocumentName } from '../../replica/crdt/delta.ts';
-import { statesOf, tombstoneAt } from '../../replica/tombstones.ts';
+import { statesOf, tombstoneAt } from '../../replica/erasure/tombstones.ts';
 import { discardUpload, erasureOfStranded, strandedCollection } from '../stranded.ts';
 import type { AttachmentsHandlerOptions } from './handler-options.ts';
 import { waitForToken } from './upload.ts';

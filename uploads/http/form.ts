@@ -5,7 +5,9 @@ import multer from 'multer';
 import { BadUserInputError, PayloadTooLargeError, ServerBusyError, TidelineError } from '../../common/errors.ts';
 import { withoutByteOrderMark } from '../../common/http/byte-order-mark.ts';
 import { askForBody, isBodyHeldBack } from '../../common/http/expectation.ts';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
+import { httpLimits } from '../../common/limits/http.ts';
 import { checkIntegers, jsonProblem } from '../../replica/values/json-text.ts';
 import type { UploadedFile } from '../records/attachments.ts';
 import type { UploadSession } from '../upload-session.ts';
@@ -117,7 +119,7 @@ function parse(
       if (received > maximumBytes) reject(new PayloadTooLargeError('the request', undefined, maximumBytes));
       // Files go to disk; everything else stays in memory.
       const inMemory = received - uploads.storedBytes;
-      if (inMemory > limits.smallBodyBytes && !hasRoom(inMemory)) reject(new ServerBusyError());
+      if (inMemory > httpLimits.smallBodyBytes && !hasRoom(inMemory)) reject(new ServerBusyError());
     });
     parser.parse(request, response, (error) => {
       if (error === undefined) resolve();
@@ -145,7 +147,9 @@ function ourError(error: unknown, fileBytes: number, fieldBytes: number): unknow
   if (!(error instanceof multer.MulterError)) {
     const problem = error instanceof Error ? error.message : String(error);
     // The parser reports a header that is too long as a malformed one.
-    const hint = problem.includes('part header') ? `. A filename may have at most ${limits.filenameBytes} bytes` : '';
+    const hint = problem.includes('part header')
+      ? `. A filename may have at most ${documentLimits.filenameBytes} bytes`
+      : '';
     return new BadUserInputError('body', `is not a complete multipart form: ${problem}${hint}`, { cause: error });
   }
   if (error.code === 'LIMIT_FILE_SIZE')
@@ -158,6 +162,6 @@ function ourError(error: unknown, fileBytes: number, fieldBytes: number): unknow
 
 async function drain(request: IncomingMessage): Promise<void> {
   if (request.closed) return;
-  const signal = AbortSignal.timeout(limits.uploadDrainMilliseconds);
+  const signal = AbortSignal.timeout(attachmentLimits.uploadDrainMilliseconds);
   await once(request.resume(), 'close', { signal }).catch(() => {});
 }

@@ -4,7 +4,8 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { BadUserInputError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
+import { httpLimits } from '../../common/limits/http.ts';
 import { keepDigits } from '../../replica/values/json-text.ts';
 import type { UploadedFile } from '../records/attachments.ts';
 import type { UploadSession } from '../upload-session.ts';
@@ -31,7 +32,7 @@ export interface MultipartOptions {
  * @throws {BadUserInputError} the body is not a form; `operations` or `map` violates the specification; only one of map
  * and form has a file; or a file's path does not lead to a null
  * @throws {PayloadTooLargeError} a file is larger than the session allows, or `operations` is larger than
- * limits.requestBytes
+ * httpLimits.requestBytes
  * @throws {StoreUnavailableError} a file could not be stored
  */
 export async function readMultipartOperation(
@@ -39,7 +40,7 @@ export async function readMultipartOperation(
   response: ServerResponse,
   { uploads, hasRoom }: MultipartOptions,
 ): Promise<OperationParameters> {
-  const formLimits = { files: limits.uploadFiles, fields: 2, fieldBytes: limits.requestBytes };
+  const formLimits = { files: attachmentLimits.uploadFiles, fields: 2, fieldBytes: httpLimits.requestBytes };
   const { fieldsByName, files } = await readForm(request, response, uploads, formLimits, hasRoom);
   const operations = parsedObject(fieldsByName, 'operations');
   const pathsByFile = parsedObject(fieldsByName, 'map');

@@ -3,7 +3,7 @@
  * Why not a library: range-parser 1 refuses a suffix longer than the whole, which means the whole (section 14.1.2), and
  * range-parser 2 needs Node 22.
  */
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 import type { ByteRange } from '../blobs/blobs.ts';
 
 /**
@@ -14,7 +14,7 @@ import type { ByteRange } from '../blobs/blobs.ts';
 export function rangesOf(header: string | undefined, size: number): readonly ByteRange[] | 'UNSATISFIABLE' | undefined {
   const [, list] = /^bytes=(.*)$/i.exec(header ?? '') ?? [];
   const parts = list?.split(',') ?? [];
-  if (parts.length === 0 || parts.length > limits.ranges) return undefined;
+  if (parts.length === 0 || parts.length > attachmentLimits.ranges) return undefined;
   const ranges: ByteRange[] = [];
   for (const part of parts) {
     const range = rangeOf(part, size);

@@ -12,7 +12,8 @@ import type { Principal } from '../../access/principal.ts';
 import { AttachmentNotFoundError, hiddenMessage, StoreUnavailableError, TidelineError } from '../../common/errors.ts';
 import { answerError, answerJson, errorAnswer } from '../../common/http/answers.ts';
 import { askForBody } from '../../common/http/expectation.ts';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
+import { operationLimits } from '../../common/limits/operations.ts';
 import type { Json } from '../../replica/values/json.ts';
 import { isSha256 } from '../blobs/blobs.ts';
 import { isErasedCopy, lastErasureOf, noteStoredCopy } from '../erased.ts';
@@ -104,7 +105,8 @@ export class ResumableHandler {
       return findAttachment(new GuardedReader(view, rightsOf(principal), principal.subject), result.attachment);
     };
     // Another replica may have recorded it just now.
-    const attachment = find() ?? (await replica.waitFor(result.token, limits.tokenWaitMilliseconds).then(find));
+    const attachment =
+      find() ?? (await replica.waitFor(result.token, operationLimits.tokenWaitMilliseconds).then(find));
     if (attachment === undefined) throw new AttachmentNotFoundError(id);
     answerAttachment(response, 200, attachment, attachments.url(attachment, principal), result.token);
   }
@@ -224,7 +226,7 @@ class UploadStore extends DataStore {
     detailsOf(plan);
     if (isErased(this.#options, plan)) throw ERRORS.FILE_NO_LONGER_EXISTS;
     await using uploads = this.#beginUploads();
-    uploads.spend(limits.resumableUploadBytes);
+    uploads.spend(attachmentLimits.resumableUploadBytes);
     await this.#options.attachments.resumable.create(upload.id, plan);
     return upload;
   }

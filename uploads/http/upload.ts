@@ -5,7 +5,8 @@ import { GuardedTransaction } from '../../access/guarded-transaction.ts';
 import type { Principal } from '../../access/principal.ts';
 import { BadUserInputError, OutcomeUnknownError } from '../../common/errors.ts';
 import { answerJson } from '../../common/http/answers.ts';
-import { limits } from '../../common/limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
+import { operationLimits } from '../../common/limits/operations.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Request } from '../../replica/transaction.ts';
 import { type Json, jsonFromValue, valueFromJson } from '../../replica/values/json.ts';
@@ -47,7 +48,7 @@ async function upload(
   checkUploader(options.rightsOf(principal), principal.subject);
   await using uploads = options.beginUploads(request, principal);
   // Four times the limit, as whitespace does not count. A form this small always fits into memory.
-  const formLimits = { files: 1, fields: 1, fieldBytes: 4 * limits.attachmentMetadataBytes };
+  const formLimits = { files: 1, fields: 1, fieldBytes: 4 * documentLimits.attachmentMetadataBytes };
   const { files, fieldsByName } = await readForm(request, response, uploads, formLimits, () => true);
   const [first] = files;
   if (first?.field !== 'file')
@@ -95,5 +96,5 @@ export function metadataOf(text: string | undefined): Json {
 /** Waits until the replica has what the request's causality token names. */
 export async function waitForToken(replica: Pick<Replica, 'waitFor'>, request: IncomingMessage): Promise<void> {
   const token = request.headers['causality-token'];
-  if (typeof token === 'string') await replica.waitFor(token, limits.tokenWaitMilliseconds);
+  if (typeof token === 'string') await replica.waitFor(token, operationLimits.tokenWaitMilliseconds);
 }

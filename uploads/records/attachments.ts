@@ -8,8 +8,8 @@ import type { GuardedReader } from '../../access/guarded-reader.ts';
 import type { GuardedTransaction } from '../../access/guarded-transaction.ts';
 import type { Principal } from '../../access/principal.ts';
 import { BadUserInputError, PayloadTooLargeError } from '../../common/errors.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { sha256Hex } from '../../common/sha256.ts';
-import { limits } from '../../common/shared-limits.ts';
 import { utf8Length } from '../../common/utf8.ts';
 import { valueAt } from '../../replica/crdt/document.ts';
 import type { DocumentKey, DocumentReader } from '../../replica/query/indexes/document-reader.ts';
@@ -177,13 +177,13 @@ export function fieldsOf({
  * Makes an attachment of an uploaded file: its record, and the fields to upsert in `attachmentsCollection`.
  * @param metadata null counts as {}
  * @throws {BadUserInputError} the metadata is not valid for the scalar JSON
- * @throws {PayloadTooLargeError} the metadata is larger than limits.attachmentMetadataBytes
+ * @throws {PayloadTooLargeError} the metadata is larger than documentLimits.attachmentMetadataBytes
  */
 export function attachmentOf(file: UploadedFile, metadata: Json): { record: AttachmentRecord; fields: RecordFields } {
   const canonical = jsonFromValue(valueFromJson(metadata ?? {}, 'metadata'));
   const metadataBytes = utf8Length(canonicalJson(canonical));
-  if (metadataBytes > limits.attachmentMetadataBytes) {
-    throw new PayloadTooLargeError('metadata', metadataBytes, limits.attachmentMetadataBytes);
+  if (metadataBytes > documentLimits.attachmentMetadataBytes) {
+    throw new PayloadTooLargeError('metadata', metadataBytes, documentLimits.attachmentMetadataBytes);
   }
   file.isUsed = true;
   const { size, sha256, filename, contentType, declaredType = contentType } = file;
@@ -217,7 +217,7 @@ export function idOf(content: Omit<AttachmentRecord, 'id'>): string {
 }
 
 function parsedMetadata(text: string): Json | undefined {
-  if (utf8Length(text) > limits.attachmentMetadataBytes) return undefined;
+  if (utf8Length(text) > documentLimits.attachmentMetadataBytes) return undefined;
   try {
     return jsonFromValue(valueFromJson(JSON.parse(text), 'metadata'));
   } catch (error) {
@@ -240,7 +240,7 @@ export interface Attachments {
    */
   url(attachment: Attachment, principal: Principal, box?: ImageBox): string;
   state(attachment: Attachment): Promise<AttachmentState>;
-  /** The bytes in base64; undefined if they are not here, or larger than limits.base64Bytes. */
+  /** The bytes in base64; undefined if they are not here, or larger than attachmentLimits.base64Bytes. */
   base64(attachment: Attachment): Promise<string | undefined>;
   /** Whether this replica has the bytes, or another one that answers. */
   isAvailable(record: AttachmentRecord): Promise<boolean>;

@@ -1,6 +1,6 @@
 /** The box into which an image is fitted, as an argument and in a URL. */
 import { BadUserInputError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 
 /** `CONTAIN` fits the whole image into the box; `COVER` fills the box, and cuts off what is outside. */
 export type ImageFit = 'CONTAIN' | 'COVER';
@@ -15,8 +15,8 @@ export interface ImageBox {
 /** Undefined if neither side is set. @throws {BadUserInputError} */
 export function imageBox(width: number | undefined, height: number | undefined, fit: ImageFit): ImageBox | undefined {
   for (const [name, side] of Object.entries({ width, height })) {
-    if (side === undefined || (Number.isInteger(side) && side >= 1 && side <= limits.imageSide)) continue;
-    throw new BadUserInputError(name, `must be a whole number of pixels from 1 to ${limits.imageSide}`);
+    if (side === undefined || (Number.isInteger(side) && side >= 1 && side <= attachmentLimits.imageSide)) continue;
+    throw new BadUserInputError(name, `must be a whole number of pixels from 1 to ${attachmentLimits.imageSide}`);
   }
   return width === undefined && height === undefined ? undefined : { width, height, fit };
 }

@@ -1,7 +1,7 @@
 /** Checks filenames and media types from uploads: they go into response headers and into other people's folders. */
 
 import { BadUserInputError } from '../../common/errors.ts';
-import { limits } from '../../common/shared-limits.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { utf8Length } from '../../common/utf8.ts';
 
 const controlCharacters = /[\p{Cc}\p{Cs}]/u;
@@ -16,7 +16,7 @@ export function isFilename(name: string): boolean {
     name !== '' &&
     name !== '.' &&
     name !== '..' &&
-    utf8Length(name) <= limits.filenameBytes &&
+    utf8Length(name) <= documentLimits.filenameBytes &&
     !pathSeparators.test(name) &&
     !controlCharacters.test(name)
   );
@@ -32,13 +32,13 @@ export function filenameOf(given: string, argument: string): string | undefined 
   if (isFilename(name)) return name;
   throw new BadUserInputError(
     argument,
-    `a filename may have at most ${limits.filenameBytes} bytes and no control characters`,
+    `a filename may have at most ${documentLimits.filenameBytes} bytes and no control characters`,
   );
 }
 
 /** A lower-case media type without parameters: `type/subtype`. RFC 9110, section 8.3.1. */
 export function isContentType(type: string): boolean {
-  return type.length <= limits.contentTypeCharacters && contentTypePattern.test(type);
+  return type.length <= documentLimits.contentTypeCharacters && contentTypePattern.test(type);
 }
 
 /** The media type without parameters; an invalid one becomes application/octet-stream. */

@@ -1,4 +1,4 @@
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 import { atOnce } from '../../replica/environment/turns.ts';
 import { cursorOf } from '../../replica/query/pages/cursor.ts';
 import { readPage } from '../../replica/query/pages/page.ts';
@@ -19,7 +19,7 @@ export async function* recordPages(
   let after: string | undefined;
   do {
     using view = replica.read();
-    const first = limits.attachmentsPerTurn;
+    const first = attachmentLimits.attachmentsPerTurn;
     const request = { collection, filter: undefined, order: [], first, after };
     const { documents } = atOnce(readPage(view, request));
     if (documents.length > 0) yield { ids: documents.map(({ id }) => id), view };

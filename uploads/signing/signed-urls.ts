@@ -7,7 +7,7 @@ import type { AttachmentAccess } from '../../access/attachments.ts';
 import type { Principal } from '../../access/principal.ts';
 import { textOf } from '../../access/text.ts';
 import { ForbiddenError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 import type { DocumentKey } from '../../replica/query/indexes/document-reader.ts';
 import { type Json, objectFromJson } from '../../replica/values/json.ts';
 import type { Attachment } from '../records/attachments.ts';
@@ -56,7 +56,7 @@ export class SignedUrls implements Disposable {
   sign({ id, through }: Attachment, principal: Principal): string {
     const { keys, now, reduced, sessionsEndedAt } = this.#options;
     const { subject, isAdmin, roles, claims } = reduced(principal);
-    const step = limits.signedUrlMilliseconds;
+    const step = attachmentLimits.signedUrlMilliseconds;
     const permit = {
       attachment: id,
       through: through === undefined ? null : { collection: through.collection, id: through.id },

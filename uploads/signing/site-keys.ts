@@ -3,7 +3,7 @@
  * them, also after a restart. There is a new key every day; the previous one still opens what it sealed.
  */
 import { StoreUnavailableError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { attachmentLimits } from '../../common/limits/attachments.ts';
 import type { Logger } from '../../common/logger.ts';
 import { millisecondsOf } from '../../replica/crdt/clock.ts';
 import { documentValue, updatedAt } from '../../replica/crdt/document.ts';
@@ -67,16 +67,17 @@ export class SiteKeys implements Disposable {
   async renew(): Promise<void> {
     const { timers, logger } = this.#options;
     // S52. A key from a clock that was ahead would never grow old.
-    const latest = timers.now() + limits.siteKeyMilliseconds;
+    const latest = timers.now() + attachmentLimits.siteKeyMilliseconds;
     const newest = this.#keys.find(({ madeAtMilliseconds }) => madeAtMilliseconds <= latest);
-    const isOld = newest === undefined || timers.now() - newest.madeAtMilliseconds >= limits.siteKeyMilliseconds;
+    const isOld =
+      newest === undefined || timers.now() - newest.madeAtMilliseconds >= attachmentLimits.siteKeyMilliseconds;
     if (isOld) {
       await this.#make(newest).catch((err: unknown) => {
         logger.warn({ err }, 'the key for signed URLs could not be renewed; the former keys remain in use');
       });
     }
     this.#next?.[Symbol.dispose]();
-    if (!this.#isOver) this.#next = timers.after(limits.siteKeyLookMilliseconds, () => void this.renew());
+    if (!this.#isOver) this.#next = timers.after(attachmentLimits.siteKeyLookMilliseconds, () => void this.renew());
   }
 
   [Symbol.dispose](): void {

@@ -11,7 +11,7 @@
 
 import { createHash, type Hash } from 'node:crypto';
 import { Readable } from 'node:stream';
-import { limits } from '../../common/limits.ts';
+import { transferLimits } from '../../common/limits/transfers.ts';
 import { ageOf } from '../../replica/environment/timers.ts';
 import type { ByteRange, PartialBlob, Sha256 } from '../blobs/blobs.ts';
 import { ChunkWindow, type Wanted } from './chunk-window.ts';
@@ -150,12 +150,12 @@ export class Download {
     this.#hasBegun = true;
     this.#stalls = 0;
     this.#options.counters.bytesFetched += chunk.bytes.length;
-    this.#wait(limits.transferRetryMilliseconds);
+    this.#wait(transferLimits.transferRetryMilliseconds);
     this.#wake();
   }
 
   async #fetch(): Promise<boolean> {
-    for (let attempt = 1; attempt <= limits.transferAttempts; attempt += 1) {
+    for (let attempt = 1; attempt <= transferLimits.transferAttempts; attempt += 1) {
       await using partial = await this.#options.blobs.openPartial(this.sha256);
       this.#partial = partial;
       this.attempt = attempt;
@@ -196,7 +196,12 @@ export class Download {
   }
 
   async #askPeers(partial: PartialBlob, hash: Hash): Promise<void> {
-    this.#window = new ChunkWindow(partial.size, this.size, limits.transferChunkBytes, limits.transferWindow);
+    this.#window = new ChunkWindow(
+      partial.size,
+      this.size,
+      transferLimits.transferChunkBytes,
+      transferLimits.transferWindow,
+    );
     if (partial.size < this.size) this.#askEverybody();
     try {
       await this.#fill(partial, this.#window, hash);
@@ -252,14 +257,14 @@ export class Download {
       const holder = this.#holders.choose(chunk);
       if (holder === undefined) return;
       void this.#options.send(holder, encodeMessage({ kind: 'request', from, sha256, ...chunk }));
-      this.#wait(limits.transferRetryMilliseconds);
+      this.#wait(transferLimits.transferRetryMilliseconds);
     }
   }
 
   /** Requests chunks again, which a holder did not send. */
   #askOthersFor(wanted: readonly Wanted[]): void {
     this.#stalls += 1;
-    if (this.#stalls > limits.transferStalls) {
+    if (this.#stalls > transferLimits.transferStalls) {
       this.#leavePeers();
       return;
     }
@@ -270,12 +275,14 @@ export class Download {
   #askEverybody(): void {
     this.#without.clear();
     this.#questions += 1;
-    if (this.#questions > (this.#hasBegun ? limits.transferQuestionsOnceBegun : limits.transferQuestions)) {
+    if (
+      this.#questions > (this.#hasBegun ? transferLimits.transferQuestionsOnceBegun : transferLimits.transferQuestions)
+    ) {
       this.#leavePeers();
       return;
     }
     this.#options.ask();
-    if (this.#holders.isEmpty) this.#wait(limits.locateMilliseconds);
+    if (this.#holders.isEmpty) this.#wait(transferLimits.locateMilliseconds);
   }
 
   /** After this time without progress, asks again, or leaves the holders that owe chunks. */
@@ -300,7 +307,7 @@ export class Download {
 
   #advanced(downloaded: number): void {
     this.#downloaded = downloaded;
-    if (ageOf(this.#reportedAt, this.#options.timers) >= limits.fetchProgressMilliseconds) this.#report();
+    if (ageOf(this.#reportedAt, this.#options.timers) >= transferLimits.fetchProgressMilliseconds) this.#report();
   }
 
   #report(): void {

@@ -1,10 +1,11 @@
 /**
  * Serves local contents to other replicas.
  * T3. A chunk is served to any replica that requests it by content and offset; no state is kept per requester. At most
- *      limits.servedAtOnce requests are read and sent at once and limits.servedWaiting wait; more are dropped, as they
+ *      transferLimits.servedAtOnce requests are read and sent at once and transferLimits.servedWaiting wait; more are
+ * dropped, as they
  *      will be repeated.
  */
-import { limits } from '../../common/limits.ts';
+import { transferLimits } from '../../common/limits/transfers.ts';
 import { firstFormat } from '../../replica/log/formats.ts';
 import type { Sha256 } from '../blobs/blobs.ts';
 import { type ChunkRequest, checksumBytes, chunkHeadBytes, encodeMessage, type Holding } from './messages.ts';
@@ -35,7 +36,7 @@ export class Holder {
     this.#enqueue(`${to} ${sha256} ${offset} ${length}`, async () => {
       const { id: from, blobs, siteFormat, send, counters } = this.#options;
       const head = chunkHeadBytes(from);
-      const frame = this.#frames.pop() ?? Buffer.allocUnsafe(head + limits.transferChunkBytes + checksumBytes);
+      const frame = this.#frames.pop() ?? Buffer.allocUnsafe(head + transferLimits.transferChunkBytes + checksumBytes);
       const bytes = frame.subarray(head, head + length);
       if (await blobs.read(sha256, offset, bytes)) {
         // T11. A site of format 1 may have replicas that would drop a chunk with a checksum.
@@ -67,7 +68,7 @@ export class Holder {
 
   #enqueue(what: string, serve: () => Promise<void>): void {
     if (this.#closed || this.#waiting.has(what)) return;
-    if (this.#waiting.size >= limits.servedWaiting) {
+    if (this.#waiting.size >= transferLimits.servedWaiting) {
       this.#options.counters.requestsDropped += 1;
       return;
     }
@@ -77,7 +78,7 @@ export class Holder {
 
   #serveWaiting(): void {
     for (const [what, serve] of this.#waiting) {
-      if (this.#serving.size >= limits.servedAtOnce) return;
+      if (this.#serving.size >= transferLimits.servedAtOnce) return;
       this.#waiting.delete(what);
       const serving = serve()
         .catch((error: unknown) => {

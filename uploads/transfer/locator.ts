@@ -5,7 +5,7 @@
  * T2. "Nobody has it" is certain once every live peer has said so, and is assumed after a timeout. It is not cached;
  *      "somebody has it" is cached for a moment.
  */
-import { limits } from '../../common/limits.ts';
+import { transferLimits } from '../../common/limits/transfers.ts';
 import type { Sha256 } from '../blobs/blobs.ts';
 import { encodeMessage, type Holding } from './messages.ts';
 import type { TransferContext } from './ports.ts';
@@ -41,7 +41,7 @@ export class Locator {
   ask(sha256: Sha256): void {
     this.#gathered.add(sha256);
     if (this.#gathered.size === 1)
-      this.#options.timers.after(limits.locateGatherMilliseconds, () => this.#askGathered());
+      this.#options.timers.after(transferLimits.locateGatherMilliseconds, () => this.#askGathered());
   }
 
   answered(from: string, { sha256, size }: Holding): void {
@@ -70,11 +70,11 @@ export class Locator {
       if (settled) return;
       settled = true;
       deadline[Symbol.dispose]();
-      if (isThere) timers.after(limits.locatedMilliseconds, forget);
+      if (isThere) timers.after(transferLimits.locatedMilliseconds, forget);
       else forget();
       resolve(isThere);
     };
-    const deadline = timers.after(limits.locateMilliseconds, () => settle(false));
+    const deadline = timers.after(transferLimits.locateMilliseconds, () => settle(false));
     const question = { answer, unanswered: new Set(peers), settle };
     this.#questionsByContent.set(sha256, question);
     return question;
@@ -84,8 +84,8 @@ export class Locator {
     const contents = [...this.#gathered];
     this.#gathered = new Set();
     if (this.#closed) return;
-    for (let start = 0; start < contents.length; start += limits.locateContents) {
-      const some = contents.slice(start, start + limits.locateContents);
+    for (let start = 0; start < contents.length; start += transferLimits.locateContents) {
+      const some = contents.slice(start, start + transferLimits.locateContents);
       void this.#options.send(undefined, encodeMessage({ kind: 'question', from: this.#options.id, contents: some }));
     }
   }

@@ -4,7 +4,7 @@
  */
 import { crc32 } from 'node:zlib';
 import { MalformedBytesError, UnknownFormatError } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { transferLimits } from '../../common/limits/transfers.ts';
 import type { Sha256 } from '../blobs/blobs.ts';
 
 /** `from` is the sender. */
@@ -108,7 +108,7 @@ function readContent(kind: number, from: string, reader: ByteReader): Message {
       return { kind: 'answer', from, holdings: reader.list(() => ({ sha256: reader.hash(), size: sizeFrom(reader) })) };
     case kinds.request: {
       const request = { sha256: reader.hash(), offset: safe(reader.long()), length: safe(reader.long()) };
-      if (request.length === 0 || request.length > limits.transferChunkBytes) {
+      if (request.length === 0 || request.length > transferLimits.transferChunkBytes) {
         throw new MalformedBytesError(`it asks for ${request.length} bytes`);
       }
       return { kind: 'request', from, ...request };
@@ -168,7 +168,7 @@ class ByteReader {
 
   list<Element>(read: () => Element): Element[] {
     const length = this.#buffer.readUInt16BE(this.#take(2));
-    if (length > limits.locateContents) throw new MalformedBytesError(`it names ${length} contents`);
+    if (length > transferLimits.locateContents) throw new MalformedBytesError(`it names ${length} contents`);
     return Array.from({ length }, read);
   }
 

@@ -3,7 +3,7 @@
  * docs/internals/transfer.md.
  */
 import { isUndecodable } from '../../common/errors.ts';
-import { limits } from '../../common/limits.ts';
+import { transferLimits } from '../../common/limits/transfers.ts';
 import type { Sha256 } from '../blobs/blobs.ts';
 import { Download, type Pace } from './download.ts';
 import { Holder } from './holder.ts';
@@ -61,14 +61,15 @@ export class Transfer {
   }
 
   /**
-   * T8. A fetch belongs to the replica: returns the running one, or starts one. At most limits.transfersAtOnce run.
+   * T8. A fetch belongs to the replica: returns the running one, or starts one. At most transferLimits.transfersAtOnce
+   * run.
    * @param hub is asked for what no replica of the site gives
    * @returns undefined if too many are waiting already
    */
   download(sha256: Sha256, size: number, hub?: HubSource): Download | undefined {
     const underWay = this.#downloads.get(sha256);
     if (underWay !== undefined) return underWay;
-    if (this.#closed || this.#waiting.size >= limits.transfersWaiting) return undefined;
+    if (this.#closed || this.#waiting.size >= transferLimits.transfersWaiting) return undefined;
     const download = this.#newDownload(sha256, size, hub);
     this.#runWaiting();
     return download;
@@ -105,15 +106,15 @@ export class Transfer {
   /** T4. The downloads share what they may take from Redis at once: little while others write to the site. */
   #pace(): Pace {
     const { timers, lastWriteAt } = this.#options;
-    const isQuiet = timers.now() - (lastWriteAt() ?? 0) >= limits.quietMilliseconds;
+    const isQuiet = timers.now() - (lastWriteAt() ?? 0) >= transferLimits.quietMilliseconds;
     const running = Math.max(1, this.#running.size);
-    if (!isQuiet) return { chunks: 1, pauseMilliseconds: running * limits.transferPauseMilliseconds };
-    return { chunks: Math.max(1, Math.floor(limits.transferWindow / running)), pauseMilliseconds: 0 };
+    if (!isQuiet) return { chunks: 1, pauseMilliseconds: running * transferLimits.transferPauseMilliseconds };
+    return { chunks: Math.max(1, Math.floor(transferLimits.transferWindow / running)), pauseMilliseconds: 0 };
   }
 
   #runWaiting(): void {
     for (const download of this.#waiting) {
-      if (this.#running.size >= limits.transfersAtOnce) return;
+      if (this.#running.size >= transferLimits.transfersAtOnce) return;
       this.#run(download);
     }
   }

@@ -3,13 +3,13 @@ import { createHash, randomFillSync } from 'node:crypto';
 import { open } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
-import { limits } from '../../../common/limits.ts';
+import { transferLimits } from '../../../common/limits/transfers.ts';
 import { answerQuestions } from '../../site/child.ts';
 
 const [redisUrl = '', path] = process.argv.slice(2);
 const redis = new Redis(redisUrl);
 const key = 'chunks';
-const { transferChunkBytes: chunkBytes, transferWindow: chunksAtOnce } = limits;
+const { transferChunkBytes: chunkBytes, transferWindow: chunksAtOnce } = transferLimits;
 /** The receiver deletes what it has read. More chunks than this would fill Redis' memory. */
 const mostChunks = 4 * chunksAtOnce;
 

@@ -1,5 +1,5 @@
 /** The headings of a whole header, in which the meaning of a name may depend on the other names. */
-import { limits } from '../../../common/limits.ts';
+import { commandLimits } from '../../../common/limits/commands.ts';
 import { formatKeypath } from '../../../replica/values/keypath.ts';
 import { looseName } from '../../client/fields.ts';
 import { listed, shown } from '../../client/notation.ts';
@@ -15,7 +15,8 @@ type Headings = readonly (Heading | undefined)[];
 export function headingsOf(header: Row, reading: Reading): Headings {
   const { line, width } = header;
   const { definition, columns } = reading;
-  if (width > limits.csvColumns) throw new Error(`line ${line}: a table may have ${limits.csvColumns} columns`);
+  if (width > commandLimits.csvColumns)
+    throw new Error(`line ${line}: a table may have ${commandLimits.csvColumns} columns`);
   const names = distinctNames(header, reading);
   const taken = new Set(names);
   const freeName = (name: string): string => (taken.has(name) ? freeName(`${name}_`) : name);

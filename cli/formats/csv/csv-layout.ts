@@ -1,5 +1,5 @@
 /** Finds the separator and the header of a table in its first rows. */
-import { limits } from '../../../common/limits.ts';
+import { commandLimits } from '../../../common/limits/commands.ts';
 import { shown } from '../../client/notation.ts';
 import type { Reading } from '../../client/reading.ts';
 import { numberReadings } from '../spelled-numbers.ts';
@@ -99,7 +99,7 @@ function isPlausible({ dialect, header, titles, below, even }: Candidate): boole
 function dialectOf(head: string, separator: string, { escapes }: Reading): Dialect {
   const dialect: Dialect = { separator, escapes: escapes ?? 'quotes', isPadded: false };
   if (escapes !== undefined || !head.includes('\\"')) return dialect;
-  const lines = head.length < limits.importPeekBytes ? head : head.slice(0, head.lastIndexOf('\n'));
+  const lines = head.length < commandLimits.importPeekBytes ? head : head.slice(0, head.lastIndexOf('\n'));
   const escaped: Dialect = { ...dialect, escapes: 'backslash' };
   return separator !== '\t' && !isStrictly(lines, dialect) && isStrictly(lines, escaped) ? escaped : dialect;
 }
@@ -149,7 +149,7 @@ const filledIn = ({ cells }: Row): number => cells.filter((cell) => !isBlank(cel
 /** The first row that is no title; if some rows name defined fields, one of these. */
 function headerIn(all: readonly Row[], knownIn: (row: Row) => number): Row | undefined {
   const rows = all.filter(({ cells }) => cells.length > 0);
-  const first = rows.slice(0, limits.csvTitleRows);
+  const first = rows.slice(0, commandLimits.csvTitleRows);
   // Nearly the fullest: a damaged row may be fuller than the header.
   const counts = rows.map(filledIn).sort((a, b) => a - b);
   const full = counts[Math.ceil((counts.length - 1) * 0.75)] ?? 0;

@@ -1,7 +1,8 @@
 /** The rows of CSV text, with the lines on which they begin. csv-parse reads them. */
 import { CsvError, type Options, parse } from 'csv-parse';
 import { parse as parseAll } from 'csv-parse/sync';
-import { limits } from '../../../common/limits.ts';
+import { commandLimits } from '../../../common/limits/commands.ts';
+import { documentLimits } from '../../../common/limits/documents.ts';
 import type { FileOptions } from '../../client/reading.ts';
 
 export interface Dialect {
@@ -34,7 +35,7 @@ const optionsOf = (dialect: Dialect): Options => ({
   quote: dialect.escapes === 'none' || hasEscapes(dialect) ? null : '"',
   escape: dialect.escapes === 'backslash' ? '\\' : '"',
   relax_column_count: true,
-  max_record_size: limits.documentBytes,
+  max_record_size: documentLimits.documentBytes,
 });
 
 /** Takes a quote within a cell, as in `5" disk`, for what it is. */
@@ -42,7 +43,11 @@ const relaxed = (dialect: Dialect): Options => ({ ...optionsOf(dialect), relax_q
 
 /** The rows of the beginning of a file, as far as they are complete. */
 export function firstRows(head: string, dialect: Dialect): readonly Row[] {
-  const records = parseAll(head, { ...relaxed(dialect), skip_records_with_error: true, to: limits.csvSampleRows });
+  const records = parseAll(head, {
+    ...relaxed(dialect),
+    skip_records_with_error: true,
+    to: commandLimits.csvSampleRows,
+  });
   let line = 1;
   return records.map((record) => {
     const row = rowOf(record, line, dialect);
@@ -67,7 +72,7 @@ export const unclosedQuote = (line: number): Error =>
   new Error(`line ${line}: a cell begins with a quote that is not closed: ${quoteRemedy}`);
 
 export function overlongRow(line: number, text: string): Error {
-  const problem = `line ${line}: the row is larger than a document may be (${limits.documentBytes / 2 ** 20} MiB)`;
+  const problem = `line ${line}: the row is larger than a document may be (${documentLimits.documentBytes / 2 ** 20} MiB)`;
   return new Error(`${problem}: ${text.includes('"') ? `if a quote is open, ${quoteRemedy}` : 'shorten or remove it'}`);
 }
 

@@ -1,5 +1,7 @@
 /** A table as its header and its rows, before any cell is given a meaning. */
-import { limits } from '../../../common/limits.ts';
+
+import { commandLimits } from '../../../common/limits/commands.ts';
+import { documentLimits } from '../../../common/limits/documents.ts';
 import { type DecimalMark, shown } from '../../client/notation.ts';
 import type { DocumentFile, Reading } from '../../client/reading.ts';
 import { withDamageMarked } from './csv-damage.ts';
@@ -44,8 +46,8 @@ async function headOf(texts: AsyncIterable<string>): Promise<string> {
   let head = '';
   for await (const text of texts) {
     head += text;
-    if (head.length >= limits.importPeekBytes && /[\r\n]/.test(text)) break;
-    if (head.length > limits.importPeekBytes + limits.documentBytes) {
+    if (head.length >= commandLimits.importPeekBytes && /[\r\n]/.test(text)) break;
+    if (head.length > commandLimits.importPeekBytes + documentLimits.documentBytes) {
       const lines = head.split(/\r\n?|\n/);
       throw overlongRow(lines.length, lines.at(-1) ?? '');
     }

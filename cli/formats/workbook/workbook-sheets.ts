@@ -2,7 +2,7 @@
  * The sheets of an .xlsx file. read-excel-file reads them, but gets the archive unpacked: by itself it would unpack any
  * amount, and in workers from blobs, which the console's content security policy forbids.
  */
-import { limits } from '../../../common/limits.ts';
+import { commandLimits } from '../../../common/limits/commands.ts';
 import { messageOf } from '../../client/server.ts';
 import type { Cell, Sheet } from './sheet.ts';
 import { areaOf, withAddresses, withValuesMended } from './workbook-cells.ts';
@@ -11,7 +11,7 @@ import { inPieces, joined, type Piece } from './workbook-pieces.ts';
 import { attributeOf, tagsOf, withChildren, withLineFeeds, withoutCdata } from './workbook-xml.ts';
 import { readWorkbook, strFromU8, strToU8, type Unzipped, unzipSync, zipSync } from './xlsx-libraries.ts';
 
-const tooLarge = (limit = `${limits.workbookBytes / 2 ** 20} MiB, packed or unpacked`): Error =>
+const tooLarge = (limit = `${commandLimits.workbookBytes / 2 ** 20} MiB, packed or unpacked`): Error =>
   new Error(`a workbook may have ${limit}: save the sheet as CSV, which may have any size`);
 
 const damaged = (cause: unknown): Error =>
@@ -55,7 +55,7 @@ async function bytesOf(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   let size = 0;
   for await (const chunk of chunks) {
     size += chunk.length;
-    if (size > limits.workbookBytes) throw tooLarge();
+    if (size > commandLimits.workbookBytes) throw tooLarge();
     parts.push(new Uint8Array(chunk));
   }
   return new Uint8Array(await new Blob(parts).arrayBuffer());
@@ -70,13 +70,13 @@ function unpacked(bytes: Uint8Array): Unzipped {
         if (!/\.xml(?:\.rels)?$/.test(name) || /calcChain|pivot|drawings|externalLinks|customXml/.test(name))
           return false;
         total += Math.max(size, originalSize);
-        return total <= limits.workbookBytes;
+        return total <= commandLimits.workbookBytes;
       },
     });
   } catch (cause) {
     throw damaged(cause);
   }
-  if (total > limits.workbookBytes) throw tooLarge();
+  if (total > commandLimits.workbookBytes) throw tooLarge();
   return parts;
 }
 
@@ -132,8 +132,10 @@ function prepare(parts: Unzipped): readonly Outline[] {
     }
     const xml = withAddresses(written);
     cells += areaOf(xml);
-    if (cells > limits.workbookCells)
-      throw tooLarge(`${limits.workbookCells.toLocaleString('en-US')} cells, with the empty ones between its values`);
+    if (cells > commandLimits.workbookCells)
+      throw tooLarge(
+        `${commandLimits.workbookCells.toLocaleString('en-US')} cells, with the empty ones between its values`,
+      );
     const { rest, pieces } = inPieces(withValuesMended(xml, codes));
     parts[path] = strToU8(rest);
     const ranges = tagsOf(xml, 'mergeCell').flatMap((tag) => attributeOf(tag, 'ref') ?? []);

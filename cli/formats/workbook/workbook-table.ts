@@ -1,5 +1,5 @@
 /** One sheet of a workbook as a table, whose cells then go the way of those of CSV. */
-import { limits } from '../../../common/limits.ts';
+import { commandLimits } from '../../../common/limits/commands.ts';
 import { listed, shown } from '../../client/notation.ts';
 import type { Reading } from '../../client/reading.ts';
 import { nullCell } from '../csv/csv-cells.ts';
@@ -25,7 +25,7 @@ export function workbookTable(sheets: readonly Sheet[], reading: Reading): Table
   const first: Row[] = [];
   for (const row of rows()) {
     if (first.length > 0 || row.cells.length > 0) first.push(row);
-    if (first.length === limits.csvSampleRows) break;
+    if (first.length === commandLimits.csvSampleRows) break;
   }
   const description = `sheet: ${shown(sheet.name)}`;
   const layout = layoutOfRows(first, reading);

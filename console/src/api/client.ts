@@ -6,7 +6,7 @@ import { CloseCode, createClient } from 'graphql-ws/client';
 import { authorizationOf, failureOf, parsed } from '../../../clients/connection/http.ts';
 import { finalErrors, type GraphQLAnswerError, isServerFault } from '../../../clients/connection/request-error.ts';
 import { serviceRestart } from '../../../clients/connection/socket.ts';
-import { limits } from '../../../common/limits.ts';
+import { consoleLimits } from '../../../common/limits/console.ts';
 import { RequestError, unreachableError } from './errors.ts';
 import type { Operation } from './operation.ts';
 import { serverUrl } from './served.ts';
@@ -71,7 +71,7 @@ const endpoint = new URL('graphql', serverUrl);
 
 /** Each pause is twice as long as the one before, up to a limit. */
 const pauseBefore = (attempt: number) =>
-  Math.min(limits.pageRetryMilliseconds * 2 ** attempt, limits.pageLongestRetryMilliseconds);
+  Math.min(consoleLimits.pageRetryMilliseconds * 2 ** attempt, consoleLimits.pageLongestRetryMilliseconds);
 
 /** The server pings every 12 seconds, so a longer silence means that the network has dropped the connection. */
 const longestSilenceMilliseconds = 30_000;

@@ -3,7 +3,7 @@ import { ActionIcon, Button, Group, Modal, NativeSelect, Text, TextInput, Toolti
 import { Plus, Search } from 'lucide-react';
 import { type FormEvent, useState } from 'react';
 import { navigate } from 'wouter/use-browser-location';
-import { limits } from '../../../common/limits.ts';
+import { documentLimits } from '../../../common/limits/documents.ts';
 import { formatCount } from '../components/formats.ts';
 import { DataLink, dataUrl } from '../document/references/links.tsx';
 import classes from './data.module.css';
@@ -92,7 +92,7 @@ export function NewCollection({ isOpen, onClose }: { readonly isOpen: boolean; r
           placeholder="notes"
           data-autofocus
           required
-          maxLength={limits.collectionCharacters}
+          maxLength={documentLimits.collectionCharacters}
           error={problem}
           value={name}
           onChange={({ target }) => setName(target.value)}

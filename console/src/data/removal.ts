@@ -1,5 +1,5 @@
 /** Removes any number of documents, in as many transactions as it takes. */
-import { limits } from '../../../common/limits.ts';
+import { queryLimits } from '../../../common/limits/queries.ts';
 import type { Api } from '../api/client.ts';
 import { RequestError } from '../api/errors.ts';
 import { operation } from '../api/operation.ts';
@@ -35,12 +35,12 @@ async function* selectedIds(api: Api, { collection, where, search }: Matches, { 
       collection,
       where,
       search,
-      first: limits.pageSize,
+      first: queryLimits.pageSize,
       after,
     };
     const { nodes, pageInfo } = (await api.request(idPage, variables)).documents;
     yield nodes.map(({ _id }) => _id).filter((id) => !ids.has(id));
-    [after, hasMore] = [pageInfo.endCursor, nodes.length === limits.pageSize];
+    [after, hasMore] = [pageInfo.endCursor, nodes.length === queryLimits.pageSize];
   }
 }
 

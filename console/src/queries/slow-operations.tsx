@@ -1,7 +1,7 @@
 /** The slowest operations, each with what its fields read, and the index that it lacks. */
 import { Badge, Code, Group, Table, Text } from '@mantine/core';
 import { Gauge } from 'lucide-react';
-import { limits } from '../../../common/limits.ts';
+import { inspectionLimits } from '../../../common/limits/inspection.ts';
 import { Copy } from '../components/copy.tsx';
 import { formatCount, formatDuration } from '../components/formats.ts';
 import { Section } from '../components/page.tsx';
@@ -28,7 +28,7 @@ export interface SlowOperation extends Listed {
   readonly explain: readonly Read[];
 }
 
-const threshold = formatDuration(limits.inspection.slowMilliseconds);
+const threshold = formatDuration(inspectionLimits.slowMilliseconds);
 
 const badges = ({ kind, explain }: SlowOperation) => (
   <>

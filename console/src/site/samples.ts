@@ -1,6 +1,6 @@
 /** The last minutes of a replica's activity: all of it once, and then only what is new. */
 import { useEffect, useState } from 'react';
-import { limits } from '../../../common/limits.ts';
+import { inspectionLimits } from '../../../common/limits/inspection.ts';
 import { useApi } from '../api/api.tsx';
 import { operation } from '../api/operation.ts';
 
@@ -24,7 +24,7 @@ const activity = operation<{ replica: { inspection: { activity: readonly Sample[
   }`,
 );
 
-const all = limits.inspection.samples;
+const all = inspectionLimits.samples;
 /** The newest sample, and enough before it to see that none is missing. */
 const few = 3;
 

@@ -8,7 +8,8 @@ import { importDocuments, type Progress } from '../../../cli/import/import-docum
 import { ascendingIds } from '../../../cli/import/new-ids.ts';
 import { readDocuments } from '../../../cli/import/read-documents.ts';
 import { storedValuesOf } from '../../../cli/import/stored-values.ts';
-import { limits } from '../../../common/limits.ts';
+import { commandLimits } from '../../../common/limits/commands.ts';
+import { consoleLimits } from '../../../common/limits/console.ts';
 import type { Api } from '../api/client.ts';
 import { serverUrl } from '../api/served.ts';
 import { fieldsOf } from './fields.ts';
@@ -96,11 +97,11 @@ export async function importFile(
 ): Promise<void> {
   const { collection } = work;
   const onRejected = (rejection: Rejection) => {
-    if (report.rejections.length < limits.consoleRejections) report.rejections.push(rejection);
+    if (report.rejections.length < consoleLimits.consoleRejections) report.rejections.push(rejection);
   };
   try {
     const file = await open(work, report, stopped);
-    const batches = batchesOf({ ...file, batchDocuments: limits.importDocuments });
+    const batches = batchesOf({ ...file, batchDocuments: commandLimits.importDocuments });
     // A browser sends a request from another process.
     const whenSent = async () => {};
     const { server, keptCounters } = file;

@@ -1,7 +1,8 @@
 /** Asks `tideline dev` how a proposed definition would change the definitions file, and has it saved. */
 import { useMemo, useState } from 'react';
 import type { Proposal } from '../../../cli/infer/survey.ts';
-import { limits } from '../../../common/limits.ts';
+import { inferLimits } from '../../../common/limits/commands.ts';
+import { consoleLimits } from '../../../common/limits/console.ts';
 import type { FileChange } from '../../../definitions/file-change.ts';
 import { useApi } from '../api/api.tsx';
 import type { Api } from '../api/client.ts';
@@ -17,10 +18,10 @@ async function post(api: Api, body: object, signal?: AbortSignal): Promise<FileC
 }
 
 async function awaitRestart(api: Api, collection: string, file: string): Promise<void> {
-  const patience = AbortSignal.timeout(limits.infer.restartMilliseconds);
+  const patience = AbortSignal.timeout(inferLimits.restartMilliseconds);
   while ((await fieldsOf(api, collection, patience).catch(() => undefined)) === undefined) {
     if (patience.aborted) throw new Error(`${file} has it, but the server did not restart: see its terminal`);
-    await new Promise((resolve) => setTimeout(resolve, limits.pageRetryMilliseconds));
+    await new Promise((resolve) => setTimeout(resolve, consoleLimits.pageRetryMilliseconds));
   }
 }
 

@@ -4,7 +4,7 @@
  */
 
 import { BadUserInputError } from '../../../common/errors.ts';
-import { limits } from '../../../common/shared-limits.ts';
+import { queryLimits } from '../../../common/limits/queries.ts';
 import { canonicalJson } from '../../values/canonical-json.ts';
 import { inForm } from '../../values/forms.ts';
 import { jsonFromValue } from '../../values/json.ts';
@@ -59,8 +59,11 @@ export const compareGroups = (a: Group, b: Group): number =>
 
 /** @throws {BadUserInputError} there are too many groups */
 export function checkGroupCount(count: number): void {
-  if (count > limits.pageSize)
-    throw new BadUserInputError('groupBy', `gives more than ${limits.pageSize} groups: group by something coarser`);
+  if (count > queryLimits.pageSize)
+    throw new BadUserInputError(
+      'groupBy',
+      `gives more than ${queryLimits.pageSize} groups: group by something coarser`,
+    );
 }
 
 /** The memory of a group besides its name, and of each of its computations. */

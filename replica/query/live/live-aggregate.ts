@@ -5,7 +5,7 @@
  * L68. No document stays in memory: a group is updated from the states of a document before and after its change.
  */
 import { PayloadTooLargeError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { liveLimits } from '../../../common/limits/live-queries.ts';
 import type { Steps } from '../../environment/turns.ts';
 import { groupMatches } from '../aggregates/group-matches.ts';
 import {
@@ -67,11 +67,11 @@ export const checkSize = ({ sorted, bytes }: Groups): void => checkSizes(sorted.
 
 function checkSizes(count: number, bytes: number): void {
   checkGroupCount(count);
-  if (bytes > limits.liveAggregateBytes)
+  if (bytes > liveLimits.liveAggregateBytes)
     throw new PayloadTooLargeError(
       'a live aggregate, which keeps all numbers of which it has the least or the greatest,',
       undefined,
-      limits.liveAggregateBytes,
+      liveLimits.liveAggregateBytes,
       'filter more narrowly, or compute neither `min` nor `max`',
     );
 }
@@ -142,7 +142,7 @@ export class LiveAggregate implements LiveQuery<Groups, GroupsChange> {
       if (was !== undefined && (is === undefined || compareGroups(was, is) !== 0)) removed.push(was);
     }
     // Readers refuse an aggregate that has become too large, so they must hear of it.
-    const isLarge = this.#grouping.bytes > limits.liveAggregateBytes;
+    const isLarge = this.#grouping.bytes > liveLimits.liveAggregateBytes;
     if (changed.length + removed.length === 0 && !isLarge) return undefined;
     return { before, after: this.result, changed: changed.sort(compareGroups), removed: removed.sort(compareGroups) };
   }

@@ -4,7 +4,7 @@
  * those past `first`: when a document leaves a full result, the next one is known at once. With `first: 0` it only
  * counts.
  */
-import { limits } from '../../../common/limits.ts';
+import { liveLimits } from '../../../common/limits/live-queries.ts';
 import { atOnce, mapped, type Steps } from '../../environment/turns.ts';
 import { compileFilter, compileMasks, type Predicate } from '../filters/filter.ts';
 import { masksOver } from '../filters/masks.ts';
@@ -180,7 +180,7 @@ export class Matches {
     const to = isExact ? entries : Math.min(entries, plan.longestWalk);
     // A walk in vain is followed by a search. A successor begins with empty ranges, whatever its state has (P95).
     const mostRead = () => (to === entries ? to : Math.max(to, costOfMatching(reader, collection, filter).documents));
-    if (!isExact && (entries === 0 || mostRead() > limits.liveDocuments)) return undefined;
+    if (!isExact && (entries === 0 || mostRead() > liveLimits.liveDocuments)) return undefined;
     // Only exact ranges tell at which place the list ends.
     const from = isExact ? this.#list.length : 0;
     const found: StoredDocument[] = [];

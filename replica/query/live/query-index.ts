@@ -5,7 +5,7 @@
  *      the keys of one cover of its filter, or under its combined keys (Q51): single keys in a map, intervals in a
  *      tree. So a change costs as many steps as it concerns queries, however many there are.
  */
-import { limits } from '../../../common/limits.ts';
+import { liveLimits } from '../../../common/limits/live-queries.ts';
 import type { Path } from '../../values/keypath.ts';
 import { fieldReader } from '../filters/fields.ts';
 import type { Filter } from '../filters/filter.ts';
@@ -137,7 +137,7 @@ class CollectionQueries<Query extends NonNullable<unknown>> {
    */
   #costOf({ path, keys }: Piece): number {
     // Each search has a keypath of its own, which every write of the collection would have to compute.
-    if (isSearchPath(path) || keys.length > limits.liveQueryKeys) return Number.POSITIVE_INFINITY;
+    if (isSearchPath(path) || keys.length > liveLimits.liveQueryKeys) return Number.POSITIVE_INFINITY;
     if (keys.length > countedQueries) return keys.length;
     const queries = this.#byPath.get(JSON.stringify(path));
     let cost = 0;

@@ -9,7 +9,7 @@
  * P95. If nobody lists the changes to another state, each result is read from that state beforehand, and takes the
  *      place of the present one.
  */
-import { limits } from '../../../common/limits.ts';
+import { liveLimits } from '../../../common/limits/live-queries.ts';
 import { atOnce, SharedSteps, type Steps } from '../../environment/turns.ts';
 import { spellFilter, spellOutline } from '../filters/spelling.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
@@ -195,7 +195,7 @@ export class SharedResults<Definition extends Watched, Result, Change> {
     try {
       using view = openView();
       this.#index.add(missed, collection, filter);
-      const steps = this.#read(key, definition, { reader: view, missed, most: limits.liveDocuments });
+      const steps = this.#read(key, definition, { reader: view, missed, most: liveLimits.liveDocuments });
       // Nobody tells it what differs in a state that replaces this one, so `prepare` begins again then.
       for (const begun = this.#replacements; begun === this.#replacements && !steps.next().done; ) yield;
     } finally {

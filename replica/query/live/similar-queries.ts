@@ -5,7 +5,7 @@
  *      then reads only the documents that have one of the ids in which the lists differ.
  */
 import { PayloadTooLargeError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { liveLimits } from '../../../common/limits/live-queries.ts';
 import { type Filter, partsOf } from '../filters/filter.ts';
 import { unsettledPath } from '../filters/merge-paths.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
@@ -76,9 +76,9 @@ export class SimilarQueries<Definition extends Watched, Result, Change> {
       ? Number.POSITIVE_INFINITY
       : costOfMatching(this.#reader, collection, concerned).documents;
     // A search that reads little more than the difference may give a window, which the base lacks if it is small.
-    if (documents > limits.liveDocuments || search.documents <= Math.min(2 * documents, limits.liveDocuments)) {
+    if (documents > liveLimits.liveDocuments || search.documents <= Math.min(2 * documents, liveLimits.liveDocuments)) {
       // An exact search reads a window, or ends once it has found too many.
-      if (search.documents > limits.liveDocuments && !search.isExact) throw tooManyConcerned(collection);
+      if (search.documents > liveLimits.liveDocuments && !search.isExact) throw tooManyConcerned(collection);
       return undefined;
     }
     return base.query.refiltered(definition, [...matching(this.#reader, collection, concerned)].flat());
@@ -124,7 +124,7 @@ const tooManyConcerned = (collection: string) =>
   new PayloadTooLargeError(
     `what a live query reads in ${collection} after a change behind a reference`,
     undefined,
-    limits.liveDocuments,
+    liveLimits.liveDocuments,
     'subscribe again, and give the reference `index: true` if it has none',
     'documents',
   );

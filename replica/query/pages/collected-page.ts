@@ -3,7 +3,7 @@
  * needs. The keys come from an index if it has them.
  */
 import { BadUserInputError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { indexLimits } from '../../../common/limits/indexes.ts';
 import { done, mapped, type Steps } from '../../environment/turns.ts';
 import { compileMasks, type Mask } from '../filters/filter.ts';
 import { compileKeys, compileRankedOrder, type OrderField, type Ranked } from '../filters/order.ts';
@@ -45,7 +45,7 @@ export function* collectedPage(
         least.add(ranked);
       }
     }
-    if (Math.min(between, offset) > limits.sortedOffset) throw offsetTooLarge();
+    if (Math.min(between, offset) > indexLimits.sortedOffset) throw offsetTooLarge();
     if (least.isFull) yield* least.reduce();
     yield;
   }
@@ -100,5 +100,5 @@ function* rankedMatches(
 const offsetTooLarge = () =>
   new BadUserInputError(
     'offset',
-    `may be at most ${limits.sortedOffset} unless an index has the order: add one, or continue with a cursor`,
+    `may be at most ${indexLimits.sortedOffset} unless an index has the order: add one, or continue with a cursor`,
   );

@@ -9,9 +9,9 @@
  */
 
 import { BadUserInputError } from '../../../common/errors.ts';
+import { queryLimits } from '../../../common/limits/queries.ts';
 import { memoized } from '../../../common/memoized.ts';
 import { sha256Base64Url } from '../../../common/sha256.ts';
-import { limits } from '../../../common/shared-limits.ts';
 import { base64UrlOf, textOfBase64Url } from '../../../common/utf8.ts';
 import { sortKey } from '../../values/forms.ts';
 import { jsonFromValue, objectFromJson, valueFromJson } from '../../values/json.ts';
@@ -105,9 +105,9 @@ function compareToKey(value: Value | undefined, key: CursorKey, compare = compar
 function encodeKey(value: OrderKeys[number]): unknown {
   if (value === undefined) return null;
   const spelled = value instanceof CollatedText ? value.text : value;
-  if (charactersLeft(spelled, limits.cursorValueCharacters) >= 0) return [jsonFromValue(spelled)];
+  if (charactersLeft(spelled, queryLimits.cursorValueCharacters) >= 0) return [jsonFromValue(spelled)];
   // The prefix may end with half of a code point; it still sorts where the whole one does.
-  const beginning = typeof value === 'string' ? value.slice(0, limits.cursorValueCharacters) : null;
+  const beginning = typeof value === 'string' ? value.slice(0, queryLimits.cursorValueCharacters) : null;
   return [beginning, valueType(value), digestOf(value)];
 }
 
@@ -190,7 +190,7 @@ function markedPath(path: Path): Path {
 }
 
 function parse(text: string, argument: string): unknown {
-  if (text.length > limits.cursorCharacters || !/^[\w-]+$/.test(text)) throw noCursor(argument);
+  if (text.length > queryLimits.cursorCharacters || !/^[\w-]+$/.test(text)) throw noCursor(argument);
   try {
     return JSON.parse(textOfBase64Url(text));
   } catch (cause) {

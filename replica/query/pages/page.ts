@@ -8,7 +8,7 @@
  * Q25. `offset` leaves out matches after the cursors have cut them, and before `first` does.
  */
 
-import { limits } from '../../../common/limits.ts';
+import { indexLimits } from '../../../common/limits/indexes.ts';
 import type { Steps } from '../../environment/turns.ts';
 import type { DocumentReader } from '../indexes/document-reader.ts';
 import { countMatches } from '../plans/matching.ts';
@@ -36,7 +36,8 @@ function* plannedPage(reader: DocumentReader, request: PageRequest, cut: PageCut
   const { collection, filter, order, masks = [] } = request;
   const { first, last, offset } = cut;
   const planner = yield* plannerFor(reader, collection, filter);
-  const wanted = offset > limits.sortedOffset ? undefined : offset + (first ?? last ?? Number.POSITIVE_INFINITY) + 1;
+  const wanted =
+    offset > indexLimits.sortedOffset ? undefined : offset + (first ?? last ?? Number.POSITIVE_INFINITY) + 1;
   const plan = masks.length === 0 ? orderedPlan(planner, order, wanted) : undefined;
   return yield* plan === undefined ? collectedPage(planner, order, cut, masks) : orderedPage(plan, order, cut);
 }

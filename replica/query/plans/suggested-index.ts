@@ -1,5 +1,5 @@
 /** Q26. The index that would serve a filter and an order best. It follows from these alone, whatever the data. */
-import { limits } from '../../../common/limits.ts';
+import { indexLimits } from '../../../common/limits/indexes.ts';
 import type { Path } from '../../values/keypath.ts';
 import { isIdPath } from '../filters/fields.ts';
 import { isList } from '../filters/key-set.ts';
@@ -41,7 +41,7 @@ export function suggestedIndex(
     ...equal.flatMap(({ path }) => valueAt(path)),
     ...severalIn(conjunction, fieldFor).slice(0, 1),
     ...(sorted.length > 0 ? sorted : ranges.slice(0, 1)),
-  ].slice(-limits.indexFields);
+  ].slice(-indexLimits.indexFields);
   if (fields.length === 0) return undefined;
   const fitsOfShape = (shape: IndexShape) => fitsOf(shape, conjunction, Number.POSITIVE_INFINITY);
   const [best] = fitsOfShape(new IndexShape(fields));

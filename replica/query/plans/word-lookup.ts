@@ -1,5 +1,5 @@
 /** Finds the matches of a search and their relevance in a text index. */
-import { limits } from '../../../common/limits.ts';
+import { indexLimits } from '../../../common/limits/indexes.ts';
 import { each, type Steps } from '../../environment/turns.ts';
 import { partitionPoint } from '../../values/binary-search.ts';
 import { formatKeypath } from '../../values/keypath.ts';
@@ -69,7 +69,8 @@ function* matchesOf(lookup: WordLookup, words: readonly Wanted[]): Steps<Map<str
     all.push(entries);
   }
   const [rarest, ...others] = all.sort((one, other) => one.count - other.count);
-  if (rarest === undefined || rarest.count > Math.min(documents * entriesPerDocument, limits.searchCandidates)) return;
+  if (rarest === undefined || rarest.count > Math.min(documents * entriesPerDocument, indexLimits.searchCandidates))
+    return;
   let found = yield* scoresOf(lookup, rarest, undefined);
   for (const entries of others) {
     if (entries.count > found.size * entriesPerDocument) return yield* tested(lookup, found.keys());

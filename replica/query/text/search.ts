@@ -8,8 +8,8 @@
  *      last word is whole, then how often the words occur.
  */
 
+import { queryLimits } from '../../../common/limits/queries.ts';
 import { memoized } from '../../../common/memoized.ts';
-import { limits } from '../../../common/shared-limits.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import { formatKeypath, type Path, parseKeypath } from '../../values/keypath.ts';
 import type { StoredDocument } from '../stored-document.ts';
@@ -77,7 +77,7 @@ export const weighed = (sum: number, reading: readonly Wanted[], { words }: Sear
 /** A word that occurs more often is no more relevant. */
 export const mostOccurrences = 30;
 /** More than the occurrences of all words together. */
-const rankStep = (mostOccurrences + 1) * limits.searchWords;
+const rankStep = (mostOccurrences + 1) * queryLimits.searchWords;
 
 /**
  * The score of one word of a search, after further occurrences. Their order does not matter. The relevance is the sum

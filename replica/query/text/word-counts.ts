@@ -4,8 +4,8 @@
  *      of an index or of a live result, finds the counts that were made in earlier turns.
  */
 
+import { queryLimits } from '../../../common/limits/queries.ts';
 import { sha256Base64Url } from '../../../common/sha256.ts';
-import { limits } from '../../../common/shared-limits.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import { atOnce, type Steps } from '../../environment/turns.ts';
 import { isAscii } from '../../values/case.ts';
@@ -41,7 +41,7 @@ export const textsAt = (state: DocumentState, path: Path): readonly string[] => 
 export const effortOf = (texts: readonly string[]): number =>
   texts.reduce((sum, text) => sum + text.length * (isAscii(text) ? 1 : 16), 0);
 
-export const isLong = (texts: readonly string[]): boolean => effortOf(texts) > limits.longTextEffort;
+export const isLong = (texts: readonly string[]): boolean => effortOf(texts) > queryLimits.longTextEffort;
 
 /** Counting takes longer than splitting, so only a text that is long, or may reach a limit, is counted. */
 export function wordsAt(state: DocumentState, path: Path): FieldWords {
@@ -60,7 +60,7 @@ function listed(texts: readonly string[]): string[] | undefined {
       all.push(...words);
       all.push(...variants);
     }
-  return all.length <= limits.searchFieldVariants ? all : undefined;
+  return all.length <= queryLimits.searchFieldVariants ? all : undefined;
 }
 
 /** @param most the count ends as soon as there are more distinct words */
@@ -84,7 +84,7 @@ function* split(texts: readonly string[], most: number): Steps<WordCounts> {
     for (const { words, variants } of termsOf(text)) {
       for (const word of words) if (add(occurrences, word, 1).size > most) return { occurrences, distinct: most + 1 };
       for (const word of variants)
-        if (ofVariants.size < limits.searchFieldVariants || ofVariants.has(word)) add(ofVariants, word, 1);
+        if (ofVariants.size < queryLimits.searchFieldVariants || ofVariants.has(word)) add(ofVariants, word, 1);
       sincePause += words.length || 1;
       if (sincePause < wordsAtOnce) continue;
       sincePause = 0;
@@ -109,7 +109,7 @@ function keep(digest: string, counts: WordCounts): void {
   if (!kept.delete(digest)) keptWords += sizeOf(counts);
   kept.set(digest, counts);
   for (const [oldest, ofOldest] of kept) {
-    if (keptWords <= limits.keptWords || oldest === digest) return;
+    if (keptWords <= queryLimits.keptWords || oldest === digest) return;
     kept.delete(oldest);
     keptWords -= sizeOf(ofOldest);
   }

@@ -4,7 +4,7 @@
  *      does `Intl.Segmenter` within scripts that have no spaces. The time is linear in the length of the text.
  * Q68. A text is also found by the variants of its words: `wifi` for Wi-Fi, and `c++` beside `c`.
  */
-import { limits } from '../../../common/shared-limits.ts';
+import { queryLimits } from '../../../common/limits/queries.ts';
 import { isAscii } from '../../values/case.ts';
 import { fold, withWholeLetters } from './folding.ts';
 
@@ -18,7 +18,7 @@ const segmenter = globalThis.Intl?.Segmenter && new Intl.Segmenter('en', { granu
  * Soft hyphens and joiners stand within words. The segmenter takes quadratic time, and so does `normalize` with many
  * marks in a row, so both get short runs.
  */
-const run = `[\\p{L}\\p{N}\\p{M}\\p{Join_Control}\u00ad\u2060]{1,${4 * limits.wordCharacters}}`;
+const run = `[\\p{L}\\p{N}\\p{M}\\p{Join_Control}\u00ad\u2060]{1,${4 * queryLimits.wordCharacters}}`;
 const runs = new RegExp(run, 'gu');
 /** A mark that people leave out when they type. Without its mark, 3.14 or 1/2 would be another number. */
 const link = "(?:[-‐‑'’‘`´_&·׳״]|(?<!\\p{N})[./]|[./](?!\\p{N}))";
@@ -29,11 +29,11 @@ const terms = new RegExp(`(${run}(?:${link}${run}){0,7})(${sign})?`, 'gu');
 /** Most words have neither a link nor a sign, and are split several times as fast together. */
 const notPlain = /[\u0080-\uffff+#]|[-'`_&./][a-zA-Z0-9]/;
 const plainCharacters = 4_096;
-const plainWords = new RegExp(`[a-z0-9]{1,${limits.wordCharacters}}`, 'g');
+const plainWords = new RegExp(`[a-z0-9]{1,${queryLimits.wordCharacters}}`, 'g');
 
 const foldedRuns = /[\p{L}\p{N}\p{M}]+/gu;
-const pieces = new RegExp(`.{1,${limits.wordCharacters}}`, 'gu');
-const asciiWord = new RegExp(`^[a-zA-Z0-9]{1,${limits.wordCharacters}}$`);
+const pieces = new RegExp(`.{1,${queryLimits.wordCharacters}}`, 'gu');
+const asciiWord = new RegExp(`^[a-zA-Z0-9]{1,${queryLimits.wordCharacters}}$`);
 /** The segmenter leaves these whole, and takes longer than all else together. */
 const alphabetic = /^[a-z0-9α-ωа-я]+$/;
 
@@ -52,7 +52,7 @@ export const canDivide = (text: string): boolean => Boolean(segmenter) || !hasUn
 
 /** A piece of a text: plain words, or some words that stand together without a space. */
 export interface Term {
-  /** In their order, with repetitions. A longer word than `limits.wordCharacters` counts as several. */
+  /** In their order, with repetitions. A longer word than `queryLimits.wordCharacters` counts as several. */
   readonly words: readonly string[];
   /** The other words by which a search finds the term. */
   readonly variants: readonly string[];
@@ -128,7 +128,7 @@ const divided = (run: string): readonly string[] =>
 
 function segments(run: string): readonly string[] {
   const words = alphabetic.test(run) ? [run] : divided(run);
-  return run.length > limits.wordCharacters ? words.flatMap((word) => word.match(pieces) ?? []) : words;
+  return run.length > queryLimits.wordCharacters ? words.flatMap((word) => word.match(pieces) ?? []) : words;
 }
 
 /** Groups the words that a mark links. @param parts the words between the marks */
@@ -151,7 +151,7 @@ const joinsOf = (chain: readonly string[]): readonly string[] =>
 
 function asOneWord(chain: readonly string[]): readonly string[] {
   const word = chain.join('');
-  return word.length > limits.wordCharacters ? chain : [word];
+  return word.length > queryLimits.wordCharacters ? chain : [word];
 }
 
 /** What the text of a search asks for. */

@@ -2,7 +2,7 @@
 import { isIP } from 'node:net';
 import { type ConnectionOptions, checkServerIdentity } from 'node:tls';
 import { Redis, type RedisOptions } from 'ioredis';
-import { limits } from '../../../common/limits.ts';
+import { redisLimits } from '../../../common/limits/redis.ts';
 import type { Credentials, RedisAddress, RedisHost } from './address.ts';
 import { explained } from './problems.ts';
 import { guardReplies } from './reply-guard.ts';
@@ -53,8 +53,8 @@ export function plainClient({ host, port }: RedisHost, address: RedisAddress, re
     enableOfflineQueue: false,
     autoResendUnfulfilledCommands: false,
     autoResubscribe: false,
-    connectTimeout: limits.redisSilenceMilliseconds,
-    commandTimeout: limits.redisSilenceMilliseconds,
+    connectTimeout: redisLimits.redisSilenceMilliseconds,
+    commandTimeout: redisLimits.redisSilenceMilliseconds,
     retryStrategy: () => retryMilliseconds,
   });
   return guardReplies(redis);

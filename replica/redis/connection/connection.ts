@@ -6,7 +6,7 @@
  * process that was itself stopped reads the bytes that have arrived before it judges.
  */
 import { Redis } from 'ioredis';
-import { limits } from '../../../common/limits.ts';
+import { redisLimits } from '../../../common/limits/redis.ts';
 import type { RedisAddress } from './address.ts';
 import type { Locator } from './client.ts';
 import { connectorOptions, locatorOf, type ServerInfo } from './connector.ts';
@@ -74,8 +74,8 @@ export class Connection {
       autoResendUnfulfilledCommands: false,
       maxRetriesPerRequest: 0,
       autoResubscribe: false,
-      maxLoadingRetryTime: limits.redisRetryMilliseconds,
-      retryStrategy: (times) => Math.min(25 * 2 ** Math.min(times, 10), limits.redisRetryMilliseconds),
+      maxLoadingRetryTime: redisLimits.redisRetryMilliseconds,
+      retryStrategy: (times) => Math.min(25 * 2 ** Math.min(times, 10), redisLimits.redisRetryMilliseconds),
       reconnectOnError: (error) => {
         if (notHere.test(error.message)) this.renew(explained(error));
         return false;
@@ -94,7 +94,7 @@ export class Connection {
     this.redis.on('ready', () => this.#setReady(true));
     this.redis.on('close', () => this.#setReady(false));
     this.redis.on('end', () => this.#setReady(false));
-    this.#timer = setInterval(() => this.#probe(), limits.redisProbeMilliseconds);
+    this.#timer = setInterval(() => this.#probe(), redisLimits.redisProbeMilliseconds);
     this.#timer.unref();
     this.tried = this.redis.connect().catch(() => undefined);
   }
@@ -195,7 +195,7 @@ export class Connection {
     this.#stillTurns = moved ? 0 : this.#stillTurns + 1;
     this.#received = received;
     this.#sent = sent;
-    if (this.#stillTurns * limits.redisProbeMilliseconds >= limits.redisSilenceMilliseconds) {
+    if (this.#stillTurns * redisLimits.redisProbeMilliseconds >= redisLimits.redisSilenceMilliseconds) {
       this.#stillTurns = 0;
       this.renew('no answer');
     } else if (status === 'ready' && this.#stillTurns === 1) {

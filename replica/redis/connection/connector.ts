@@ -8,7 +8,7 @@ import { connect, Socket } from 'node:net';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { AbstractConnector, type RedisOptions } from 'ioredis';
 import { asError } from '../../../common/as-error.ts';
-import { limits } from '../../../common/limits.ts';
+import { redisLimits } from '../../../common/limits/redis.ts';
 import type { RedisAddress } from './address.ts';
 import { credentialOptions, type Locator, tlsOptions } from './client.ts';
 import { clusterLocator } from './cluster.ts';
@@ -48,7 +48,7 @@ export function connectorOptions(options: ConnectorOptions): Omit<RedisOptions, 
   return {
     ...credentialOptions(credentials),
     db: database,
-    connectTimeout: limits.redisSilenceMilliseconds,
+    connectTimeout: redisLimits.redisSilenceMilliseconds,
     // Makes ioredis wait for the handshake.
     ...(tls ? { tls: {} } : {}),
     Connector: masterConnector(options),
@@ -71,7 +71,7 @@ function masterConnector({
 }: ConnectorOptions): RedisOptions['Connector'] {
   return class extends AbstractConnector {
     constructor() {
-      super(limits.redisSilenceMilliseconds);
+      super(redisLimits.redisSilenceMilliseconds);
     }
 
     /** @param info a reply that is no text arrives as it is */

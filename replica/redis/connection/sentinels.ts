@@ -4,7 +4,7 @@
  * Why not ioredis' connector for sentinels: it opens connections that client.ts cannot give a server name or guard.
  */
 import type { Redis } from 'ioredis';
-import { limits } from '../../../common/limits.ts';
+import { redisLimits } from '../../../common/limits/redis.ts';
 import type { RedisAddress, RedisHost } from './address.ts';
 import { hostsIn, Informants, itemsOf, type Locator, nameOf, plainClient } from './client.ts';
 
@@ -34,7 +34,7 @@ export class SentinelLocator implements Locator {
       reports = this.#reports;
       this.#master = await this.#ask();
     } while (reports !== this.#reports);
-    if (!this.#isClosed) this.#listenTo(this.#sentinels.all.slice(0, limits.watchedSentinels));
+    if (!this.#isClosed) this.#listenTo(this.#sentinels.all.slice(0, redisLimits.watchedSentinels));
     return this.#master;
   }
 
@@ -66,7 +66,7 @@ export class SentinelLocator implements Locator {
   }
 
   #listener(sentinel: RedisHost): Redis {
-    const redis = plainClient(sentinel, this.#address, limits.redisRetryMilliseconds);
+    const redis = plainClient(sentinel, this.#address, redisLimits.redisRetryMilliseconds);
     redis.on('ready', () => redis.subscribe('+switch-master').catch(() => undefined));
     redis.on('message', (_, message) => {
       const [name, , , host, port] = message.split(' ');

@@ -1,8 +1,9 @@
 /** S19. Tells a spoke when the hub's log has all that a token shows. */
 import { ReplicaBehindError, TokenUnreachableError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
+import { operationLimits } from '../../../common/limits/operations.ts';
+import { decodeToken } from '../../names/causality-token.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
-import { decodeToken } from '../../token.ts';
 import type { OwnSite } from '../connection/site.ts';
 import { questionId } from '../questions.ts';
 import type { Pages } from './pages.ts';
@@ -21,12 +22,12 @@ export class Answering {
 
   /** The spoke asks again if it gets no answer. @throws {BadUserInputError} it is no token */
   async answer(question: string): Promise<void> {
-    const { openQuestions, questionCharacters } = limits.sites;
+    const { openQuestions, questionCharacters } = siteLimits;
     if (this.#open.has(question) || this.#open.size >= openQuestions || question.length > questionCharacters) return;
     const token = decodeToken(question, 'a question of the spoke');
     this.#open.add(question);
     try {
-      await this.#site.waits.until(token, limits.tokenWaitMilliseconds);
+      await this.#site.waits.until(token, operationLimits.tokenWaitMilliseconds);
       // Pages have no journaled writes.
       const { origins } = this.#prefix;
       if ([...token.journaled].every(([origin, number]) => number <= (origins.get(origin) ?? 0)))

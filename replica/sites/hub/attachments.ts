@@ -1,5 +1,9 @@
 /** S21. Decides which attachments a spoke may have, and which it owes. docs/internals/linked-sites.md. */
-import { limits } from '../../../common/limits.ts';
+import { linkedFileLimits, siteLimits } from '../../../common/limits/linked-sites.ts';
+import { namedAttachments } from '../../crdt/attachments.ts';
+import { type Delta, type DocumentName, type DocumentOperations, keyOf } from '../../crdt/delta.ts';
+import type { DocumentState } from '../../crdt/document-node.ts';
+import type { Steps } from '../../environment/turns.ts';
 import {
   type AttachmentRight,
   awaitedCollection,
@@ -8,11 +12,7 @@ import {
   owedCollection,
   owedId,
   type ReadState,
-} from '../../attachment-debts.ts';
-import { namedAttachments } from '../../crdt/attachments.ts';
-import { type Delta, type DocumentName, type DocumentOperations, keyOf } from '../../crdt/delta.ts';
-import type { DocumentState } from '../../crdt/document-node.ts';
-import type { Steps } from '../../environment/turns.ts';
+} from '../../hub-records/owed-attachments.ts';
 import { storedDocument } from '../../query/stored-document.ts';
 import type { Spoke } from '../../sites.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
@@ -93,7 +93,7 @@ export class SpokeAttachments {
         }
         rights.set(id, right);
         if (right.debtor !== undefined) add(awaitedCollection, awaitedId(id, touched), [['spoke', right.debtor]]);
-        if (added.size > 3 * limits.sites.messageItems) return 'it puts too many attachments into documents';
+        if (added.size > 3 * siteLimits.messageItems) return 'it puts too many attachments into documents';
       }
     }
     return [...added.values()];
@@ -102,7 +102,7 @@ export class SpokeAttachments {
   /** S51. The spoke's rights to the attachments of a write that the hub refuses. */
   *rightsIn(delta: Delta, records: ReadonlyMap<string, PushedRecord>): Steps<ReadonlyMap<string, AttachmentRight>> {
     const rights = new Map<string, AttachmentRight>();
-    for (const id of [...new Set(delta.operations.flatMap(attachmentsPutIn))].slice(0, limits.sites.messageItems)) {
+    for (const id of [...new Set(delta.operations.flatMap(attachmentsPutIn))].slice(0, siteLimits.messageItems)) {
       yield;
       const right = yield* this.#rightTo(id, records.get(id)?.receipt);
       if (right !== undefined) rights.set(id, right);
@@ -122,7 +122,7 @@ export class SpokeAttachments {
   *#rightInScope(attachment: string): Steps<AttachmentRight | undefined> {
     const documents: DocumentName[] = [];
     for (const document of this.#prefix.documents.indexes.documentsWith(attachment) ?? [])
-      if (documents.push(document) >= limits.linkedFiles.documentsSearched) break;
+      if (documents.push(document) >= linkedFileLimits.documentsSearched) break;
     let right: AttachmentRight | undefined;
     for (const document of documents) {
       yield;

@@ -1,5 +1,5 @@
 /** S10. The hub's half of a comparison: it tests the spoke's digests of ranges against its own documents. */
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { touchPosition } from '../../crdt/document.ts';
 import type { Position } from '../../crdt/version.ts';
 import type { Turns } from '../../environment/turns.ts';
@@ -58,7 +58,7 @@ async function compareRange({ prefix, scope, pages, turns, since }: Comparing, l
       if (state && !sent) continue;
       if (!state || !sent || range.digest === '') pages.add(name);
       else found.push({ id, digest: digestOf(sent), isTouched: touchPosition(state, prefix.head.log) > (since ?? -1) });
-      if (found.length < limits.sites.pageDocuments) continue;
+      if (found.length < siteLimits.pageDocuments) continue;
       listing.add(listed(after, id, found));
       [after, found] = [id, []];
       await pages.hasRoom();
@@ -92,7 +92,7 @@ class Listing {
   add(range: ListedRange): void {
     this.#ranges.push(range);
     this.#items += 1 + range.digests.length;
-    if (this.#items >= limits.sites.pageDocuments) this.send();
+    if (this.#items >= siteLimits.pageDocuments) this.send();
   }
 
   send(): void {

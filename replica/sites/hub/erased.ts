@@ -1,9 +1,9 @@
 /** X10. Takes late writes to erased documents out of a spoke's transaction, so that the hub's log never has them. */
 import type { Delta, DocumentName, DocumentOperations } from '../../crdt/delta.ts';
 import { each, type Steps } from '../../environment/turns.ts';
-import { spokeOf } from '../../spoke-names.ts';
+import { hubTombstonesCollection, isWhole, tombstoneOf } from '../../erasure/tombstones.ts';
+import { spokeOf } from '../../names/spoke-names.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
-import { hubTombstonesCollection, isWhole, tombstoneOf } from '../../tombstones.ts';
 import type { StateReader } from '../records.ts';
 import type { Horizons } from './horizons.ts';
 import type { Scope } from './scope.ts';

@@ -2,12 +2,12 @@
  * X16. What a spoke that gets no tombstones cannot have known when it wrote. Its edit of an erased document and its
  * edit of a new one may have the same operations. It answers a probe with its clock before it reads the next page.
  */
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { millisecondsOf } from '../../crdt/clock.ts';
 import type { Delta } from '../../crdt/delta.ts';
 import { covers, type Dot, type Placed } from '../../crdt/version.ts';
+import { contextAfter } from '../../names/spoke-names.ts';
 import type { Horizon, HorizonStore } from '../../sites.ts';
-import { contextAfter } from '../../spoke-names.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import type { Probes } from './probes.ts';
 
@@ -42,12 +42,12 @@ export class Horizons {
 
   /** @param place no page that was sent so far leads beyond it @throws {StoreUnavailableError} */
   async mark({ log, position }: Placed): Promise<void> {
-    if (this.#asked.length >= limits.sites.horizons) return;
+    if (this.#asked.length >= siteLimits.horizons) return;
     this.#asked.push({ log, position });
     const { now, backlog, backlogAge } = await this.#probes.next();
     this.#asked.shift();
     const needed = this.#known.filter(({ untilMilliseconds }) => untilMilliseconds >= now - backlogAge);
-    this.#known = [...needed.slice(0, limits.sites.horizons), { log, position, untilMilliseconds: now }];
+    this.#known = [...needed.slice(0, siteLimits.horizons), { log, position, untilMilliseconds: now }];
     if (backlog > 0) await this.#store.write(this.#known);
   }
 }

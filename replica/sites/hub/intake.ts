@@ -1,16 +1,17 @@
 /** S6 to S8, S20. Turns the writes of a spoke into transactions for the hub's log. */
 import { MalformedBytesError, PayloadTooLargeError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
-import { cascadeId, cascadesCollection } from '../../cascades.ts';
+import { documentLimits } from '../../../common/limits/documents.ts';
+import { logLimits } from '../../../common/limits/log.ts';
 import { decodeDelta } from '../../codec/delta-codec.ts';
 import { millisecondsOf, timeAt } from '../../crdt/clock.ts';
 import type { Delta, DocumentOperations } from '../../crdt/delta.ts';
 import { applyOperations, documentExists } from '../../crdt/document.ts';
 import type { Writer } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
+import { cascadeId, cascadesCollection } from '../../hub-records/pending-cascades.ts';
 import { isOrigin } from '../../log/ids.ts';
+import { contextAfter, spokeOf } from '../../names/spoke-names.ts';
 import type { HubCollections } from '../../sites.ts';
-import { contextAfter, spokeOf } from '../../spoke-names.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { SizeCheck } from '../../transactions/size-check.ts';
 import type { PushedRecord } from '../attachments.ts';
@@ -61,7 +62,7 @@ function cleaned(delta: Delta, { spoke, now }: Intake): Delta {
   if (!isOrigin(origin) || spokeOf(origin) !== spoke || delta.refresh || operations.length === 0)
     throw new MalformedBytesError(`the spoke ${spoke} sent what is no write of its own`);
   // S20
-  const time = millisecondsOf(delta.time) > now + limits.clockDriftMilliseconds ? timeAt(now) : delta.time;
+  const time = millisecondsOf(delta.time) > now + logLimits.clockDriftMilliseconds ? timeAt(now) : delta.time;
   const earlier = delta.earlier && { ...delta.earlier, time: Math.min(delta.earlier.time, time) };
   const context = contextAfter(delta.context.numberBefore);
   const signed = { author, subject, undoes, asAdmin };
@@ -104,7 +105,8 @@ class Judge {
     const refused = (reason: string) => this.#refusal(delta, reason, writer, isVoid);
     if (wasRefused) return yield* refused(refusedBefore);
     if (counted !== undefined && !isVoid) return yield* refused(keyIsTaken);
-    if (delta.operations.length > limits.transactionDocuments) return yield* refused('it writes to too many documents');
+    if (delta.operations.length > documentLimits.transactionDocuments)
+      return yield* refused('it writes to too many documents');
     const files = yield* attachments.additionsTo(delta, this.#records);
     if (typeof files === 'string') return yield* refused(files);
     const taken = yield* this.#withEdits(yield* this.#undos.narrowed(delta, writer));
@@ -140,7 +142,8 @@ class Judge {
       const { collection, id } = touched;
       if (!this.#intake.scope.get(collection)?.mayWrite)
         return `the spoke may not write to the collection ${JSON.stringify(collection)}`;
-      if (id === '' || Buffer.byteLength(id) > limits.idBytes) return 'a document has an id that no write can give it';
+      if (id === '' || Buffer.byteLength(id) > documentLimits.idBytes)
+        return 'a document has an id that no write can give it';
       const document = { ...touched, ...this.#drafts.transitionBy(touched, writer) };
       const reason = this.#rights.reasonToRefuse(touched, document);
       if (reason !== undefined) return reason;
@@ -193,7 +196,7 @@ class Judge {
     const { spoke, now, attachments } = this.#intake;
     const rights = yield* attachments.rightsIn(delta, this.#records);
     const created = delta.operations
-      .slice(0, limits.transactionDocuments)
+      .slice(0, documentLimits.transactionDocuments)
       .filter((touched) => this.#rights.isCreation(touched));
     const bars = created.map((document) => barring(document, spoke, now));
     return extended(refusal(this.#intake, delta, reason, rights), this.#drafted(bars, writer));

@@ -1,5 +1,5 @@
 /** S22. Spreads the work that one spoke asks of a replica over time, whichever of its connections asks. */
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { pause, type Timers } from '../../environment/timers.ts';
 
 /** A spoke that was idle may do the work of so long at once. */
@@ -21,7 +21,7 @@ export class Pace {
 
   /** Waits until the earlier messages have had their time. */
   async take(bytes: number, transactions: number): Promise<void> {
-    const { bytesPerSecond, transactionsPerSecond } = limits.sites;
+    const { bytesPerSecond, transactionsPerSecond } = siteLimits;
     const seconds = Math.max(bytes / bytesPerSecond, transactions / transactionsPerSecond);
     const now = this.#timers.now();
     const wait = Math.min(Math.max(this.#readyAt - now, -burstMilliseconds), longestMilliseconds);

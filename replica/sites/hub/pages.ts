@@ -1,5 +1,5 @@
 /** S9, S10. The documents that a spoke must get, and the pages in which they go there. */
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { type DocumentName, keyOf } from '../../crdt/delta.ts';
 import type { Head, Origin, Position } from '../../crdt/version.ts';
 import type { Turns } from '../../environment/turns.ts';
@@ -50,7 +50,7 @@ export class Pages {
   add({ collection, id }: DocumentName): void {
     const name = { collection, id };
     this.#waiting.set(keyOf(name), name);
-    if (this.size > limits.sites.waitingDocuments) this.#wire.end('the spoke reads too slowly, and will compare');
+    if (this.size > siteLimits.waitingDocuments) this.#wire.end('the spoke reads too slowly, and will compare');
     this.#changed();
   }
 
@@ -60,7 +60,7 @@ export class Pages {
   }
 
   answer(question: string, isReached: boolean): void {
-    if (this.#answers.size < limits.sites.answers) this.#answers.set(question, isReached);
+    if (this.#answers.size < siteLimits.answers) this.#answers.set(question, isReached);
     this.#changed();
   }
 
@@ -83,7 +83,7 @@ export class Pages {
 
   /** Waits until the spoke takes further bytes. */
   hasRoom(): Promise<void> {
-    return this.#wire.until(() => this.#maySend && this.size < limits.sites.pageDocuments);
+    return this.#wire.until(() => this.#maySend && this.size < siteLimits.pageDocuments);
   }
 
   noteSent(bytes: number): void {
@@ -91,7 +91,7 @@ export class Pages {
   }
 
   get #maySend(): boolean {
-    return this.#unread.bytes < limits.sites.unreadBytes && this.#unread.size < limits.sites.unreadMessages;
+    return this.#unread.bytes < siteLimits.unreadBytes && this.#unread.size < siteLimits.unreadMessages;
   }
 
   /** Runs until the connection ends. */
@@ -111,7 +111,7 @@ export class Pages {
     const documents: ListedDocument[] = [];
     const untouched: DocumentName[] = [];
     let bytes = 0;
-    const isFull = () => documents.length >= limits.sites.pageDocuments || bytes >= limits.sites.pageBytes;
+    const isFull = () => documents.length >= siteLimits.pageDocuments || bytes >= siteLimits.pageBytes;
     let hasDocument = false;
     page: for (const [key, name] of this.#waiting) {
       if (isFull()) break;

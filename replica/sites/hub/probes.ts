@@ -1,5 +1,5 @@
 /** Asks a spoke how it is, for the hub's operator. Of the protocol's rules, only X16 depends on the answers. */
-import { limits } from '../../../common/limits.ts';
+import { linkStatusLimits, siteLimits } from '../../../common/limits/linked-sites.ts';
 import type { Timers } from '../../environment/timers.ts';
 import type { SpokeReport } from '../../sites.ts';
 import type { Wire } from '../connection/wire.ts';
@@ -29,7 +29,7 @@ export class Probes {
   /** An idle spoke is asked less often: its line may be paid by the byte. */
   ask(): void {
     const now = this.#timers.now();
-    const isRecent = Math.abs(now - this.#askedAt) < limits.linkStatus.figuresMilliseconds;
+    const isRecent = Math.abs(now - this.#askedAt) < linkStatusLimits.figuresMilliseconds;
     const isIdle = this.#report?.state === 'FOLLOWING' && this.#report.backlog === 0;
     if (this.#isAsking || (isRecent && isIdle)) return;
     [this.#askedAt, this.#isAsking] = [now, true];
@@ -60,7 +60,7 @@ export class Probes {
     const ahead = theirs - Math.min(Math.max(theirs, this.#askedAt), now);
     this.#report = {
       state: bridgeStates[state] ?? 'CONNECTING',
-      backlog: Math.min(backlog, 2 * limits.sites.backlogTransactions),
+      backlog: Math.min(backlog, 2 * siteLimits.backlogTransactions),
       lagMilliseconds: Math.max(backlogAge, now - this.#askedAt),
       clockAheadSeconds: Math.round(ahead / 1_000) || 0,
     };

@@ -1,6 +1,7 @@
 /** S38. Takes back from a spoke's copies what the hub has lost, if its operator has asked for that. */
 import { BadUserInputError, LogUnavailableError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { documentLimits } from '../../../common/limits/documents.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { millisecondsOf } from '../../crdt/clock.ts';
 import type { Delta, DocumentName, Numbers, WireOperation } from '../../crdt/delta.ts';
 import { documentExists, updatedAt } from '../../crdt/document.ts';
@@ -10,7 +11,7 @@ import { isRemnant } from '../../crdt/unsettled.ts';
 import type { Origin, Time } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
 import { sha1 } from '../../log/sealed.ts';
-import { contextAfter, spokeOf } from '../../spoke-names.ts';
+import { contextAfter, spokeOf } from '../../names/spoke-names.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { isMissedIfLost, recallsCollection } from '../../values/collections.ts';
 import { appendDirectly, type HubSite } from '../connection/site.ts';
@@ -42,7 +43,7 @@ export class Recall {
     const asked = parts.prefix.state(recallsCollection, parts.spoke);
     if (!documentExists(asked)) return undefined;
     const age = Math.abs(parts.site.timers.now() - millisecondsOf(updatedAt(asked)));
-    return age < limits.sites.acceptanceMilliseconds ? new Recall(parts) : undefined;
+    return age < siteLimits.acceptanceMilliseconds ? new Recall(parts) : undefined;
   }
 
   private constructor(parts: RecallParts) {
@@ -86,7 +87,7 @@ export class Recall {
         if (typeof added === 'string') throw new BadUserInputError('takeBackCopies', added);
         deltas.push({ ...delta, operations: [...delta.operations, ...added] });
       }
-      if (deltas.length >= limits.sites.pushTransactions) break;
+      if (deltas.length >= siteLimits.pushTransactions) break;
     }
     return deltas;
   }
@@ -94,7 +95,7 @@ export class Recall {
   #lostIn(document: ListedDocument, histories: Histories): readonly LostOperation[] {
     const { prefix, scope } = this.#parts;
     const { collection, id, listed } = document;
-    if (!isMissedIfLost(collection) || id === '' || Buffer.byteLength(id) > limits.idBytes) return [];
+    if (!isMissedIfLost(collection) || id === '' || Buffer.byteLength(id) > documentLimits.idBytes) return [];
     const held = prefix.state(collection, id);
     if (typeof listed === 'string')
       return scope.has(document, held) ? [...lostPart(undefined, held?.root, histories)] : [];

@@ -1,13 +1,19 @@
 /** S7. The records of refused writes, and how many of them a hub keeps for one spoke. */
-import { limits } from '../../../common/limits.ts';
-import type { AttachmentRight } from '../../attachment-debts.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { millisecondsOf } from '../../crdt/clock.ts';
 import type { Delta, DocumentName, DocumentOperations } from '../../crdt/delta.ts';
 import { valueAt } from '../../crdt/document.ts';
 import type { Steps } from '../../environment/turns.ts';
+import type { AttachmentRight } from '../../hub-records/owed-attachments.ts';
+import {
+  partCharacters,
+  partId,
+  refusedPartsCollection,
+  storedContent,
+  storedRights,
+} from '../../hub-records/refused-writes.ts';
+import { refusalId } from '../../names/spoke-names.ts';
 import { everything } from '../../query/filters/selection.ts';
-import { partCharacters, partId, refusedPartsCollection, storedContent, storedRights } from '../../refused-writes.ts';
-import { refusalId } from '../../spoke-names.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { refusedCollection } from '../../values/collections.ts';
 import type { Value } from '../../values/value.ts';
@@ -94,7 +100,7 @@ export class Refusals {
 
   get #isFull(): boolean {
     const { count = 0, characters = 0 } = this.#kept ?? {};
-    return count >= limits.sites.refusedWrites || characters >= limits.sites.refusedCharacters;
+    return count >= siteLimits.refusedWrites || characters >= siteLimits.refusedCharacters;
   }
 
   *#counted(): Steps<{ count: number; characters: number }> {

@@ -3,7 +3,7 @@ import type { Numbers } from '../../crdt/delta.ts';
 import { stampsInNode } from '../../crdt/document.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Origin } from '../../crdt/version.ts';
-import { spokeOf } from '../../spoke-names.ts';
+import { spokeOf } from '../../names/spoke-names.ts';
 import { isMissedIfLost } from '../../values/collections.ts';
 import { aliasOf, type CursorNumbers } from '../cursor-numbers.ts';
 

@@ -1,7 +1,8 @@
 /** S1. The scope of a spoke, as the hub tests it. */
-import { owedCollection } from '../../attachment-debts.ts';
+
 import type { DocumentName, Listed } from '../../crdt/delta.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
+import { owedCollection } from '../../hub-records/owed-attachments.ts';
 import { sha1 } from '../../log/sealed.ts';
 import { compileFilter, type Predicate } from '../../query/filters/filter.ts';
 import { pathsOfFilter } from '../../query/filters/selection.ts';

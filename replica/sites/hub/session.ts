@@ -1,11 +1,11 @@
 /** The hub's end of the connection of one spoke. */
 
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { type DocumentName, keyOf } from '../../crdt/delta.ts';
 import type { Head, Origin, Position } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
+import { spokeOf } from '../../names/spoke-names.ts';
 import type { SiteConnection, SiteSocket, Spoke, SpokeStatus } from '../../sites.ts';
-import { spokeOf } from '../../spoke-names.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import type { Formers } from '../../state/prefix/recent-history.ts';
 import { appendDirectly, type HubSite } from '../connection/site.ts';
@@ -133,7 +133,7 @@ export class Session implements SiteConnection {
 
   /** S22 */
   #isTooMuch(lane: Lane, bytes: number): boolean {
-    const { pushMessageBytes, pushesAtOnce, unansweredBytes, messageBytes } = limits.sites;
+    const { pushMessageBytes, pushesAtOnce, unansweredBytes, messageBytes } = siteLimits;
     if (lane === this.#pushes)
       return bytes > pushMessageBytes || lane.size > pushesAtOnce || lane.bytes > unansweredBytes;
     return bytes > messageBytes || lane.size > requestsAtOnce || lane.bytes > 4 * messageBytes;
@@ -151,7 +151,7 @@ export class Session implements SiteConnection {
       const [prefix, since] = [this.#prefix, this.#since];
       await compare({ prefix, scope: this.scope, pages, wire, turns: this.#site.turns, since }, message);
     } else if (message?.kind === 'want' && stage === 'open') {
-      await wire.until(() => pages.size < wantedPages * limits.sites.pageDocuments);
+      await wire.until(() => pages.size < wantedPages * siteLimits.pageDocuments);
       for (const document of message.documents) pages.add(this.#checkName(document));
     } else if (message?.kind === 'copies') {
       await this.#recall?.take(message);
@@ -272,7 +272,7 @@ export class Session implements SiteConnection {
   /** S6 */
   async #take(push: Message<'push'>): Promise<void> {
     const { timers, turns } = this.#site;
-    const { pushTransactions, origins } = limits.sites;
+    const { pushTransactions, origins } = siteLimits;
     if (push.deltas.length > pushTransactions) this.#wire.fail('the spoke sent more at once than a hub takes');
     const prefix = this.#prefix;
     const intake = { ...this.#writing, collections: this.#site.hubCollections(), now: timers.now() };

@@ -3,8 +3,8 @@ import { type Delta, type DocumentName, type DocumentOperations, keyOf } from '.
 import { documentExists } from '../../crdt/document.ts';
 import type { Writer } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
-import { eventIdOf } from '../../event-id.ts';
 import { StoredVersions } from '../../events/stored-versions.ts';
+import { eventIdOf } from '../../names/event-id.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { Lineages, lastUndo, undoneRemovalsCollection } from '../../undo/lineage.ts';
 import { assigning } from '../records.ts';

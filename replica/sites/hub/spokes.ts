@@ -1,16 +1,16 @@
 /** The spokes that are connected to a replica. It passes each change of the log to those that it concerns (S10). */
 
 import { BadUserInputError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import type { DocumentName } from '../../crdt/delta.ts';
+import { erasedBy } from '../../erasure/tombstones.ts';
+import { isSpokeName, spokeOf } from '../../names/spoke-names.ts';
 import { QueryIndex } from '../../query/live/query-index.ts';
 import { asStored } from '../../query/stored-document.ts';
 import type { HubCollections, SiteConnection, SiteSocket, Spoke, SpokeStatus, Spokes } from '../../sites.ts';
-import { isSpokeName, spokeOf } from '../../spoke-names.ts';
 import type { Prefix, PreparedTransaction } from '../../state/prefix/prefix.ts';
 import type { StateWatcher } from '../../state/roles.ts';
 import type { LinkWatcher } from '../../sync/link.ts';
-import { erasedBy } from '../../tombstones.ts';
 import { recallsCollection } from '../../values/collections.ts';
 import type { HubSite } from '../connection/site.ts';
 import { SpokeAttachments } from './attachments.ts';
@@ -78,7 +78,7 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
     const session: Session = new Session({ site: this.#site, spoke, socket, pace, watch });
     const sessions = [...(this.#byName.get(name) ?? []), session];
     this.#byName.set(name, sessions);
-    for (const oldest of sessions.slice(0, -limits.sites.connections))
+    for (const oldest of sessions.slice(0, -siteLimits.connections))
       oldest.end('further connections of this spoke have come: give each spoke a token of its own');
     void session.ended.then(() => {
       for (const watch of watches) this.#index.delete(watch, session.scope.sourceOf(watch.collection));
@@ -142,7 +142,7 @@ export class ConnectedSpokes implements Spokes, StateWatcher, LinkWatcher {
   }
 
   #moveCursorsLater(): void {
-    this.#timer ??= this.#site.timers.after(limits.sites.idleMilliseconds, () => {
+    this.#timer ??= this.#site.timers.after(siteLimits.idleMilliseconds, () => {
       this.#timer = undefined;
       for (const { pages } of this.#sessions) pages.moveCursor();
       for (const [name, { isIdle }] of this.#paces) if (isIdle && !this.#byName.has(name)) this.#paces.delete(name);

@@ -1,6 +1,6 @@
 /** S19. Writes the questions of this replica to the log, for the replica that has the bridge. */
 import { TidelineError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { pause } from '../../environment/timers.ts';
 import type { OwnSite } from '../connection/site.ts';
 import { questionsKey } from '../questions.ts';
@@ -43,15 +43,15 @@ export class Asking {
       } catch (error) {
         if (!(error instanceof TidelineError)) logger.error({ err: error }, 'a question to the hub failed');
       }
-      await pause(timers, limits.sites.questionMilliseconds);
+      await pause(timers, siteLimits.questionMilliseconds);
     }
     this.#isRunning = false;
   }
 
   #due(): readonly string[] {
     const now = this.#site.timers.now();
-    const isDue = ({ askedAt }: Question) => Math.abs(now - askedAt) >= limits.sites.questionAgainMilliseconds;
-    const due = [...this.#open].filter(([, question]) => isDue(question)).slice(0, limits.sites.questions);
+    const isDue = ({ askedAt }: Question) => Math.abs(now - askedAt) >= siteLimits.questionAgainMilliseconds;
+    const due = [...this.#open].filter(([, question]) => isDue(question)).slice(0, siteLimits.questions);
     for (const [, question] of due) question.askedAt = now;
     return due.map(([token]) => token);
   }

@@ -1,11 +1,11 @@
 /** S2. The spoke's end of one connection to its hub. */
 
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import type { Numbers } from '../../crdt/delta.ts';
 import { noOthers } from '../../crdt/version.ts';
 import { pause } from '../../environment/timers.ts';
+import { spokeOf } from '../../names/spoke-names.ts';
 import type { Bridge, BridgeOptions, SiteSocket } from '../../sites.ts';
-import { spokeOf } from '../../spoke-names.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import type { OwnSite } from '../connection/site.ts';
 import { Lane, Wire } from '../connection/wire.ts';
@@ -160,7 +160,7 @@ export class SpokeBridge implements Bridge {
     [this.#incoming, incoming.audit, incoming.isHeld] = [incoming, audit, doubt !== undefined];
     const { cursor, comparedAt, stored } = hub.settings;
     const now = Math.floor(site.timers.now());
-    const { comparisonMilliseconds } = limits.sites;
+    const { comparisonMilliseconds } = siteLimits;
     // S13. The hub would list the stored pages again.
     const open = {
       kind: 'open',
@@ -178,7 +178,7 @@ export class SpokeBridge implements Bridge {
     const left = comparisonMilliseconds - (compares ? 0 : Math.max(0, now - comparedAt));
     using _ = site.timers.after(left, () => wire.end());
     while (heldBack.size > 0) {
-      await pause(site.timers, limits.sites.obstacleMilliseconds);
+      await pause(site.timers, siteLimits.obstacleMilliseconds);
       wire.check();
       // The next connection shares the collection.
       if ((await this.#obstaclesTo(offered)).size < heldBack.size) wire.fail();

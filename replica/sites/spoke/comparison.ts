@@ -1,5 +1,5 @@
 /** S10. The spoke's half of a comparison: digests of its ranges, and the documents in which a listing differs. */
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import type { DocumentName } from '../../crdt/delta.ts';
 import type { Steps } from '../../environment/turns.ts';
 import { everything } from '../../query/filters/selection.ts';
@@ -56,8 +56,8 @@ export class Comparison {
     let range: Digested[] = [];
     for (const document of this.#digestsIn({ collection, after, upTo: undefined })) {
       yield;
-      if (document.digest === absent || range.push(document) < limits.sites.rangeDocuments) continue;
-      if (ranges.push({ after, upTo: document.id, digest: digestOfRange(range) }) >= limits.sites.ranges) return ranges;
+      if (document.digest === absent || range.push(document) < siteLimits.rangeDocuments) continue;
+      if (ranges.push({ after, upTo: document.id, digest: digestOfRange(range) }) >= siteLimits.ranges) return ranges;
       [after, range] = [document.id, []];
     }
     ranges.push({ after, upTo: undefined, digest: digestOfRange(range) });
@@ -86,7 +86,7 @@ export class Comparison {
 
   /** Some of the ranges that differ in more than the hub has listed of them. */
   takeUnexplained(): readonly ComparedRange[] {
-    return this.#unexplained.splice(0, limits.sites.ranges);
+    return this.#unexplained.splice(0, siteLimits.ranges);
   }
 
   *#digestsIn(range: IdRange): Generator<Digested> {

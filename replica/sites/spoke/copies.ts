@@ -1,5 +1,5 @@
 /** S38. The messages in which a spoke returns its copies to a hub that has lost writes. */
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { namedAttachments } from '../../crdt/attachments.ts';
 import { documentExists } from '../../crdt/document.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
@@ -11,7 +11,7 @@ import type { LossAudit } from './loss-audit.ts';
 
 /** Each message has the documents as they are when it is asked for. */
 export function* copiesIn({ documents: states, hub }: Prefix, audit: LossAudit): Generator<Message<'copies'>> {
-  const { pageDocuments, pageBytes } = limits.sites;
+  const { pageDocuments, pageBytes } = siteLimits;
   const known = new Map([...hub.numbers('seen'), ...hub.numbers('confirmed')]);
   const names = [...(audit.copies?.values() ?? [])];
   while (names.length > 0) {

@@ -1,5 +1,5 @@
 /** S22. Tells the hub how many pages and listings the spoke has worked off, so that it sends further ones. */
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import type { Wire } from '../connection/wire.ts';
 
 /** Of what the hub sends ahead. An answer to each small page would double the messages that it handles. */
@@ -15,7 +15,7 @@ export class Credit {
   }
 
   took(bytes: number): void {
-    const { unreadMessages, unreadBytes } = limits.sites;
+    const { unreadMessages, unreadBytes } = siteLimits;
     this.#messages += 1;
     this.#bytes += bytes;
     if (this.#messages < untoldShare * unreadMessages && this.#bytes < untoldShare * unreadBytes) return;

@@ -1,5 +1,7 @@
 /** S4. Decides which confirmed records leave the backlog. */
-import { limits } from '../../../common/limits.ts';
+
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
+import { logLimits } from '../../../common/limits/log.ts';
 import type { Numbers } from '../../crdt/delta.ts';
 import type { ListedDocument } from '../messages.ts';
 import { backlogKey, type HubRecords, type Settings } from '../records.ts';
@@ -14,13 +16,13 @@ interface Drops {
 
 /** @param confirmed the numbers that the refresh changes */
 export function dropsOf(hub: HubRecords, now: number, confirmed: Numbers): Drops {
-  const { confirmedMilliseconds, backlogBytes, pageDocuments } = limits.sites;
+  const { confirmedMilliseconds, backlogBytes, pageDocuments } = siteLimits;
   // The hub went back, so nothing is known about the age of its confirmations.
   if (hub.goesBack(confirmed)) return { documents: [], settings: { confirmedAt: [] } };
   const { settled, settings } = hub;
   const former = settings.dropped;
   // S52
-  const noted = settings.confirmedAt.filter(([time]) => time <= now + limits.clockDriftMilliseconds);
+  const noted = settings.confirmedAt.filter(([time]) => time <= now + logLimits.clockDriftMilliseconds);
   const [lastTime = Number.NEGATIVE_INFINITY, lastCount = former] = noted.at(-1) ?? [];
   const isNoteDue = settled > lastCount && now - lastTime > confirmedMilliseconds / notes;
   const [, old = 0] = noted.findLast(([time]) => now - time > confirmedMilliseconds) ?? [];

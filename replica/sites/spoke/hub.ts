@@ -1,5 +1,5 @@
 /** The `Hub` of a running replica: its status, its bridges, and a large refresh that no bridge finishes. */
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { millisecondsOf } from '../../crdt/clock.ts';
 import { valueAt } from '../../crdt/document.ts';
 import type { Head } from '../../crdt/version.ts';
@@ -106,7 +106,7 @@ export class ReplicaHub implements Hub, StateWatcher, LinkWatcher {
     const document = state.prefix.state(acceptance.collection, acceptance.id);
     const at = document && valueAt(document, ['at']);
     if (!document || valueAt(document, ['cursor']) !== nameOf(state.prefix.hub.cursor)) return false;
-    return typeof at === 'number' && Math.abs(timers.now() - at) < limits.sites.acceptanceMilliseconds;
+    return typeof at === 'number' && Math.abs(timers.now() - at) < siteLimits.acceptanceMilliseconds;
   }
 
   /** S13. Any replica goes on with a large refresh that has stopped: that needs no hub. */
@@ -114,7 +114,7 @@ export class ReplicaHub implements Hub, StateWatcher, LinkWatcher {
     const { state, link, timers, logger, numbering } = this.#site;
     if (this.#placing || link.kind !== 'attached' || state.prefix.hub.settings.placing === null) return;
     const { revision } = state.prefix.hub;
-    this.#placing = timers.after(limits.sites.placingMilliseconds, async () => {
+    this.#placing = timers.after(siteLimits.placingMilliseconds, async () => {
       try {
         if (state.prefix.hub.revision === revision && link.kind === 'attached')
           await new Refreshes(this.#site, numbering()).place();

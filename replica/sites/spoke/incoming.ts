@@ -1,6 +1,6 @@
 /** S11, S13. Gathers the hub's pages until they make a refresh, and appends that. */
 
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { type DocumentName, keyOf, type Numbers } from '../../crdt/delta.ts';
 import { showsSame } from '../../crdt/document.ts';
 import { type Head, noOthers, type Origin } from '../../crdt/version.ts';
@@ -149,7 +149,7 @@ export class Incoming {
   }
 
   #hasRoom(documents: number, bytes: number): boolean {
-    const { refreshDocuments, refreshBytes } = limits.sites;
+    const { refreshDocuments, refreshBytes } = siteLimits;
     return this.#documents.size + documents <= refreshDocuments && this.#bytes + bytes <= refreshBytes;
   }
 
@@ -161,7 +161,7 @@ export class Incoming {
   /** A first refresh never waits: the spoke is not ready without it. */
   #replaysTooMuch(confirmed: Numbers): boolean {
     const { hub } = this.#parts.prefix;
-    const record = hub.cursor && hub.record(hub.newest - limits.sites.replayedTransactions);
+    const record = hub.cursor && hub.record(hub.newest - siteLimits.replayedTransactions);
     if (!record) return false;
     const { origin, number } = record.delta;
     return number > (confirmed.get(origin) ?? hub.number('confirmed', origin));

@@ -3,7 +3,7 @@
  * has an entry that is older than the spoke's cursor, and that the spoke lacks.
  */
 
-import { limits } from '../../../common/limits.ts';
+import { linkStatusLimits } from '../../../common/limits/linked-sites.ts';
 import { type DocumentName, type DotName, keyOf, type Numbers } from '../../crdt/delta.ts';
 import { documentExists, stampsInNode } from '../../crdt/document.ts';
 import type { DocumentNode, DocumentState } from '../../crdt/document-node.ts';
@@ -62,7 +62,7 @@ export class LossAudit {
     if (size === 0) return undefined;
     const names: string[] = [];
     for (const { collection, id } of this.#revived.values())
-      if (names.push(`${collection} ${JSON.stringify(id)}`) === limits.linkStatus.namedDocuments) break;
+      if (names.push(`${collection} ${JSON.stringify(id)}`) === linkStatusLimits.namedDocuments) break;
     const more = size > names.length ? ` and ${size - names.length} more` : '';
     return `the hub has documents or values again that were removed or moved away: repeat that at the hub, or send acceptLoss to this spoke. They are in ${names.join(', ')}${more}`;
   }

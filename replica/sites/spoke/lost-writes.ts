@@ -1,5 +1,5 @@
 /** S15. Finds the writes that a spoke has received, and that a hub which went back lacks. */
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import type { Numbers } from '../../crdt/delta.ts';
 import type { Origin } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
@@ -27,8 +27,8 @@ export function* neededNumbers(hub: HubRecords, confirmed: Numbers): Steps<Numbe
 export async function lowerNumbers(needed: Numbers, check: (seen: Numbers) => Promise<Message<'checked'>>) {
   const all = [...needed];
   const lower = new Map<Origin, number>();
-  for (let from = 0; from < all.length; from += limits.sites.messageItems)
-    for (const [origin, number] of (await check(new Map(all.slice(from, from + limits.sites.messageItems)))).lower)
+  for (let from = 0; from < all.length; from += siteLimits.messageItems)
+    for (const [origin, number] of (await check(new Map(all.slice(from, from + siteLimits.messageItems)))).lower)
       lower.set(origin, number);
   return lower;
 }

@@ -1,5 +1,5 @@
 /** S11. Asks the hub for the documents that a refresh must list, as far as no page had them. */
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { type DocumentName, keyOf, type Numbers } from '../../crdt/delta.ts';
 import type { Origin } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
@@ -66,7 +66,7 @@ export class Owed {
   ask(): void {
     const documents: DocumentName[] = [];
     for (const [key, document] of this.#unasked) {
-      if (this.#asked.size >= pagesAtOnce * limits.sites.pageDocuments) break;
+      if (this.#asked.size >= pagesAtOnce * siteLimits.pageDocuments) break;
       this.#unasked.delete(key);
       this.#asked.add(key);
       documents.push(document);
@@ -76,7 +76,7 @@ export class Owed {
 }
 
 export function want(wire: Wire, documents: readonly DocumentName[]): void {
-  const { pageDocuments } = limits.sites;
+  const { pageDocuments } = siteLimits;
   for (let from = 0; from < documents.length; from += pageDocuments)
     wire.send({ kind: 'want', documents: documents.slice(from, from + pageDocuments) });
 }

@@ -1,8 +1,8 @@
 /** S6. Sends the records of the backlog that the hub lacks, in their order. */
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import type { Delta, Numbers } from '../../crdt/delta.ts';
 import type { Steps, Turns } from '../../environment/turns.ts';
-import { refusalId } from '../../spoke-names.ts';
+import { refusalId } from '../../names/spoke-names.ts';
 import { attachmentsCollection, refusedCollection } from '../../values/collections.ts';
 import { attachmentsPutIn, type PushedRecord, pushedRecord } from '../attachments.ts';
 import { Unanswered } from '../connection/unanswered.ts';
@@ -52,7 +52,7 @@ export class Pushing {
   }
 
   get #hasRoom(): boolean {
-    return this.#unanswered.size < limits.sites.pushesAtOnce && this.#unanswered.bytes <= limits.sites.unansweredBytes;
+    return this.#unanswered.size < siteLimits.pushesAtOnce && this.#unanswered.bytes <= siteLimits.unansweredBytes;
   }
 
   answered(): void {
@@ -81,12 +81,12 @@ export class Pushing {
     const records: PushedRecord[] = [];
     const refused: number[] = [];
     let bytes = 0;
-    for (; this.#sent < hub.newest && deltas.length < limits.sites.pushTransactions; this.#sent += 1) {
+    for (; this.#sent < hub.newest && deltas.length < siteLimits.pushTransactions; this.#sent += 1) {
       const record = hub.record(this.#sent + 1);
       if (record && record.delta.number > (confirmed.get(record.delta.origin) ?? 0)) {
         const named = yield* this.#recordsOf(record.delta, record.bytes.length);
         bytes += named.bytes;
-        if (bytes > limits.sites.pushBytes && deltas.length > 0) break;
+        if (bytes > siteLimits.pushBytes && deltas.length > 0) break;
         if (this.#wasRefused(record.delta)) refused.push(deltas.length);
         deltas.push(record.bytes);
         records.push(...named.records);
@@ -112,7 +112,7 @@ export class Pushing {
       if (state === undefined) continue;
       const record = pushedRecord(id, state);
       bytes += Buffer.byteLength(JSON.stringify(record));
-      if (bytes > limits.sites.pushMessageBytes || records.length === limits.sites.messageItems) break;
+      if (bytes > siteLimits.pushMessageBytes || records.length === siteLimits.messageItems) break;
       records.push(record);
       yield;
     }

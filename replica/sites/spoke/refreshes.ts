@@ -5,7 +5,7 @@ import { stampsInNode } from '../../crdt/document.ts';
 import type { Origin } from '../../crdt/version.ts';
 import { noOthers } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
-import { contextAfter, spokeOf } from '../../spoke-names.ts';
+import { contextAfter, spokeOf } from '../../names/spoke-names.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { isMissedIfLost } from '../../values/collections.ts';
 import { appendDirectly, type OwnSite } from '../connection/site.ts';

@@ -7,7 +7,7 @@
  */
 
 import { isUndecodable } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { liveLimits } from '../../../common/limits/live-queries.ts';
 import { decodeDocument, encodeDocument } from '../../codec/document-codec.ts';
 import { documentExists, valueAt } from '../../crdt/document.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
@@ -122,7 +122,7 @@ export class FieldHistories {
         const [, encoded] = Array.isArray(key) ? key : [];
         const fields = typeof encoded === 'string' ? Buffer.from(encoded, 'base64') : undefined;
         bytes += fields?.length ?? 0;
-        if (encoded === undefined || bytes > limits.fieldHistory.readBytes) return undefined;
+        if (encoded === undefined || bytes > liveLimits.fieldHistory.readBytes) return undefined;
         formers.push({ position: positionIn(key), id, state: fields && decodeDocument(fields) });
         if (bytes >= enough) break;
       }
@@ -164,7 +164,7 @@ export class FieldHistories {
 }
 
 function trim(entries: StoredIndex['entries']): void {
-  const ids = [...entries.ids(0, entries.length - limits.fieldHistory.records)];
+  const ids = [...entries.ids(0, entries.length - liveLimits.fieldHistory.records)];
   for (const entry of ids.map((id, place) => ({ key: entries.keyAt(place), id }))) entries.delete(entry);
 }
 
@@ -182,5 +182,5 @@ function keyOf(position: Position, before: DocumentState | undefined, fields: re
   if (!documentExists(before)) return [position, null];
   const others = [...(before.root.map ?? [])].flatMap(([field]) => (fields.includes(field) ? [] : [[field]]));
   const bytes = encodeDocument(isUnsettled(before) ? before : withoutFields(before, others));
-  return bytes.length > limits.fieldHistory.bytes ? [position] : [position, Buffer.from(bytes).toString('base64')];
+  return bytes.length > liveLimits.fieldHistory.bytes ? [position] : [position, Buffer.from(bytes).toString('base64')];
 }

@@ -1,6 +1,6 @@
 /** Keeps a prefix's indexes in its table: numbers them, deletes the records of dropped ones, and takes over drafts. */
 import { isUndecodable } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { turnLimits } from '../../../common/limits/turns.ts';
 import { hasNewestFormat, type IndexHeader, isBlock, isPage } from '../../codec/index-codec.ts';
 import { atOnce, type Steps } from '../../environment/turns.ts';
 import type { IndexShape } from '../../query/indexes/index-shape.ts';
@@ -260,7 +260,9 @@ export class IndexStore {
     const [number] = this.#dropped;
     if (number === undefined) return [];
     const end = (number + 1) * recordsOfIndex;
-    const records = this.#table.indexRecords(number * recordsOfIndex, limits.keysPerTurn).filter((one) => one < end);
+    const records = this.#table
+      .indexRecords(number * recordsOfIndex, turnLimits.keysPerTurn)
+      .filter((one) => one < end);
     if (records.length === 0) {
       this.#dropped.shift();
       this.#free.push(number);

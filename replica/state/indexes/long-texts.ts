@@ -1,5 +1,5 @@
 /** Q69. Finds the long texts that a change of a text index needs, and splits them in the turns before. */
-import { limits } from '../../../common/limits.ts';
+import { queryLimits } from '../../../common/limits/queries.ts';
 import type { Delta } from '../../crdt/delta.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Steps } from '../../environment/turns.ts';
@@ -10,7 +10,7 @@ import type { WordsField } from '../../query/text/word-keys.ts';
 type Shapes = readonly IndexShape[];
 
 /** What one turn splits, in all texts together. An ordinary batch of an import fits. */
-export const effortPerTurn = 8 * limits.longTextEffort;
+export const effortPerTurn = 8 * queryLimits.longTextEffort;
 
 function wordsFieldIn(shapes: Shapes): WordsField | undefined {
   for (const { fields } of shapes) if (fields[0]?.kind === 'words') return fields[0];

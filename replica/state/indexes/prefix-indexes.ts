@@ -5,7 +5,7 @@
  * P91. An index that the table lacks, or that is damaged, is built in short turns. Nobody gets it before it is whole,
  *      nor while it is deferred (Q85).
  */
-import { limits } from '../../../common/limits.ts';
+import { indexLimits } from '../../../common/limits/indexes.ts';
 import type { IndexProgress } from '../../codec/index-codec.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Steps } from '../../environment/turns.ts';
@@ -265,7 +265,7 @@ export class PrefixIndexes {
       this.#splitting = undefined;
       for (const index of indexes) {
         if (index.progress?.upTo !== progress.upTo) continue;
-        if (progress.documents >= limits.burst.least && isDeferrable(index)) this.store.defer(index);
+        if (progress.documents >= indexLimits.burst.least && isDeferrable(index)) this.store.defer(index);
         this.#change(index, () => index.take(some.documents, some.progress));
       }
     } catch (error) {

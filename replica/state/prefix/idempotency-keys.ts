@@ -3,7 +3,7 @@
  * bytes, in blocks that fill up one after the other. docs/internals/protocol.md, P87 and P88.
  */
 import { invariant } from '../../../common/invariant.ts';
-import { limits } from '../../../common/limits.ts';
+import { transactionLimits } from '../../../common/limits/transactions.ts';
 import { ByteWriter } from '../../codec/byte-writer.ts';
 import {
   decodeKeyBlock,
@@ -27,7 +27,7 @@ interface Block {
   time: Time;
 }
 
-const blockBytes = limits.keyBlockBytes;
+const blockBytes = transactionLimits.keyBlockBytes;
 /** Places name a block by its number modulo this. */
 const blockNumbers = 2 ** 32 / blockBytes;
 /** Limits the work of one transaction. */
@@ -76,9 +76,10 @@ export class IdempotencyKeys {
     const [oldest, newest] = [this.#blocks[0], this.#blocks.at(-1)];
     if (this.#first === 0 || oldest === undefined || newest === undefined) return true;
     // The time of the last forgotten block is gone with it. If there is room for more blocks, it went for its age.
-    const hasAged = this.#blocks.length < limits.keyBlocks;
+    const hasAged = this.#blocks.length < transactionLimits.keyBlocks;
     return (
-      stamp > millisecondsOf(oldest.time) || (hasAged && stamp >= millisecondsOf(newest.time) - limits.keyMilliseconds)
+      stamp > millisecondsOf(oldest.time) ||
+      (hasAged && stamp >= millisecondsOf(newest.time) - transactionLimits.keyMilliseconds)
     );
   }
 
@@ -159,7 +160,7 @@ export class IdempotencyKeys {
     const [oldest] = this.#blocks;
     if (oldest === undefined || this.#blocks.length === 1) return false;
     const age = millisecondsOf(newest) - millisecondsOf(oldest.time);
-    return age > limits.keyMilliseconds || this.#blocks.length > limits.keyBlocks;
+    return age > transactionLimits.keyMilliseconds || this.#blocks.length > transactionLimits.keyBlocks;
   }
 
   #forgetOldest(): void {

@@ -4,7 +4,7 @@ import type { Condition, DocumentName } from '../../crdt/delta.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Placed, Position, Writer } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
-import { isLateWrite, tombstoneId, tombstonesCollection } from '../../tombstones.ts';
+import { isLateWrite, tombstoneId, tombstonesCollection } from '../../erasure/tombstones.ts';
 import type { ChangedRecord } from './changes-ahead.ts';
 import { DocumentMap } from './document-map.ts';
 import { wasVoid } from './rulings.ts';

@@ -8,12 +8,12 @@ import { applyOperations, applyVoid } from '../../crdt/document.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Ancestry, Origin, Writer } from '../../crdt/version.ts';
 import { DeltaWriter } from '../../crdt/writers.ts';
+import { isLateWrite } from '../../erasure/tombstones.ts';
 import type { StagedTransaction } from '../../history/staged.ts';
 import type { Selection } from '../../query/filters/selection.ts';
 import type { ImpliedValues } from '../../query/implied-values.ts';
 import { ifMatch } from '../../query/indexes/scan.ts';
 import type { StoredDocument } from '../../query/stored-document.ts';
-import { isLateWrite } from '../../tombstones.ts';
 import { DocumentMap } from './document-map.ts';
 import { type IdRange, type MatchesInRange, type States, throughLayer } from './states.ts';
 

@@ -3,11 +3,15 @@
  * a bounded number of those that were read lately; all others are at rest in the table.
  * P85. A document that is given to the table stays in memory until the table shows it.
  */
-import { limits } from '../../../common/limits.ts';
+
+import { memoryLimits } from '../../../common/limits/memory.ts';
+import { snapshotLimits } from '../../../common/limits/snapshots.ts';
+import { turnLimits } from '../../../common/limits/turns.ts';
 import { checkDocumentFormat } from '../../codec/document-codec.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import { storedState } from '../../crdt/implied.ts';
 import { each, type Steps } from '../../environment/turns.ts';
+import { isErasureCollection } from '../../erasure/tombstones.ts';
 import type { DocumentKey, DocumentRecord, RemovedDocument } from '../../log/log.ts';
 import type { Selection } from '../../query/filters/selection.ts';
 import { type ImpliedValues, nothingImplied } from '../../query/implied-values.ts';
@@ -15,7 +19,6 @@ import type { IndexOption } from '../../query/indexes/index-shape.ts';
 import { ifMatch } from '../../query/indexes/scan.ts';
 import type { StoredDocument } from '../../query/stored-document.ts';
 import type { DocumentTable, RecordsByDocument } from '../../table/table.ts';
-import { isErasureCollection } from '../../tombstones.ts';
 import { hasIndexes, isDerivedCollection, versionsCollection } from '../../values/collections.ts';
 import { compareStrings, sortStrings } from '../../values/value.ts';
 import { PrefixIndexes } from '../indexes/prefix-indexes.ts';
@@ -65,7 +68,7 @@ export class PrefixDocuments implements States {
     this.implied = implied;
     this.table = table;
     this.#recent = new RecentDocuments(recentDocumentBytes);
-    const recentBytes = recentDocumentBytes * limits.recentIndexShare;
+    const recentBytes = recentDocumentBytes * memoryLimits.recentIndexShare;
     this.indexes = new PrefixIndexes(table, { indexes, implied, recentBytes, pageEntries });
   }
 
@@ -249,12 +252,12 @@ export class PrefixDocuments implements States {
 
   /** The table shows what was given. */
   *written(): Steps<void> {
-    const isBulk = this.#given.size >= limits.checkpointDocuments;
+    const isBulk = this.#given.size >= snapshotLimits.checkpointDocuments;
     const keep = ({ collection, id, state }: KeptRecord) =>
       isBulk || collection === versionsCollection
         ? this.#recent.update(collection, id, state)
         : this.#recent.set(collection, id, state);
-    yield* each(this.#given.values(), keep, limits.keysPerTurn);
+    yield* each(this.#given.values(), keep, turnLimits.keysPerTurn);
     this.#given = new DocumentMap();
   }
 

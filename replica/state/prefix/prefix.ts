@@ -1,12 +1,13 @@
 /** The state of a log up to a position. It is the same at every replica that has read the log up to there. */
 
-import { limits } from '../../../common/limits.ts';
+import { logLimits } from '../../../common/limits/log.ts';
 import type { Delta, WireOperation } from '../../crdt/delta.ts';
 import { applyOperations, applyVoid, documentExists, touchPosition } from '../../crdt/document.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Ancestry, Head, Origin, Position, Writer } from '../../crdt/version.ts';
 import { DeltaWriter } from '../../crdt/writers.ts';
 import type { Steps } from '../../environment/turns.ts';
+import { erasedBy } from '../../erasure/tombstones.ts';
 import { StoredEvents } from '../../events/stored-events.ts';
 import { ancestryOf, LogHistory } from '../../history/closed-logs.ts';
 import { type AppliedHistory, type EarlierEntries, KeptEntries } from '../../history/kept-entries.ts';
@@ -18,7 +19,6 @@ import type { DocumentChange } from '../../query/live/result-change.ts';
 import type { SpokeEffect } from '../../sites/effects.ts';
 import { HubRecords } from '../../sites/records.ts';
 import { UnsettledWrites } from '../../sites/unsettled.ts';
-import { erasedBy } from '../../tombstones.ts';
 import type { IndexDraft } from '../indexes/index-draft.ts';
 import { splitAhead } from '../indexes/long-texts.ts';
 import type { SomeTouches, Touched } from '../indexes/touch-indexes.ts';
@@ -115,12 +115,12 @@ export class Prefix implements Touched {
     });
     this.#skipped = skipped;
     this.#head = head;
-    this.recent = new RecentHistory(head.position, limits.recentHistory);
+    this.recent = new RecentHistory(head.position, logLimits.recentHistory);
     this.closedLogs = closedLogs;
     this.ancestry = ancestryOf(head.log, closedLogs);
     this.storedMarks = new StoredMarks(head, this.ancestry, documents, this.#putDerived.bind(this));
     this.origins = new Map(origins);
-    const marks = new KnownMarks(limits.knownMarks, earlier.head, earlier.origins);
+    const marks = new KnownMarks(logLimits.knownMarks, earlier.head, earlier.origins);
     const history = new LogHistory(head.log, (position) => marks.at(position), closedLogs);
     this.marks = marks;
     this.history = history;
@@ -129,7 +129,7 @@ export class Prefix implements Touched {
         ? { log, position: marks.base.position, mark: marks.base.mark }
         : history.closedFrom(log, position);
     this.#applied = { head: (log, position) => history.head(log, position) ?? next(log, position), marks };
-    this.kept = new KeptEntries(limits.keptEntryBytes, earlier.head, earlier.origins);
+    this.kept = new KeptEntries(logLimits.keptEntryBytes, earlier.head, earlier.origins);
     for (const entry of earlier.entries) {
       marks.add(entry);
       this.kept.add(entry, this.#applied);
@@ -359,7 +359,7 @@ export class Prefix implements Touched {
       missing ??= [];
       missing.push([origin, number]);
       const after = this.origins.get(origin) ?? 0;
-      this.#skipped = [...this.#skipped, { origin, after, upTo: number }].slice(-limits.skippedNumbers);
+      this.#skipped = [...this.#skipped, { origin, after, upTo: number }].slice(-logLimits.skippedNumbers);
       this.#setNumber(origin, number);
     }
     return missing ?? nothingMissing;

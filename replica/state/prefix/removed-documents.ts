@@ -1,9 +1,9 @@
 /**
  * The removed documents, and the positions of their removals. Merging does not need them; a client that was away for a
- * while gets them. P28. They are kept for limits.removedMilliseconds, at rest like documents. The newest time in the
+ * while gets them. P28. They are kept for logLimits.removedMilliseconds, at rest like documents. The newest time in the
  * log is the clock, so every replica keeps the same ones.
  */
-import { limits } from '../../../common/limits.ts';
+import { logLimits } from '../../../common/limits/log.ts';
 import { millisecondsOf } from '../../crdt/clock.ts';
 import type { Position, Time } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
@@ -43,12 +43,13 @@ export class RemovedDocuments {
 
   /** Whether all removals since a time are known. The time must have been the newest in the log. */
   reachBackTo(time: Time): boolean {
-    return this.#millisecondsSince(time) <= limits.removedMilliseconds;
+    return this.#millisecondsSince(time) <= logLimits.removedMilliseconds;
   }
 
   /** Deletes old removals, unless that was done lately. @throws {MalformedBytesError} a record is damaged */
   *sweep(): Steps<void> {
-    if (this.#sweptAt !== undefined && this.#millisecondsSince(this.#sweptAt) < limits.removedSweepMilliseconds) return;
+    if (this.#sweptAt !== undefined && this.#millisecondsSince(this.#sweptAt) < logLimits.removedSweepMilliseconds)
+      return;
     this.#sweptAt = this.#newest;
     let visited = 0;
     for (const removal of this.#documents.removals()) {

@@ -5,7 +5,7 @@
  * A document has one bit for each position of a range. The ranges go round a fixed number of ids, so the newest
  * rulings replace the oldest.
  */
-import { limits } from '../../../common/limits.ts';
+import { transactionLimits } from '../../../common/limits/transactions.ts';
 import type { WireOperation } from '../../crdt/delta.ts';
 import { applyOperations, valueAt } from '../../crdt/document.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
@@ -17,7 +17,7 @@ const collection = '__void';
 
 export const isRuling = (key: DocumentKey): boolean => key.collection === collection;
 
-const { positions, documents } = limits.rulings;
+const { positions, documents } = transactionLimits.rulings;
 
 /** A ruling is known for at least so many positions after its own. */
 export const rulingReach = positions * (documents - 1);

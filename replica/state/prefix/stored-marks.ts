@@ -5,7 +5,7 @@
  * An ancestor ends where the next log begins, so positions are counted on through all of them.
  */
 import { isUndecodable } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { logLimits } from '../../../common/limits/log.ts';
 import type { Ancestry, Head, LogId, Position } from '../../crdt/version.ts';
 import type { DocumentRecord, LogEntry } from '../../log/log.ts';
 import { blockPositions, type MarkBlock, markBytes, packMarks, unpackMarks } from '../../log/mark-block.ts';
@@ -15,7 +15,7 @@ import type { PrefixDocuments } from './prefix-documents.ts';
 
 const chunkBlocks = 32;
 /** Before the one with the head. */
-const keptBlocks = Math.ceil(limits.storedMarks / blockPositions);
+const keptBlocks = Math.ceil(logLimits.storedMarks / blockPositions);
 /** An earlier version applied the position, or its block is damaged. */
 const notStored = 0;
 
@@ -81,7 +81,7 @@ export class StoredMarks {
 
   /** Whether a position is too old for `contradicts` to tell. */
   hasForgotten({ log, position }: Omit<Head, 'mark'>): boolean {
-    return this.#newest - this.#countOf(log, position) > limits.storedMarks;
+    return this.#newest - this.#countOf(log, position) > logLimits.storedMarks;
   }
 
   /** Puts the newest block among the documents. Call it before a checkpoint. */

@@ -4,19 +4,20 @@
  */
 
 import { StoreUnavailableError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { forgettingLimits } from '../../../common/limits/erasure.ts';
+import { logLimits } from '../../../common/limits/log.ts';
 import { timeAt } from '../../crdt/clock.ts';
 import type { Origin, Position } from '../../crdt/version.ts';
 import { ageOf } from '../../environment/timers.ts';
+import { tombstoneAt } from '../../erasure/tombstones.ts';
 import type { Forgetting, ForgettingReplica, ForgettingStatus } from '../../forgetting.ts';
 import { historyFormat } from '../../log/formats.ts';
 import type { IsErased, Journal } from '../../log/journal.ts';
 import type { Log } from '../../log/log.ts';
+import { decodeToken } from '../../names/causality-token.ts';
 import type { Replica } from '../../replica.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import type { Tables } from '../../table/table.ts';
-import { decodeToken } from '../../token.ts';
-import { tombstoneAt } from '../../tombstones.ts';
 import type { ValueObject } from '../../values/value.ts';
 import { forgettingCollection, positionOfRequest, type RecordId, recordIn, requestsIn } from '../forgetting-records.ts';
 import type { Heartbeat } from '../heartbeat.ts';
@@ -76,7 +77,7 @@ export class Forgetter implements Forgetting {
       await asked;
     }
     // X29. The padding ends a node of the stream. A value that stays the same might not be written.
-    const padding = `${state.prefix.head.position}`.padEnd(limits.forgetting.paddingBytes);
+    const padding = `${state.prefix.head.position}`.padEnd(forgettingLimits.paddingBytes);
     const token = await this.#write('requests', { padding });
     if (decodeToken(token, 'token').journaled.size > 0) throw new StoreUnavailableError(cutOff);
     return requestsIn(state.prefix);
@@ -90,7 +91,7 @@ export class Forgetter implements Forgetting {
       },
     );
     const away = this.#away()
-      .slice(0, limits.forgetting.awayReplicas)
+      .slice(0, forgettingLimits.awayReplicas)
       .map(({ name, forgotten }): ForgettingReplica => {
         return { name, state: forgotten >= request ? 'DONE' : 'AWAY', problem: undefined };
       });
@@ -133,7 +134,7 @@ export class Forgetter implements Forgetting {
   }
 
   get #knowsPeers(): boolean {
-    return !this.#options.snapshotWriter || this.#options.peers.hasListened(limits.wantedFormatHeartbeats);
+    return !this.#options.snapshotWriter || this.#options.peers.hasListened(logLimits.wantedFormatHeartbeats);
   }
 
   /** X33. Leaves out the replicas that count as retired. `since` is 0 until a replica is noted as missing. */
@@ -145,7 +146,7 @@ export class Forgetter implements Forgetting {
         const { request, since } = recordIn(state.prefix, `away ${name}`);
         return { name, forgotten, since: request === forgotten ? since : 0 };
       })
-      .filter(({ since }) => since === 0 || timers.now() - since < limits.forgetting.retiredMilliseconds);
+      .filter(({ since }) => since === 0 || timers.now() - since < forgettingLimits.retiredMilliseconds);
   }
 
   async #noteAway(): Promise<void> {
@@ -161,7 +162,7 @@ export class Forgetter implements Forgetting {
     const id = `replica ${nameOf(origin)}` as const;
     if (snapshotWriter && this.#isAttached && recordIn(state.prefix, id).request < this.#done)
       await this.#write(id, { request: this.#done });
-    if (this.#done > 0 && ++this.#rounds % limits.forgetting.patientHeartbeats === 0) await this.#noteAway();
+    if (this.#done > 0 && ++this.#rounds % forgettingLimits.patientHeartbeats === 0) await this.#noteAway();
   }
 
   async #forget(prefix: Prefix): Promise<void> {

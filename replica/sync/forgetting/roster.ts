@@ -2,7 +2,7 @@
 
 import type { Origin } from '../../crdt/version.ts';
 import { restorerName } from '../../forgetting.ts';
-import { spokeOf } from '../../spoke-names.ts';
+import { spokeOf } from '../../names/spoke-names.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { recordIn } from '../forgetting-records.ts';
 import type { Heartbeat } from '../heartbeat.ts';

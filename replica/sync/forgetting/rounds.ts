@@ -1,7 +1,7 @@
 /** X21. Does one round of some work at a time, and rests after it, so that requests coalesce. */
 
 import { TidelineError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { forgettingLimits } from '../../../common/limits/erasure.ts';
 import type { Logger } from '../../../common/logger.ts';
 import { ageOf, type Timers } from '../../environment/timers.ts';
 import { GivenUp } from '../snapshots/renewing.ts';
@@ -43,11 +43,11 @@ export class Rounds {
     });
   }
 
-  /** Lets the round wait for a condition, for `limits.forgetting.patientHeartbeats` at most. */
+  /** Lets the round wait for a condition, for `forgettingLimits.patientHeartbeats` at most. */
   async until(isMet: () => boolean): Promise<void> {
     const { timers, signal } = this.#options;
     const begun = timers.now();
-    for (let left = limits.forgetting.patientHeartbeats; left > 0 && !signal.aborted && !isMet(); left -= 1)
+    for (let left = forgettingLimits.patientHeartbeats; left > 0 && !signal.aborted && !isMet(); left -= 1)
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
@@ -57,7 +57,7 @@ export class Rounds {
 
   async #run(round: () => Promise<void>): Promise<void> {
     const { timers, heartbeatMilliseconds } = this.#options;
-    const { restFactor, restMilliseconds } = limits.forgetting;
+    const { restFactor, restMilliseconds } = forgettingLimits;
     const begun = timers.now();
     this.#waitedMilliseconds = 0;
     try {

@@ -1,5 +1,5 @@
 /** X22. Scrubs the events of a prefix once for each request, whether its snapshot or its file needs that first. */
-import { limits } from '../../../common/limits.ts';
+import { snapshotLimits } from '../../../common/limits/snapshots.ts';
 import type { Steps, Turns } from '../../environment/turns.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import type { Tables } from '../../table/table.ts';
@@ -40,7 +40,8 @@ export class Scrubbing {
     const { documents } = prefix;
     do {
       if (turns.isOver) {
-        const isCrowded = documents.changedCount >= limits.checkpointDocuments || documents.indexes.store.excess > 0;
+        const isCrowded =
+          documents.changedCount >= snapshotLimits.checkpointDocuments || documents.indexes.store.excess > 0;
         if (isCrowded) await tableWriter.flush();
         await turns.later('background');
       }

@@ -5,7 +5,8 @@
  * and P47.
  */
 import { BucketUnavailableError, LogReplacedError, LogUnavailableError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { logLimits } from '../../../common/limits/log.ts';
+import { snapshotLimits } from '../../../common/limits/snapshots.ts';
 import type { Logger } from '../../../common/logger.ts';
 import type { Delta } from '../../crdt/delta.ts';
 import type { Context, Head, Mark, Origin, Position } from '../../crdt/version.ts';
@@ -182,7 +183,7 @@ class Healing {
       return await whileRenewing(
         this.#parts,
         () => this.#renew(),
-        (step) => writeToBucket({ ...writing, chunkDocuments: limits.chunkDocuments, step }),
+        (step) => writeToBucket({ ...writing, chunkDocuments: snapshotLimits.chunkDocuments, step }),
       );
     } catch (error) {
       if (!(error instanceof BucketUnavailableError) || redisBytes === undefined) throw error;
@@ -206,7 +207,7 @@ class Healing {
     };
     const written = await writeChunks({
       ...{ snapshots, prefix, generation: name, lease: this.#lease, chunkKeepMilliseconds },
-      chunkDocuments: limits.chunkDocuments,
+      chunkDocuments: snapshotLimits.chunkDocuments,
       keys: prefix.idempotencyKeys.blocksFrom(0),
       hub: prefix.hub.all(),
       label: this.#begin,
@@ -265,7 +266,7 @@ class LogThere {
    */
   async read(): Promise<readonly Delta[] | undefined> {
     const { log, position } = this.head;
-    const entries = await this.#log.read(log, position, limits.readEntries);
+    const entries = await this.#log.read(log, position, logLimits.readEntries);
     const deltas: Delta[] = [];
     for (const entry of entries) {
       if (entry.before !== this.head.mark)

@@ -6,7 +6,7 @@
  */
 
 import { isUndecodable, LogReplacedError, LogUnavailableError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { bucketLimits } from '../../../common/limits/snapshots.ts';
 import { showsSame } from '../../crdt/document.ts';
 import type { Head } from '../../crdt/version.ts';
 import { pause } from '../../environment/timers.ts';
@@ -214,7 +214,7 @@ export class Rejoin {
     const isTurn = isFurthest(peers.ownCandidate, peers.healers()) || round > heartbeatsToNotice + heartbeatsToHeal;
     if (!snapshots || round < heartbeatsToNotice || !isTurn) return false;
     const bucket = this.#options.bucketToHeal?.();
-    const redisBytes = this.#exceedsRedis ? 0 : limits.bucket.healedInRedisBytes;
+    const redisBytes = this.#exceedsRedis ? 0 : bucketLimits.healedInRedisBytes;
     const outcome = await heal({ ...this.#options, snapshots, bucket, redisBytes }, prefix, found);
     if (outcome === 'too large') this.#exceedsRedis = true;
     if (outcome !== 'outrun') return false;

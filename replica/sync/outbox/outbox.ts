@@ -6,7 +6,7 @@
  * may be in the log. Each answered transaction is in the log or in the journal.
  */
 import { LogReplacedError, LogUnavailableError, StoreUnavailableError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { logLimits } from '../../../common/limits/log.ts';
 import type { Logger } from '../../../common/logger.ts';
 import type { Head, Origin } from '../../crdt/version.ts';
 import { Backoff, type Timers } from '../../environment/timers.ts';
@@ -187,7 +187,7 @@ export class Outbox implements LinkWatcher {
   }
 
   async #send(): Promise<void> {
-    const batch = this.#unsent.oldest(limits.appendBytes);
+    const batch = this.#unsent.oldest(logLimits.appendBytes);
     if (batch.length === 0) {
       this.#link.dispatch({ kind: 'appendTaken' });
       return;

@@ -1,5 +1,5 @@
 /** N2. The chunks of a generation in a bucket, in their order: the new ones, and those that it names again. */
-import { limits } from '../../../common/limits.ts';
+import { snapshotLimits } from '../../../common/limits/snapshots.ts';
 import type { ChunkRecord } from '../../codec/chunk-codec.ts';
 import type { StoredKeyBlock } from '../../codec/idempotency-codec.ts';
 import { documentExists } from '../../crdt/document.ts';
@@ -69,7 +69,7 @@ function* rangeChunks(
     const records: ChunkRecord[] = [];
     const removed: RemovedDocument[] = [];
     let [count, bytes] = [0, 0];
-    const fill = () => Math.max(count / chunkDocuments, bytes / limits.chunkBytes);
+    const fill = () => Math.max(count / chunkDocuments, bytes / snapshotLimits.chunkBytes);
     isLast = true;
     for (const key of keysAfter(documents, after)) {
       if (isAfter(key, upTo)) break;

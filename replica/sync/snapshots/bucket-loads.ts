@@ -1,6 +1,6 @@
 /** N12. Lets a load from the bucket take any time: keeps its generation and its log, and outlasts failed requests. */
 import { BucketUnavailableError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { bucketLimits } from '../../../common/limits/snapshots.ts';
 import { pause, type Timers } from '../../environment/timers.ts';
 import type { Log } from '../../log/log.ts';
 import type { Generation, GenerationName } from '../../log/snapshots.ts';
@@ -41,7 +41,7 @@ export class BucketLoads {
 
   /** @param documents of the new prefix */
   begin({ name, begin }: Generation, source: ChunkSource, documents: PrefixDocuments): BucketLoad {
-    const { onDisk, inMemory } = limits.bucket.logAheadBytes;
+    const { onDisk, inMemory } = bucketLimits.logAheadBytes;
     const mostBytes = this.#parts.tables.keepEntries ? onDisk : inMemory;
     const log = new LogAhead({ ...this.#parts, documents, mostBytes }, begin);
     this.#current = { generation: name, log };
@@ -62,7 +62,7 @@ export class BucketLoads {
       try {
         return await read();
       } catch (error) {
-        if (!(error instanceof BucketUnavailableError) || attempt === limits.bucket.chunkAttempts) throw error;
+        if (!(error instanceof BucketUnavailableError) || attempt === bucketLimits.chunkAttempts) throw error;
         const isOver = () => signal.aborted || this.#current?.log !== log;
         if (isOver()) throw error;
         waitsFor(`the site's state cannot be loaded yet: ${error.message}`);

@@ -1,6 +1,7 @@
 /** N2. Finds the chunks of a generation that the next one can name again. */
 import { isUndecodable, LogReplacedError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { logLimits } from '../../../common/limits/log.ts';
+import { turnLimits } from '../../../common/limits/turns.ts';
 import type { Head } from '../../crdt/version.ts';
 import type { TableRow } from '../../log/chunk-table.ts';
 import { deltasOf } from '../../log/entry.ts';
@@ -24,7 +25,7 @@ export interface Range {
 export async function* pagesBetween(log: Pick<Log, 'read'>, from: Head, to: Head) {
   let { position, mark } = from;
   while (position < to.position) {
-    const read = await log.read(from.log, position, limits.readEntries);
+    const read = await log.read(from.log, position, logLimits.readEntries);
     const [first, ...others] = read.filter(({ last }) => last <= to.position);
     if (first?.before !== mark) throw new LogReplacedError(`nothing follows on position ${position}`);
     ({ last: position, mark } = others.at(-1) ?? first);
@@ -57,7 +58,7 @@ export async function markChanged(
           if (range) range.isChanged = true;
         }
         bytes += entry.body.length;
-        if (bytes < limits.entryBytesPerTurn) continue;
+        if (bytes < turnLimits.entryBytesPerTurn) continue;
         bytes = 0;
         await step();
       }

@@ -1,6 +1,6 @@
 /** Reads and checks the chunks of a generation, in Redis or in a bucket. P26, P30, N1. */
 import { MalformedBytesError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { snapshotLimits } from '../../../common/limits/snapshots.ts';
 import type { LogId } from '../../crdt/version.ts';
 import type { Bucket } from '../../log/bucket.ts';
 import { chunkKey, tableKey } from '../../log/bucket-keys.ts';
@@ -28,7 +28,7 @@ export interface ChunkSource {
 export function chunksInRedis(snapshots: Snapshots | undefined, { name, begin, chunks }: Generation): ChunkSource {
   return {
     count: chunks,
-    bytesOf: () => limits.chunkBytes,
+    bytesOf: () => snapshotLimits.chunkBytes,
     async read(index) {
       const bytes = await snapshots?.readChunk(name, index);
       return () =>
@@ -63,7 +63,7 @@ export async function* chunksInOrder(source: ChunkSource): AsyncGenerator<Decode
     read.catch(() => {});
     reading.push(read);
     const bytes = reading.reduce((sum, _, back) => sum + source.bytesOf(index - back), 0);
-    if (reading.length >= limits.chunksAtOnce || bytes >= limits.chunkBytesAtOnce)
+    if (reading.length >= snapshotLimits.chunksAtOnce || bytes >= snapshotLimits.chunkBytesAtOnce)
       yield* reading.splice(0, Math.ceil(reading.length / 2));
   }
   yield* reading;

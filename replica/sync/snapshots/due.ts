@@ -1,5 +1,5 @@
 /** Decides, purely, whether a generation is due. P32, N4 and N9. */
-import { limits } from '../../../common/limits.ts';
+import { bucketLimits, snapshotLimits } from '../../../common/limits/snapshots.ts';
 import type { Head } from '../../crdt/version.ts';
 import type { Manifest } from '../../log/snapshots.ts';
 
@@ -29,12 +29,12 @@ export function isDue(options: DueOptions, { manifest, knownSince, now, head, lo
   // A move is over once both generations are in the new place.
   if ([generation, before].some((one) => one && one.bucket?.address !== address)) return true;
   if (address === undefined)
-    return logBytes > Math.max(options.snapshotMinimumBytes, limits.snapshotGrowth * (generation?.bytes ?? 0));
+    return logBytes > Math.max(options.snapshotMinimumBytes, snapshotLimits.snapshotGrowth * (generation?.bytes ?? 0));
   if (!generation?.bucket) return head.position > 0;
   if (logBytes > options.bucketLogBytes / stretches) return true;
   const { end, writtenAtMilliseconds } = generation.bucket;
   // N10. A healer's generation may lack its copy.
   if (end.position === 0 && !before) return true;
   const age = Math.abs(now - Math.min(writtenAtMilliseconds, knownSince));
-  return age >= (head.position > end.position ? options.bucketIntervalMilliseconds : limits.bucket.idleMilliseconds);
+  return age >= (head.position > end.position ? options.bucketIntervalMilliseconds : bucketLimits.idleMilliseconds);
 }

@@ -1,5 +1,5 @@
 /** Says how far a long load is: in the log, and in the answer about readiness. A short load says nothing. */
-import { limits } from '../../../common/limits.ts';
+import { snapshotLimits } from '../../../common/limits/snapshots.ts';
 import type { Logger } from '../../../common/logger.ts';
 import type { Timers } from '../../environment/timers.ts';
 
@@ -23,7 +23,7 @@ export class LoadProgress {
     let toldAt = begunAt;
     return (line) => {
       const now = this.#timers.now();
-      if (now - toldAt < limits.loadProgressMilliseconds) return;
+      if (now - toldAt < snapshotLimits.loadProgressMilliseconds) return;
       toldAt = now;
       const text = line((now - begunAt) / 1_000);
       this.#logger.info({}, text);

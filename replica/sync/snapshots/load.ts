@@ -9,7 +9,9 @@ import {
   StoreUnavailableError,
   UnknownFormatError,
 } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { logLimits } from '../../../common/limits/log.ts';
+import { snapshotLimits } from '../../../common/limits/snapshots.ts';
+import { turnLimits } from '../../../common/limits/turns.ts';
 import type { Logger } from '../../../common/logger.ts';
 import type { Head, Position } from '../../crdt/version.ts';
 import type { Steps, Turns } from '../../environment/turns.ts';
@@ -210,7 +212,7 @@ async function finishIndexes(
   const advanced = parts.progress?.beginStep();
   for (let hasRoom = true; !documents.indexes.isBuilt; await parts.turns.pause('background')) {
     documents.indexes.build(documents);
-    if (hasRoom && documents.indexes.store.excess > 0) hasRoom = await putAway(parts, prefix, limits.keysPerTurn);
+    if (hasRoom && documents.indexes.store.excess > 0) hasRoom = await putAway(parts, prefix, turnLimits.keysPerTurn);
     advanced?.(
       () =>
         `building indexes: ${Math.floor(100 * (1 - documents.indexes.lacking(counts) / Math.max(1, sumOf(counts))))} %`,
@@ -226,7 +228,7 @@ async function finishIndexes(
 async function putAway({ turns, logger }: GenerationParts, prefix: Prefix, records?: number): Promise<boolean> {
   try {
     if (records !== undefined) await writePart(prefix, turns, records);
-    while (prefix.documents.changedCount > limits.chunkDocuments) await writePart(prefix, turns);
+    while (prefix.documents.changedCount > snapshotLimits.chunkDocuments) await writePart(prefix, turns);
     return true;
   } catch (error) {
     if (!(error instanceof StoreUnavailableError)) throw error;
@@ -286,7 +288,7 @@ export async function completeCopy(parts: GenerationParts, prefix: Prefix): Prom
 
 /** Some entries after a head; none at the log's end. */
 async function readNext(log: GenerationParts['log'], head: Head): Promise<readonly LogEntry[]> {
-  const entries = await log.read(head.log, head.position, limits.readEntries);
+  const entries = await log.read(head.log, head.position, logLimits.readEntries);
   if (entries.length === 0) await checkEnd(log, head);
   return entries;
 }

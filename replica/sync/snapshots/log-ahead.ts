@@ -4,7 +4,7 @@
  */
 import { isUndecodable, LogUnavailableError, StoreUnavailableError } from '../../../common/errors.ts';
 import { invariant } from '../../../common/invariant.ts';
-import { limits } from '../../../common/limits.ts';
+import { logLimits } from '../../../common/limits/log.ts';
 import type { Head, LogId, Position } from '../../crdt/version.ts';
 import type { Timers } from '../../environment/timers.ts';
 import type { Log, LogEntry } from '../../log/log.ts';
@@ -101,7 +101,7 @@ export class LogAhead implements AsyncDisposable {
     const { log, documents, mostBytes } = this.#parts;
     const end = (await log.head())?.position ?? 0;
     while (!this.#isStopped && this.#bytes < mostBytes) {
-      const [first, ...others] = await log.read(this.#log, this.#position, limits.readEntries);
+      const [first, ...others] = await log.read(this.#log, this.#position, logLimits.readEntries);
       if (!first) return;
       const state = encodeRun([first, ...others]);
       const record = { collection, id: `${this.#storedPages}`, state, removed: undefined };

@@ -1,5 +1,5 @@
 /** N4. Where a site's generations are, and where the next one goes. An undefined address stands for Redis. */
-import { limits } from '../../../common/limits.ts';
+import { logLimits } from '../../../common/limits/log.ts';
 import type { Bucket } from '../../log/bucket.ts';
 import type { Generation } from '../../log/snapshots.ts';
 import type { Peers } from '../peers.ts';
@@ -25,7 +25,7 @@ export function nextPlace(parts: PlaceParts, newest: Generation | undefined): Bu
   const { snapshotBucket: wanted, peers, format } = parts;
   const present = newest?.bucket ? bucketAt(parts, newest.bucket.address) : 'REDIS';
   if (present === undefined || present === (wanted ?? 'REDIS')) return present;
-  if (!peers.hasListened(limits.wantedFormatHeartbeats)) return undefined;
+  if (!peers.hasListened(logLimits.wantedFormatHeartbeats)) return undefined;
   return format.isOrdered && peers.allStoreIn(wanted?.address) ? (wanted ?? 'REDIS') : present;
 }
 

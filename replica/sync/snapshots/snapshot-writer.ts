@@ -6,7 +6,7 @@
  */
 
 import { BucketUnavailableError, LogReplacedError, LogUnavailableError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { bucketLimits } from '../../../common/limits/snapshots.ts';
 import type { Logger } from '../../../common/logger.ts';
 import type { Random } from '../../environment/random.ts';
 import { ageOf, type Timers } from '../../environment/timers.ts';
@@ -326,7 +326,7 @@ export class SnapshotWriter {
         await turns.pause('background');
         // N9. At one chunk in a turn, the writer would never catch up with an import.
         const grown = prefix.marks.bytesAfter(begun) / bucketLogBytes;
-        stepsLeft = Math.min(limits.bucket.chunksPerTurn, 1 + Math.floor(grown / growthPerStep));
+        stepsLeft = Math.min(bucketLimits.chunksPerTurn, 1 + Math.floor(grown / growthPerStep));
       }
       stepsLeft -= 1;
       this.#checkPrefix(prefix);

@@ -1,5 +1,5 @@
 /** N7, N8. Deletes the objects of a bucket that no generation needs any more. */
-import { limits } from '../../../common/limits.ts';
+import { bucketLimits } from '../../../common/limits/snapshots.ts';
 import type { LogId } from '../../crdt/version.ts';
 import type { Bucket, BucketObject } from '../../log/bucket.ts';
 import { chunkKey, logOfKey, logsFolder, runKey, tableKey } from '../../log/bucket-keys.ts';
@@ -93,6 +93,6 @@ function endedLogs({ listing, manifest }: Sweep, now: number): ReadonlySet<LogId
   }
   const isClosed = (log: LogId) => manifest.closedLogs.some((closed) => closed.log === log);
   const neverBegan = (log: LogId) => isGrown(log) && !listing.copies.some((copy) => copy.log === log);
-  const silent = [...writtenAt].filter(([, at]) => now - at >= limits.bucket.closedLogMilliseconds);
+  const silent = [...writtenAt].filter(([, at]) => now - at >= bucketLimits.closedLogMilliseconds);
   return new Set(silent.map(([log]) => log).filter((log) => isClosed(log) || neverBegan(log)));
 }

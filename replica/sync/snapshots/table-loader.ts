@@ -3,7 +3,7 @@
  * looked up, and waits as bytes instead of entering the prefix's memory. One batch is written while the next is made.
  */
 import { StoreUnavailableError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { snapshotLimits } from '../../../common/limits/snapshots.ts';
 import type { Logger } from '../../../common/logger.ts';
 import { decodeDocument, encodeDocument } from '../../codec/document-codec.ts';
 import type { Turns } from '../../environment/turns.ts';
@@ -69,7 +69,8 @@ export class TableLoader implements AsyncDisposable {
     for (const block of keys) prefix.idempotencyKeys.load(block);
     for (const block of marks) prefix.storedMarks.load(block);
     const count = batch.documents.length + batch.removed.length + prefix.documents.changedCount;
-    if (count >= limits.checkpointDocuments || batch.bytes >= limits.loadedBatchBytes) await this.#handOver();
+    if (count >= snapshotLimits.checkpointDocuments || batch.bytes >= snapshotLimits.loadedBatchBytes)
+      await this.#handOver();
   }
 
   /** Afterwards the prefix shows all that was taken. */
@@ -99,7 +100,7 @@ export class TableLoader implements AsyncDisposable {
     const prefix = this.#prefix;
     try {
       await writePart(prefix, this.#turns, undefined, documents);
-      while (prefix.documents.changedCount > limits.chunkDocuments) await writePart(prefix, this.#turns);
+      while (prefix.documents.changedCount > snapshotLimits.chunkDocuments) await writePart(prefix, this.#turns);
     } catch (error) {
       if (!(error instanceof StoreUnavailableError)) throw error;
       this.#logger.warn({ err: error }, 'documents that were loaded could not be put into the data folder');

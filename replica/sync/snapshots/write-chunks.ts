@@ -2,7 +2,7 @@
  * Writes all documents of a prefix into a generation, chunk by chunk, while the prefix keeps changing. Reads the keys
  * once, in their order. docs/internals/protocol.md, P21, P22, P26 and P27.
  */
-import { limits } from '../../../common/limits.ts';
+import { snapshotLimits } from '../../../common/limits/snapshots.ts';
 import type { ChunkRecord } from '../../codec/chunk-codec.ts';
 import type { StoredKeyBlock } from '../../codec/idempotency-codec.ts';
 import type { Head, Position } from '../../crdt/version.ts';
@@ -52,8 +52,11 @@ export async function writeChunks(parts: ChunkParts): Promise<WrittenChunks | un
   let listedBefore: readonly ListedGeneration[] = [];
   let bytes = 0;
   for (let index = 0; ; index += 1) {
-    if (index % limits.chunksListedAtOnce === 0) {
-      const listed = await snapshots.list({ name: generation, chunks: index + limits.chunksListedAtOnce }, lease);
+    if (index % snapshotLimits.chunksListedAtOnce === 0) {
+      const listed = await snapshots.list(
+        { name: generation, chunks: index + snapshotLimits.chunksListedAtOnce },
+        lease,
+      );
       if (!listed) return undefined;
       listedBefore = listed;
     }
@@ -115,7 +118,7 @@ function recordsAfter(documents: PrefixDocuments, after: DocumentKey | undefined
   for (const record of documents.statesAfter(after)) {
     records.push(record);
     bytes += retainedBytes(record.state, undefined);
-    if (records.length < chunkDocuments && bytes < limits.chunkBytes) continue;
+    if (records.length < chunkDocuments && bytes < snapshotLimits.chunkBytes) continue;
     end = record;
     break;
   }

@@ -1,5 +1,5 @@
 /** Writes a generation into a bucket, while the prefix keeps changing. N1 to N3. */
-import { limits } from '../../../common/limits.ts';
+import { bucketLimits } from '../../../common/limits/snapshots.ts';
 import { millisecondsOf } from '../../crdt/clock.ts';
 import type { Head } from '../../crdt/version.ts';
 import type { Timers } from '../../environment/timers.ts';
@@ -107,7 +107,7 @@ class Puts {
     // It may fail before it is awaited.
     put.catch(() => {});
     this.bytes += bytes.length;
-    if (this.#running.push(put) >= limits.bucket.putsAtOnce) await this.#running.shift();
+    if (this.#running.push(put) >= bucketLimits.putsAtOnce) await this.#running.shift();
   }
 
   async all(): Promise<void> {

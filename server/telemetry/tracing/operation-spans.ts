@@ -4,10 +4,10 @@
  */
 import { type Context, context, ROOT_CONTEXT, type Span, SpanKind, trace } from '@opentelemetry/api';
 import type { GraphQLSchema } from 'graphql';
-import { limits } from '../../../common/limits.ts';
+import { telemetryLimits } from '../../../common/limits/telemetry.ts';
 import { memoized } from '../../../common/memoized.ts';
 import type { StagingObserver } from '../../../replica/environment/write-observer.ts';
-import { nameOf } from '../../../replica/event-id.ts';
+import { nameOf } from '../../../replica/names/event-id.ts';
 import type { Committed } from '../../../replica/replica.ts';
 import type { Profile } from '../../../resolvers/profile.ts';
 import type { OperationTracer } from '../../execution/execution.ts';
@@ -23,7 +23,7 @@ import type { WriteSpans } from './write-spans.ts';
 /** What a sampler may decide by. */
 const attributesOf = memoized(({ definition }: Operation) => ({
   'graphql.operation.type': definition.operation,
-  'graphql.operation.name': definition.name?.value.slice(0, limits.loggedNameCharacters),
+  'graphql.operation.name': definition.name?.value.slice(0, telemetryLimits.loggedNameCharacters),
 }));
 
 export class OperationSpans implements OperationTracer {

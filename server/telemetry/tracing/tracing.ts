@@ -1,7 +1,7 @@
 /** Turns tracing on: with the SDK that the application has registered, or else with the one that `OTEL_*` sets up. */
 import { ProxyTracer, trace } from '@opentelemetry/api';
 import type { GraphQLSchema } from 'graphql';
-import { limits } from '../../../common/limits.ts';
+import { tracingLimits } from '../../../common/limits/telemetry.ts';
 import type { Logger } from '../../../common/logger.ts';
 import type { Definitions } from '../../../definitions/definitions.ts';
 import type { Random } from '../../../replica/environment/random.ts';
@@ -53,7 +53,7 @@ async function ownSdk(options: TracingOptions, closers: Closers): Promise<Sdk | 
   closers.push(async () => {
     // The exporter has logged a failure.
     const flushed = sdk.shutdown().catch(() => undefined);
-    await withinTime(flushed, limits.tracing.flushMilliseconds);
+    await withinTime(flushed, tracingLimits.flushMilliseconds);
   });
   return sdk;
 }

@@ -4,10 +4,10 @@
  */
 import { type Span, type SpanContext, SpanKind } from '@opentelemetry/api';
 import { LRUCache } from 'lru-cache';
-import { limits } from '../../../common/limits.ts';
+import { telemetryLimits, tracingLimits } from '../../../common/limits/telemetry.ts';
 import type { ObservedWrite, WriteObserver } from '../../../replica/environment/write-observer.ts';
-import { eventIdOf, nameOf } from '../../../replica/event-id.ts';
 import type { OpenTraceChannel, TraceChannel } from '../../../replica/gossip/trace-channel.ts';
+import { eventIdOf, nameOf } from '../../../replica/names/event-id.ts';
 import type { Spans } from './spans.ts';
 import { headersOf, isSampled, spanContextIn } from './trace-context.ts';
 
@@ -33,8 +33,8 @@ export interface WriteSpansOptions {
 export class WriteSpans implements WriteObserver {
   readonly #options: WriteSpansOptions;
   /** The contexts of commits that have not come by the log yet. */
-  readonly #contextsByWrite = new LRUCache<string, SpanContext>({ max: limits.tracing.contexts });
-  readonly #contextsByEvent = new LRUCache<string, SpanContext>({ max: limits.tracing.contexts });
+  readonly #contextsByWrite = new LRUCache<string, SpanContext>({ max: tracingLimits.contexts });
+  readonly #contextsByEvent = new LRUCache<string, SpanContext>({ max: tracingLimits.contexts });
   #channel: TraceChannel | undefined;
   #showing: Showing | undefined;
 
@@ -101,9 +101,9 @@ export class WriteSpans implements WriteObserver {
     if (showing === undefined) return undefined;
     showing.events += 1;
     showing.readers += readers;
-    if (showing.events > limits.tracing.deliveries) return undefined;
+    if (showing.events > tracingLimits.deliveries) return undefined;
     const { spans } = this.#options;
-    const name = operationName?.slice(0, limits.loggedNameCharacters);
+    const name = operationName?.slice(0, telemetryLimits.loggedNameCharacters);
     const attributes = { 'graphql.operation.name': name, 'tideline.readers': readers };
     // Started late: if all its readers are behind, an event is never executed.
     return () =>
@@ -116,7 +116,7 @@ export class WriteSpans implements WriteObserver {
 
   #received(text: string): void {
     if (text.startsWith(this.#options.sender)) return;
-    for (const line of text.split('\n', limits.tracing.contexts)) {
+    for (const line of text.split('\n', tracingLimits.contexts)) {
       const [, name, traceparent, tracestate] = lineForm.exec(line) ?? [];
       const commit = spanContextIn({ traceparent, tracestate: tracestate || undefined });
       if (name !== undefined && commit !== undefined) this.#contextsByWrite.set(name, commit);

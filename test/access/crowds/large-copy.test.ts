@@ -5,14 +5,14 @@ import { WebSocket } from 'ws';
 import { Connection } from '../../../clients/connection/connection.ts';
 import { Reader } from '../../../clients/connection/reader.ts';
 import { Status } from '../../../clients/connection/status.ts';
-import { limits } from '../../../common/limits.ts';
+import { liveLimits } from '../../../common/limits/live-queries.ts';
 import { scaled } from '../../seed.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../../server/identity/tokens.ts';
 import { startRedisWithLog } from '../../servers/redis-with-log.ts';
 import { openServer } from '../../servers/tideline.ts';
 
 const batch = 5_000;
-const count = scaled(limits.liveDocuments) + batch;
+const count = scaled(liveLimits.liveDocuments) + batch;
 const timeout = scaled(240_000);
 
 it('A35: a member gains more documents than a result may have, follows them, and loses them', { timeout }, async () => {

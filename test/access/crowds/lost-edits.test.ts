@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { GuardedReplica } from '../../../access/live/guarded-replica.ts';
 import { rightsByRules } from '../../../access/rules.ts';
-import { limits } from '../../../common/limits.ts';
+import { liveLimits } from '../../../common/limits/live-queries.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import { CopySource } from '../../../resolvers/copy-source.ts';
 import type { LiveResult } from '../../../resolvers/streams.ts';
@@ -69,7 +69,7 @@ it('A35: a slow reader gets the missed edits as one event, and the whole result 
   for (const _id of ['a', 'b']) await upsert(replica, 'songs', { _id, choir: 'big' });
   const caughtUp = () => shown(source.since(events[0], events[events.length - 1], events.length));
   const edit = { id: 'gone', was: undefined, is: undefined, reason: undefined };
-  const missMany = () => source.edited({ edit, earlier: undefined, length: limits.liveDocuments + 1 });
+  const missMany = () => source.edited({ edit, earlier: undefined, length: liveLimits.liveDocuments + 1 });
 
   missMany();
   expect(await caughtUp()).toEqual({ initial: false, ids: ['a', 'b'] });

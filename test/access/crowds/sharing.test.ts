@@ -1,7 +1,7 @@
 /** What the members of a team share, counted in executions, searches and results. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { rightsByRules } from '../../../access/rules.ts';
-import { limits } from '../../../common/limits.ts';
+import { liveLimits } from '../../../common/limits/live-queries.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import { type Api, openApi, type Subscription } from '../../schema/api.ts';
 import { searchesOf } from '../../schema/turns-of-search.ts';
@@ -130,7 +130,7 @@ it.each([copy('notes'), 'notes(orderBy: [{ text: ASC }], first: 5) { nodes { _id
   },
 );
 
-it.each([0, limits.grantDocuments])(
+it.each([0, liveLimits.grantDocuments])(
   'A31: a member with %i further memberships gains and loses documents',
   async (length) => {
     await put('voices', { singer: 's1' }, ...Array.from({ length }, (_, n) => ({ singer: 's0', choir: `gone${n}` })));

@@ -18,9 +18,9 @@ import { addMember, asAdmin, closedSite, type Member, upsert } from './members.t
 import { announceOffline } from './network.ts';
 import { Device, Page } from './page.ts';
 
-vi.mock(import('../../../common/limits.ts'), async (original) => {
+vi.mock(import('../../../common/limits/live-queries.ts'), async (original) => {
   const module = await original();
-  return { ...module, limits: Object.assign({}, module.limits, { liveDocuments: 400 }) };
+  return { ...module, liveLimits: Object.assign({}, module.liveLimits, { liveDocuments: 400 }) };
 });
 
 let server: TestServer;

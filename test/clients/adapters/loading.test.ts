@@ -1,7 +1,7 @@
 /** What a load and a reload cost a member on default limits, at two replicas, and how they go on after a cut. */
 import { createLiveQueryCollection } from '@tanstack/db';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { rateLimits } from '../../../common/limits/rates.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
 import { openServer, type TestServer } from '../../servers/tideline.ts';
@@ -25,7 +25,7 @@ beforeAll(async () => {
     ...closedSite,
     REDIS_URL: redis.url,
     COMPRESSION: 'off',
-    CLIENT_COST_PER_MINUTE: `${limits.clientCostPerMinute}`,
+    CLIENT_COST_PER_MINUTE: `${rateLimits.clientCostPerMinute}`,
   };
   first = await openServer({ ...settings, REPLICA_ID: 'a' });
   second = await openServer({ ...settings, REPLICA_ID: 'b' });

@@ -1,7 +1,7 @@
 /** Two sites get the same deploys and writes. The documents of one store the defaults, and those of the other do not. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { TestResult } from '../../../clients/testing/testing.ts';
+import type { TestResult } from '../../../testing/testing.ts';
 import { dataOf, defaults, openTeam, release } from './releases.ts';
 
 const maybe = <Value>(...values: readonly Value[]) => fc.constantFrom(undefined, undefined, null, ...values);

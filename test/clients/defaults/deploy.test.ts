@@ -1,7 +1,7 @@
 /** A deploy adds required fields with defaults to collections that have documents. */
 import { expect, it } from 'vitest';
-import { createTestSite } from '../../../clients/testing/testing.ts';
 import * as t from '../../../definitions/language.ts';
+import { createTestSite } from '../../../testing/testing.ts';
 import { dataOf, defaults, openTeam, release, store, undoLast } from './releases.ts';
 
 const required = true;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { createTestSite } from '../../../clients/testing/testing.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import * as t from '../../../definitions/language.ts';
+import { createTestSite } from '../../../testing/testing.ts';
 import { operator } from '../../access/rights.ts';
 import { openSite } from '../../device/device.ts';
 import { store } from './releases.ts';

@@ -1,7 +1,7 @@
 /** Releases of one app. Its users see tasks as members of a team. */
 import { expect } from 'vitest';
-import { createTestSite, type TestResult, type TestUser } from '../../../clients/testing/testing.ts';
 import * as t from '../../../definitions/language.ts';
+import { createTestSite, type TestResult, type TestUser } from '../../../testing/testing.ts';
 
 export const defaults = {
   priority: 3,

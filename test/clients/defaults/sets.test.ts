@@ -1,8 +1,8 @@
 /** A deploy gives the set `tags` the default a, b. */
 import { expect, it } from 'vitest';
-import { createTestSite, type TestUser } from '../../../clients/testing/testing.ts';
 import * as t from '../../../definitions/language.ts';
 import { storedSet } from '../../../replica/values/sets.ts';
+import { createTestSite, type TestUser } from '../../../testing/testing.ts';
 import { dataOf, defaults, openTeam, release, store, tryUndo, undoLast } from './releases.ts';
 
 type User = Pick<TestUser, 'execute'>;

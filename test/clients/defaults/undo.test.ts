@@ -1,8 +1,8 @@
 /** An older document, which reads its defaults, against a twin that stores them. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { createTestSite, type TestUser } from '../../../clients/testing/testing.ts';
 import * as t from '../../../definitions/language.ts';
+import { createTestSite, type TestUser } from '../../../testing/testing.ts';
 import { dataOf, store } from './releases.ts';
 
 const tags = t.setOf(t.string(), { required: true, default: ['a', 'b'] });

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Client, ClientOptions } from '../../../clients/client/types.ts';
-import { limits } from '../../../common/limits.ts';
+import { syncLimits } from '../../../common/limits/devices.ts';
 import { tokenOf } from '../../server/identity/tokens.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 import { asAdmin, closedSite, upsert } from '../adapters/members.ts';
@@ -19,10 +19,10 @@ afterAll(() => server[Symbol.asyncDispose]());
 
 const open = (options: Partial<ClientOptions> = {}, at = server) => openDevice(at, options);
 
-function lower(limit: keyof typeof limits.sync, value: number): void {
-  const former = { ...limits.sync };
-  Object.assign(limits.sync, { [limit]: value });
-  onTestFinished(() => void Object.assign(limits.sync, former));
+function lower(limit: keyof typeof syncLimits, value: number): void {
+  const former = { ...syncLimits };
+  Object.assign(syncLimits, { [limit]: value });
+  onTestFinished(() => void Object.assign(syncLimits, former));
 }
 
 it('follows the claims of a new token of the same user', async () => {

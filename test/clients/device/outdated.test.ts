@@ -1,7 +1,7 @@
 /** Queued mutations that a deploy has made invalid. */
 import { expect, it } from 'vitest';
-import { createTestSite } from '../../../clients/testing/testing.ts';
 import { collection, defineCollections, reference, signedIn, string } from '../../../definitions/language.ts';
+import { createTestSite } from '../../../testing/testing.ts';
 
 const access = { read: signedIn, create: signedIn, update: signedIn };
 const checks = collection('Check', { job: reference('jobs', { mustExist: true }) }, { access });

@@ -2,7 +2,7 @@
 import { useRateLimiter } from '@envelop/rate-limiter';
 import { GraphQLError } from 'graphql';
 import { expect, it } from 'vitest';
-import { createTestSite } from '../../../clients/testing/testing.ts';
+import { createTestSite } from '../../../testing/testing.ts';
 import { collectionsWith, type SitePlugin, seed } from '../../server/plugins/collections.ts';
 
 it('A plugin sees the sync of a device, and refuses one of its queued mutations', async () => {

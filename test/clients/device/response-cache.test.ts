@@ -1,7 +1,7 @@
 /** A response cache whose entries never expire, set up as docs/guide/plugins.md says. */
 import { useResponseCache } from '@graphql-yoga/plugin-response-cache';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createTestSite, type TestSite } from '../../../clients/testing/testing.ts';
+import { createTestSite, type TestSite } from '../../../testing/testing.ts';
 import { collectionsWith, seed } from '../../server/plugins/collections.ts';
 
 const cache = useResponseCache({

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Client } from '../../../clients/client/types.ts';
 import type { ConnectionOptions } from '../../../clients/connection/connection.ts';
-import { limits } from '../../../common/shared-limits.ts';
+import { syncLimits } from '../../../common/limits/devices.ts';
 import { openServer, type TestServer } from '../../servers/tideline.ts';
 import { root } from '../../tidy/source-files.ts';
 import { asAdmin, closedSite, type Member } from '../adapters/members.ts';
@@ -223,10 +223,10 @@ describe('V26: a mutation without a token', () => {
   it('is kept only up to a limit', async () => {
     endpoint = givesNone;
 
-    for (let count = 0; count <= limits.sync.tokenlessFailures; count += 1) await client.execute(addNote, { text });
+    for (let count = 0; count <= syncLimits.tokenlessFailures; count += 1) await client.execute(addNote, { text });
 
     await signIn(ann);
-    expect(listed()).toHaveLength(limits.sync.tokenlessFailures);
+    expect(listed()).toHaveLength(syncLimits.tokenlessFailures);
   });
 
   it('is not stored if only the server runs it', async () => {

@@ -1,6 +1,5 @@
 /** Unusual and wrong values that an app gives the device client. */
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { createTestSite } from '../../../clients/testing/testing.ts';
 import {
   collection,
   date,
@@ -11,6 +10,7 @@ import {
   signedIn,
   uint64,
 } from '../../../definitions/language.ts';
+import { createTestSite } from '../../../testing/testing.ts';
 
 const fields = { signed: int64(), unsigned: uint64(), price: decimal(), day: date(), count: int() };
 const collections = defineCollections({

@@ -1,8 +1,7 @@
 /** Which writes of others end a member's entry in the response cache. */
 import { useResponseCache } from '@graphql-yoga/plugin-response-cache';
 import { expect, it } from 'vitest';
-import { createTestSite } from '../../../clients/testing/testing.ts';
-import { limits } from '../../../common/limits.ts';
+import { liveLimits } from '../../../common/limits/live-queries.ts';
 import {
   claim,
   collection,
@@ -12,6 +11,7 @@ import {
   signedIn,
   string,
 } from '../../../definitions/language.ts';
+import { createTestSite } from '../../../testing/testing.ts';
 
 const me = { eq: claim('sub') };
 const member = signedIn({ ward: { is: { posts: { some: { user: me } }, bans: { none: { user: me } } } } });
@@ -33,7 +33,7 @@ const seed = `mutation {
 }`;
 const query = '{ chart(id: "c") { pay } }';
 const whole = { pay: '5000' };
-const tooMany = (document: string) => document.repeat(limits.cachedResultChanges + 1);
+const tooMany = (document: string) => document.repeat(liveLimits.cachedResultChanges + 1);
 
 it.each([
   ['her dismissal', 'removePost(id: "ann")', null, false],

@@ -1,10 +1,10 @@
 /** Texts in the order of a language: in pages, filters, groups, indexes and live queries, and on a device. */
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { createTestSite, type TestSite, type TestUser } from '../../../clients/testing/testing.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import * as t from '../../../definitions/language.ts';
 import { IndexShape } from '../../../replica/query/indexes/index-shape.ts';
+import { createTestSite, type TestSite, type TestUser } from '../../../testing/testing.ts';
 import { openApi } from '../../schema/api.ts';
 import { scaled, seed } from '../../seed.ts';
 

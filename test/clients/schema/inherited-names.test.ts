@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { createTestSite } from '../../../clients/testing/testing.ts';
 import { type CollectionSources, collection, int, map, signedIn, string } from '../../../definitions/language.ts';
+import { createTestSite } from '../../../testing/testing.ts';
 
 const access = { read: signedIn, create: signedIn, update: signedIn };
 const fields = { driver: string(), constructor: string(), lap: map({ valueOf: int(), pit: int() }) };

@@ -2,10 +2,10 @@
 import fc from 'fast-check';
 import { assertObjectType } from 'graphql';
 import { describe, expect, it } from 'vitest';
-import { createTestSite } from '../../../clients/testing/testing.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import * as t from '../../../definitions/language.ts';
 import { buildSchema } from '../../../schema/schema.ts';
+import { createTestSite } from '../../../testing/testing.ts';
 import { operator } from '../../access/rights.ts';
 import { ann, openSite } from '../../device/device.ts';
 import { idsAt } from '../../schema/api.ts';

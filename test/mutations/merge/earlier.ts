@@ -20,7 +20,7 @@ export const ofEarlier: readonly Mutation[] = [
       'whole',
     ),
     change('M33', 'an earlier write resets unseen increments', '{ ...floor, up: then.up, down: then.down }', 'floor'),
-    change('M34', 'an earlier write adds siblings without end', 'most <= limits.siblings', 'true'),
+    change('M34', 'an earlier write adds siblings without end', 'most <= documentLimits.siblings', 'true'),
     change('M34', 'an earlier write is refused for presence alone', 'isAmong(surplus, dot)', 'false'),
   ]),
 ];

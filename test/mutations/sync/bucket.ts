@@ -62,7 +62,7 @@ export const ofBucket: readonly Mutation[] = [
     {
       rule: 'N8',
       what: 'the generations of a closed log are deleted at once',
-      find: 'now - at >= limits.bucket.closedLogMilliseconds',
+      find: 'now - at >= bucketLimits.closedLogMilliseconds',
       replacement: 'now >= at',
     },
     {

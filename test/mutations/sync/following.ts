@@ -30,7 +30,7 @@ export const ofFollowing: readonly Mutation[] = [
     {
       rule: 'follower',
       what: 'early entries are kept without a limit',
-      find: 'if (this.#early.size < limits.waitingEntries) this.#early.set(entry.first, { entry, deltas });',
+      find: 'if (this.#early.size < logLimits.waitingEntries) this.#early.set(entry.first, { entry, deltas });',
       replacement: 'this.#early.set(entry.first, { entry, deltas });',
     },
     {
@@ -160,8 +160,8 @@ export const ofFollowing: readonly Mutation[] = [
     {
       rule: 'heartbeats',
       what: 'a heartbeat of any size is parsed',
-      find: 'if (bytes.length > limits.heartbeatBytes)',
-      replacement: 'if (bytes.length > 1_000 * limits.heartbeatBytes)',
+      find: 'if (bytes.length > logLimits.heartbeatBytes)',
+      replacement: 'if (bytes.length > 1_000 * logLimits.heartbeatBytes)',
     },
     {
       rule: 'P83',

@@ -113,7 +113,7 @@ export const ofRejoining: readonly Mutation[] = [
     {
       rule: 'P21',
       what: 'the new generation is not listed',
-      find: 'const listed = await snapshots.list({ name: generation, chunks: index + limits.chunksListedAtOnce }, lease);',
+      find: 'const listed = await snapshots.list({ name: generation, chunks: index + snapshotLimits.chunksListedAtOnce }, lease);',
       replacement: 'const listed = lease === undefined ? undefined : [];',
     },
   ]),

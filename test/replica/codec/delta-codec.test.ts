@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { documentLimits } from '../../../common/limits/documents.ts';
 import { decodeBatch, decodeDelta, type EntryFacts } from '../../../replica/codec/delta-codec.ts';
 import type { Delta, WireOperation } from '../../../replica/crdt/delta.ts';
 import { noOthers } from '../../../replica/crdt/version.ts';
@@ -337,12 +337,12 @@ describe('any bytes', () => {
 });
 
 function tooDeep(): readonly string[] {
-  return Array.from({ length: limits.documentDepth + 1 }, () => 'a');
+  return Array.from({ length: documentLimits.documentDepth + 1 }, () => 'a');
 }
 
 function deepValue(): Value {
   let value: Value = [];
-  while (levelsOf(value) < limits.documentDepth) value = [value];
+  while (levelsOf(value) < documentLimits.documentDepth) value = [value];
   return value;
 }
 

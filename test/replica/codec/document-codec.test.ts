@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { documentLimits } from '../../../common/limits/documents.ts';
+import { transactionLimits } from '../../../common/limits/transactions.ts';
 import { type ChunkRecord, decodeChunk, encodeChunk } from '../../../replica/codec/chunk-codec.ts';
 import { decodeDelta } from '../../../replica/codec/delta-codec.ts';
 import { decodeDocument, encodeDocument } from '../../../replica/codec/document-codec.ts';
@@ -194,7 +195,7 @@ describe('B1: a value that would take much more memory than any replica writes',
   };
 
   it('is refused as a document, and as a document in a chunk', () => {
-    const state = stateOf(1, [objects(limits.mergedMemoryFactor * limits.documentMemoryBytes)]);
+    const state = stateOf(1, [objects(transactionLimits.mergedMemoryFactor * documentLimits.documentMemoryBytes)]);
     expect(() => decodeDocument(encodeDocument(state))).toThrow(MalformedBytesError);
     expect(() => decodeChunk(encodeChunk([{ collection: 'c', id: 'd', state }]))).toThrow(/more memory/);
   });
@@ -203,22 +204,22 @@ describe('B1: a value that would take much more memory than any replica writes',
     vi.resetModules();
     vi.doMock('../../../common/heap.ts', () => ({ heapBytes: 2 ** 31 }));
     const codec = await import('../../../replica/codec/document-codec.ts');
-    const state = stateOf(1, [objects(limits.mergedMemoryFactor * limits.documentMemoryBytes)]);
+    const state = stateOf(1, [objects(transactionLimits.mergedMemoryFactor * documentLimits.documentMemoryBytes)]);
     expect(codec.decodeDocument(encodeDocument(state)).lastWriter).toEqual({ origin: 'x', number: 1 });
   });
 
   it('is refused as a transaction', () => {
-    expect(() => decodeDelta(deltaOf(limits.foreignTransactionMemoryBytes))).toThrow(MalformedBytesError);
+    expect(() => decodeDelta(deltaOf(transactionLimits.foreignTransactionMemoryBytes))).toThrow(MalformedBytesError);
   });
 
   it('is decoded if replicas that were cut off wrote it together, each up to the limit', () => {
-    const state = stateOf(1, [objects(2 * limits.documentMemoryBytes)]);
+    const state = stateOf(1, [objects(2 * documentLimits.documentMemoryBytes)]);
     const records = [1, 2, 3].map((id) => ({ collection: 'c', id: `${id}`, state }));
     expect(decodeChunk(encodeChunk(records))).toHaveLength(3);
   });
 
   it('is decoded up to the size that one replica may write', () => {
-    expect(decodeDelta(deltaOf(limits.documentMemoryBytes)).operations).toHaveLength(1);
+    expect(decodeDelta(deltaOf(documentLimits.documentMemoryBytes)).operations).toHaveLength(1);
   });
 });
 

@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { TypeMismatchError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { documentLimits } from '../../../common/limits/documents.ts';
 import { decodeChunk, encodeChunk } from '../../../replica/codec/chunk-codec.ts';
 import { decodeDocument, encodeDocument } from '../../../replica/codec/document-codec.ts';
 import { countInto, ownCell } from '../../../replica/crdt/counter.ts';
@@ -325,12 +325,14 @@ describe('the content of documents', () => {
   const deep = (levels: number): Json => (levels === 0 ? 'here' : { a: deep(levels - 1) });
 
   it('M22: may have maps down to the maximum depth, and no deeper', () => {
-    const deepest = nothing.by('Ann', 1, (pen) => pen.upsert({ a: deep(limits.documentDepth - 1) }));
-    expect(travelled(deepest.state)).toEqual(deep(limits.documentDepth));
-    const path = Array.from({ length: limits.documentDepth }, () => 'a').join('.');
+    const deepest = nothing.by('Ann', 1, (pen) => pen.upsert({ a: deep(documentLimits.documentDepth - 1) }));
+    expect(travelled(deepest.state)).toEqual(deep(documentLimits.documentDepth));
+    const path = Array.from({ length: documentLimits.documentDepth }, () => 'a').join('.');
     expect(deepest.by('Bob', 2, (pen) => pen.increment(`${path.slice(2)}.b`, 1)).state).toBeDefined();
     expect(() => deepest.by('Bob', 2, (pen) => pen.set(path, { a: 1 }))).toThrow(/levels/);
-    expect(() => nothing.by('Ann', 1, (pen) => pen.upsert({ a: deep(limits.documentDepth) }))).toThrow(/levels/);
+    expect(() => nothing.by('Ann', 1, (pen) => pen.upsert({ a: deep(documentLimits.documentDepth) }))).toThrow(
+      /levels/,
+    );
   });
 
   it.each<[string, Json]>([

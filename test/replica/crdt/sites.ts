@@ -12,7 +12,7 @@ import type { DocumentState } from '../../../replica/crdt/document-node.ts';
 import type { Context, LogId, Origin, Placed, Position } from '../../../replica/crdt/version.ts';
 import { DeltaWriter, DraftWriter, ObservingWriter } from '../../../replica/crdt/writers.ts';
 import { DocumentDraft } from '../../../replica/crdt/writes.ts';
-import { contextAfter } from '../../../replica/spoke-names.ts';
+import { contextAfter } from '../../../replica/names/spoke-names.ts';
 import { encodeDelta } from '../encoders.ts';
 import { isCounter, type Request } from './arbitraries.ts';
 import { Client, type ClientWrite } from './clients.ts';

@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { documentLimits } from '../../../common/limits/documents.ts';
 import { decodeDocument, encodeDocument } from '../../../replica/codec/document-codec.ts';
 import { conflictsOf, documentValue, updatedAt } from '../../../replica/crdt/document.ts';
 import { scaled } from '../../seed.ts';
@@ -76,12 +76,12 @@ describe('a void transaction', () => {
 
   it('M26: is remembered in its cell up to a limit; older ones are merged, and still do not count', () => {
     let sight = counted;
-    const steps = 3 * limits.voidsInCell;
+    const steps = 3 * documentLimits.voidsInCell;
     for (let step = 0; step < steps; step++) sight = sight.by('Ann', 2 + step, (pen) => pen.increment('likes', 1));
     for (let number = 2; number <= steps; number += 2) sight = sight.voiding('Ann', number);
     expect(sight.json).toEqual({ likes: 10 + steps / 2 });
     const cells = there(sight.state?.root.map?.get('likes')?.counter?.cells, 'cells');
-    expect(cells[0]?.voided?.up).toHaveLength(limits.voidsInCell);
+    expect(cells[0]?.voided?.up).toHaveLength(documentLimits.voidsInCell);
     expect(encodeDocument(decodeDocument(encodeDocument(there(sight.state, 'a document'))))).toEqual(
       encodeDocument(there(sight.state, 'a document')),
     );

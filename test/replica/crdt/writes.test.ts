@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BadUserInputError, IdImmutableError, TypeMismatchError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { documentLimits } from '../../../common/limits/documents.ts';
 import { applyOperations, documentValue } from '../../../replica/crdt/document.ts';
 import { DocumentDraft } from '../../../replica/crdt/writes.ts';
 import { type Json, jsonFromValue } from '../../../replica/values/json.ts';
@@ -244,15 +244,15 @@ describe('fields', () => {
   });
 
   it('M22: may be no deeper than the maximum depth of a document', () => {
-    const path = Array.from({ length: limits.documentDepth }, () => 'a').join('.');
-    expect(becomes(nothing, (pen) => pen.set(path, 1))).toHaveLength(limits.documentDepth + 1);
+    const path = Array.from({ length: documentLimits.documentDepth }, () => 'a').join('.');
+    expect(becomes(nothing, (pen) => pen.set(path, 1))).toHaveLength(documentLimits.documentDepth + 1);
     expect(() => becomes(nothing, (pen) => pen.set(path, []))).toThrow(BadUserInputError);
     expect(() =>
-      becomes(nothing, (pen) => pen.draft.upsert(nested(limits.documentDepth + 1), 'MERGE', () => false)),
+      becomes(nothing, (pen) => pen.draft.upsert(nested(documentLimits.documentDepth + 1), 'MERGE', () => false)),
     ).toThrow(BadUserInputError);
     expect(
-      becomes(nothing, (pen) => pen.draft.upsert(nested(limits.documentDepth), 'MERGE', () => false)),
-    ).toHaveLength(limits.documentDepth);
+      becomes(nothing, (pen) => pen.draft.upsert(nested(documentLimits.documentDepth), 'MERGE', () => false)),
+    ).toHaveLength(documentLimits.documentDepth);
   });
 });
 

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedBytesError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { eventLimits } from '../../../common/limits/sinks.ts';
 import type { Delta, DocumentOperations } from '../../../replica/crdt/delta.ts';
 import { applyOperations, valueAt } from '../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';
@@ -19,7 +19,7 @@ import { there } from '../../servers/there.ts';
 import { everything, linesOf, mail } from '../../simulation/sinks.ts';
 import { staged } from '../transactions.ts';
 
-const day = limits.events.keptMilliseconds;
+const day = eventLimits.keptMilliseconds;
 
 /** The events of one prefix, with a sink. Its transactions are a millisecond apart. */
 function site(keptBytes?: number) {
@@ -141,7 +141,7 @@ describe('stored events', () => {
 
   it('O13: of a sink that nobody declares go in bounded steps, and leave nothing', () => {
     const { documents, command, write } = site();
-    write(limits.events.droppedAtOnce + 10);
+    write(eventLimits.droppedAtOnce + 10);
 
     command({ sink: 'mail', kind: 'tidy' }, 2 * day);
     write(5);

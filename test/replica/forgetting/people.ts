@@ -1,10 +1,10 @@
 /** A site of people, some of whom are erased and forgotten. */
 
 import { expect } from 'vitest';
+import { tombstoneId, tombstonesCollection } from '../../../replica/erasure/tombstones.ts';
 import { sha1 } from '../../../replica/log/sealed.ts';
 import type { IndexOption } from '../../../replica/query/indexes/index-shape.ts';
 import { openStore, type StoreOptions } from '../../../replica/store/store.ts';
-import { tombstoneId, tombstonesCollection } from '../../../replica/tombstones.ts';
 import type { DocumentWriter } from '../../../replica/transaction.ts';
 import { eventually } from '../../servers/wait.ts';
 import { type OpenReplica, readAll, upsert } from '../replicas.ts';

@@ -2,10 +2,10 @@
 
 import { expect } from 'vitest';
 import type { ChunkRecord } from '../../../replica/codec/chunk-codec.ts';
+import { contextAfter } from '../../../replica/names/spoke-names.ts';
 import { effectOfWrite } from '../../../replica/sites/effects.ts';
 import type { Message } from '../../../replica/sites/messages.ts';
 import { HubRecords, type Settings, withFields } from '../../../replica/sites/records.ts';
-import { contextAfter } from '../../../replica/spoke-names.ts';
 import { hubCollection } from '../../../replica/values/collections.ts';
 import { observingDelta } from './sites-values.ts';
 import { log, state } from './values.ts';

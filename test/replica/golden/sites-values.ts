@@ -1,6 +1,6 @@
 /** What linked sites store and exchange. */
 import type { Delta } from '../../../replica/crdt/delta.ts';
-import { contextAfter } from '../../../replica/spoke-names.ts';
+import { contextAfter } from '../../../replica/names/spoke-names.ts';
 import { deltas } from './values.ts';
 
 const origin = 'east.spoke.a.aaaaaaaa';

@@ -8,9 +8,9 @@ import { type Dot, noOthers } from '../../../replica/crdt/version.ts';
 import { makeEntry, markAtStart } from '../../../replica/log/entry.ts';
 import type { LogEntry } from '../../../replica/log/log.ts';
 import type { Generation, Manifest } from '../../../replica/log/snapshots.ts';
+import type { Token } from '../../../replica/names/causality-token.ts';
 import { tupleOf } from '../../../replica/query/indexes/index-shape.ts';
 import { IdempotencyKeys } from '../../../replica/state/prefix/idempotency-keys.ts';
-import type { Token } from '../../../replica/token.ts';
 import { AttachmentToken, CollatedText } from '../../../replica/values/value.ts';
 import { batchOf } from '../encoders.ts';
 

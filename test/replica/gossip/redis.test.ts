@@ -1,7 +1,8 @@
 /** Gossip and the channel between replicas, over Redis. */
 import { createHash, randomBytes } from 'node:crypto';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { logLimits } from '../../../common/limits/log.ts';
+import { transferLimits } from '../../../common/limits/transfers.ts';
 import { describeGossip, listen } from '../../../replica/contracts/gossip.ts';
 import { openRedisSite, type RedisSite } from '../../../replica/redis/site.ts';
 import { startProxy } from '../../servers/proxy.ts';
@@ -37,14 +38,14 @@ describe('gossip on Redis', () => {
 
     await server.client.publish('{test}:deltas', 'nonsense');
     await server.client.publish('{test}:deltas', Buffer.from('9\nfrom the future\n'));
-    await server.client.publish('{test}:heartbeats', Buffer.alloc(limits.heartbeatBytes + 1));
+    await server.client.publish('{test}:heartbeats', Buffer.alloc(logLimits.heartbeatBytes + 1));
     site.gossip.sendHeartbeat(Buffer.from('alive'));
 
     await expect.poll(() => heard).toHaveLength(4);
     expect(heard.slice(0, 3)).toEqual([
       'malformed: a log entry is malformed: no format',
       expect.stringContaining('malformed: a log entry is of format 9'),
-      `malformed: a heartbeat has ${limits.heartbeatBytes + 1} bytes`,
+      `malformed: a heartbeat has ${logLimits.heartbeatBytes + 1} bytes`,
     ]);
   });
 
@@ -124,7 +125,18 @@ describe('the channel on Redis', () => {
     const received: string[] = [];
     await other.channel('b.1').subscribe((bytes) => received.push(digest(bytes)));
 
-    const lengths = [0, 65_536, 65_537, 3, limits.transferChunkBytes, limits.transferChunkBytes, 0, 600_000, 70_000, 1];
+    const lengths = [
+      0,
+      65_536,
+      65_537,
+      3,
+      transferLimits.transferChunkBytes,
+      transferLimits.transferChunkBytes,
+      0,
+      600_000,
+      70_000,
+      1,
+    ];
     const messages = lengths.map((length) => randomBytes(length));
     await Promise.all(messages.map((message) => one.channel('a.1').send('b.1', message)));
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { logLimits } from '../../../common/limits/log.ts';
 import { ancestryOf, closeLogs, isAncestor, LogHistory, mayBeOf } from '../../../replica/history/closed-logs.ts';
 import { markAtStart } from '../../../replica/log/entry.ts';
 import type { ClosedMark } from '../../../replica/log/snapshots.ts';
@@ -38,7 +38,7 @@ it('P43: the ancestors of a new log are those of the healer’s log and that log
 });
 
 it('P43: all ancestors are kept, and only the newest of the logs closed beside them', () => {
-  const ids = Array.from({ length: limits.closedLogsBeside + 5 }, (_, index) => `m${index}`);
+  const ids = Array.from({ length: logLimits.closedLogsBeside + 5 }, (_, index) => `m${index}`);
   const line = ids.map((log) => ({ log: `line-${log}`, position: 1, marks: [{ position: 1, mark: mark(log, 1) }] }));
   const beside = ids.map((log) => ({ log, position: 0, marks: [] }));
 

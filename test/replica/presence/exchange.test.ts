@@ -1,6 +1,7 @@
 /** What replicas send each other about presence, and when. */
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { logLimits } from '../../../common/limits/log.ts';
+import { presenceLimits } from '../../../common/limits/presence.ts';
 import { encodeMessage } from '../../../replica/presence/messages.ts';
 import { admitted, type TestReplica, TestSite } from './site.ts';
 
@@ -70,7 +71,7 @@ describe('the exchange', () => {
     ann.leave('room');
     site.timers.advance(60);
     site.delays = () => [1];
-    site.timers.advance(limits.heartbeatMilliseconds);
+    site.timers.advance(logLimits.heartbeatMilliseconds);
     expect(reader.shown).toEqual([]);
   });
 
@@ -80,13 +81,13 @@ describe('the exchange', () => {
     const atA = a.read('room');
     site.timers.advance(200);
     a.isCutOff = true;
-    site.timers.advance((limits.silentHeartbeats - 1) * limits.heartbeatMilliseconds);
+    site.timers.advance((logLimits.silentHeartbeats - 1) * logLimits.heartbeatMilliseconds);
     expect(reader.shown).toEqual(['ann: 0', 'bob: 0']);
-    site.timers.advance(2 * limits.heartbeatMilliseconds);
+    site.timers.advance(2 * logLimits.heartbeatMilliseconds);
     expect([atA.shown, reader.shown]).toEqual([['ann: 0'], ['bob: 0']]);
 
     a.isCutOff = false;
-    site.timers.advance(limits.heartbeatMilliseconds);
+    site.timers.advance(logLimits.heartbeatMilliseconds);
     expect([...atA.shown, ...reader.shown]).toEqual(['ann: 0', 'bob: 0', 'ann: 0', 'bob: 0']);
   });
 
@@ -104,7 +105,7 @@ describe('the exchange', () => {
     for (const name of names) b.read(name);
     site.timers.advance(500);
     const sizes = changesIn(site).map((message) => JSON.stringify(message).length);
-    expect(Math.max(...sizes)).toBeLessThan(1.05 * limits.presenceMessageCharacters);
+    expect(Math.max(...sizes)).toBeLessThan(1.05 * presenceLimits.presenceMessageCharacters);
     expect(b.presence.figures.remoteMembers).toBe(401);
   });
 });
@@ -147,7 +148,7 @@ describe('foreign messages', () => {
   it('are counted and dropped if they are malformed, or of an unknown format', () => {
     const { site, b, reader } = twoReplicas();
     const texts = [
-      ...['', '\u0000ÿ', 'null', '[]', '{}', '['.repeat(100_000), ' '.repeat(limits.presenceMessageBytes + 1)],
+      ...['', '\u0000ÿ', 'null', '[]', '{}', '['.repeat(100_000), ' '.repeat(presenceLimits.presenceMessageBytes + 1)],
       ...Object.keys(changes).map((key) => JSON.stringify({ ...changes, [key]: -1 })),
       JSON.stringify({ ...changes, format: 2 }),
       JSON.stringify({ ...changes, reads: ['r'.repeat(1_000)] }),
@@ -186,10 +187,10 @@ describe('foreign messages', () => {
     for (let index = 0; index < 300; index += 1)
       b.channel?.handlers.received(encodeMessage(`x${index}`, { kind: 'ask' }));
 
-    expect(b.presence.rooms.all.get('0')?.members.size).toBe(2 * limits.presenceRoomMembers);
+    expect(b.presence.rooms.all.get('0')?.members.size).toBe(2 * presenceLimits.presenceRoomMembers);
     expect(b.presence.figures).toMatchObject({
-      remoteMembers: limits.presenceRemoteMembers,
-      peers: limits.presencePeers,
+      remoteMembers: presenceLimits.presenceRemoteMembers,
+      peers: presenceLimits.presencePeers,
     });
   });
 });

@@ -1,6 +1,6 @@
 /** The events of a room, and the limits of its members. */
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { presenceLimits } from '../../../common/limits/presence.ts';
 import { presenceJson } from '../../../replica/presence/value.ts';
 import type { Admit } from '../../../replica/presence/visitor.ts';
 import { admitted, TestSite } from './site.ts';
@@ -23,7 +23,7 @@ describe('E4: the events of a room', () => {
       site.timers.advance(20);
     }
     const count = reader.events.length - 1;
-    site.timers.advance(limits.presencePauseMilliseconds[1]);
+    site.timers.advance(presenceLimits.presencePauseMilliseconds[1]);
     expect(reader.shown).toContain('ann: 499');
     expect(reader.shown).toHaveLength(1 + others);
     return count;

@@ -1,6 +1,7 @@
 /** Random schedules of the exchange: lost, late and repeated messages, cuts, crashes and shutdowns. */
 import { expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { logLimits } from '../../../common/limits/log.ts';
+import { presenceLimits } from '../../../common/limits/presence.ts';
 import type { Visitor } from '../../../replica/presence/visitor.ts';
 import { scaled, seed } from '../../seed.ts';
 import { admitted, linesOf, type Reader, type TestReplica, TestSite } from './site.ts';
@@ -106,7 +107,7 @@ it('E2, E8, E9: once faults end, every reader has exactly the members of all run
     site.delays = () => Array.from({ length: random.chance(loss) ? 0 : random.pick([1, 1, 1, 2]) }, delay);
     for (let step = 0; step < 120; step += 1) schedule.step(true);
 
-    timers.advance(limits.presencePauseMilliseconds[0]);
+    timers.advance(presenceLimits.presencePauseMilliseconds[0]);
     for (const { at, room, reader } of schedule.readings) {
       const own = schedule.expected(room, (visit) => visit.at === at);
       expect(reader.shown, `schedule ${number}, own members`).toEqual(expect.arrayContaining([...own]));
@@ -114,7 +115,7 @@ it('E2, E8, E9: once faults end, every reader has exactly the members of all run
 
     site.delays = () => [1];
     for (const replica of schedule.running) replica.isCutOff = false;
-    timers.advance(longestDelay + (limits.silentHeartbeats + 2) * limits.heartbeatMilliseconds);
+    timers.advance(longestDelay + (logLimits.silentHeartbeats + 2) * logLimits.heartbeatMilliseconds);
     expectAllAgree(schedule, `schedule ${number}, after the faults`);
 
     const gapsNow = () => schedule.running.reduce((sum, { presence }) => sum + presence.figures.gaps, 0);

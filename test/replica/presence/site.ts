@@ -1,6 +1,6 @@
 /** The presence of several replicas, with virtual time and a channel whose faults a test chooses. */
 
-import { limits } from '../../../common/limits.ts';
+import { presenceLimits } from '../../../common/limits/presence.ts';
 import type { PresenceHandlers } from '../../../replica/gossip/presence-channel.ts';
 import { decodeMessage, type Message } from '../../../replica/presence/messages.ts';
 import { Presence } from '../../../replica/presence/presence.ts';
@@ -44,7 +44,7 @@ export class TestReplica {
       timers,
       elapsed: () => timers.now() + site.busyMilliseconds,
       random: (bytes) => random.bytes(bytes),
-      shares: new ClientShares(limits.presenceMembers),
+      shares: new ClientShares(presenceLimits.presenceMembers),
       openChannel: (name, handlers) => {
         this.channel = { name, handlers };
         timers.after(1, () => handlers.connected());

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { socketLimits } from '../../../common/limits/sockets.ts';
 import { atOnce } from '../../../replica/environment/turns.ts';
+import { decodeToken, encodeToken } from '../../../replica/names/causality-token.ts';
 import { TransactionFeed } from '../../../replica/readers/feed.ts';
 import type { LoggedTransaction } from '../../../replica/replica.ts';
-import { decodeToken, encodeToken } from '../../../replica/token.ts';
 import { Inside, TestSite, write } from '../sync/inside.ts';
 
 const other = 'b.bbbbbbbb';
@@ -136,7 +136,8 @@ describe('a feed', () => {
     if (entry === undefined) throw new Error('one was published');
     const [transaction] = atOnce(inside.state.prefix.prepare(entry)).transactions;
     if (transaction === undefined) throw new Error('an entry has a transaction');
-    for (let count = 0; count <= limits.unreadTransactions; count += 1) feed.applied(transaction, inside.state.head);
+    for (let count = 0; count <= socketLimits.unreadTransactions; count += 1)
+      feed.applied(transaction, inside.state.head);
     expect(events).toEqual(['HISTORY_UNAVAILABLE']);
     await append(3);
     expect(events).toEqual(['HISTORY_UNAVAILABLE']);

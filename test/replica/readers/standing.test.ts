@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { decodeToken, type Token } from '../../../replica/names/causality-token.ts';
 import { Standing } from '../../../replica/readers/standing.ts';
-import { decodeToken, type Token } from '../../../replica/token.ts';
 import { Inside, TestSite, write } from '../sync/inside.ts';
 
 const other = 'b.bbbbbbbb';

@@ -6,7 +6,7 @@ import {
   MalformedBytesError,
   UnknownFormatError,
 } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { logLimits } from '../../../common/limits/log.ts';
 import { batch, shared, transaction, transactions } from '../../../replica/contracts/transactions.ts';
 import type { Head } from '../../../replica/crdt/version.ts';
 import { encodeEntry, makeEntry, markAtStart } from '../../../replica/log/entry.ts';
@@ -215,7 +215,7 @@ describe('a network that fails', () => {
     proxy.cut();
 
     expect(await appending).toBe(false);
-    expect(await taken).toBeLessThan(limits.appendDeadlineMilliseconds);
+    expect(await taken).toBeLessThan(logLimits.appendDeadlineMilliseconds);
   });
 
   it('P10: an append without a connection is refused at once', async () => {

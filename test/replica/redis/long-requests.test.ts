@@ -1,7 +1,7 @@
 /** Replicas on a Redis with the lowest limits that Redis allows, which does not tell them. */
 import { randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { transferLimits } from '../../../common/limits/transfers.ts';
 import { openRedisSite } from '../../../replica/redis/site.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
@@ -58,7 +58,7 @@ describe('a Redis that takes requests of 1 MiB at most', { timeout: 60_000 }, ()
     await connected(site.log);
     const lengths: number[] = [];
     await site.channel('a.1').subscribe(({ length }) => lengths.push(length));
-    const message = randomBytes(limits.transferChunkBytes + 1_000);
+    const message = randomBytes(transferLimits.transferChunkBytes + 1_000);
 
     await Promise.all(Array.from({ length: 8 }, () => site.channel('b.1').send('a.1', message)));
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { indexLimits } from '../../../common/limits/indexes.ts';
 import { Bursts } from '../../../replica/sync/bursts.ts';
 
-const { least, most, perTick } = limits.burst;
+const { least, most, perTick } = indexLimits.burst;
 
 function collectionOf(documents: number) {
   const state = { documents, isAsked: false, isDeferred: false };

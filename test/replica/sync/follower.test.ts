@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { logLimits } from '../../../common/limits/log.ts';
 import type { Head } from '../../../replica/crdt/version.ts';
 import { makeEntry } from '../../../replica/log/entry.ts';
 import type { LogEntry } from '../../../replica/log/log.ts';
@@ -46,9 +46,9 @@ describe('a follower that receives entries', () => {
   it('keeps a limited number of early entries', () => {
     const { inside, entry } = behind(2);
     const late = { ...entry(2) };
-    for (let at = 0; at <= limits.waitingEntries; at += 1)
+    for (let at = 0; at <= logLimits.waitingEntries; at += 1)
       inside.follower.offer({ ...late, first: late.first + at, last: late.last + at });
-    expect(inside.follower.early).toBe(limits.waitingEntries);
+    expect(inside.follower.early).toBe(logLimits.waitingEntries);
   });
 
   it('ignores entries that it has applied', async () => {

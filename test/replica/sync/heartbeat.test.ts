@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { logLimits } from '../../../common/limits/log.ts';
 import { decodeHeartbeat, encodeHeartbeat, type Heartbeat } from '../../../replica/sync/heartbeat.ts';
 
 const whole: Heartbeat = {
@@ -95,7 +95,7 @@ describe('a heartbeat', () => {
   });
 
   it('that is too large is not parsed', () => {
-    const padded = JSON.stringify(fieldsOf(whole)).padEnd(limits.heartbeatBytes + 1);
+    const padded = JSON.stringify(fieldsOf(whole)).padEnd(logLimits.heartbeatBytes + 1);
     expect(() => decodeHeartbeat(Buffer.from(padded))).toThrow(/of \d+ bytes/);
     expect(decodeHeartbeat(Buffer.from(padded.slice(0, -1)))).toEqual(whole);
   });

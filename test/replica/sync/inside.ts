@@ -1,7 +1,8 @@
 /** The parts of one replica, wired over a simulated log, for tests of single parts. */
 
 import { LogUnavailableError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { logLimits } from '../../../common/limits/log.ts';
+import { transactionLimits } from '../../../common/limits/transactions.ts';
 import { HybridClock } from '../../../replica/crdt/clock.ts';
 import { documentValue } from '../../../replica/crdt/document.ts';
 import { type Context, noOthers } from '../../../replica/crdt/version.ts';
@@ -94,7 +95,7 @@ export class TestSite {
       request: async <Answer>(deadline: number, perform: (redis: SimulatedRedis) => Answer): Promise<Answer> => {
         this.requests += 1;
         await Promise.resolve();
-        const isRead = deadline !== limits.appendDeadlineMilliseconds;
+        const isRead = deadline !== logLimits.appendDeadlineMilliseconds;
         if (this.conditions === 'refused' || (isRead && this.conditions === 'unreadable'))
           throw new LogUnavailableError('refused', true);
         const answer = perform(this.redis);
@@ -216,7 +217,7 @@ export class Inside implements LogObserver {
       origin = 'a.aaaaaaaa',
       journal,
       reads = readableFormats,
-      appliedDocuments = limits.appliedDocuments,
+      appliedDocuments = transactionLimits.appliedDocuments,
     }: { origin?: string; journal?: Journal; reads?: FormatRange; appliedDocuments?: number } = {},
   ) {
     this.site = site;

@@ -1,7 +1,7 @@
 /** Loads of a generation that fills several batches of the table. */
 import { describe, expect, it } from 'vitest';
 import { StoreUnavailableError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { snapshotLimits } from '../../../common/limits/snapshots.ts';
 import { applyOperations, documentValue } from '../../../replica/crdt/document.ts';
 import type { Chunk } from '../../../replica/log/chunk.ts';
 import { markAtStart } from '../../../replica/log/entry.ts';
@@ -19,7 +19,9 @@ const log = newLogId(random);
 const begin = { log, position: 1, mark: markAtStart(log) };
 const name = newSecret(random);
 const chunks = 24;
-const ids = Array.from({ length: chunks * limits.chunkDocuments }, (_, number) => String(number).padStart(5, '0'));
+const ids = Array.from({ length: chunks * snapshotLimits.chunkDocuments }, (_, number) =>
+  String(number).padStart(5, '0'),
+);
 const removal = { collection: 'cars', id: 'sold', position: 1, time: 1_000 };
 
 function recordOf(id: string) {
@@ -30,7 +32,7 @@ function recordOf(id: string) {
 
 const chunkAt = (index: number): Chunk => ({
   ...{ generation: name, index, label: begin, end: 'NO_RANGE', keys: [] },
-  records: ids.slice(index * limits.chunkDocuments, (index + 1) * limits.chunkDocuments).map(recordOf),
+  records: ids.slice(index * snapshotLimits.chunkDocuments, (index + 1) * snapshotLimits.chunkDocuments).map(recordOf),
   removed: index === chunks - 1 ? [removal] : [],
 });
 
@@ -96,7 +98,7 @@ describe('the load of a generation', () => {
       for (let turn = 0; turn < 10; turn += 1) await turns.later();
       writes.ended += 1;
     });
-    const afterFirstBatch = limits.checkpointDocuments / limits.chunkDocuments;
+    const afterFirstBatch = snapshotLimits.checkpointDocuments / snapshotLimits.chunkDocuments;
     const lacking = async (index: number) => () => {
       if (index === afterFirstBatch) throw new PartUnusable('it is gone');
       return chunkAt(index);

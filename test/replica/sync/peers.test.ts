@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { logLimits } from '../../../common/limits/log.ts';
 import { inProcessGossip } from '../../../replica/gossip/in-process.ts';
 import { encodeHeartbeat, type Heartbeat } from '../../../replica/sync/heartbeat.ts';
 import { Peers } from '../../../replica/sync/peers.ts';
@@ -52,7 +52,7 @@ describe('the status of a peer', () => {
     const { peers, hear, pass, silent } = started();
     for (const name of ['back', 'restarted', 'gone', 'left']) hear(`${name}.00000000`);
     hear('left.00000000', { leaving: true });
-    pass(limits.silentHeartbeats + 1);
+    pass(logLimits.silentHeartbeats + 1);
     expect([peers.status(headAt(10)), silent()]).toEqual([
       [],
       ['back.00000000', 'restarted.00000000', 'gone.00000000'],
@@ -71,14 +71,14 @@ describe('the status of a peer', () => {
     pass(year);
     hear('gone.00000000');
     pass(-year);
-    pass(limits.silentHeartbeats + 1);
+    pass(logLimits.silentHeartbeats + 1);
     expect(silent()).toEqual(['gone.00000000']);
   });
 
   it('is kept for only twenty silent ones', () => {
     const { hear, pass, silent } = started();
     for (let number = 0; number < 30; number += 1) hear(`r${number}.00000000`);
-    pass(limits.silentHeartbeats + 1);
+    pass(logLimits.silentHeartbeats + 1);
     expect(silent()).toHaveLength(20);
   });
 });

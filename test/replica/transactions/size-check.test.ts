@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { PayloadTooLargeError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { documentLimits } from '../../../common/limits/documents.ts';
+import { transactionLimits } from '../../../common/limits/transactions.ts';
 import { applyOperations } from '../../../replica/crdt/document.ts';
 import { SizeCheck } from '../../../replica/transactions/size-check.ts';
 
@@ -15,11 +16,11 @@ const write = (before: number, added: number) => () =>
   new SizeCheck().add('c', 'd', { operations: [], former: withText(before), state: withText(before + added) });
 
 describe('M25: a document that is above a limit already', () => {
-  const limit = limits.documentBytes;
+  const limit = documentLimits.documentBytes;
 
   it('takes small writes, and no large ones', () => {
     expect(write(limit + 10, 100)).not.toThrow();
-    expect(write(limit + 10, limits.oversizedGrowthBytes + 1)).toThrow(PayloadTooLargeError);
+    expect(write(limit + 10, transactionLimits.oversizedGrowthBytes + 1)).toThrow(PayloadTooLargeError);
   });
 
   it('takes only writes that do not enlarge it, from twice the limit on', () => {

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BadUserInputError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { jsonLimits } from '../../../common/limits/json.ts';
 import { checkIntegers, hasManyDigits, jsonProblem, keepsDigits } from '../../../replica/values/json-text.ts';
 import { scaled } from '../../seed.ts';
 
@@ -73,9 +73,9 @@ describe('the JSON of a request', () => {
 });
 
 describe('JSON before it is parsed', () => {
-  const { requestDepth: depth, requestValues: values } = limits;
+  const { requestDepth: depth, requestValues: values } = jsonLimits;
   const array = (member: string, count: number) => `[${`${member},`.repeat(count - 1)}${member}]`;
-  const padding = ' '.repeat(limits.smallJsonCharacters);
+  const padding = ' '.repeat(jsonLimits.smallJsonCharacters);
 
   it.each([
     ['numbers', array('0', values - 1), array('0', values)],

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BadUserInputError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { documentLimits } from '../../../common/limits/documents.ts';
 import { jsonFromValue, objectFromJson, valueFromJson } from '../../../replica/values/json.ts';
 import { AttachmentToken, isValueObject, type Value } from '../../../replica/values/value.ts';
 import { scaled } from '../../seed.ts';
@@ -90,9 +90,11 @@ describe('values from JSON', () => {
   });
 
   it('are refused beyond the maximum depth, with the name of the place', () => {
-    expect(valueFromJson(nested(limits.documentDepth), 'document')).toBeInstanceOf(Array);
-    expect(refusal(nested(limits.documentDepth + 1))).toBe(`document${'.0'.repeat(limits.documentDepth)}`);
-    expect(refusal(nested(5_000))).toBe(`document${'.0'.repeat(limits.documentDepth)}`);
+    expect(valueFromJson(nested(documentLimits.documentDepth), 'document')).toBeInstanceOf(Array);
+    expect(refusal(nested(documentLimits.documentDepth + 1))).toBe(
+      `document${'.0'.repeat(documentLimits.documentDepth)}`,
+    );
+    expect(refusal(nested(5_000))).toBe(`document${'.0'.repeat(documentLimits.documentDepth)}`);
   });
 
   it('can be limited to objects', () => {

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BadUserInputError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { documentLimits } from '../../../common/limits/documents.ts';
 import { formatKeypath, parseKeypath } from '../../../replica/values/keypath.ts';
 import { paths } from '../crdt/arbitraries.ts';
 
@@ -51,10 +51,10 @@ describe('keypaths', () => {
   });
 
   it('are refused beyond their limits', () => {
-    expect(parseKeypath('a'.repeat(limits.keypathCharacters), 'path')).toHaveLength(1);
-    expect(() => parseKeypath('a'.repeat(limits.keypathCharacters + 1), 'path')).toThrow(BadUserInputError);
-    const deep = Array.from({ length: limits.documentDepth }, () => 'a').join('.');
-    expect(parseKeypath(deep, 'path')).toHaveLength(limits.documentDepth);
+    expect(parseKeypath('a'.repeat(documentLimits.keypathCharacters), 'path')).toHaveLength(1);
+    expect(() => parseKeypath('a'.repeat(documentLimits.keypathCharacters + 1), 'path')).toThrow(BadUserInputError);
+    const deep = Array.from({ length: documentLimits.documentDepth }, () => 'a').join('.');
+    expect(parseKeypath(deep, 'path')).toHaveLength(documentLimits.documentDepth);
     expect(() => parseKeypath(`${deep}.a`, 'path')).toThrow(BadUserInputError);
   });
 });

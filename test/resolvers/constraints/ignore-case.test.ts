@@ -1,8 +1,8 @@
 /** Unique keys that ignore case, at two replicas, for members under a membership rule. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createTestSite } from '../../../clients/testing/testing.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import * as t from '../../../definitions/language.ts';
+import { createTestSite } from '../../../testing/testing.ts';
 import { admin, type ClosedSite, openClosedSite, user } from '../../access/closed-site.ts';
 import type { EmbeddedServer } from '../../servers/tideline.ts';
 import { remove, set, upsert } from './site.ts';

@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { importFile } from '../../../cli/import/import-file.ts';
-import { limits } from '../../../common/limits.ts';
+import { uniqueLimits } from '../../../common/limits/unique-values.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import { collection, defineCollections, sequence, string } from '../../../definitions/language.ts';
 import { quiet, temporaryFolder } from '../../replica/replicas.ts';
@@ -121,7 +121,7 @@ it('L21: decides alike without the index, and refuses to scan a large collection
     upsertThing: { thing: { number: 4 } },
   });
 
-  await storeUnchecked(5, limits.documentsScannedForKey + 2);
+  await storeUnchecked(5, uniqueLimits.documentsScannedForKey + 2);
   expect(await outcome(api, upsert('things', 'code: "y"'))).toBe('STORE_UNAVAILABLE');
   expect(await outcome(api, upsert('things', ''))).toBe('ok');
 });

@@ -1,6 +1,9 @@
 /** Writes with unique keys meet a large collection whose indexes are not whole. */
 import { expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { indexLimits } from '../../../common/limits/indexes.ts';
+import { snapshotLimits } from '../../../common/limits/snapshots.ts';
+import { transactionLimits } from '../../../common/limits/transactions.ts';
+import { uniqueLimits } from '../../../common/limits/unique-values.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import { collection, defineCollections, sequence, string } from '../../../definitions/language.ts';
 import type { Timers } from '../../../replica/environment/timers.ts';
@@ -11,7 +14,7 @@ import { outcome, upsert } from './site.ts';
 const things = collection('Thing', { code: string({ unique: true }), number: sequence() });
 const others = collection('Other', { code: string({ unique: true }) });
 const definitions = checkDefinitions(defineCollections({ things, others }));
-const stored = limits.burst.least + 1;
+const stored = indexLimits.burst.least + 1;
 
 /** The clock stands still. The burst that defers the indexes goes on until the test lets the replica's intervals pass. */
 function heldTimers() {
@@ -20,7 +23,7 @@ function heldTimers() {
   const given: Timers = {
     now: () => clock.now,
     after(milliseconds, call) {
-      if (milliseconds !== limits.keepMilliseconds) return timers.after(milliseconds, call);
+      if (milliseconds !== snapshotLimits.keepMilliseconds) return timers.after(milliseconds, call);
       return timers.after(1, () => (clock.isHeld ? held.push(call) : call()));
     },
   };
@@ -43,13 +46,13 @@ it('C25: a write waits for the index of its key, up to a limit, and other writes
       );
     await api.replica.commit(transaction);
   }
-  expect(stored).toBeGreaterThan(limits.documentsScannedForKey);
+  expect(stored).toBeGreaterThan(uniqueLimits.documentsScannedForKey);
   expect(api.replica.status.unindexedCount).toBeGreaterThan(0);
 
   const late = outcome(api, upsert('things', 'code: "late"'));
   expect(await outcome(api, upsert('things', '_id: "1", code: "c1"'))).toBe('ok');
   expect(await outcome(api, upsert('others', 'code: "b"'))).toBe('ok');
-  clock.now += limits.contentionMilliseconds + 1;
+  clock.now += transactionLimits.contentionMilliseconds + 1;
   expect(await late).toBe('STORE_UNAVAILABLE');
 
   const created = api.run('mutation { upsertThing(thing: { code: "late" }) { thing { number } } }');

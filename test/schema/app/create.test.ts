@@ -2,10 +2,10 @@
 import { fileURLToPath } from 'node:url';
 import { assertInputObjectType, type GraphQLSchema } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createTestSite } from '../../../clients/testing/testing.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import * as t from '../../../definitions/language.ts';
 import { buildSchema } from '../../../schema/schema.ts';
+import { createTestSite } from '../../../testing/testing.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../../server/identity/tokens.ts';
 import { type Proxy as Line, startProxy } from '../../servers/proxy.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { documentLimits } from '../../../common/limits/documents.ts';
 import { type Api, openApi, textAt } from '../api.ts';
 
 let api: Api;
@@ -141,7 +141,7 @@ describe('attachments', () => {
   });
 
   it('may not have metadata that is too large or invalid', async () => {
-    const metadata = 'x'.repeat(limits.attachmentMetadataBytes);
+    const metadata = 'x'.repeat(documentLimits.attachmentMetadataBytes);
     expect(await api.refused(uploadMutation, { file: await api.file('x'), metadata })).toMatchObject({
       code: 'PAYLOAD_TOO_LARGE',
     });

@@ -1,10 +1,10 @@
 /** One operation writes to a limited number of documents, however it names them. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { documentLimits } from '../../../common/limits/documents.ts';
 import { type Api, openApi } from '../api.ts';
 
 let api: Api;
-const maximum = limits.transactionDocuments;
+const maximum = documentLimits.transactionDocuments;
 const documents = (length: number, prefix = '') => Array.from({ length }, (_, index) => ({ _id: `${prefix}${index}` }));
 
 beforeAll(async () => {

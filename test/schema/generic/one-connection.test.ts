@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { anonymous } from '../../../access/principal.ts';
-import { decodeToken } from '../../../replica/token.ts';
+import { decodeToken } from '../../../replica/names/causality-token.ts';
 import { Subscription } from '../../../server/subscriptions/subscription.ts';
 import { scaled } from '../../seed.ts';
 import { TestReader } from '../../server/subscriptions/test-reader.ts';

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { firstRefusal } from '../../../cli/client/server.ts';
 import { exportPages, type PageReader } from '../../../cli/export/export-collection.ts';
-import { limits } from '../../../common/limits.ts';
+import { operationLimits } from '../../../common/limits/operations.ts';
 import { memoryOf } from '../../../replica/values/memory-costs.ts';
 import { type Api, openApi } from '../api.ts';
 
@@ -27,7 +27,7 @@ describe('an operation whose result would take too much memory', () => {
     'fails if it asks for %s of a large document too many times',
     async (field) => {
       const query = (count: number) => `{ document(collection: "many", id: "large") { ${aliases(count, field)} } }`;
-      const error = await errorOf(query(Math.ceil(limits.operationMemoryBytes / (items * memoryOf.scalar))));
+      const error = await errorOf(query(Math.ceil(operationLimits.operationMemoryBytes / (items * memoryOf.scalar))));
       expect(error?.extensions.code).toBe('PAYLOAD_TOO_LARGE');
       expect(error?.message).toMatch(/the result, in memory, may have at most .* bytes: ask for shorter pages/);
       expect(await errorOf(query(3))).toBeUndefined();
@@ -37,7 +37,7 @@ describe('an operation whose result would take too much memory', () => {
   it('fails if it asks for many fields of many documents', async () => {
     const query = (fields: number) =>
       `{ documents(collection: "many", first: ${documents}) { nodes { ${aliases(fields, '_id')} } } }`;
-    const error = await errorOf(query(Math.ceil(limits.operationMemoryBytes / (documents * memoryOf.key))));
+    const error = await errorOf(query(Math.ceil(operationLimits.operationMemoryBytes / (documents * memoryOf.key))));
     expect(error?.extensions.code).toBe('PAYLOAD_TOO_LARGE');
     expect(await errorOf(query(3))).toBeUndefined();
   });

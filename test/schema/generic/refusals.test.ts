@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { documentLimits } from '../../../common/limits/documents.ts';
+import { queryLimits } from '../../../common/limits/queries.ts';
 import { type Api, openApi } from '../api.ts';
 
 let api: Api;
@@ -63,14 +64,14 @@ describe('invalid input is refused with the name of the argument', () => {
   });
 
   it('a document that is nested too deep', async () => {
-    await api.run(upsert, { d: nested(limits.documentDepth) });
-    const refused = await api.refused(upsert, { d: nested(limits.documentDepth + 1) });
+    await api.run(upsert, { d: nested(documentLimits.documentDepth) });
+    const refused = await api.refused(upsert, { d: nested(documentLimits.documentDepth + 1) });
     expect(refused.code).toBe('BAD_USER_INPUT');
     expect(refused.argument).toContain('document.a.a.a');
   });
 
   it('a document that is too large', async () => {
-    const d = { text: 'x'.repeat(limits.documentBytes) };
+    const d = { text: 'x'.repeat(documentLimits.documentBytes) };
     const refused = await api.refused(upsert, { d });
     expect(refused.code).toBe('PAYLOAD_TOO_LARGE');
     expect(refused.message).toContain('document');
@@ -78,7 +79,7 @@ describe('invalid input is refused with the name of the argument', () => {
 
   describe('M25: a document that takes too much memory', () => {
     const objects = (count: number) => Array.from({ length: count }, () => ({}));
-    const half = objects(Math.ceil(limits.documentMemoryBytes / 2 / 190));
+    const half = objects(Math.ceil(documentLimits.documentMemoryBytes / 2 / 190));
     const set = (path: string, value: unknown) => ({ set: { path, value } });
 
     it('is refused with the name of the argument', async () => {
@@ -104,7 +105,7 @@ describe('invalid input is refused with the name of the argument', () => {
     });
 
     it('is refused if it has too much text', async () => {
-      const text = 'ä'.repeat(limits.documentBytes / 4);
+      const text = 'ä'.repeat(documentLimits.documentBytes / 4);
       await api.run(upsert, { d: { _id: 'long', a: text } });
       const refused = await api.refused(update, { id: 'long', o: [set('b', `${text}b`)] });
       expect(refused.code).toBe('PAYLOAD_TOO_LARGE');
@@ -114,7 +115,7 @@ describe('invalid input is refused with the name of the argument', () => {
 
   it('too many documents', async () => {
     const mutation = 'mutation ($d: [JSON!]!) { upsertMany(collection: "a", documents: $d) { documents { _id } } }';
-    const d = Array.from({ length: limits.transactionDocuments + 1 }, () => ({}));
+    const d = Array.from({ length: documentLimits.transactionDocuments + 1 }, () => ({}));
     expect((await api.refused(mutation, { d })).code).toBe('PAYLOAD_TOO_LARGE');
     expect(await api.refused(mutation, { d: [{}, { a: { __proto: 1, b: '\ud800' } }] })).toMatchObject({
       argument: 'documents.1.a.b',
@@ -147,25 +148,27 @@ describe('invalid input is refused with the name of the argument', () => {
   });
 
   it('a filter with too many conditions, or too many levels', async () => {
-    const or = Array.from({ length: limits.filterNodes }, () => ({ path: 'a', eq: 1 }));
-    expect((await api.refused(find, { w: { or } })).message).toContain(`${limits.filterNodes} conditions`);
-    await api.run(find, { w: nestedFilter(limits.filterDepth) });
-    expect((await api.refused(find, { w: nestedFilter(limits.filterDepth + 1) })).message).toContain('levels deep');
+    const or = Array.from({ length: queryLimits.filterNodes }, () => ({ path: 'a', eq: 1 }));
+    expect((await api.refused(find, { w: { or } })).message).toContain(`${queryLimits.filterNodes} conditions`);
+    await api.run(find, { w: nestedFilter(queryLimits.filterDepth) });
+    expect((await api.refused(find, { w: nestedFilter(queryLimits.filterDepth + 1) })).message).toContain(
+      'levels deep',
+    );
   });
 
   it('an order', async () => {
     expect(await api.refused(find, { o: [{ path: 'a' }, { path: 'b"' }] })).toMatchObject({
       argument: 'orderBy.1.path',
     });
-    const o = Array.from({ length: limits.orderFields + 1 }, () => ({ path: 'a' }));
+    const o = Array.from({ length: queryLimits.orderFields + 1 }, () => ({ path: 'a' }));
     expect(await api.refused(find, { o })).toMatchObject({ code: 'BAD_USER_INPUT', argument: 'orderBy' });
   });
 
   it.each([
     [{ f: -1 }, 'first'],
-    [{ f: limits.pageSize + 1 }, 'first'],
+    [{ f: queryLimits.pageSize + 1 }, 'first'],
     [{ l: -1 }, 'last'],
-    [{ l: limits.pageSize + 1 }, 'last'],
+    [{ l: queryLimits.pageSize + 1 }, 'last'],
     [{ a: 'nonsense' }, 'after'],
     [{ a: '' }, 'after'],
   ])('a page %j', async (variables, argument) => {
@@ -189,7 +192,11 @@ describe('invalid input is refused with the name of the argument', () => {
     [{ set: { path: 'a', value: { b: '\ud800' } } }, 'BAD_USER_INPUT', 'operations.0.set.value.b'],
     [{ set: { path: 'a', value: 1, as: 'MAP' } }, 'BAD_USER_INPUT', 'operations.0.set.as'],
     [{ set: { path: 'a', value: null, as: 'MAP' } }, 'BAD_USER_INPUT', 'operations.0.set.as'],
-    [{ set: { path: 'a.b', value: nested(limits.documentDepth - 1) } }, 'BAD_USER_INPUT', 'operations.0.set.value'],
+    [
+      { set: { path: 'a.b', value: nested(documentLimits.documentDepth - 1) } },
+      'BAD_USER_INPUT',
+      'operations.0.set.value',
+    ],
     [{ remove: { path: 'a."' } }, 'BAD_USER_INPUT', 'operations.0.remove.path'],
     [{ increment: { path: '["' } }, 'BAD_USER_INPUT', 'operations.0.increment.path'],
     [{ replaceWithCounter: { path: '.' } }, 'BAD_USER_INPUT', 'operations.0.replaceWithCounter.path'],
@@ -220,7 +227,7 @@ describe('invalid input is refused with the name of the argument', () => {
   });
 
   it('a value to set that is larger than a document may be', async () => {
-    const value = 'x'.repeat(limits.documentBytes);
+    const value = 'x'.repeat(documentLimits.documentBytes);
     const refused = await api.refused(update, { o: [{ remove: { path: 'x' } }, { set: { path: 'a', value } }] });
     expect(refused.code).toBe('PAYLOAD_TOO_LARGE');
     expect(refused.message).toContain('operations.1.set.value');

@@ -2,7 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Principal } from '../../../access/principal.ts';
-import { limits } from '../../../common/limits.ts';
+import { liveLimits } from '../../../common/limits/live-queries.ts';
 import { operator } from '../../access/rights.ts';
 import type { Api } from '../api.ts';
 import { searchesOf } from '../turns-of-search.ts';
@@ -234,7 +234,7 @@ describe('the cost of a change behind a reference', () => {
       .as(operator)
       .run('mutation ($all: [JSON!]!) { upsertMany(collection: "tasks", documents: $all) { __typename } }', { all });
     const pages = Array.from(
-      { length: limits.liveReads / size + 1 },
+      { length: liveLimits.liveReads / size + 1 },
       (_, n) => `p${n}: tasks(first: ${size + n}) { pageInfo { endCursor } }`,
     );
 

@@ -3,7 +3,7 @@ import { GraphQLError } from 'graphql';
 import { afterAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { anonymous, type Principal } from '../../../access/principal.ts';
 import { rightsByRules } from '../../../access/rules.ts';
-import { limits } from '../../../common/limits.ts';
+import { operationLimits } from '../../../common/limits/operations.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import {
   anyone,
@@ -293,7 +293,7 @@ describe('a custom resolver', () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     try {
       const never = api.refused('{ never }');
-      await vi.advanceTimersByTimeAsync(limits.customResolverMilliseconds);
+      await vi.advanceTimersByTimeAsync(operationLimits.customResolverMilliseconds);
       expect(await never).toMatchObject({ message: 'Unexpected error' });
     } finally {
       vi.useRealTimers();

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { queryLimits } from '../../../common/limits/queries.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import { collection, int, list, mapOf, string } from '../../../definitions/language.ts';
 import { objectFromJson } from '../../../replica/values/json.ts';
@@ -9,7 +9,7 @@ const fields = { title: string(), tags: list(string()), votes: mapOf(int(), { in
 const definitions = checkDefinitions({ notes: collection('Note', fields, { indexes: [['title', 'tags']] }) });
 const texts = (length: number) => Array.from({ length }, (_, at) => `t${at}`);
 const votes = (length: number) => Object.fromEntries(texts(length).map((key) => [key, 1]));
-const most = limits.indexEntries;
+const most = queryLimits.indexEntries;
 
 const upsert = 'mutation ($note: NoteInput!) { upsertNote(note: $note) { __typename } }';
 

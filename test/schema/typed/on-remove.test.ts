@@ -2,7 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { rightsByRules } from '../../../access/rules.ts';
-import { limits } from '../../../common/limits.ts';
+import { documentLimits } from '../../../common/limits/documents.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import {
   claim,
@@ -131,14 +131,17 @@ describe('onRemove', () => {
 
   it('changes nothing if more documents refer to one than a transaction may write to', async () => {
     const write = 'mutation ($d: [JSON!]!) { upsertMany(collection: "notes", documents: $d) { __typename } }';
-    const notes = Array.from({ length: limits.transactionDocuments }, (_, n) => ({ _id: `n${n}`, project: 'p' }));
+    const notes = Array.from({ length: documentLimits.transactionDocuments }, (_, n) => ({
+      _id: `n${n}`,
+      project: 'p',
+    }));
     await api.as(operator).run(write, { d: notes });
     expect(await api.as(operator).refused('mutation { removeProject(id: "p") { ids } }')).toMatchObject({
       code: 'PAYLOAD_TOO_LARGE',
     });
     expect(await api.as(operator).run('{ project(id: "p") { _id } notes { totalCount } }')).toEqual({
       project: { _id: 'p' },
-      notes: { totalCount: limits.transactionDocuments + 3 },
+      notes: { totalCount: documentLimits.transactionDocuments + 3 },
     });
   });
 });

@@ -1,6 +1,6 @@
 /** Groups by day, week, month and year. */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { queryLimits } from '../../../common/limits/queries.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import { collection, date, dateTime, int, list, string } from '../../../definitions/language.ts';
 import { timeZoneNamed } from '../../../replica/values/time-zones.ts';
@@ -92,7 +92,7 @@ describe('the period of an instant', () => {
   it('is found again when the offsets of too many days have been kept', () => {
     const zone = timeZoneNamed('Asia/Tokyo');
     zone?.offsetAt(0);
-    for (let day = 1; day <= limits.timeZoneDays; day++) zone?.offsetAt(day * 86_400_000);
+    for (let day = 1; day <= queryLimits.timeZoneDays; day++) zone?.offsetAt(day * 86_400_000);
     using format = spyOnFormat();
     expect(zone?.offsetAt(0)).toBe(9 * 3_600_000);
     expect(format).toHaveBeenCalled();

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { queryLimits } from '../../../common/limits/queries.ts';
 import { type Api, idsAt, openApi, sample, textAt } from '../api.ts';
 
 let api: Api;
@@ -108,7 +108,7 @@ describe('people', () => {
     [{ where: { not: {} } }, 'where.not'],
     [{ where: { address: { city: { eq: '\ud800' } } } }, 'where.address.city.eq'],
     [{ first: -1 }, 'first'],
-    [{ first: limits.pageSize + 1 }, 'first'],
+    [{ first: queryLimits.pageSize + 1 }, 'first'],
     [{ after: 'x' }, 'after'],
     [{ orderBy: [{ name: 'ASC', age: 'ASC' }] }, 'orderBy.0'],
     [{ orderBy: [{}] }, 'orderBy.0'],
@@ -118,10 +118,10 @@ describe('people', () => {
   });
 
   it('are refused if a filter is too large', async () => {
-    const or = Array.from({ length: limits.filterNodes }, () => ({ name: { eq: 'x' } }));
+    const or = Array.from({ length: queryLimits.filterNodes }, () => ({ name: { eq: 'x' } }));
     expect((await api.refused(query, { where: { or } })).message).toContain('conditions');
     let where: unknown = { name: { eq: 'x' } };
-    for (let level = 0; level < limits.filterDepth; level += 1) where = { not: where };
+    for (let level = 0; level < queryLimits.filterDepth; level += 1) where = { not: where };
     expect((await api.refused(query, { where })).message).toContain('levels deep');
   });
 });

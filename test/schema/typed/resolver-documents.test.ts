@@ -1,7 +1,7 @@
 /** Documents as custom resolvers read and write them. */
 import { inspect } from 'node:util';
 import { expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { operationLimits } from '../../../common/limits/operations.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import {
   collection,
@@ -118,7 +118,7 @@ it('lists of custom resolvers count against the memory of their operation', asyn
     documents,
   });
   const query = (fields: number) => `{ all { ${Array.from({ length: fields }, (_, index) => `a${index}: _id`)} } }`;
-  const tooMany = Math.ceil(limits.operationMemoryBytes / (documents.length * memoryOf.key));
+  const tooMany = Math.ceil(operationLimits.operationMemoryBytes / (documents.length * memoryOf.key));
   expect(await api.refused(query(tooMany))).toMatchObject({ code: 'PAYLOAD_TOO_LARGE' });
   expect((await api.answer(query(3))).errors).toBeUndefined();
 });

@@ -1,7 +1,7 @@
 /** The argument `search`, through every field that takes it. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { rightsByRules } from '../../../access/rules.ts';
-import { limits } from '../../../common/limits.ts';
+import { queryLimits } from '../../../common/limits/queries.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import {
   claim,
@@ -218,7 +218,7 @@ it('a live aggregate and a live reverse field follow a search', async () => {
 it('Q17: a write may leave as many distinct words in a field as the limit says, and all are found', async () => {
   await using api = await openLibrary();
   const admin = api.as(operator);
-  const title = Array.from({ length: limits.searchFieldWords }, (_, number) => `w${number}`).join(' ');
+  const title = Array.from({ length: queryLimits.searchFieldWords }, (_, number) => `w${number}`).join(' ');
 
   await put(admin, 'books', [{ _id: 'g', title: `${title} w0` }]);
   const refusal = await admin.refused(

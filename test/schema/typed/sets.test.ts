@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { operationLimits } from '../../../common/limits/operations.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import {
   boolean,
@@ -254,7 +254,7 @@ describe('a set of references', () => {
     await storeAsIs('many', { watchers });
     const asking = (times: number) =>
       api.answer(`{ issue(id: "many") { ${Array.from({ length: times }, (_, at) => `w${at}: watchers { _id }`)} } }`);
-    const { errors } = await asking(limits.documentsBehindSets / watchers.length + 5);
+    const { errors } = await asking(operationLimits.documentsBehindSets / watchers.length + 5);
     expect(errors).toMatchObject([{ extensions: { code: 'PAYLOAD_TOO_LARGE' } }]);
   });
 

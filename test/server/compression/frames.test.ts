@@ -2,7 +2,7 @@
 import { constants, inflateRawSync } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { httpLimits } from '../../../common/limits/http.ts';
 import { deflated, storedBlocks } from '../../../server/compression/deflated-message.ts';
 import { InflatedFragments } from '../../../server/compression/inflated-fragments.ts';
 
@@ -34,7 +34,7 @@ it('counts compressed fragments at their worst until their message ends, however
         return fragments.bytes;
       };
       const [whole, ping] = [frame(0xc1, second), frame(0x89, 5)];
-      const worst = Math.min(1_032 * (first + second), limits.requestBytes);
+      const worst = Math.min(1_032 * (first + second), httpLimits.requestBytes);
       expect(after(whole, frame(0x41, first), ping, frame(0, second))).toBe(worst);
       expect(after(frame(0x80, first), frame(0x01, second))).toBe(0);
     }),

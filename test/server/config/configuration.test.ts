@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ConfigurationError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { attachmentLimits } from '../../../common/limits/attachments.ts';
+import { rateLimits } from '../../../common/limits/rates.ts';
 import { readConfiguration } from '../../../server/config/configuration.ts';
 import { Origins } from '../../../server/http/origins.ts';
 
@@ -57,10 +58,10 @@ describe('configuration', () => {
       corsOrigins: Origins.parse(''),
       publicUrl: undefined,
       trustedHops: 0,
-      maximumUploadBytes: limits.uploadBytes,
-      clientCostPerMinute: limits.clientCostPerMinute,
-      clientMillisecondsPerMinute: limits.clientMillisecondsPerMinute,
-      clientUploadBytesPerDay: limits.clientUploadBytesPerDay,
+      maximumUploadBytes: attachmentLimits.uploadBytes,
+      clientCostPerMinute: rateLimits.clientCostPerMinute,
+      clientMillisecondsPerMinute: rateLimits.clientMillisecondsPerMinute,
+      clientUploadBytesPerDay: rateLimits.clientUploadBytesPerDay,
       compression: 'auto',
       identity: {
         keys: undefined,

@@ -1,6 +1,7 @@
 /** The time of clients, on a virtual clock. */
 import { expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { rateLimits } from '../../../common/limits/rates.ts';
+import { turnLimits } from '../../../common/limits/turns.ts';
 import { type Steps, Turns } from '../../../replica/environment/turns.ts';
 import { clientBudgets } from '../../../server/budgets.ts';
 import { readConfiguration } from '../../../server/config/configuration.ts';
@@ -19,7 +20,7 @@ function openSpending(settings = {}) {
   const { costs, time } = clientBudgets(terms, undefined, { elapsed, timers }, () => undefined);
   const spending = new Spending({ budget: costs, time, elapsed, processorTime: () => clock.processorTime });
   const nextTurn: (() => void)[] = [];
-  const turns = new Turns({ elapsed, next: (call) => nextTurn.push(call), milliseconds: limits.turnMilliseconds });
+  const turns = new Turns({ elapsed, next: (call) => nextTurn.push(call), milliseconds: turnLimits.turnMilliseconds });
   const compute = (milliseconds: number) => {
     clock.processorTime += milliseconds;
     timers.advance(milliseconds);
@@ -119,8 +120,8 @@ it('Q50: a client that sends short operations without a pause is refused', () =>
 
 it('Q50: a client is refused while too many of its operations wait', async () => {
   const { run, scan, pass } = openSpending();
-  run(ada, limits.clientReserveMilliseconds + 400);
-  for (let count = 0; count < limits.clientWaitingOperations; count += 1) scan(ada, 5);
+  run(ada, rateLimits.clientReserveMilliseconds + 400);
+  for (let count = 0; count < rateLimits.clientWaitingOperations; count += 1) scan(ada, 5);
   await pass(100);
   expect(() => run(ada, 1)).toThrow(refusal(1));
   await pass(5_000);

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { httpLimits } from '../../../common/limits/http.ts';
 import { showing } from '../../servers/answers.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 
@@ -41,7 +41,7 @@ describe('a batch', () => {
 
   it('may have up to ten operations', async () => {
     const read = { query: '{ __typename }' };
-    const most = Array.from({ length: limits.batchedOperations }, () => read);
+    const most = Array.from({ length: httpLimits.batchedOperations }, () => read);
     expect((await post(most)).answers).toEqual(most.map(() => ({ data: { __typename: 'Query' } })));
     const { status, answers } = await post([...most, read]);
     expect(status).toBe(400);

@@ -3,7 +3,7 @@ import { request as httpRequest } from 'node:http';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { httpLimits } from '../../../common/limits/http.ts';
 import { answerOf, type EmbeddedServer, openServer, startServer } from '../../servers/tideline.ts';
 
 const upsert = 'mutation { upsert(collection: "cars", document: { _id: "vw" }) { document { _id } } }';
@@ -182,7 +182,7 @@ describe('GraphQL over HTTP', () => {
   });
 
   it('refuses a body over the limit, whether announced or not, and continues', async () => {
-    const large = `{"query":"{ __typename }","variables":{"x":"${'x'.repeat(limits.requestBytes)}"}}`;
+    const large = `{"query":"{ __typename }","variables":{"x":"${'x'.repeat(httpLimits.requestBytes)}"}}`;
     const announced = await answerOf(await post(large));
     expect(announced).toMatchObject({ status: 413, errors: [{ extensions: { code: 'PAYLOAD_TOO_LARGE' } }] });
     const chunks = new ReadableStream({

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { base64url, type JWTPayload, SignJWT, UnsecuredJWT } from 'jose';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { accessLimits } from '../../../common/limits/access.ts';
 import { type Identity, openIdentity } from '../../../server/identity/identity.ts';
 import type { IdentitySettings, KeySource } from '../../../server/identity/settings.ts';
 import { silentLogger } from '../../servers/silent-logger.ts';
@@ -110,7 +110,7 @@ describe('a token signed with the key of an issuer', () => {
     const early = await first.sign();
     expect(await subjectOf(identity, early)).toBe('ada');
     issuer.keys = [second.jwk];
-    clock.elapsed += limits.keySetPauseMilliseconds;
+    clock.elapsed += accessLimits.keySetPauseMilliseconds;
     expect(await subjectOf(identity, await second.sign())).toBe('ada');
     expect(await subjectOf(identity, early)).toBe('UNAUTHENTICATED');
   });
@@ -119,7 +119,7 @@ describe('a token signed with the key of an issuer', () => {
     await using issuer = await serveKeys(first.jwk);
     const identity = await open(sourceOf(issuer));
     expect(await subjectOf(identity, await first.sign())).toBe('ada');
-    clock.elapsed += limits.keySetPauseMilliseconds;
+    clock.elapsed += accessLimits.keySetPauseMilliseconds;
     const strangers = Array.from({ length: 20 }, async () => subjectOf(identity, await second.sign()));
     expect(new Set(await Promise.all(strangers))).toEqual(new Set(['UNAUTHENTICATED']));
     expect(await subjectOf(identity, await second.sign())).toBe('UNAUTHENTICATED');
@@ -133,18 +133,18 @@ describe('a token signed with the key of an issuer', () => {
     const faults = [
       { status: 503, body: '' },
       { status: 200, body: '<html>' },
-      { status: 200, body: JSON.stringify({ keys: [second.jwk], filler: 'x'.repeat(limits.keySetBytes) }) },
+      { status: 200, body: JSON.stringify({ keys: [second.jwk], filler: 'x'.repeat(accessLimits.keySetBytes) }) },
     ];
     for (const [index, fault] of faults.entries()) {
       Object.assign(issuer, fault);
-      clock.elapsed += limits.keySetAgeMilliseconds + 1;
+      clock.elapsed += accessLimits.keySetAgeMilliseconds + 1;
       expect(await subjectOf(identity, await first.sign({ jti: `${index}` }))).toBe('ada');
       await eventually('the keys were read again', () => issuer.requests === index + 2);
       expect(await subjectOf(identity, await second.sign())).toBe('STORE_UNAVAILABLE');
     }
     Object.assign(issuer, { body: undefined, keys: [second.jwk] });
     expect(await subjectOf(identity, await second.sign())).toBe('STORE_UNAVAILABLE');
-    clock.elapsed += limits.keySetPauseMilliseconds;
+    clock.elapsed += accessLimits.keySetPauseMilliseconds;
     expect(await subjectOf(identity, await second.sign())).toBe('ada');
   });
 
@@ -157,7 +157,7 @@ describe('a token signed with the key of an issuer', () => {
     expect(await subjects()).toEqual(['ada', 'ada', 'UNAUTHENTICATED']);
     await expect(identity.identify(`Bearer ${await two.sign({ exp: 1 })}`)).rejects.toMatchObject({ isExpired: true });
     issuer.keys = [one.jwk, two.jwk, three.jwk];
-    clock.elapsed += limits.keySetPauseMilliseconds;
+    clock.elapsed += accessLimits.keySetPauseMilliseconds;
     expect(await subjects()).toEqual(['ada', 'ada', 'ada']);
   });
 
@@ -186,7 +186,7 @@ describe('a token signed with the key of an issuer', () => {
     const identity = await open(sourceOf(issuer));
     expect(await subjectOf(identity, await first.sign())).toBe('STORE_UNAVAILABLE');
     issuer.status = 200;
-    clock.elapsed += limits.keySetPauseMilliseconds;
+    clock.elapsed += accessLimits.keySetPauseMilliseconds;
     expect(await subjectOf(identity, await first.sign())).toBe('ada');
   });
 });

@@ -2,7 +2,7 @@
 import { createClient } from 'graphql-ws';
 import { expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import { limits } from '../../../common/limits.ts';
+import { accessLimits } from '../../../common/limits/access.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 import { eventually } from '../../servers/wait.ts';
 import { serveKeys, signer } from './issuer.ts';
@@ -42,13 +42,13 @@ it('ends the tokens and connections of a withdrawn key and of no other, also if 
   const statusOf = async (token: string) => (await server.ask('{ viewer { subject } }', {}, bearer(token))).status;
 
   issuer.keys = [second.jwk];
-  skipped += limits.keySetAgeMilliseconds;
+  skipped += accessLimits.keySetAgeMilliseconds;
   await eventually('both connections have ended', () => ofFirst.length === 2);
   expect(new Set(ofFirst)).toEqual(new Set([4403, 'broken off']));
   expect([await statusOf(early), await statusOf(late), ofSecond]).toEqual([401, 200, []]);
 
   issuer.keys = [];
-  skipped += limits.keySetAgeMilliseconds + 1;
+  skipped += accessLimits.keySetAgeMilliseconds + 1;
   expect(await statusOf(late)).toBe(401);
   await eventually('the others have ended', () => ofSecond.length === 2);
 });

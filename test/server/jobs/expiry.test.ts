@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { expiryLimits } from '../../../common/limits/jobs.ts';
 import {
   collection,
   dateTime,
@@ -80,7 +80,7 @@ describe('an expired document', () => {
       handle: ({ changes }) => void sizes.push(changes.length),
     });
     const site = await openSite(defineCollections(sourcesWith(), Object({ sinks: { all } })), {}, { timers });
-    const { batch, steps } = limits.expiry;
+    const { batch, steps } = expiryLimits;
     const ids = Array.from({ length: batch + 50 }, (_, index) => `i${index}`);
     await write(site, 'invitations', [
       ...ids.map((id) => invitation(id, '01:00')),

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { jobLimits } from '../../../common/limits/jobs.ts';
 import type { Leases } from '../../../replica/log/leases.ts';
 import { openRedisSite } from '../../../replica/redis/site.ts';
 import { timers as machineTimers } from '../../../replica/store/machine.ts';
@@ -80,7 +80,7 @@ it('O30: hands a job over at a stop, without waiting for the lease to expire', a
   await pass(1_000);
 
   await a.close();
-  await pass(limits.jobLeaseLookMilliseconds);
+  await pass(jobLimits.jobLeaseLookMilliseconds);
 
   expect(who()).toEqual(['b']);
 });
@@ -90,7 +90,7 @@ it('starts a job again that has failed', async () => {
   let starts = 0;
   start('a', () => Promise.reject(new Error(`failure ${++starts}`)));
 
-  await pass(2 * limits.jobLeaseLookMilliseconds);
+  await pass(2 * jobLimits.jobLeaseLookMilliseconds);
 
   expect(starts).toBe(3);
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { scheduleLimits } from '../../../common/limits/jobs.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import { collection, counter, defineCollections, type ScheduleTools, schedule } from '../../../definitions/language.ts';
 import { ruleWarnings } from '../../../definitions/rule-warnings.ts';
@@ -108,18 +108,18 @@ describe('a schedule', () => {
     await registered(site);
     timers.skipTo(at('01:00'));
     // The clock skips only between attempts, so that none times out on a slow disk.
-    for (let failures = 1; failures <= limits.schedules.attempts; failures += 1) {
+    for (let failures = 1; failures <= scheduleLimits.attempts; failures += 1) {
       await reaches(site, 'schedule_failures_total', failures);
-      timers.skip(limits.schedules.retryMilliseconds[1]);
+      timers.skip(scheduleLimits.retryMilliseconds[1]);
     }
     timers.skipTo(at('02:00'));
     await reaches(site, 'schedule_runs_total', 1);
 
-    expect(dueTimes).toEqual([...Array(limits.schedules.attempts).fill(at('01:00')), at('02:00')]);
+    expect(dueTimes).toEqual([...Array(scheduleLimits.attempts).fill(at('01:00')), at('02:00')]);
     expect(logger.error.mock.calls).toMatchObject([
       [{ schedule: 'hourly', err: { message: 'the mail server is down' } }, /failed/],
     ]);
-    expect(await metricOf(site, 'schedule_failures_total')).toBe(limits.schedules.attempts);
+    expect(await metricOf(site, 'schedule_failures_total')).toBe(scheduleLimits.attempts);
     expect([await counted(site), await metricOf(site, 'schedule_given_up_total')]).toEqual([2, 1]);
   });
 
@@ -214,7 +214,7 @@ describe('the definition of a schedule', () => {
     [schedule('2030-01-01T00:00:00', () => {}), 'is an instant'],
     [schedule('0 3 * * *', () => {}, { timeZone: 'Mars/Olympus' }), 'Mars/Olympus is not a time zone'],
     [schedule('0 3 * * *', () => {}, Object({ timezone: 'UTC' })), 'did you mean timeZone?'],
-    [schedule('0 3 * * *', () => {}, { timeoutSeconds: limits.schedules.longestTimeoutSeconds + 1 }), 'timeoutSeconds'],
+    [schedule('0 3 * * *', () => {}, { timeoutSeconds: scheduleLimits.longestTimeoutSeconds + 1 }), 'timeoutSeconds'],
     [() => {}, 'it must be made with schedule('],
   ])('is refused as %j', (given, problem) => {
     expect(() => checked(given)).toThrow(problem);

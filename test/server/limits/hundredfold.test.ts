@@ -1,11 +1,19 @@
 /** Each limit of a request's size at a hundred times its value, or in the largest body, against a heap of 512 MB. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { attachmentLimits } from '../../../common/limits/attachments.ts';
+import { documentLimits } from '../../../common/limits/documents.ts';
+import { httpLimits } from '../../../common/limits/http.ts';
+import { jsonLimits } from '../../../common/limits/json.ts';
+import { operationLimits } from '../../../common/limits/operations.ts';
+import { presenceLimits } from '../../../common/limits/presence.ts';
+import { queryLimits } from '../../../common/limits/queries.ts';
+import { socketLimits } from '../../../common/limits/sockets.ts';
+import { transactionLimits } from '../../../common/limits/transactions.ts';
 import { type ServerProcess, startServer } from '../../servers/tideline.ts';
 import { graphql, mutation, operation, overSocket, post, query, type Send, upload } from './requests.ts';
 
-const mostCharacters = limits.requestBytes - 1_000;
-const mostValues = limits.requestValues - 100;
+const mostCharacters = httpLimits.requestBytes - 1_000;
+const mostValues = jsonLimits.requestValues - 100;
 const uploadBytes = 10_000;
 
 const many = <Item>(length: number, item: (at: number) => Item) => Array.from({ length }, (_, at) => item(at));
@@ -48,6 +56,18 @@ const presence = (v: unknown) =>
     variables: { v },
   });
 
+const limits = {
+  ...attachmentLimits,
+  ...documentLimits,
+  ...httpLimits,
+  ...jsonLimits,
+  ...operationLimits,
+  ...presenceLimits,
+  ...queryLimits,
+  ...socketLimits,
+  ...transactionLimits,
+};
+
 type Limit = {
   [Name in keyof typeof limits]: (typeof limits)[Name] extends number ? Name : never;
 }[keyof typeof limits];
@@ -55,7 +75,7 @@ type Limit = {
 /** `request` gets a hundred times the limit. The refusal names the limit's value, unless the row has another text. */
 type Row = readonly [limit: Limit, how: string, request: (size: number) => Send, refusal?: string];
 
-const tooDeep = `at most ${limits.requestDepth} levels`;
+const tooDeep = `at most ${jsonLimits.requestDepth} levels`;
 
 const rows: readonly Row[] = [
   ['indexEntries', 'a set in the largest body', () => typed({ labels: words(mostValues) })],
@@ -168,7 +188,7 @@ const rows: readonly Row[] = [
   ['cursorCharacters', 'a query', (n) => documents('after', 'String', text(n)), 'is not a cursor'],
   ['searchCharacters', 'a query', (n) => documents('search', 'String', text(n))],
   ['searchWords', 'a query', (n) => documents('search', 'String', words(n).join(' ')), 'at most 1000 characters'],
-  ['requestBytes', 'a body', () => generic({ text: text(limits.requestBytes) })],
+  ['requestBytes', 'a body', () => generic({ text: text(httpLimits.requestBytes) })],
   ['requestValues', 'a body', () => graphql(`[${'0,'.repeat(mostCharacters / 2)}0]`)],
   ['requestDepth', 'a body', (n) => graphql('['.repeat(n))],
   ['batchedOperations', 'a batch', (n) => graphql(many(n, () => ({ query: '{ __typename }' })))],
@@ -182,8 +202,17 @@ const rows: readonly Row[] = [
   ],
   ['commands', 'a push in the largest body', () => push(many(mostValues, () => ({}))), '250'],
   ['queryCharacters', 'a query', (n) => graphql({ query: `{ ${text(n)} }` })],
-  ['queryTokens', 'the longest query', () => graphql({ query: `{${'a '.repeat(limits.queryCharacters / 2 - 1)}}` })],
-  ['queryDepth', 'a query', (n) => graphql({ query: '{a'.repeat(n) + '}'.repeat(n) }), `${limits.queryNesting}`],
+  [
+    'queryTokens',
+    'the longest query',
+    () => graphql({ query: `{${'a '.repeat(operationLimits.queryCharacters / 2 - 1)}}` }),
+  ],
+  [
+    'queryDepth',
+    'a query',
+    (n) => graphql({ query: '{a'.repeat(n) + '}'.repeat(n) }),
+    `${operationLimits.queryNesting}`,
+  ],
   ['queryNesting', 'a query', (n) => graphql({ query: `{ a(b: ${'['.repeat(n)}${']'.repeat(n)}) }` })],
   [
     'subscriptionCharacters',
@@ -243,7 +272,8 @@ it('the server coerces a long list for a custom field, and for a skipped field',
 });
 
 it('the server outlives four of the largest writes at once, and then has room again', async () => {
-  const writeWith = (fields: number) => upsertMany(Array(limits.transactionDocuments).fill(keys(fields)))(server);
+  const writeWith = (fields: number) =>
+    upsertMany(Array(documentLimits.transactionDocuments).fill(keys(fields)))(server);
 
   const answers = await Promise.all(many(4, () => writeWith(95)));
 

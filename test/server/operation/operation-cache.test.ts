@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { operationLimits } from '../../../common/limits/operations.ts';
 import { freePort } from '../../servers/free-port.ts';
 import { type Answer, answerOf, type EmbeddedServer, openServer, startServer } from '../../servers/tideline.ts';
 
@@ -232,14 +232,14 @@ describe('an error', () => {
 
 describe('a query', () => {
   it.each([
-    ['too long', `{ replica { id } } #${'x'.repeat(limits.queryCharacters)}`],
-    ['with too many tokens', `{ replica { ${'id '.repeat(limits.queryTokens)} } }`],
+    ['too long', `{ replica { id } } #${'x'.repeat(operationLimits.queryCharacters)}`],
+    ['with too many tokens', `{ replica { ${'id '.repeat(operationLimits.queryTokens)} } }`],
     ['with too many nested brackets', `{ a(x: ${'['.repeat(9_000)}${']'.repeat(9_000)}) }`],
     ['with brackets that never close', '{a'.repeat(9_000)],
     ['with a fragment that contains itself', '{ ...a } fragment a on Query { ...b } fragment b on Query { ...a }'],
     [
       'with fragments that are nested too deep',
-      `{ ...f0 } ${Array.from({ length: limits.queryDepth + 1 }, (_, n) => `fragment f${n} on Query { x { ...f${n + 1} } }`).join(' ')}`,
+      `{ ...f0 } ${Array.from({ length: operationLimits.queryDepth + 1 }, (_, n) => `fragment f${n} on Query { x { ...f${n + 1} } }`).join(' ')}`,
     ],
     ['with thousands of fields of one name', `{ ${'replica { id } '.repeat(4_000)} }`],
   ])('%s is refused', async (_, query) => {

@@ -1,6 +1,6 @@
 import { getOperationAST, parse } from 'graphql';
 import { expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { queryLimits } from '../../../common/limits/queries.ts';
 import { buildSchema } from '../../../schema/schema.ts';
 import { OperationCost } from '../../../server/operation/operation-cost.ts';
 import { sample } from '../../schema/api.ts';
@@ -30,7 +30,7 @@ it.each([
   ['mutation { remove(collection: "notes", id: "a") { ids } }', 10 + 10 + 1],
   ['mutation { upsertMany(collection: "notes", documents: [{}, {}, {}]) { documents { _id } } }', 10 + 30 + 1 + 3],
   ['subscription { people(first: 20) { nodes { name } } }', 10 + 1 + 20],
-  [`{ people(first: ${limits.pageSize * 10}) { nodes { name } } }`, 10 + 1 + limits.pageSize],
+  [`{ people(first: ${queryLimits.pageSize * 10}) { nodes { name } } }`, 10 + 1 + queryLimits.pageSize],
 ])('%s costs %i', (query, cost) => {
   expect(costOf(query)).toBe(cost);
 });

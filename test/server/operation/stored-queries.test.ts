@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { operationLimits } from '../../../common/limits/operations.ts';
 import { StoredQueries } from '../../../server/operation/stored-queries.ts';
 
-const { storedQueryCharacters, storedQueryCharactersPerClient } = limits;
+const { storedQueryCharacters, storedQueryCharactersPerClient } = operationLimits;
 const query = 'x'.repeat(64 * 1024);
 
 it('a client that stores more than its share loses only its own oldest queries', () => {

@@ -2,7 +2,8 @@
 import { execute, GraphQLError, GraphQLSchema, isObjectType, parse, type ValidationContext } from 'graphql';
 import { isAsyncIterable } from 'graphql-yoga';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { operationLimits } from '../../../common/limits/operations.ts';
+import { socketLimits } from '../../../common/limits/sockets.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import { soon } from '../watched-queries/watchers.ts';
 import { collectionsWith, type SitePlugin } from './collections.ts';
@@ -251,11 +252,11 @@ describe('A plugin', () => {
     while (waiting.length === 0) await new Promise(setImmediate);
     vi.useRealTimers();
     let likes = 0;
-    for (let write = 0; write < limits.queuedEvents + 5; write += 1)
+    for (let write = 0; write < socketLimits.queuedEvents + 5; write += 1)
       ({ likes } = (await bob.ask(like)).data.updateTask.task);
     waiting[0]?.();
     await soon(() => messages.at(-1)).toMatchObject({ data: { task: { task: { likes } } } });
-    expect(messages).toHaveLength(limits.queuedEvents + 1);
+    expect(messages).toHaveLength(socketLimits.queuedEvents + 1);
     stop();
   });
 
@@ -360,7 +361,7 @@ describe('A failing plugin', () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     const [asked, subscribed] = [ann.overSocket({ query }), ann.overSocket({ query: subscription })];
     while (hung < 2) await new Promise(setImmediate);
-    vi.advanceTimersByTime(limits.customResolverMilliseconds);
+    vi.advanceTimersByTime(operationLimits.customResolverMilliseconds);
     vi.useRealTimers();
     await soon(() => [asked.messages, subscribed.messages]).toMatchObject([[hidden, 'complete'], [hidden.errors]]);
     hooks = {};

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { sinkLimits } from '../../../common/limits/sinks.ts';
 import {
   claim,
   collection,
@@ -93,7 +93,7 @@ it('O10: refuses readers whom the sink does not name, and cursors that it cannot
 it('limits the streams of one client', async () => {
   const site = await openSite(notes);
   const ada = await user('ada');
-  const most = limits.sinks.feedStreamsOfClient;
+  const most = sinkLimits.feedStreamsOfClient;
 
   const streams = await Promise.all(Array.from({ length: most + 1 }, () => stream(site, 'open', ada)));
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { sinkLimits } from '../../../common/limits/sinks.ts';
 import {
   collection,
   counter,
@@ -159,7 +159,7 @@ it('O32: ends a loop of two handlers, and says so', async () => {
   await site.write('a');
 
   await expect.poll(site.status).toMatchObject({ state: 'failing', problem: expect.stringContaining('end the loop') });
-  expect(await site.run('{ copies { totalCount } }')).toEqual({ copies: { totalCount: limits.sinks.chain / 2 } });
+  expect(await site.run('{ copies { totalCount } }')).toEqual({ copies: { totalCount: sinkLimits.chain / 2 } });
 });
 
 it('fails an event whose handler has not awaited a refused transaction, but not one that has caught it', async () => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { eventLimits } from '../../../common/limits/sinks.ts';
 import { defineCollections, sink } from '../../../definitions/language.ts';
 import { SkippingClock } from '../jobs/clock.ts';
 import { openSite, type Site, sources } from './site.ts';
@@ -38,7 +38,7 @@ it('O34: keeps the dead letters and the pause of a removed sink for as long as i
   await restartWith({ kept: failing });
   // Each round of upkeep waits for the one before it, and each write takes a turn behind that round's.
   for (let round = 0; round < 8; round += 1) {
-    timers.skip(limits.events.undeclaredMilliseconds / 2);
+    timers.skip(eventLimits.undeclaredMilliseconds / 2);
     for (const id of ['b', 'c']) await site.run(`mutation { upsertCopy(copy: { _id: "${id}" }) { __typename } }`);
   }
   await restartWith({ gone: failing, kept: failing });

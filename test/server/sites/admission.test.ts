@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 import { exportJWK, generateKeyPair } from 'jose';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { decodeMessage, encodeMessage, linkFormat } from '../../../replica/sites/messages.ts';
 import { timers } from '../../../replica/store/machine.ts';
 import { signSpokeToken } from '../../../server/identity/spoke-tokens.ts';
@@ -132,9 +132,9 @@ describe('S22: a hub', () => {
   });
 
   it('keeps only a few sockets of a spoke that does not answer their closing', async () => {
-    await using own = await openHub({ system: { linkLimits: { spokes: 2 * limits.sites.connections + 1 } } });
+    await using own = await openHub({ system: { linkLimits: { spokes: 2 * siteLimits.connections + 1 } } });
 
-    for (let count = 0; count < 4 * limits.sites.connections; count += 1) (await linkAs('store-2', own)).pause();
+    for (let count = 0; count < 4 * siteLimits.connections; count += 1) (await linkAs('store-2', own)).pause();
 
     expect((await linkAs('store-3', own)).readyState).toBe(WebSocket.OPEN);
   });
@@ -175,7 +175,7 @@ describe('S22: a spoke that sends', () => {
     ['an unknown format', (socket) => socket.send(encodeMessage({ kind: 'hello', format: 999 })), 'upgrade the older'],
     [
       'a message that inflates past the limit',
-      (socket) => socket.send(Buffer.alloc(limits.sites.pushMessageBytes + 1)),
+      (socket) => socket.send(Buffer.alloc(siteLimits.pushMessageBytes + 1)),
       'Max payload size exceeded',
     ],
     [

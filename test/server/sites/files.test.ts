@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { backUp } from '../../../cli/site/backup.ts';
 import { BackupSource } from '../../../cli/site/backup-source.ts';
-import { limits } from '../../../common/limits.ts';
-import { awaitedCollection } from '../../../replica/attachment-debts.ts';
+import { attachmentLimits } from '../../../common/limits/attachments.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
+import { awaitedCollection } from '../../../replica/hub-records/owed-attachments.ts';
 import { attachmentsCollection } from '../../../replica/values/collections.ts';
 import { AttachmentToken } from '../../../replica/values/value.ts';
 import { readConfiguration } from '../../../server/config/configuration.ts';
@@ -188,14 +189,14 @@ describe('a spoke', () => {
     await order(spoke, '3a', 'replaced');
     await put(spoke, '3a', null);
 
-    ahead = 2 * limits.unusedLookMilliseconds;
+    ahead = 2 * attachmentLimits.unusedLookMilliseconds;
 
     expect(await (await collectForMonths(spoke))('replaced')).toBe(true);
   });
 });
 
 it('S21: the records of one document may fill several pages', async () => {
-  const many = Array.from({ length: limits.sites.pageDocuments + 1 }, (_, at) => recordFor('many', `${at}.txt`));
+  const many = Array.from({ length: siteLimits.pageDocuments + 1 }, (_, at) => recordFor('many', `${at}.txt`));
   const files = many.map(({ record }) => new AttachmentToken(record.id));
   const before = countAt(eight, attachmentsCollection);
 

@@ -4,8 +4,8 @@ import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
-import { limits } from '../../../common/limits.ts';
-import { owedCollection } from '../../../replica/attachment-debts.ts';
+import { attachmentLimits } from '../../../common/limits/attachments.ts';
+import { owedCollection } from '../../../replica/hub-records/owed-attachments.ts';
 import { attachmentsCollection } from '../../../replica/values/collections.ts';
 import { AttachmentToken, type ValueObject } from '../../../replica/values/value.ts';
 import { openFolderBlobs } from '../../../uploads/blobs/folder.ts';
@@ -99,7 +99,7 @@ export async function collectForMonths({ tideline: { replica }, dataFolder }: Em
   const attachments = { deleteBlob: blobs.delete.bind(blobs) };
   const clock = { ...timers, now: () => now };
   const collector = new Collector({ replica, blobs, attachments, timers: clock, logger: silentLogger });
-  for (let month = 0; month < 3; month += 1, now += limits.expiredKeepMilliseconds) await collector.collect();
+  for (let month = 0; month < 3; month += 1, now += attachmentLimits.expiredKeepMilliseconds) await collector.collect();
   return async (content: string) => (await blobs.size(sha256(Buffer.from(content)))) !== undefined;
 }
 

@@ -1,6 +1,6 @@
 /** The record of a link under several writers, and what `doctor` makes of states that take days to reach. */
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import type { HubLinkStatus } from '../../../resolvers/link-status.ts';
 import { judgeLinks } from '../../../server/inspection/link-findings.ts';
 import {
@@ -91,8 +91,8 @@ describe('Doctor', () => {
   it.each<[Partial<HubLinkStatus>, RegExp]>([
     [{}, /^good: The link of ship to its hub works$/],
     [{ lagSeconds: 90 }, /^advice: .* is 90 s behind/],
-    [{ backlog: 0.8 * limits.sites.backlogTransactions }, /^fault: The backlog is at 80 % of its limit/],
-    [{ backlogBytes: limits.sites.backlogBytes }, /^fault: The backlog is at 100 % of its limit/],
+    [{ backlog: 0.8 * siteLimits.backlogTransactions }, /^fault: The backlog is at 80 % of its limit/],
+    [{ backlogBytes: siteLimits.backlogBytes }, /^fault: The backlog is at 100 % of its limit/],
     [{ tokenExpiresAtMilliseconds: 60_000 }, /^advice: HUB_TOKEN expires at 1970-01-01T00:01:00Z: make a new/],
     [{ tokenExpiresAtMilliseconds: 1_000 }, /^fault: HUB_TOKEN expired/],
     [{ clockAheadSeconds: -30 }, /^fault: The clock of this site is 30 s behind that of the hub/],

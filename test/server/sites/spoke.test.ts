@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { linkedFileLimits } from '../../../common/limits/linked-sites.ts';
 import type { Timers } from '../../../replica/environment/timers.ts';
 import { timers } from '../../../replica/store/machine.ts';
 import { lacksTls } from '../../../server/sites.ts';
@@ -182,7 +182,7 @@ it('S16: a site with documents in a shared collection becomes a spoke only if it
 });
 
 it('S21: only the first query for the state of a file waits for a hub that is silent', async () => {
-  const { questionMilliseconds } = limits.linkedFiles;
+  const { questionMilliseconds } = linkedFileLimits;
   let [ahead, questions] = [0, 0];
   const clock: Timers = {
     ...timers,

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { socketLimits } from '../../../common/limits/sockets.ts';
 import type { Result } from '../../../server/operation/result.ts';
 import type { Subscription } from '../../../server/subscriptions/subscription.ts';
 import { scaled } from '../../seed.ts';
@@ -136,10 +136,10 @@ describe('a connection', () => {
     const reader = new TestReader({ unsentBytes: 1 });
     open(reader, { key: 'unmerged', source: counter.unmerged() });
     open(reader, { key: 'merged' });
-    for (let step = 0; step < limits.unreadTransactions + 50; step += 1) counter.add();
+    for (let step = 0; step < socketLimits.unreadTransactions + 50; step += 1) counter.add();
     const all = received(reader);
-    expect(String(reader.error)).toContain(`too slow after ${limits.unreadTransactions}`);
-    expect(all).toHaveLength(limits.unreadTransactions + 2);
+    expect(String(reader.error)).toContain(`too slow after ${socketLimits.unreadTransactions}`);
+    expect(all).toHaveLength(socketLimits.unreadTransactions + 2);
     expect(all.at(-1)).toEqual([0, counter.value, counter.value]);
   });
 
@@ -153,7 +153,7 @@ describe('a connection', () => {
       slow.read();
     }
     expect(slow.wasClosed).toBe(false);
-    slow.unsentBytes = limits.socketUnsentBytes + 1;
+    slow.unsentBytes = socketLimits.socketUnsentBytes + 1;
     counter.add();
     expect(slow.wasClosed).toBe(true);
   });
@@ -180,9 +180,9 @@ describe('a connection', () => {
   it('L35: is closed if its client takes nothing, even if there are no new events', () => {
     let now = 0;
     const slow = new TestReader({ unreadMilliseconds: 1_000 }, () => now);
-    slow.unsentBytes = limits.socketUnsentBytes;
+    slow.unsentBytes = socketLimits.socketUnsentBytes;
     slow.connection.look();
-    now = 1_000 + (limits.takenAtOnceBytes * 1_000) / limits.slowestBytesPerSecond;
+    now = 1_000 + (socketLimits.takenAtOnceBytes * 1_000) / socketLimits.slowestBytesPerSecond;
     slow.connection.look();
     expect(slow.wasClosed).toBe(false);
     now += 1;

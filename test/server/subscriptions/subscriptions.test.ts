@@ -1,6 +1,6 @@
 import { GraphQLError } from 'graphql';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { socketLimits } from '../../../common/limits/sockets.ts';
 import { opened, received } from './counter.ts';
 import { TestReader } from './test-reader.ts';
 
@@ -141,7 +141,7 @@ describe('equal subscriptions', () => {
     expect(() => subscriptions.check('key', connection)).toThrow(refused);
     first.leave();
     subscriptions.check('key', connection);
-    expect(() => subscriptions.check('x'.repeat(limits.subscriptionCharacters + 1), connection)).toThrow(
+    expect(() => subscriptions.check('x'.repeat(socketLimits.subscriptionCharacters + 1), connection)).toThrow(
       expect.objectContaining({ code: 'BAD_USER_INPUT' }),
     );
   });

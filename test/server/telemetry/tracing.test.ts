@@ -1,6 +1,6 @@
 /** The traces of one server. */
 import { expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { tracingLimits } from '../../../common/limits/telemetry.ts';
 import { defineCollections, webhook } from '../../../definitions/language.ts';
 import { clientOf } from '../../servers/tideline.ts';
 import { admin, endpoint, openReceiver, openSite, user } from '../sinks/site.ts';
@@ -165,7 +165,7 @@ it('counts all events of a write, and has spans for only some', async () => {
   const collector = await openCollector();
   const site = await openSite(plain, collector.variables);
   const client = socketTo(site, admin);
-  const count = limits.tracing.deliveries + 2;
+  const count = tracingLimits.deliveries + 2;
   for (let first = 1; first <= count; first += 1)
     await client.iterate({ query: `subscription { issues(first: ${first}) { nodes { id } } }` }).next();
 
@@ -173,7 +173,7 @@ it('counts all events of a write, and has spans for only some', async () => {
   await expect.poll(site.metrics).toContain(`tideline_delivery_seconds_count ${count}`);
   await site.close();
 
-  expect(collector.spans.filter(({ name }) => name === 'deliver')).toHaveLength(limits.tracing.deliveries);
+  expect(collector.spans.filter(({ name }) => name === 'deliver')).toHaveLength(tracingLimits.deliveries);
   expect(collector.spans.find(({ name }) => name === 'apply')?.attributes).toMatchObject({ 'tideline.events': count });
 });
 

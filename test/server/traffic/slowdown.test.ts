@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { rateLimits } from '../../../common/limits/rates.ts';
 import { Slowdown } from '../../../server/traffic/slowdown.ts';
 
 beforeEach(() => void vi.useFakeTimers());
@@ -18,7 +18,7 @@ it('lets a client wait that was refused in the last second, and no other', async
     undefined,
   ]);
   expect(slowed).toBeInstanceOf(Promise);
-  await vi.advanceTimersByTimeAsync(limits.slowdownMilliseconds);
+  await vi.advanceTimersByTimeAsync(rateLimits.slowdownMilliseconds);
   await slowed;
 });
 
@@ -28,19 +28,19 @@ it('lets the requests of a client go on one after the other, and all of them in 
   const send = (client: string) => void slowdown.before(client)?.then(() => passed.push(client));
   for (let request = 0; request < 100; request += 1) send('ada');
   send('adam');
-  await vi.advanceTimersByTimeAsync(2 * limits.slowdownMilliseconds);
+  await vi.advanceTimersByTimeAsync(2 * rateLimits.slowdownMilliseconds);
   expect(passed).toEqual(['ada', 'adam', 'ada']);
-  await vi.advanceTimersByTimeAsync(limits.longestSlowdownMilliseconds);
+  await vi.advanceTimersByTimeAsync(rateLimits.longestSlowdownMilliseconds);
   expect(passed).toHaveLength(101);
   send('ada');
-  await vi.advanceTimersByTimeAsync(limits.slowdownMilliseconds);
+  await vi.advanceTimersByTimeAsync(rateLimits.slowdownMilliseconds);
   expect(passed).toHaveLength(102);
 });
 
 it('lets requests go on together that came at different times', async () => {
   const slowdown = openSlowdown();
   const first = slowdown.before('ada')?.then(Date.now);
-  await vi.advanceTimersByTimeAsync(limits.slowdownMilliseconds / 2);
+  await vi.advanceTimersByTimeAsync(rateLimits.slowdownMilliseconds / 2);
   const second = slowdown.before('adam')?.then(Date.now);
   await vi.runAllTimersAsync();
   expect([await first, await second]).toEqual([Date.now(), Date.now()]);
@@ -48,8 +48,8 @@ it('lets requests go on together that came at different times', async () => {
 
 it('keeps a limited number of requests waiting', async () => {
   const slowdown = openSlowdown();
-  for (let request = 0; request < limits.slowedRequests; request += 1) expect(slowdown.before('ada')).toBeDefined();
+  for (let request = 0; request < rateLimits.slowedRequests; request += 1) expect(slowdown.before('ada')).toBeDefined();
   expect(slowdown.before('ada')).toBeUndefined();
-  await vi.advanceTimersByTimeAsync(limits.slowdownMilliseconds);
+  await vi.advanceTimersByTimeAsync(rateLimits.slowdownMilliseconds);
   expect(slowdown.before('ada')).toBeDefined();
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { rateLimits } from '../../../common/limits/rates.ts';
 import { ClientTime } from '../../../server/traffic/client-time.ts';
 import { at } from '../../schema/live-selections/site.ts';
 import { openHub } from '../../servers/sites.ts';
@@ -67,7 +67,7 @@ describe('a query with extensions.live', () => {
   it('L84: waits while the watches of its client have no time left, whose requests go on', async () => {
     const pause = vi.spyOn(ClientTime.prototype, 'pause');
     const { charge } = ClientTime.prototype;
-    const debts = [limits.clientReserveMilliseconds + 2 * limits.clientDebtMilliseconds];
+    const debts = [rateLimits.clientReserveMilliseconds + 2 * rateLimits.clientDebtMilliseconds];
     vi.spyOn(ClientTime.prototype, 'charge').mockImplementation(function (this: ClientTime, account, milliseconds) {
       charge.call(this, account, account.startsWith('watches') ? (debts.pop() ?? milliseconds) : milliseconds);
     });

@@ -1,6 +1,6 @@
 /** When the handshakes of new sockets are answered. */
 import { expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { socketLimits } from '../../../common/limits/sockets.ts';
 import { Handshakes } from '../../../server/websocket/handshakes.ts';
 
 /** @param arrivals for each turn, the letter of a socket that arrives, or a dot @returns what each turn has answered */
@@ -32,5 +32,5 @@ it('L79: keeps up with sockets that arrive in most turns', () => {
 });
 
 it('L79: answers after a while, even if sockets never stop arriving', () => {
-  expect(answersTo('abcde.', limits.handshakeWaitMilliseconds / 2)).toEqual(['', '', 'a', 'b', 'c', 'de']);
+  expect(answersTo('abcde.', socketLimits.handshakeWaitMilliseconds / 2)).toEqual(['', '', 'a', 'b', 'c', 'de']);
 });

@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
-import { limits } from '../../../common/limits.ts';
+import { presenceLimits } from '../../../common/limits/presence.ts';
 import { Connection } from '../../../server/subscriptions/connection.ts';
 import { Payload } from '../../../server/subscriptions/payload.ts';
 import { messageHead } from '../../../server/subscriptions/web-socket-frames.ts';
@@ -136,7 +136,7 @@ describe('E12: postponed answers', () => {
   it('go out at once if they are too long together', async () => {
     const { outlet, client } = await opened();
     const before = outlet.takenBytes;
-    const long = ['a', 'b'].map((letter) => letter.repeat(limits.postponedAnswerCharacters / 2));
+    const long = ['a', 'b'].map((letter) => letter.repeat(presenceLimits.postponedAnswerCharacters / 2));
     const haveGone = long.map((id) => {
       outlet.postpone(id);
       outlet.send(answer(id));

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { socketLimits } from '../../../common/limits/sockets.ts';
 import { SignsOfLife } from '../../../server/websocket/signs-of-life.ts';
 
-const { signOfLifeMilliseconds: between, systemBufferBytes, slowestBytesPerSecond } = limits;
+const { signOfLifeMilliseconds: between, systemBufferBytes, slowestBytesPerSecond } = socketLimits;
 
 /**
  * A client as the server sees it. Each call of `look` advances the clock by one interval, and looks for signs of life.

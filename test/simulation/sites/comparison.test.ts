@@ -1,6 +1,6 @@
 /** What a comparison sends. docs/internals/linked-sites.md has the rules. */
 import { expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { upserting } from '../site.ts';
 import { lowered } from './limits.ts';
 import { at, many, removing, shops } from './shops.ts';
@@ -18,7 +18,7 @@ it('S10: lists only the touched documents of a range, unless it differs in other
   };
 
   await write(hub, ...['d1', 'd6'].map((_id) => upserting('stock', { _id, a: 1 })), removing('stock', 'd7'));
-  for (const { clock } of east.nodes) clock.jump(limits.sites.comparisonMilliseconds);
+  for (const { clock } of east.nodes) clock.jump(siteLimits.comparisonMilliseconds);
   east.line.isUp = true;
   await settle();
 

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { scopeOf } from '../../../access/spoke-scope.ts';
 import { TidelineError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { deciderLimits } from '../../../common/limits/unique-values.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import { boolean, claim, collection, defineCollections, sequence, string } from '../../../definitions/language.ts';
 import { atOnce, done } from '../../../replica/environment/turns.ts';
@@ -100,7 +100,7 @@ class Company {
   /** The only disk with a backlog may not be lost, so the shop first ends its sales and sends them. */
   async wipe(): Promise<void> {
     const [name, { line }] = this.network.random.pick([...this.shops]);
-    await this.rest(2 * limits.deciders.answerMilliseconds);
+    await this.rest(2 * deciderLimits.answerMilliseconds);
     line.cut();
     await this.open(name);
   }
@@ -174,7 +174,7 @@ it.for(seeds)(
     for (const name of spokes) await company.open(name);
 
     for (let step = 1; step < 300; step += 1) await (step % 100 === 0 ? company.wipe() : company.step());
-    await company.rest(limits.deciders.requestMilliseconds + 10_000);
+    await company.rest(deciderLimits.requestMilliseconds + 10_000);
 
     const orders = at(hub, 'orders');
     expect(network.bugs).toEqual([]);

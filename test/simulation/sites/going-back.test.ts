@@ -1,6 +1,6 @@
 /** Linked sites whose logs go back, one scenario per test. docs/internals/linked-sites.md has the rules. */
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { logLimits } from '../../../common/limits/log.ts';
 import { emptyServer } from '../server.ts';
 import { upserting } from '../site.ts';
 import { lowered } from './limits.ts';
@@ -75,7 +75,7 @@ describe('a hub that was restored', () => {
     await settle();
 
     hub.restore(saved);
-    await network.pass(limits.contextMilliseconds + 10_000);
+    await network.pass(logLimits.contextMilliseconds + 10_000);
     expect([east.line.bridge?.state, at(east, 'menu'), at(hub, 'stock')]).toEqual([
       'PAUSED',
       { lost: {} },

@@ -1,9 +1,9 @@
 /** Limits so small that a few documents take the ways of millions. */
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 
 /** Changes some limits of linked sites until it is disposed. */
-export function lowered(values: Partial<Record<keyof typeof limits.sites, number>>): Disposable {
-  const former = { ...limits.sites };
-  Object.assign(limits.sites, values);
-  return { [Symbol.dispose]: () => void Object.assign(limits.sites, former) };
+export function lowered(values: Partial<Record<keyof typeof siteLimits, number>>): Disposable {
+  const former = { ...siteLimits };
+  Object.assign(siteLimits, values);
+  return { [Symbol.dispose]: () => void Object.assign(siteLimits, former) };
 }

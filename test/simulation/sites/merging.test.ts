@@ -1,6 +1,6 @@
 /** Writes of a spoke to documents that the hub has changed meanwhile. docs/internals/linked-sites.md has the rules. */
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { documentLimits } from '../../../common/limits/documents.ts';
 import { upserting } from '../site.ts';
 import { deltaOf, pushOf, ScriptedSpoke } from './scripted-spoke.ts';
 import { at, incrementing, removing, scopeOf, shops } from './shops.ts';
@@ -53,9 +53,9 @@ describe('a sale at a spoke', () => {
 
   it('S7: stays if it merges to a document above the limit', async () => {
     const { hub, east, write, link } = await apart(53);
-    const { documentBytes } = limits;
-    Object.assign(limits, { documentBytes: 10_000 });
-    using _ = { [Symbol.dispose]: () => void Object.assign(limits, { documentBytes }) };
+    const { documentBytes } = documentLimits;
+    Object.assign(documentLimits, { documentBytes: 10_000 });
+    using _ = { [Symbol.dispose]: () => void Object.assign(documentLimits, { documentBytes }) };
     await write(hub, upserting('orders', { _id: 'o', a: 'a'.repeat(6_000) }));
 
     await write(east, upserting('orders', { _id: 'o', b: 'b'.repeat(6_000) }));

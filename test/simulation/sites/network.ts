@@ -1,11 +1,11 @@
 /** Simulated sites, and the links between them. All share one scheduler, so a run depends on its seed alone. */
 import type { Logger } from '../../../common/logger.ts';
 import { readableFormats } from '../../../replica/log/formats.ts';
+import { replicaNameAt, spokeOf } from '../../../replica/names/spoke-names.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { openReplica } from '../../../replica/running/running-replica.ts';
 import { decodeMessage, encodeMessage, type Message } from '../../../replica/sites/messages.ts';
 import type { Bridge, SharedCollection, SiteConnection, SiteSocket } from '../../../replica/sites.ts';
-import { replicaNameAt, spokeOf } from '../../../replica/spoke-names.ts';
 import { memoryTables } from '../../../replica/table/memory.ts';
 import { Connection, goodConditions } from '../connection.ts';
 import { Disk, SimulatedJournal } from '../disk.ts';

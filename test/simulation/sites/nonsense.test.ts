@@ -1,6 +1,6 @@
 /** S22. A spoke that misbehaves harms nobody else. All tests share one hub, whose shops must go on. */
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import type { Delta } from '../../../replica/crdt/delta.ts';
 import type { Message } from '../../../replica/sites/messages.ts';
 import { encodeDelta } from '../../replica/encoders.ts';
@@ -58,8 +58,8 @@ describe('a hub', () => {
     ['credit for nothing', 'never sent', [{ kind: 'took', messages: 2 ** 40 }]],
     ['too long an id', 'too long', [open, comparing(long)]],
     ['ranges that overlap', 'out of order', [open, comparing('a', 'b')]],
-    ['too large a message', 'more at once', [{ kind: 'ended', problem: 'x'.repeat(limits.sites.messageBytes) }]],
-    ['too many writes at once', 'more at once', Array.from({ length: limits.sites.pushesAtOnce + 2 }, () => pushOf())],
+    ['too large a message', 'more at once', [{ kind: 'ended', problem: 'x'.repeat(siteLimits.messageBytes) }]],
+    ['too many writes at once', 'more at once', Array.from({ length: siteLimits.pushesAtOnce + 2 }, () => pushOf())],
     ['too many requests at once', 'more at once', Array.from({ length: 10_002 }, () => open)],
   ])('S22: ends the connection of a spoke that sends %s', async ([, problem, messages]) => {
     const spoke = await welcomed();

@@ -1,6 +1,6 @@
 /** What goes down to a spoke, one scenario per test. docs/internals/linked-sites.md has the rules. */
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import type { Message } from '../../../replica/sites/messages.ts';
 import { upserting } from '../site.ts';
 import { lowered } from './limits.ts';
@@ -104,7 +104,7 @@ describe('a refresh', () => {
     await write(hub, ...many(4, { a: 0 }));
     await settle();
     const compare = async () => {
-      for (const { clock } of east.nodes) clock.jump(limits.sites.comparisonMilliseconds);
+      for (const { clock } of east.nodes) clock.jump(siteLimits.comparisonMilliseconds);
       east.line.isUp = true;
       await settle();
       return east.nodes[1].replica.hub.status?.comparison?.differences;

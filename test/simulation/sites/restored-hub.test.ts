@@ -1,7 +1,7 @@
 /** What spokes keep from a hub that was restored, and give back to it. docs/internals/linked-sites.md has the rules. */
 
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { logLimits } from '../../../common/limits/log.ts';
 import { isRemnant } from '../../../replica/crdt/unsettled.ts';
 import { seed as firstSeed, scaled } from '../../seed.ts';
 import { emptyServer } from '../server.ts';
@@ -123,7 +123,7 @@ describe('a spoke of a restored hub', () => {
     }
 
     hub.restore(saved);
-    await network.pass(2 * limits.contextMilliseconds);
+    await network.pass(2 * logLimits.contextMilliseconds);
 
     expect([east.line.bridge?.state, at(east, 'stock')]).toEqual(['PAUSED', { tea: { n: 111 } }]);
     await recall(all, 'east', 'west');
@@ -209,7 +209,7 @@ describe('a spoke of a restored hub', () => {
 
     for (const { line } of [east, west]) {
       line.isUp = true;
-      await network.pass(2 * limits.contextMilliseconds);
+      await network.pass(2 * logLimits.contextMilliseconds);
     }
 
     expect([at(hub, 'orders'), Object.keys(at(hub, '__refusedWrites')).length]).toEqual([{ lost: { n: 11 } }, 1]);

@@ -2,10 +2,10 @@
 
 import { timeAt } from '../../../replica/crdt/clock.ts';
 import type { Delta } from '../../../replica/crdt/delta.ts';
+import { contextAfter } from '../../../replica/names/spoke-names.ts';
 import { decodeMessage, encodeMessage, linkFormat, type Message } from '../../../replica/sites/messages.ts';
 import { assigning } from '../../../replica/sites/records.ts';
 import type { SiteConnection } from '../../../replica/sites.ts';
-import { contextAfter } from '../../../replica/spoke-names.ts';
 import type { ValueObject } from '../../../replica/values/value.ts';
 import { encodeDelta } from '../../replica/encoders.ts';
 import { beginningMilliseconds } from '../machine.ts';

@@ -1,7 +1,7 @@
 /** Linked sites, one scenario per test. docs/internals/linked-sites.md has the rules. */
 import { describe, expect, it } from 'vitest';
 import { millisecondsOf } from '../../../replica/crdt/clock.ts';
-import { replicaNameAtHub, spokeOf } from '../../../replica/spoke-names.ts';
+import { replicaNameAtHub, spokeOf } from '../../../replica/names/spoke-names.ts';
 import { upserting } from '../site.ts';
 import { lowered } from './limits.ts';
 import { at, incrementing, many, removing, scopeOf, send, shops } from './shops.ts';

@@ -1,7 +1,8 @@
 /** Causality tokens between linked sites. docs/internals/linked-sites.md, S19. */
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
-import { decodeToken, encodeToken } from '../../../replica/token.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
+import { operationLimits } from '../../../common/limits/operations.ts';
+import { decodeToken, encodeToken } from '../../../replica/names/causality-token.ts';
 import { emptyServer } from '../server.ts';
 import { upserting } from '../site.ts';
 import type { Network, Node } from './network.ts';
@@ -10,7 +11,7 @@ import { incrementing, send, shops, shown } from './shops.ts';
 /** What a request with a token reads of the stock, or the code of its error. */
 const stockWith = (network: Network, node: Node, token: string) =>
   network.settled(
-    node.replica.waitFor(token, limits.tokenWaitMilliseconds).then(
+    node.replica.waitFor(token, operationLimits.tokenWaitMilliseconds).then(
       () => shown(node, 'stock'),
       (error) => error.code,
     ),
@@ -94,7 +95,7 @@ describe('S19: a token of another site', () => {
 
     east.line.isUp = true;
 
-    expect(decodeToken(token, 'token').spoke?.atHub.journaled.size).toBe(limits.sites.tokenOrigins);
+    expect(decodeToken(token, 'token').spoke?.atHub.journaled.size).toBe(siteLimits.tokenOrigins);
     expect(Object.keys(await stockWith(network, hub.nodes[1], token))).toHaveLength(12);
   });
 

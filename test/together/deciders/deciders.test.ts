@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { pipeline } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { deciderLimits } from '../../../common/limits/unique-values.ts';
 import { decidesHeader, erasesHeader } from '../../../server/sites/hub-settings.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
@@ -174,7 +174,7 @@ it('S42: a second spoke of a store asks the first, swaps values, and uses no num
 
 it('S42: a shop goes on after the numbers that the admin imports at the hub', async () => {
   await using shop = await openShop('old');
-  const length = limits.deciders.batchRecords + 1;
+  const length = deciderLimits.batchRecords + 1;
   const documents = Array.from({ length }, (_, at) => `{ store: "old", archived: true, receipt: ${at + 1} }`);
 
   await hub.admin.write(`upsertMany(collection: "orders", documents: [${documents}, { store: "old" }]) { __typename }`);

@@ -2,7 +2,7 @@
 import { createClient } from 'graphql-ws';
 import { describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import { limits } from '../../../common/limits.ts';
+import { operationLimits } from '../../../common/limits/operations.ts';
 import { sha256Of } from '../../../server/operation/persisted-documents.ts';
 import { edit, longAgo, openApp, upsert } from './site.ts';
 
@@ -127,7 +127,7 @@ it('bad input is refused by its name, and a query ignores it', async () => {
   const cases = [
     ...[1_700_000_000, -1, '1700000000000', true].map((writtenAt) => ({ writtenAt })),
     ...['no token', 7].map((basedOn) => ({ basedOn })),
-    ...['', 7, 'x'.repeat(limits.clientNameCharacters + 1)].map((client) => ({ client })),
+    ...['', 7, 'x'.repeat(operationLimits.clientNameCharacters + 1)].map((client) => ({ client })),
   ];
 
   for (const causality of cases) {

@@ -1,7 +1,7 @@
 /** The bytes of an erased file land where no round of its erasure sees them. */
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { attachmentLimits } from '../../../common/limits/attachments.ts';
 import { openFolderBlobs } from '../../../uploads/blobs/folder.ts';
 import { Collector } from '../../../uploads/collector.ts';
 import { UploadSession } from '../../../uploads/upload-session.ts';
@@ -26,7 +26,7 @@ afterAll(async () => {
   await bucket?.[Symbol.asyncDispose]();
 });
 
-const day = limits.unusedLookMilliseconds;
+const day = attachmentLimits.unusedLookMilliseconds;
 const blobsIn = async (folder: string) =>
   (await bucket.keys()).filter((key) => new RegExp(`^${folder}/\\w\\w/`).test(key));
 

@@ -1,6 +1,6 @@
 /** Members' writes at a shop stay, whatever the head office has done meanwhile. Both sites have two replicas. */
 import { expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { timers } from '../../../replica/store/machine.ts';
 import { neverLinked, statusOf } from '../../../server/inspection/link-records.ts';
 import { dropOldDepartures } from '../../../server/sites/departure-sweep.ts';
@@ -67,7 +67,7 @@ it('S33: the hub forgets a departure a week after its slowest spoke has heard of
   await using hub = await openHeadOffice();
   await hub.admin.write(`${team('red', 'east')} ${task('t')} ${task('u')}`);
   await hub.admin.write(`a: ${edit('t', 'set: { store: "west" }')} b: ${edit('u', 'set: { text: "stays" }')}`);
-  const now = timers.now() + 2 * limits.sites.departureMilliseconds;
+  const now = timers.now() + 2 * siteLimits.departureMilliseconds;
   const leftIfAwaySince = async (since: number) => {
     const links = { spokes: () => [statusOf('east', neverLinked(since), now)] };
     await dropOldDepartures(

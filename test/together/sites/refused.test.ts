@@ -1,10 +1,10 @@
 /** `tideline refused` at the head office of the team app. */
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { command } from '../../../cli/commands/refused.ts';
-import { limits } from '../../../common/limits.ts';
+import { documentLimits } from '../../../common/limits/documents.ts';
 import { documentValue } from '../../../replica/crdt/document.ts';
 import { isRemnant } from '../../../replica/crdt/unsettled.ts';
-import { refusedPartsCollection } from '../../../replica/refused-writes.ts';
+import { refusedPartsCollection } from '../../../replica/hub-records/refused-writes.ts';
 import type { DocumentWriter } from '../../../replica/transaction.ts';
 import { refusedCollection } from '../../../replica/values/collections.ts';
 import { runCommand } from '../../cli/start-script.ts';
@@ -100,7 +100,7 @@ it('S50: gives both sites what a member had written, and keeps what was written 
 it('S50: applies the records of release 1d97a457 in their order, and each once, at two replicas at a time', async () => {
   await using redis = await startRedis();
   await using hub = await openHeadOffice({ redisUrl: redis.url, replicas: 2 });
-  const longKey = 'k'.repeat(limits.keypathCharacters + 1);
+  const longKey = 'k'.repeat(documentLimits.keypathCharacters + 1);
   await storeReleased(
     hub,
     'east',
@@ -164,7 +164,7 @@ it('S7: keeps all of a large write until it is applied or dismissed', async () =
   await hub.admin.write(comment('taken', 'west', 't'));
   await using spoke = await hub.openSpoke('east', { system });
   // JSON spells each of these characters with six.
-  const text = '\u0001'.repeat(limits.documentBytes / 8);
+  const text = '\u0001'.repeat(documentLimits.documentBytes / 8);
   for (const round of ['a', 'b'])
     await commit(spoke, (writer) => {
       writer.upsert('comments', 'taken', { store: 'east' }, 'MERGE', () => false);

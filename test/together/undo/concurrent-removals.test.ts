@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { undoLimits } from '../../../common/limits/history.ts';
 import { scaled, seed } from '../../seed.ts';
 import { edit, remove, upsert } from '../earlier/site.ts';
 import { undoOf, update } from './site.ts';
@@ -181,7 +181,7 @@ it('H24: an offline removal is refused if the original of a restored value is to
   await reach(near, far);
   await far.ann.undo(await far.ann.did(change('set: { cents: 9 }')('o')));
   await reach(far, near);
-  for (let tips = 0; tips < limits.undo.versionsWithOriginals; tips++) await near.ann.did(tip(1)('o'));
+  for (let tips = 0; tips < undoLimits.versionsWithOriginals; tips++) await near.ann.did(tip(1)('o'));
 
   const outcomeOf = async (write: Write) => (await near.bob.send(write('o'), { basedOn })).outcome;
 

@@ -1,6 +1,6 @@
 /** What a long run of undos costs, and where undoing ends. */
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { historyLimits } from '../../../common/limits/history.ts';
 import { collection, defineCollections, string } from '../../../definitions/language.ts';
 import { StoredVersions } from '../../../replica/events/stored-versions.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';
@@ -61,7 +61,7 @@ it.each([false, true])('leaves a field that is required by now, with nonNull: %s
 });
 
 it('refuses a transaction that the history has dropped, and still redoes it by its undo', async () => {
-  const site = await openNotes(false, { history: { days: 30, bytes: limits.history.leastBytes } });
+  const site = await openNotes(false, { history: { days: 30, bytes: historyLimits.leastBytes } });
   const query = 'mutation ($document: JSON!) { upsert(collection: "notes", document: $document) { __typename } }';
   const fill = async () => {
     await site.post('graphql', { query, variables: { document: { _id: 'large', text: 'x'.repeat(600_000) } } });

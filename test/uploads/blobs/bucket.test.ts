@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { CreateMultipartUploadCommand, UploadPartCommand } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { attachmentLimits } from '../../../common/limits/attachments.ts';
 import { describeBucket } from '../../../replica/contracts/bucket.ts';
 import { type BucketBlobsOptions, openBucketBlobs } from '../../../uploads/blobs/bucket.ts';
 import { parseBucketAddress } from '../../../uploads/blobs/bucket-address.ts';
@@ -49,14 +49,14 @@ describeBlobStore('a bucket', open);
 
 it('stores a large blob in parts, reads across them, and leaves nothing on the disk', async () => {
   await using store = await open();
-  const content = patterned(2 * limits.bucketPartBytes + 7);
+  const content = patterned(2 * attachmentLimits.bucketPartBytes + 7);
 
   const hash = await keepBlob(store.blobs, content);
 
   expect(await server.keys()).toContain(`${store.prefix}${hash.slice(0, 2)}/${hash}`);
   expect(await readdir(store.partialFolder)).toEqual([]);
   expect(sha256(await buffer(there(await store.blobs.open(hash), 'blob')))).toBe(hash);
-  const range = { start: limits.bucketPartBytes - 3, end: limits.bucketPartBytes + 3 };
+  const range = { start: attachmentLimits.bucketPartBytes - 3, end: attachmentLimits.bucketPartBytes + 3 };
   const middle = await buffer(there(await store.blobs.open(hash, range), 'blob'));
   expect([...middle]).toEqual([...content.subarray(range.start, range.end + 1)]);
 });
@@ -97,10 +97,10 @@ it('U5: deletes the parts that a crash left in the bucket after a week, and none
     await server.client.send(new UploadPartCommand({ ...object, UploadId, PartNumber: 1, Body: patterned(10) }));
   }
 
-  await store.blobs.prune(Date.now() + limits.partialKeepMilliseconds - 600_000);
+  await store.blobs.prune(Date.now() + attachmentLimits.partialKeepMilliseconds - 600_000);
   expect(new Set(await server.unfinishedKeys())).toEqual(new Set([own, foreign]));
 
-  await store.blobs.prune(Date.now() + limits.partialKeepMilliseconds + 600_000);
+  await store.blobs.prune(Date.now() + attachmentLimits.partialKeepMilliseconds + 600_000);
   expect(await server.unfinishedKeys()).toEqual([foreign]);
 });
 
@@ -109,7 +109,7 @@ it('U5: prunes its folder while the bucket does not list its parts', async () =>
   await using store = await open({ address });
   await (await store.blobs.openPartial(sha256(patterned(10))))[Symbol.asyncDispose]();
 
-  await store.blobs.prune(Date.now() + limits.partialKeepMilliseconds + 600_000);
+  await store.blobs.prune(Date.now() + attachmentLimits.partialKeepMilliseconds + 600_000);
 
   expect(await readdir(store.partialFolder)).toEqual([]);
 });

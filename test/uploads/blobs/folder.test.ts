@@ -2,7 +2,7 @@ import { mkdtemp, open, readdir, rm, utimes } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { attachmentLimits } from '../../../common/limits/attachments.ts';
 import { openFolderBlobs } from '../../../uploads/blobs/folder.ts';
 import { describeBlobStore, keepBlob, sha256 } from './contract.ts';
 
@@ -36,7 +36,7 @@ it('deletes a partial whose flush failed, so that nobody continues it', async ()
   using _flush = vi.spyOn(Object.getPrototypeOf(anyFile), 'datasync').mockRejectedValue(failure);
   {
     await using partial = await blobs.openPartial(name);
-    await partial.append(new Uint8Array(limits.partialFlushBytes));
+    await partial.append(new Uint8Array(attachmentLimits.partialFlushBytes));
     await expect(partial.keep(name)).rejects.toBe(failure);
   }
 
@@ -63,7 +63,7 @@ it('deletes transfers that were not resumed for a week, and no newer ones', asyn
     await using partial = await blobs.openPartial(hash);
     await partial.append(new Uint8Array(10));
   }
-  const longAgo = new Date(Date.now() - limits.partialKeepMilliseconds - 1_000);
+  const longAgo = new Date(Date.now() - attachmentLimits.partialKeepMilliseconds - 1_000);
   await utimes(join(temporary.folder, 'partial', `${old}.transfer`), longAgo, longAgo);
 
   await openFolderBlobs(temporary.folder, Date.now());

@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { transferLimits } from '../../../common/limits/transfers.ts';
 import type { Progress } from '../../../uploads/transfer/download.ts';
 import { scaled } from '../../seed.ts';
 import { sha256 } from '../blobs/contract.ts';
@@ -73,8 +73,8 @@ describe('a fetch', () => {
     const { now } = simulation;
 
     expect(await simulation.ended(a.transfer.download(hash, content.length))).toBe('UNAVAILABLE');
-    expect(simulation.sentOf('question')).toHaveLength(limits.transferQuestions);
-    expect(simulation.now - now).toBe(limits.transferQuestions * limits.locateMilliseconds);
+    expect(simulation.sentOf('question')).toHaveLength(transferLimits.transferQuestions);
+    expect(simulation.now - now).toBe(transferLimits.transferQuestions * transferLimits.locateMilliseconds);
   });
 
   it('T5: continues with another holder when one goes silent', async () => {
@@ -106,7 +106,7 @@ describe('a fetch', () => {
     await holders.find(({ id }) => id === holder)?.blobs.delete(hash);
 
     expect(await simulation.ended(download)).toBe('COMPLETED');
-    expect(simulation.now - now).toBeLessThan(limits.transferRetryMilliseconds);
+    expect(simulation.now - now).toBeLessThan(transferLimits.transferRetryMilliseconds);
   });
 
   it('T5: survives a temporary absence of the only holder', async () => {
@@ -136,7 +136,7 @@ describe('a fetch', () => {
     await simulation.until(() => (download?.progress.downloaded ?? 0) >= chunks(3));
     simulation.silent.add('b');
     const { now } = simulation;
-    await simulation.until(() => simulation.now - now > limits.transferRetryMilliseconds);
+    await simulation.until(() => simulation.now - now > transferLimits.transferRetryMilliseconds);
 
     expect(received.at(-1)).toEqual({ status: 'PROGRESS', downloaded: download?.progress.downloaded });
     expect(received.at(-1)?.downloaded).toBeGreaterThan(0);
@@ -195,7 +195,7 @@ describe('a fetch', () => {
           .map(({ offset }) => offset),
       ),
     ).toBe(had);
-    expect(b.transfer.counters.bytesServed).toBeLessThan(content.length + chunks(limits.transferWindow + 1));
+    expect(b.transfer.counters.bytesServed).toBeLessThan(content.length + chunks(transferLimits.transferWindow + 1));
   });
 
   it('T7: discards a damaged beginning, and fetches everything again', async () => {
@@ -257,21 +257,23 @@ describe('a fetch', () => {
 
   it('T8: waits for its turn if enough are running, and can be dropped while it waits', async () => {
     const simulation = new Simulation(1, { delayMilliseconds: 50 });
-    const contents = Array.from({ length: limits.transfersAtOnce + 2 }, (_, seed) => patterned(chunks(2), seed));
+    const contents = Array.from({ length: transferLimits.transfersAtOnce + 2 }, (_, seed) =>
+      patterned(chunks(2), seed),
+    );
     await simulation.replica('b', contents);
     const a = await simulation.replica('a');
 
     const downloads = contents.map((one) => a.transfer.download(sha256(one), one.length));
     await simulation.until(() => simulation.sentOf('request').length > 0);
     const asked = simulation.sentOf('question').flatMap(({ contents: named }) => named);
-    expect(asked).toEqual(contents.slice(0, limits.transfersAtOnce).map(sha256));
+    expect(asked).toEqual(contents.slice(0, transferLimits.transfersAtOnce).map(sha256));
     const last = contents.at(-1);
     if (last === undefined) expect.unreachable();
     await simulation.settled(a.transfer.drop(sha256(last)));
 
     const ends: string[] = [];
     for (const download of downloads) ends.push(await simulation.ended(download));
-    expect(ends).toEqual([...Array(limits.transfersAtOnce + 1).fill('COMPLETED'), 'UNAVAILABLE']);
+    expect(ends).toEqual([...Array(transferLimits.transfersAtOnce + 1).fill('COMPLETED'), 'UNAVAILABLE']);
   });
 
   it('can drop its partial content, while it runs and after it stopped', async () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { transferLimits } from '../../../common/limits/transfers.ts';
 import { sha256 } from '../blobs/contract.ts';
 import { patterned } from '../fixtures.ts';
 import { chunks, Simulation } from './simulation.ts';
@@ -16,7 +16,7 @@ describe('what fetches request at once', () => {
     const download = a.transfer.download(hash, content.length);
     await simulation.until(() => simulation.sentOf('request').length > 0);
 
-    expect(simulation.sentOf('request').map(({ offset }) => offset / limits.transferChunkBytes)).toEqual([
+    expect(simulation.sentOf('request').map(({ offset }) => offset / transferLimits.transferChunkBytes)).toEqual([
       0, 1, 2, 3, 4, 5, 6, 7,
     ]);
     expect(await simulation.ended(download)).toBe('COMPLETED');
@@ -33,7 +33,7 @@ describe('what fetches request at once', () => {
     await simulation.until(() => simulation.sentOf('request').length > 0);
     const received = () => simulation.sentOf('chunk').length;
     await simulation.until(() => {
-      expect(simulation.sentOf('request').length - received()).toBeLessThanOrEqual(limits.transferWindow);
+      expect(simulation.sentOf('request').length - received()).toBeLessThanOrEqual(transferLimits.transferWindow);
       return downloads.every((download) => download?.progress.status === 'COMPLETED');
     });
   });
@@ -50,7 +50,7 @@ describe('what fetches request at once', () => {
 
       for (const one of contents) a.transfer.download(sha256(one), one.length);
       await simulation.until(() => simulation.sentOf('chunk').length >= count + 12);
-      expect(simulation.now - begun).toBeGreaterThanOrEqual(12 * limits.transferPauseMilliseconds);
+      expect(simulation.now - begun).toBeGreaterThanOrEqual(12 * transferLimits.transferPauseMilliseconds);
     },
   );
 
@@ -66,8 +66,8 @@ describe('what fetches request at once', () => {
       expect(underWay()).toBeLessThanOrEqual(1);
       return simulation.sentOf('chunk').length === 5;
     });
-    simulation.lastWriteAt = simulation.now - limits.quietMilliseconds;
-    await simulation.until(() => underWay() === limits.transferWindow);
+    simulation.lastWriteAt = simulation.now - transferLimits.quietMilliseconds;
+    await simulation.until(() => underWay() === transferLimits.transferWindow);
     expect(await simulation.ended(download)).toBe('COMPLETED');
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { transferLimits } from '../../../common/limits/transfers.ts';
 import { sha256 } from '../blobs/contract.ts';
 import { patterned } from '../fixtures.ts';
 import { Simulation, say } from './simulation.ts';
@@ -14,13 +14,13 @@ describe('a holder', () => {
     const ask = (offset: number) =>
       say(simulation, 'b', { kind: 'request', from: 'a', sha256: hash, offset, length: 10 });
 
-    for (let offset = 0; offset < limits.servedAtOnce + limits.servedWaiting + 5; offset += 1) {
+    for (let offset = 0; offset < transferLimits.servedAtOnce + transferLimits.servedWaiting + 5; offset += 1) {
       ask(offset);
       ask(offset);
     }
 
     const served = () => simulation.sentOf('chunk').length;
-    const expected = limits.servedAtOnce + limits.servedWaiting;
+    const expected = transferLimits.servedAtOnce + transferLimits.servedWaiting;
     // The first requests are served without waiting, so their repetitions count as new requests.
     expect(b.transfer.counters.requestsDropped).toBeGreaterThanOrEqual(10);
     await simulation.until(() => served() >= expected);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../common/limits.ts';
+import { transferLimits } from '../../../common/limits/transfers.ts';
 import { sha256 } from '../blobs/contract.ts';
 import { patterned } from '../fixtures.ts';
 import { Simulation } from './simulation.ts';
@@ -48,11 +48,16 @@ describe('the location of a content', () => {
     const simulation = new Simulation(1);
     const a = await simulation.replica('a');
     await simulation.replica('b');
-    const many = Array.from({ length: limits.locateContents + 1 }, (_, index) => sha256(Buffer.from(`${index}`)));
+    const many = Array.from({ length: transferLimits.locateContents + 1 }, (_, index) =>
+      sha256(Buffer.from(`${index}`)),
+    );
 
     await simulation.settled(Promise.all(many.map((one) => a.transfer.isElsewhere(one))));
 
-    expect(simulation.sentOf('question').map(({ contents }) => contents.length)).toEqual([limits.locateContents, 1]);
+    expect(simulation.sentOf('question').map(({ contents }) => contents.length)).toEqual([
+      transferLimits.locateContents,
+      1,
+    ]);
   });
 
   it('T2: is unknown at once if there are no peers', async () => {
@@ -76,7 +81,7 @@ describe('the location of a content', () => {
     simulation.silent.add('c');
     const then = simulation.now;
     expect(await simulation.settled(a.transfer.isElsewhere(hash))).toBe(false);
-    expect(simulation.now - then).toBe(limits.locateMilliseconds);
+    expect(simulation.now - then).toBe(transferLimits.locateMilliseconds);
   });
 
   it('T2: is cached for a moment if a peer has the content, and then asked again', async () => {
@@ -89,7 +94,7 @@ describe('the location of a content', () => {
     expect(await simulation.settled(a.transfer.isElsewhere(hash))).toBe(true);
     const { now } = simulation;
     await simulation.settled(
-      new Promise<void>((resolve) => void simulation.timers.after(limits.locatedMilliseconds, resolve)),
+      new Promise<void>((resolve) => void simulation.timers.after(transferLimits.locatedMilliseconds, resolve)),
     );
     expect(simulation.now).toBeGreaterThan(now);
 

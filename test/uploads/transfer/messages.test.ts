@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
-import { limits } from '../../../common/limits.ts';
+import { transferLimits } from '../../../common/limits/transfers.ts';
 import { decodeMessage, encodeMessage, type Message } from '../../../uploads/transfer/messages.ts';
 
 const from = fc.stringMatching(/^[A-Za-z0-9._-]{1,64}$/);
@@ -27,7 +27,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
     from,
     sha256,
     offset: length,
-    length: fc.integer({ min: 1, max: limits.transferChunkBytes }),
+    length: fc.integer({ min: 1, max: transferLimits.transferChunkBytes }),
   }),
   fc.record({ kind: fc.constant('chunk' as const), from, sha256, offset: length, bytes: fc.uint8Array() }),
   checkedChunk,

@@ -1,6 +1,6 @@
 /** Replicas transfer blobs in virtual time over a channel that loses, repeats, delays and reorders messages. */
 import { setImmediate } from 'node:timers/promises';
-import { limits } from '../../../common/limits.ts';
+import { transferLimits } from '../../../common/limits/transfers.ts';
 import type { Timers } from '../../../replica/environment/timers.ts';
 import type { Channel } from '../../../replica/gossip/channel.ts';
 import type { Download } from '../../../uploads/transfer/download.ts';
@@ -175,7 +175,7 @@ export class Simulation {
 }
 
 export function chunks(count: number): number {
-  return count * limits.transferChunkBytes;
+  return count * transferLimits.transferChunkBytes;
 }
 
 /** Delivers a message directly, also one that no correct replica would send. */

@@ -4,7 +4,7 @@
  */
 import { Text } from '@mantine/core';
 import { useEffect, useState } from 'react';
-import { limits } from '../../../../common/limits.ts';
+import { consoleLimits } from '../../../../common/limits/console.ts';
 import { useApi } from '../../api/api.tsx';
 import type { Api } from '../../api/client.ts';
 import { formatBytes } from '../../components/formats.ts';
@@ -28,7 +28,11 @@ export function Preview({ id, name, contentType, size }: PreviewProps) {
   const api = useApi({ asAdmin: true });
   const isImage = images.test(contentType);
   const read =
-    size === 0 ? undefined : isImage ? size <= limits.consoleImageBytes && imageOf : texts.test(contentType) && textOf;
+    size === 0
+      ? undefined
+      : isImage
+        ? size <= consoleLimits.consoleImageBytes && imageOf
+        : texts.test(contentType) && textOf;
   const [shown, setShown] = useState<Shown>();
   useEffect(() => {
     if (!read) return undefined;
@@ -55,7 +59,8 @@ export function Preview({ id, name, contentType, size }: PreviewProps) {
   return (
     <>
       <textarea className={classes.text} readOnly aria-label={`Preview of ${name}`} value={shown.text} />
-      {size > limits.consoleTextBytes && note(`These are the first ${formatBytes(limits.consoleTextBytes)}.`)}
+      {size > consoleLimits.consoleTextBytes &&
+        note(`These are the first ${formatBytes(consoleLimits.consoleTextBytes)}.`)}
     </>
   );
 }
@@ -94,6 +99,6 @@ async function pixelsOf(src: string): Promise<Shown> {
 }
 
 async function textOf(api: Api, path: string, signal: AbortSignal): Promise<Shown> {
-  const headers = { ...fromServer, range: `bytes=0-${limits.consoleTextBytes - 1}` };
+  const headers = { ...fromServer, range: `bytes=0-${consoleLimits.consoleTextBytes - 1}` };
   return { text: await (await api.fetch(path, { headers, signal })).text() };
 }

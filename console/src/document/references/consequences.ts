@@ -1,6 +1,7 @@
 /** Counts what `onRemove` will do to other documents. */
 
-import { limits } from '../../../../common/limits.ts';
+import { consoleLimits } from '../../../../common/limits/console.ts';
+import { queryLimits } from '../../../../common/limits/queries.ts';
 import type { ShownDefinition } from '../../../../definitions/shown-types.ts';
 import type { Api } from '../../api/client.ts';
 import { operation } from '../../api/operation.ts';
@@ -44,13 +45,13 @@ export async function consequencesOf(
   const asked = foundIn(collection);
   for (const id of ids) asked.ids.add(id);
   // Each id of a set of references is a condition of the filter.
-  const first = limits.filterNodes - 1;
+  const first = queryLimits.filterNodes - 1;
   const waiting = [{ collection, ids: ids.slice(0, first) }];
   let [requests, isComplete] = [0, ids.length <= first];
   for (const removed of waiting) {
     for (const referrer of referrersOf(definitions, removed.collection)) {
       if (referrer.onRemove === undefined) continue;
-      if (++requests > limits.consoleCascadeRequests) {
+      if (++requests > consoleLimits.consoleCascadeRequests) {
         isComplete = false;
         break;
       }

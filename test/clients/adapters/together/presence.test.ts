@@ -3,7 +3,7 @@ import { createCollection } from '@tanstack/db';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { joinRoom, type Room } from '../../../../clients/presence/presence.ts';
 import { tidelineCollectionOptions } from '../../../../clients/tanstack-db/tanstack-db.ts';
-import { limits } from '../../../../common/limits.ts';
+import { presenceLimits } from '../../../../common/limits/presence.ts';
 import { tokenOf } from '../../../server/identity/tokens.ts';
 import { type EmbeddedServer, openServer } from '../../../servers/tideline.ts';
 import { upsert } from '../members.ts';
@@ -156,7 +156,7 @@ describe('a room', () => {
 
   it('reports that its connection is in too many rooms, and is joined once another is left', async () => {
     const tab = team.tab(ann);
-    const ids = Array.from({ length: limits.presenceRoomsPerSocket + 1 }, (_, at) => `${team.id} ${at}`);
+    const ids = Array.from({ length: presenceLimits.presenceRoomsPerSocket + 1 }, (_, at) => `${team.id} ${at}`);
     await Promise.all(ids.map((_id) => upsert(server, 'issues', { _id, workspace: team.id })));
     const all = ids.map((id) => join(tab, 'here', { id }));
     const outside = () => all.filter((room) => valuesOf(room)().length === 0);

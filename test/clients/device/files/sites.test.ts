@@ -1,6 +1,6 @@
 /** The files of a device at replicas that share a bucket, and at a spoke. */
 import { expect, it, vi } from 'vitest';
-import { limits } from '../../../../common/limits.ts';
+import { deviceFileLimits } from '../../../../common/limits/devices.ts';
 import { startBucket } from '../../../servers/bucket.ts';
 import { openHub } from '../../../servers/sites.ts';
 import { upsert } from '../../adapters/members.ts';
@@ -15,7 +15,7 @@ it('goes on with an upload at another replica that shares the bucket', async () 
   const client = await ann.syncedTab({ ...app, fetch: uplink.fetch });
   uplink.isSlow = true;
   const id = await snap(client, job, blob);
-  await soon(() => client.files.status.get().uploads).toMatchObject([{ loaded: limits.deviceFiles.chunkBytes }]);
+  await soon(() => client.files.status.get().uploads).toMatchObject([{ loaded: deviceFileLimits.chunkBytes }]);
 
   ann.goOnline(1);
   uplink.isSlow = false;

@@ -1,6 +1,6 @@
 /** How the files of a device reach the server, and what the mutations do meanwhile. */
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { limits } from '../../../../common/limits.ts';
+import { deviceFileLimits } from '../../../../common/limits/devices.ts';
 import { openServer } from '../../../servers/tideline.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
 import { admit, Device, expel, newMember, openSite, replicated, soon } from '../site.ts';
@@ -24,7 +24,7 @@ const site = await openSite(crewSite);
 const [server] = site.replicas;
 afterAll(() => site[Symbol.asyncDispose]());
 
-const { chunkBytes, uploadKeptMilliseconds } = limits.deviceFiles;
+const { chunkBytes, uploadKeptMilliseconds } = deviceFileLimits;
 const film = () => photoOf(3 * chunkBytes);
 
 /** A device whose large uploads do not end until the test says so. */

@@ -1,6 +1,6 @@
 /** A site with history, on which Ann and Bob share a board with one job. */
 import { expect } from 'vitest';
-import { createTestSite } from '../../../../clients/testing/testing.ts';
+import { createTestSite } from '../../../../testing/testing.ts';
 import collections from '../files/collections.ts';
 
 export const sync = [{ collection: 'jobs', files: true }] as const;

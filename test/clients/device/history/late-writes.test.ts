@@ -1,6 +1,6 @@
 /** Erasures in a test site, with real devices. */
 import { expect, it } from 'vitest';
-import { createTestSite } from '../../../../clients/testing/testing.ts';
+import { createTestSite } from '../../../../testing/testing.ts';
 import collections from '../../../together/erasure/chat-collections.ts';
 
 const sync = [{ collection: 'users' }, { collection: 'messages' }] as const;

@@ -1,7 +1,7 @@
 /** Three members vote on two boards, at two replicas, while all that can fail does. Ann has two tabs. */
 import { inspect } from 'node:util';
 import { expect } from 'vitest';
-import { limits } from '../../../../common/limits.ts';
+import { syncLimits } from '../../../../common/limits/devices.ts';
 import { bearer } from '../../../server/identity/tokens.ts';
 import { eventually } from '../../../servers/wait.ts';
 import { Random } from '../../../simulation/random.ts';
@@ -26,9 +26,9 @@ async function finished(what: string, work: unknown): Promise<void> {
 
 /** Spreads each transaction and each catch-up over several events, as only large data would. */
 function withTinyEvents(): Disposable {
-  const usual = { ...limits.sync };
-  Object.assign(limits.sync, { pageRows: 2, eventBytes: 1 });
-  return { [Symbol.dispose]: () => void Object.assign(limits.sync, usual) };
+  const usual = { ...syncLimits };
+  Object.assign(syncLimits, { pageRows: 2, eventBytes: 1 });
+  return { [Symbol.dispose]: () => void Object.assign(syncLimits, usual) };
 }
 
 const synced = (seats: readonly Seat[]) =>

@@ -1,6 +1,5 @@
 /** The devices of a test site. */
 import { expect, it } from 'vitest';
-import { createTestSite } from '../../../../clients/testing/testing.ts';
 import {
   attachment,
   collection,
@@ -12,6 +11,7 @@ import {
   sink,
   string,
 } from '../../../../definitions/language.ts';
+import { createTestSite } from '../../../../testing/testing.ts';
 
 const access = { read: signedIn, create: signedIn, update: signedIn };
 const jobs = collection(

@@ -6,7 +6,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse } from 'graphql';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { createTestSite, type TestSite } from '../../../../clients/testing/testing.ts';
 import {
   claim,
   collection,
@@ -21,6 +20,7 @@ import {
   string,
   webhook,
 } from '../../../../definitions/language.ts';
+import { createTestSite, type TestSite } from '../../../../testing/testing.ts';
 
 const notes = collection(
   'Note',

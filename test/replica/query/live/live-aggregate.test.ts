@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../../common/limits.ts';
+import { liveLimits } from '../../../../common/limits/live-queries.ts';
+import { queryLimits } from '../../../../common/limits/queries.ts';
 import { atOnce } from '../../../../replica/environment/turns.ts';
 import type { GroupingDefinition } from '../../../../replica/query/aggregates/grouping.ts';
 import {
@@ -124,7 +125,7 @@ describe('LiveAggregate', () => {
   });
 
   it('L68: refuses to take more memory than the limit, also if it grows later', () => {
-    const long = 'x'.repeat(limits.liveAggregateBytes / 1_000);
+    const long = 'x'.repeat(liveLimits.liveAggregateBytes / 1_000);
     const grouping = { groupBy: [['a']], compute: [] };
     const store = storeOf({ a: { a: 1 } });
     const aggregate = atOnce(read(store, define({ grouping })));
@@ -140,15 +141,15 @@ describe('LiveAggregate', () => {
   });
 
   it('refuses more groups than a client may get, and more documents than the definition allows', () => {
-    const fields = Array.from({ length: limits.pageSize + 1 }, (_, a) => [`d${a}`, { a }]);
+    const fields = Array.from({ length: queryLimits.pageSize + 1 }, (_, a) => [`d${a}`, { a }]);
     const store = storeOf(Object.fromEntries(fields));
     const byA = define({ grouping: { groupBy: [['a']], compute: [] } });
     expect(() => atOnce(read(store, byA))).toThrow(/more than 10000 groups/);
     const summed = { groupBy: [], compute: [{ kind: 'sum', path: ['a'] }] } as const;
-    expect(() => atOnce(read(store, define({ grouping: summed, most: limits.pageSize })))).toThrow(
+    expect(() => atOnce(read(store, define({ grouping: summed, most: queryLimits.pageSize })))).toThrow(
       /at most 10000 documents/,
     );
     // A count comes from an index, and reads none.
-    expect(shownBy(atOnce(read(store, define({ most: limits.pageSize }))))).toEqual(['[[],10001,[]]']);
+    expect(shownBy(atOnce(read(store, define({ most: queryLimits.pageSize }))))).toEqual(['[[],10001,[]]']);
   });
 });

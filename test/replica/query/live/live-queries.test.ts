@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../../common/limits.ts';
+import { liveLimits } from '../../../../common/limits/live-queries.ts';
 import { atOnce } from '../../../../replica/environment/turns.ts';
 import type { Filter } from '../../../../replica/query/filters/filter.ts';
 import type { DocumentReader } from '../../../../replica/query/indexes/document-reader.ts';
@@ -190,7 +190,7 @@ describe('LiveQueries', () => {
   it('keeps at most so many documents in memory for a client', () => {
     const store = storeOf({ a: { a: 1 } });
     const live = new LiveQueries(store);
-    const tooMany = { all: () => Array.from({ length: limits.liveDocuments + 1 }, () => things(store)).flat() };
+    const tooMany = { all: () => Array.from({ length: liveLimits.liveDocuments + 1 }, () => things(store)).flat() };
     for (const first of [undefined, 3]) {
       const definition = define({ order: [{ path: ['a'], direction: 'ASC' }], first });
       const prepare = () => atOnce(live.documents.prepare(definition, viewOf(store, tooMany)));
@@ -198,10 +198,13 @@ describe('LiveQueries', () => {
     }
     expect(live.size).toEqual({ queries: 0, readers: 0 });
     const counted = define({ filter: { kind: 'exists', path: ['a'], value: true }, first: 0, isCounted: true });
-    const refused = { ...counted, most: limits.liveDocuments };
+    const refused = { ...counted, most: liveLimits.liveDocuments };
     expect(() => atOnce(live.documents.prepare(refused, viewOf(store, tooMany)))).toThrow(/follows references/);
     using _prepared = atOnce(live.documents.prepare(counted, viewOf(store, tooMany)));
-    expect(live.documents.open(counted, ignore).result).toMatchObject({ length: 0, total: limits.liveDocuments + 1 });
+    expect(live.documents.open(counted, ignore).result).toMatchObject({
+      length: 0,
+      total: liveLimits.liveDocuments + 1,
+    });
   });
 
   it('L12: loses no change, whatever the filters say about ids', () => {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../../common/limits.ts';
+import { liveLimits } from '../../../../common/limits/live-queries.ts';
 import { compileFilter, type Filter } from '../../../../replica/query/filters/filter.ts';
 import { QueryIndex } from '../../../../replica/query/live/query-index.ts';
 import type { DocumentChange } from '../../../../replica/query/live/result-change.ts';
@@ -126,7 +126,7 @@ describe('QueryIndex', () => {
 
   it('L12: passes every change to a query with more keys than the limit', () => {
     const index = new QueryIndex<string>();
-    const values = Array.from({ length: limits.liveQueryKeys + 1 }, (_, n) => n);
+    const values = Array.from({ length: liveLimits.liveQueryKeys + 1 }, (_, n) => n);
     index.add('many', 'things', { kind: 'in', path: ['a'], values: values.slice(1) });
     index.add('more', 'things', { kind: 'in', path: ['a'], values });
     const changes = new Store().turn([{ kind: 'upsert', id: 'd', fields: { a: -1 } }]);

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { PayloadTooLargeError } from '../../../../common/errors.ts';
-import { limits } from '../../../../common/limits.ts';
+import { liveLimits } from '../../../../common/limits/live-queries.ts';
 import type { Filter } from '../../../../replica/query/filters/filter.ts';
 import { groupsIn } from '../../../../replica/query/live/live-aggregate.ts';
 import { LiveQueries } from '../../../../replica/query/live/live-queries.ts';
@@ -15,7 +15,7 @@ import { idsOf, Store, storeOf, things, values } from '../store.ts';
 import { histories } from './histories.ts';
 
 const ignore = () => {};
-const watched = { collection: 'things', most: limits.liveDocuments };
+const watched = { collection: 'things', most: liveLimits.liveDocuments };
 
 /** The ways in which filters and rules combine two lists of ids with other conditions. */
 const outlines: readonly ((one: Filter, other: Filter, rest: Filter) => Filter)[] = [
@@ -112,7 +112,7 @@ describe('L71: a query that differs from an open one only in its lists', () => {
   });
 
   it('is refused if it would have to scan a large collection in one turn, and not once the other is closed', () => {
-    const live = new LiveQueries(numbered(limits.liveDocuments + 1, []));
+    const live = new LiveQueries(numbered(liveLimits.liveDocuments + 1, []));
     const former = live.documents.open(queryBy(filterBy(1)), ignore);
     const open = () => live.documents.open(queryBy(filterBy(2)), ignore);
 
@@ -123,7 +123,7 @@ describe('L71: a query that differs from an open one only in its lists', () => {
   }, 60_000);
 
   it('is refused in the same way after a window, unless an index has exactly its matches', () => {
-    const store = numbered(limits.liveDocuments + 2, [['a']]);
+    const store = numbered(liveLimits.liveDocuments + 2, [['a']]);
     const live = new LiveQueries(store);
     const open = (filter: Filter) =>
       live.documents.open({ ...queryBy(filter, 1), order: [{ path: ['a'], direction: 'ASC' }] }, ignore);

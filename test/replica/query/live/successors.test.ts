@@ -1,6 +1,6 @@
 /** Live queries whose state is replaced by another one, without a list of the changes. */
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../../common/limits.ts';
+import { queryLimits } from '../../../../common/limits/queries.ts';
 import { atOnce } from '../../../../replica/environment/turns.ts';
 import type { Filter } from '../../../../replica/query/filters/filter.ts';
 import { checkSize, type GroupsChange } from '../../../../replica/query/live/live-aggregate.ts';
@@ -125,11 +125,11 @@ describe('P95: live queries over a state that is replaced', () => {
     const groups: GroupsChange[] = [];
     const grouping = { groupBy: [['rank']], compute: [] };
     live.aggregates.open({ collection, filter: undefined, grouping, most: 5 }, (change) => groups.push(change));
-    fill(limits.pageSize + 1, (rank) => ({ rank }));
+    fill(queryLimits.pageSize + 1, (rank) => ({ rank }));
 
     replace();
 
-    expect(counts.map(({ after }) => after.total)).toEqual([limits.pageSize + 1]);
+    expect(counts.map(({ after }) => after.total)).toEqual([queryLimits.pageSize + 1]);
     expect(() => checkSize(there(groups[0], 'event').after)).toThrow('groups');
   });
 });

@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BadUserInputError } from '../../../../common/errors.ts';
-import { limits } from '../../../../common/limits.ts';
+import { documentLimits } from '../../../../common/limits/documents.ts';
+import { queryLimits } from '../../../../common/limits/queries.ts';
 import type { OrderField } from '../../../../replica/query/filters/order.ts';
 import { cursorOf } from '../../../../replica/query/pages/cursor.ts';
 import type { PageRequest } from '../../../../replica/query/pages/page-request.ts';
@@ -171,7 +172,7 @@ describe('cursors', () => {
       text([mark, 'c', [[{ $int64: 'x' }]]]),
       text([mark, 'c', [['a', 'odd', 'x']]]),
     );
-    garbage.push(text([mark, 'c', [[null, 'string', 'x']]]), 'a'.repeat(limits.cursorCharacters + 1));
+    garbage.push(text([mark, 'c', [[null, 'string', 'x']]]), 'a'.repeat(queryLimits.cursorCharacters + 1));
     for (const cursor of [other, ...garbage]) {
       expect(blamed(() => page(store, { order: byA, after: cursor }))).toBe('after');
       expect(blamed(() => page(store, { order: byA, before: cursor }))).toBe('before');
@@ -203,10 +204,10 @@ describe('cursors', () => {
   });
 
   it('L11: are accepted at their maximum size', () => {
-    const fields = Array.from({ length: limits.orderFields }, (_, n) => `field${n}`);
-    const value = Array.from({ length: limits.cursorValueCharacters }, () => '\u0001').join('');
+    const fields = Array.from({ length: queryLimits.orderFields }, (_, n) => `field${n}`);
+    const value = Array.from({ length: queryLimits.cursorValueCharacters }, () => '\u0001').join('');
     const store = storeOf({
-      ['\u0001'.repeat(limits.idBytes)]: Object.fromEntries(fields.map((field) => [field, value])),
+      ['\u0001'.repeat(documentLimits.idBytes)]: Object.fromEntries(fields.map((field) => [field, value])),
     });
     const order = fields.map((field) => ({ path: [field], direction: 'ASC' }) as const);
     const [document] = things(store);
@@ -239,7 +240,7 @@ describe('cursors', () => {
   });
 
   it('L11: distinguish values that differ within their prefix, even by half a surrogate pair', () => {
-    const most = 'x'.repeat(limits.cursorValueCharacters - 1);
+    const most = 'x'.repeat(queryLimits.cursorValueCharacters - 1);
     const rest = 'y'.repeat(10);
     const store = storeOf({
       a: { a: `${most}\uffee${rest}` },

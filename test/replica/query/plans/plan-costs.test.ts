@@ -1,6 +1,6 @@
 /** What the queries of an issue tracker read, and which indexes they are told to add. */
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../../common/limits.ts';
+import { indexLimits } from '../../../../common/limits/indexes.ts';
 import { atOnce } from '../../../../replica/environment/turns.ts';
 import { groupMatches } from '../../../../replica/query/aggregates/group-matches.ts';
 import type { GroupingDefinition } from '../../../../replica/query/aggregates/grouping.ts';
@@ -261,10 +261,13 @@ describe('an offset', () => {
 
   it('Q25: has a limit only if so many matches must be sorted', () => {
     const [one] = things(store);
-    const many = Array.from({ length: limits.sortedOffset + 1 }, (_, n) => ({ ...there(one, 'one'), id: `m${n}` }));
+    const many = Array.from({ length: indexLimits.sortedOffset + 1 }, (_, n) => ({
+      ...there(one, 'one'),
+      id: `m${n}`,
+    }));
     const reader = { ...withoutIndexes(store), all: () => many };
     const request = { collection: 'things', filter: undefined, order: by('ASC', 'size'), first: 1 };
-    const offset = limits.sortedOffset + 1;
+    const offset = indexLimits.sortedOffset + 1;
 
     expect(() => pageOf(reader, { ...request, offset })).toThrow(/offset: may be at most 100000 unless an index/);
     expect(pageOf(store, { ...request, offset })).toMatchObject({ documents: [], hasPreviousPage: true });

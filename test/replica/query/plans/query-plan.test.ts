@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../../common/limits.ts';
+import { queryLimits } from '../../../../common/limits/queries.ts';
 import type { Filter } from '../../../../replica/query/filters/filter.ts';
 import type { OrderField } from '../../../../replica/query/filters/order.ts';
 import type { DocumentReader } from '../../../../replica/query/indexes/document-reader.ts';
@@ -72,7 +72,7 @@ const cutsOf = (places: number): fc.Arbitrary<Cut> =>
 const largeValues: fc.Arbitrary<Value> = fc
   .tuple(fc.constantFrom('', 'a', '\uffee', '\u{1f600}', '\u{1f600}a'), fc.nat(2))
   .map(([end, levels]) => {
-    const text = `${'x'.repeat(limits.cursorValueCharacters - 1)}${end}`;
+    const text = `${'x'.repeat(queryLimits.cursorValueCharacters - 1)}${end}`;
     if (levels === 0) return text;
     return levels === 1 ? [text, end] : Object.assign(Object.create(null), { [end]: text });
   });

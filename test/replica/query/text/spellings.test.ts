@@ -1,6 +1,6 @@
 /** What people type, and the texts that they mean by it. */
 import { expect, it } from 'vitest';
-import { limits } from '../../../../common/limits.ts';
+import { queryLimits } from '../../../../common/limits/queries.ts';
 import { atOnce } from '../../../../replica/environment/turns.ts';
 import { searchPath } from '../../../../replica/query/text/search.ts';
 import { countWords } from '../../../../replica/query/text/word-counts.ts';
@@ -62,7 +62,7 @@ it('Q68: variants do not count as words, and their number is bounded', () => {
 
   const { distinct, occurrences } = atOnce(countWords(pairs));
 
-  expect([distinct, occurrences.size]).toEqual([150, 150 + limits.searchFieldVariants]);
+  expect([distinct, occurrences.size]).toEqual([150, 150 + queryLimits.searchFieldVariants]);
 });
 
 it.each([' ', '\n'])('Q68: a term has the same words at any place among plain words and %j', (space) => {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { afterEach, expect, it, vi } from 'vitest';
-import { limits } from '../../../../common/limits.ts';
+import { queryLimits } from '../../../../common/limits/queries.ts';
 import { searchWordsOf } from '../../../../replica/query/text/words.ts';
 import { foldCase } from '../../../../replica/values/case.ts';
 import { isWellFormed } from '../../../../replica/values/value.ts';
@@ -62,7 +62,7 @@ it('Q60: the words of any text are short, well formed and without spaces', () =>
     fc.property(fc.string({ unit: characters, maxLength: 40 }), (text) => {
       for (const word of wordsOf(text)) {
         expect(word).toMatch(/^\S+$/);
-        expect(isWellFormed(word) && [...word].length <= limits.wordCharacters).toBe(true);
+        expect(isWellFormed(word) && [...word].length <= queryLimits.wordCharacters).toBe(true);
       }
     }),
   );

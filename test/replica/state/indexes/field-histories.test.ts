@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../../common/limits.ts';
+import { liveLimits } from '../../../../common/limits/live-queries.ts';
 import { documentValue } from '../../../../replica/crdt/document.ts';
 import { atOnce } from '../../../../replica/environment/turns.ts';
 import { FieldHistories } from '../../../../replica/state/indexes/field-histories.ts';
@@ -65,14 +65,14 @@ describe('Q42: the history of fields', () => {
   it('does not reach back past fields that are too large', () => {
     const { write, since } = openHistory();
 
-    write(11, { owner: 'a'.repeat(limits.fieldHistory.bytes) }, undefined);
+    write(11, { owner: 'a'.repeat(liveLimits.fieldHistory.bytes) }, undefined);
 
     expect([since(10), since(11)]).toEqual([undefined, []]);
   });
 
   it('reads no more than a limit for one request', () => {
     const { write, since } = openHistory();
-    const { bytes, readBytes } = limits.fieldHistory;
+    const { bytes, readBytes } = liveLimits.fieldHistory;
     const last = 10 + (2 * readBytes) / bytes;
 
     for (let position = 11; position <= last; position += 1) write(position, { owner: 'a'.repeat(bytes / 2) }, {});
@@ -84,7 +84,7 @@ describe('Q42: the history of fields', () => {
     const { histories, write, since } = openHistory();
     const { state } = writtenDocument('notes', 'a', {});
     write(11, undefined, {});
-    for (let count = 0; count < limits.fieldHistory.records; count += 1)
+    for (let count = 0; count < liveLimits.fieldHistory.records; count += 1)
       histories.change({ collection: 'notes', id: `${count}`, state }, undefined, 12);
 
     write(13, {}, undefined);

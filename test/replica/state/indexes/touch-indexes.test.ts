@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedBytesError } from '../../../../common/errors.ts';
-import { limits } from '../../../../common/limits.ts';
+import { logLimits } from '../../../../common/limits/log.ts';
 import type { Delta, WireOperation } from '../../../../replica/crdt/delta.ts';
 import { noOthers } from '../../../../replica/crdt/version.ts';
 import { atOnce } from '../../../../replica/environment/turns.ts';
@@ -61,7 +61,7 @@ class Cars {
 
   forgetRemovals(): void {
     const { removed } = this.prefix;
-    removed.advanceTo(removed.newest + 2 * 1024 * limits.removedMilliseconds);
+    removed.advanceTo(removed.newest + 2 * 1024 * logLimits.removedMilliseconds);
     atOnce(removed.sweep());
     for (const [id, { isRemoved }] of this.#touches) if (isRemoved) this.#touches.delete(id);
   }

@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedBytesError, UnknownFormatError } from '../../../../common/errors.ts';
-import { limits } from '../../../../common/limits.ts';
+import { transactionLimits } from '../../../../common/limits/transactions.ts';
 import { decodeKeyBlock, type KeyedTransaction } from '../../../../replica/codec/idempotency-codec.ts';
 import { IdempotencyKeys } from '../../../../replica/state/prefix/idempotency-keys.ts';
 import { scaled } from '../../../seed.ts';
 import { damaged, damages, outcomeOf } from '../../crdt/damage.ts';
 
-const day = limits.keyMilliseconds;
+const day = transactionLimits.keyMilliseconds;
 const timeOf = (milliseconds: number) => milliseconds * 1024;
 
 /** Spread like a hash, and another for each number. */
@@ -120,10 +120,11 @@ describe('idempotency keys', () => {
 
   it('W30: do not reach back to a stamp whose keys went for their number, however young they were', () => {
     const keys = new IdempotencyKeys();
-    const filling = (number: number) => keyed(number, 'x'.repeat(limits.keyBlockBytes / 2));
+    const filling = (number: number) => keyed(number, 'x'.repeat(transactionLimits.keyBlockBytes / 2));
     const early = keys.stampAt(day);
-    for (let number = 0; number <= limits.keyBlocks; number++) keys.add(filling(number), timeOf(day + number));
-    const late = keys.stampAt(day + limits.keyBlocks);
+    for (let number = 0; number <= transactionLimits.keyBlocks; number++)
+      keys.add(filling(number), timeOf(day + number));
+    const late = keys.stampAt(day + transactionLimits.keyBlocks);
     expect([keys.has(keyed(0)), keys.reachBackTo(early), keys.reachBackTo(late)]).toEqual([false, false, true]);
   });
 

@@ -2,7 +2,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
-import { limits } from '../../../../common/limits.ts';
+import { snapshotLimits } from '../../../../common/limits/snapshots.ts';
 import { encodeDocument } from '../../../../replica/codec/document-codec.ts';
 import { applyOperations, documentValue } from '../../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../../replica/crdt/document-node.ts';
@@ -109,7 +109,7 @@ describe('P85: the documents of a prefix', () => {
     documents.put('cars', '0', stateOf(-1));
     await settle(documents, documents.give(), true);
     expect(documents.state('cars', '1')).toBeUndefined();
-    for (let car = 0; car < limits.checkpointDocuments; car += 1) documents.put('cars', `${car}`, stateOf(car));
+    for (let car = 0; car < snapshotLimits.checkpointDocuments; car += 1) documents.put('cars', `${car}`, stateOf(car));
     await settle(documents, documents.give(), true);
     const get = vi.spyOn(documents.table, 'get');
     expect(['0', '1', '2'].map((car) => shownIn(documents.state('cars', car)))).toEqual([0, 1, 2]);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../../common/limits.ts';
+import { logLimits } from '../../../../common/limits/log.ts';
 import { atOnce } from '../../../../replica/environment/turns.ts';
 import { markAtStart } from '../../../../replica/log/entry.ts';
 import { prefixAt, writeAll } from '../../prefixes.ts';
@@ -15,11 +15,11 @@ describe('P28: removed documents', () => {
     const { removed } = prefix;
     prefix.takeRemoved(vw);
 
-    removed.advanceTo(at(1_000 + limits.removedMilliseconds));
+    removed.advanceTo(at(1_000 + logLimits.removedMilliseconds));
     expect(removed.get('cars', 'vw')).toEqual(vw);
-    removed.advanceTo(at(1_001 + limits.removedMilliseconds));
+    removed.advanceTo(at(1_001 + logLimits.removedMilliseconds));
     expect(removed.get('cars', 'vw')).toBeUndefined();
-    expect(limits.removedMilliseconds).toBe(30 * 24 * 60 * 60 * 1_000);
+    expect(logLimits.removedMilliseconds).toBe(30 * 24 * 60 * 60 * 1_000);
   });
 
   it('leave the table with the first sweep after that, of which there is one a day', () => {
@@ -34,8 +34,8 @@ describe('P28: removed documents', () => {
     };
 
     expect(keptAfter(2_000)).toEqual([['bmw', 'vw'], 0]);
-    expect(keptAfter(1_500 + limits.removedMilliseconds)).toEqual([['bmw'], 3]);
-    expect(keptAfter(2_500 + limits.removedMilliseconds)).toEqual([['bmw'], 3]);
-    expect(keptAfter(1_500 + limits.removedMilliseconds + limits.removedSweepMilliseconds)).toEqual([[], 4]);
+    expect(keptAfter(1_500 + logLimits.removedMilliseconds)).toEqual([['bmw'], 3]);
+    expect(keptAfter(2_500 + logLimits.removedMilliseconds)).toEqual([['bmw'], 3]);
+    expect(keptAfter(1_500 + logLimits.removedMilliseconds + logLimits.removedSweepMilliseconds)).toEqual([[], 4]);
   });
 });

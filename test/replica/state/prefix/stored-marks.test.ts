@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../../common/limits.ts';
+import { logLimits } from '../../../../common/limits/log.ts';
 import type { Head } from '../../../../replica/crdt/version.ts';
 import { markAtStart, markOf } from '../../../../replica/log/entry.ts';
+import { tokenMarkDigits } from '../../../../replica/names/causality-token.ts';
 import { Standing } from '../../../../replica/readers/standing.ts';
 import { Prefix } from '../../../../replica/state/prefix/prefix.ts';
 import { ReplicaState } from '../../../../replica/state/state.ts';
@@ -9,7 +10,6 @@ import { turns } from '../../../../replica/store/machine.ts';
 import { loadCopy } from '../../../../replica/sync/snapshots/load-copy.ts';
 import { listBucket } from '../../../../replica/sync/snapshots/sweep.ts';
 import { type BucketWriting, writeToBucket } from '../../../../replica/sync/snapshots/write-to-bucket.ts';
-import { tokenMarkDigits } from '../../../../replica/token.ts';
 import { MemoryBucket } from '../../memory-bucket.ts';
 import { inMemory, prefixAt, writeAll } from '../../prefixes.ts';
 import { quiet, timers } from '../../replicas.ts';
@@ -44,10 +44,10 @@ describe('P100: the stored marks', () => {
   it('tell the histories apart up to their limit, place no older token, and take bounded room', () => {
     const prefix = prefixAt(start);
     const [older, oldest] = [advance(prefix, 5_000), advance(prefix, 1)];
-    advance(prefix, limits.storedMarks);
+    advance(prefix, logLimits.storedMarks);
 
     expect(places(restarted(prefix), older, lost(older), oldest, lost(oldest))).toEqual([false, false, true, false]);
-    expect([...prefix.documents.ids('__marks')].length).toBeLessThan(limits.storedMarks / 1_024 + 2);
+    expect([...prefix.documents.ids('__marks')].length).toBeLessThan(logLimits.storedMarks / 1_024 + 2);
   });
 
   it('go on in their block after a restart, also within an entry', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { limits } from '../../../../common/limits.ts';
+import { logLimits } from '../../../../common/limits/log.ts';
 import { there } from '../../../servers/there.ts';
 import { batchFormatIn, formerReads } from '../../former-version.ts';
 import { Inside, TestJournal, TestSite, write } from '../inside.ts';
@@ -259,7 +259,7 @@ describe('an outbox that settles', () => {
 
   it('sends appends within their limit', async () => {
     const { site, inside } = open();
-    const large = 'x'.repeat(Math.ceil(limits.appendBytes / 3));
+    const large = 'x'.repeat(Math.ceil(logLimits.appendBytes / 3));
     const answers = [1, 2, 3, 4].map((number) => inside.push({ ...write(me, number), bytes: Buffer.from(large) }));
     expect(await Promise.all(answers)).toEqual(answers.map(() => 'shown'));
     expect([inside.outbox.appends, site.contents.length]).toEqual([2, 4]);

@@ -1,9 +1,9 @@
 /** A device of a test site: the real client, with a line that can be cut and a storage that outlasts it. */
-import { createClient } from '../client/client.ts';
-import { requestOf } from '../client/requests.ts';
-import type { Client, Document, OperationOptions } from '../client/types.ts';
-import { Outbox } from '../outbox/outbox.ts';
-import { memoryStorage } from '../storage/memory-storage.ts';
+import { createClient } from '../clients/client/client.ts';
+import { requestOf } from '../clients/client/requests.ts';
+import type { Client, Document, OperationOptions } from '../clients/client/types.ts';
+import { Outbox } from '../clients/outbox/outbox.ts';
+import { memoryStorage } from '../clients/storage/memory-storage.ts';
 import type { Clock } from './clock.ts';
 import { type Line, origin } from './line.ts';
 import type { DeviceOptions, TestDevice } from './types.ts';

@@ -2,8 +2,8 @@
 import { EventEmitter, once } from 'node:events';
 import { createServer } from 'node:http';
 import { WebSocket } from 'ws';
-import { End, fetchInMemory } from '../../server/http/fetch.ts';
-import type { RequestHandler } from '../../server/http/listener.ts';
+import { End, fetchInMemory } from '../server/http/fetch.ts';
+import type { RequestHandler } from '../server/http/listener.ts';
 
 /** Only a name: RFC 2606 reserves it, and nothing looks it up. */
 export const origin = 'http://tideline.test';

@@ -1,7 +1,7 @@
 /** S2. The names of spokes, and of their origins. */
-import type { DotName } from './crdt/delta.ts';
-import type { Context, Origin } from './crdt/version.ts';
-import { noOthers } from './crdt/version.ts';
+import type { DotName } from '../crdt/delta.ts';
+import type { Context, Origin } from '../crdt/version.ts';
+import { noOthers } from '../crdt/version.ts';
 
 /** A dot alone would not do: a hub's replica may be named like a spoke. */
 const infix = '.spoke.';

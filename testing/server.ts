@@ -2,21 +2,21 @@
 
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { BadUserInputError } from '../../common/errors.ts';
-import { heapBytes } from '../../common/heap.ts';
-import type { Logger } from '../../common/logger.ts';
-import { checkDefinitions } from '../../definitions/check.ts';
-import type { Definitions } from '../../definitions/definitions.ts';
-import { defineCollections } from '../../definitions/language.ts';
-import { random } from '../../replica/store/machine.ts';
-import { objectFromJson } from '../../replica/values/json.ts';
-import type { Configuration } from '../../server/config/configuration.ts';
-import { readOptions } from '../../server/config/options.ts';
-import { signToken } from '../../server/identity/sign-token.ts';
-import { problemOf } from '../../server/jobs/problems.ts';
-import { readEndpoints } from '../../server/sinks/sinks.ts';
-import { processorTime } from '../../server/system.ts';
-import { openTideline, type Tideline } from '../../server/tideline.ts';
+import { BadUserInputError } from '../common/errors.ts';
+import { heapBytes } from '../common/heap.ts';
+import type { Logger } from '../common/logger.ts';
+import { checkDefinitions } from '../definitions/check.ts';
+import type { Definitions } from '../definitions/definitions.ts';
+import { defineCollections } from '../definitions/language.ts';
+import { random } from '../replica/store/machine.ts';
+import { objectFromJson } from '../replica/values/json.ts';
+import type { Configuration } from '../server/config/configuration.ts';
+import { readOptions } from '../server/config/options.ts';
+import { signToken } from '../server/identity/sign-token.ts';
+import { problemOf } from '../server/jobs/problems.ts';
+import { readEndpoints } from '../server/sinks/sinks.ts';
+import { processorTime } from '../server/system.ts';
+import { openTideline, type Tideline } from '../server/tideline.ts';
 import type { Clock } from './clock.ts';
 import { settingNames, type TestSiteOptions, type UserOptions } from './types.ts';
 

@@ -1,21 +1,21 @@
 /** S7, S50. How a hub stores the content of a refused write, and reads it again. */
-import { BadUserInputError } from '../common/errors.ts';
-import { limits } from '../common/limits.ts';
-import type { AttachmentRight } from './attachment-debts.ts';
-import { decodeDelta, encodeDelta } from './codec/delta-codec.ts';
-import type { Delta, DocumentName, Intent, WireOperation } from './crdt/delta.ts';
-import { valueAt } from './crdt/document.ts';
-import { atOnce } from './environment/turns.ts';
-import type { DocumentReader } from './query/indexes/document-reader.ts';
-import type { StoredDocument } from './query/stored-document.ts';
-import type { DocumentWriter } from './transaction.ts';
-import { type Json, jsonFromValue, valueFromJson } from './values/json.ts';
-import { formatKeypath, readKeypath } from './values/keypath.ts';
+import { BadUserInputError } from '../../common/errors.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
+import { decodeDelta, encodeDelta } from '../codec/delta-codec.ts';
+import type { Delta, DocumentName, Intent, WireOperation } from '../crdt/delta.ts';
+import { valueAt } from '../crdt/document.ts';
+import { atOnce } from '../environment/turns.ts';
+import type { DocumentReader } from '../query/indexes/document-reader.ts';
+import type { StoredDocument } from '../query/stored-document.ts';
+import type { DocumentWriter } from '../transaction.ts';
+import { type Json, jsonFromValue, valueFromJson } from '../values/json.ts';
+import { formatKeypath, readKeypath } from '../values/keypath.ts';
+import type { AttachmentRight } from './owed-attachments.ts';
 
 /** The content that is too large for its record. It is in no scope, so it does not travel back to the spoke. */
 export const refusedPartsCollection = '__refusedParts';
 
-export const partCharacters = limits.documentBytes / 4;
+export const partCharacters = documentLimits.documentBytes / 4;
 
 export const partId = (record: string, index: number): string => `${record} ${index}`;
 
@@ -43,7 +43,7 @@ const converted = <From, To>(all: readonly Written<From>[], convert: (from: From
  * @returns JSON, or else the encoded transaction in parts: JSON may be many times as large
  */
 export function storedContent(delta: Delta): { readonly writes: string | null; readonly parts: readonly string[] } {
-  const [bytes, most] = [atOnce(encodeDelta(delta)), limits.documentBytes / 2];
+  const [bytes, most] = [atOnce(encodeDelta(delta)), documentLimits.documentBytes / 2];
   if (bytes.length <= most) {
     const writes = JSON.stringify(converted(delta.operations, (operation) => described(intentOf(operation))));
     if (Buffer.byteLength(writes) <= most) return { writes, parts: [] };

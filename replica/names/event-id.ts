@@ -1,6 +1,6 @@
 /** The names of transactions, and the ids of their events. */
-import type { ObservedWrite } from './environment/write-observer.ts';
-import { sha1 } from './log/sealed.ts';
+import type { ObservedWrite } from '../environment/write-observer.ts';
+import { sha1 } from '../log/sealed.ts';
 
 export const idDigits = 32;
 

@@ -1,9 +1,9 @@
 /** S35. The removals of spokes whose `onRemove` the hub has yet to complete. */
-import { type DocumentName, keyOf } from './crdt/delta.ts';
-import { documentValue } from './crdt/document.ts';
-import type { DocumentState } from './crdt/document-node.ts';
-import type { Time } from './crdt/version.ts';
-import { sha1 } from './log/sealed.ts';
+import { type DocumentName, keyOf } from '../crdt/delta.ts';
+import { documentValue } from '../crdt/document.ts';
+import type { DocumentState } from '../crdt/document-node.ts';
+import type { Time } from '../crdt/version.ts';
+import { sha1 } from '../log/sealed.ts';
 
 export const cascadesCollection = '__cascades';
 export const cascadesJob = 'onRemove';

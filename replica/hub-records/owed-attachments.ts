@@ -2,10 +2,10 @@
  * S21. A hub's notes of the attachments whose bytes a spoke has yet to send. Until it has, nothing shows that the spoke
  * has the file and not only its hash, so the documents into which it has put the attachment give nobody the bytes.
  */
-import { valueAt } from './crdt/document.ts';
-import type { DocumentState } from './crdt/document-node.ts';
-import { sha1 } from './log/sealed.ts';
-import type { DocumentKey } from './query/indexes/document-reader.ts';
+import { valueAt } from '../crdt/document.ts';
+import type { DocumentState } from '../crdt/document-node.ts';
+import { sha1 } from '../log/sealed.ts';
+import type { DocumentKey } from '../query/indexes/document-reader.ts';
 
 /** A document for each attachment and each spoke that owes it. A spoke has its own ones in its scope. */
 export const owedCollection = '__owedAttachments';

@@ -1,8 +1,8 @@
 /** The transaction of an operation whose requests have run already: at its commit, or when the client first sent it. */
-import { done, type Steps } from './environment/turns.ts';
-import type { DocumentReader } from './query/indexes/document-reader.ts';
-import type { StoredDocument } from './query/stored-document.ts';
-import type { RequestResult, Transaction } from './transaction.ts';
+import { done, type Steps } from '../environment/turns.ts';
+import type { DocumentReader } from '../query/indexes/document-reader.ts';
+import type { StoredDocument } from '../query/stored-document.ts';
+import type { RequestResult, Transaction } from '../transaction.ts';
 
 /** Runs no request: each returns the next recorded result. */
 export class RecordedTransaction implements Transaction {

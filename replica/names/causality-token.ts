@@ -3,9 +3,9 @@
  * section "Tokens".
  */
 
-import { BadUserInputError } from '../common/errors.ts';
-import { textOfBase64Url } from '../common/utf8.ts';
-import type { LogId, Origin, Position, Time } from './crdt/version.ts';
+import { BadUserInputError } from '../../common/errors.ts';
+import { textOfBase64Url } from '../../common/utf8.ts';
+import type { LogId, Origin, Position, Time } from '../crdt/version.ts';
 
 export interface TokenVersion {
   readonly log: LogId;

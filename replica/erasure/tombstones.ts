@@ -1,14 +1,14 @@
 /** What a site keeps of an erased document, so that no late write brings it back. docs/internals/erasure.md. */
-import type { Delta, DocumentName } from './crdt/delta.ts';
-import { documentExists, documentValue, listAt, valueAt } from './crdt/document.ts';
-import type { DocumentState } from './crdt/document-node.ts';
-import { isRemnant } from './crdt/unsettled.ts';
-import type { Dot, Time, Writer } from './crdt/version.ts';
-import type { Steps } from './environment/turns.ts';
-import { sha1 } from './log/sealed.ts';
-import type { DocumentReader } from './query/indexes/document-reader.ts';
-import type { StoredDocument } from './query/stored-document.ts';
-import { hubCollection, isSystemCollection } from './values/collections.ts';
+import type { Delta, DocumentName } from '../crdt/delta.ts';
+import { documentExists, documentValue, listAt, valueAt } from '../crdt/document.ts';
+import type { DocumentState } from '../crdt/document-node.ts';
+import { isRemnant } from '../crdt/unsettled.ts';
+import type { Dot, Time, Writer } from '../crdt/version.ts';
+import type { Steps } from '../environment/turns.ts';
+import { sha1 } from '../log/sealed.ts';
+import type { DocumentReader } from '../query/indexes/document-reader.ts';
+import type { StoredDocument } from '../query/stored-document.ts';
+import { hubCollection, isSystemCollection } from '../values/collections.ts';
 
 export const erasuresCollection = '__erasures';
 export const tombstonesCollection = '__erased';

@@ -2,10 +2,10 @@
  * The time of a test site. Time-outs and other short waits take real time, so a jump ends no request. Jobs rest until
  * `wake`, so they never run at a moment that the test has not chosen, unless a write has made events for them.
  */
-import { BadUserInputError } from '../../common/errors.ts';
-import type { Timers } from '../../replica/environment/timers.ts';
-import { timers } from '../../replica/store/machine.ts';
-import { type JobTimers, untilAborted } from '../../server/jobs/waiting.ts';
+import { BadUserInputError } from '../common/errors.ts';
+import type { Timers } from '../replica/environment/timers.ts';
+import { timers } from '../replica/store/machine.ts';
+import { type JobTimers, untilAborted } from '../server/jobs/waiting.ts';
 import type { Duration, Instant } from './types.ts';
 
 const units: Readonly<Record<string, number>> = {

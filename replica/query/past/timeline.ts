@@ -2,15 +2,15 @@
  * The documents of some collections from a position of the log up to the version that readers see, and what a rule said
  * of them meanwhile. docs/internals/access.md, section "Access that is gained or lost".
  */
-import type { Position } from './crdt/version.ts';
-import { asLongAs, each, type Steps } from './environment/turns.ts';
-import { isIdPath } from './query/filters/fields.ts';
-import type { Filter } from './query/filters/filter.ts';
-import { mergeTestAt } from './query/filters/merge-paths.ts';
-import type { DocumentReader } from './query/indexes/document-reader.ts';
-import { matching } from './query/plans/matching.ts';
-import type { StoredDocument } from './query/stored-document.ts';
-import type { Path } from './values/keypath.ts';
+import type { Position } from '../../crdt/version.ts';
+import { asLongAs, each, type Steps } from '../../environment/turns.ts';
+import type { Path } from '../../values/keypath.ts';
+import { isIdPath } from '../filters/fields.ts';
+import type { Filter } from '../filters/filter.ts';
+import { mergeTestAt } from '../filters/merge-paths.ts';
+import type { DocumentReader } from '../indexes/document-reader.ts';
+import { matching } from '../plans/matching.ts';
+import type { StoredDocument } from '../stored-document.ts';
 
 /** A document as it was before the transaction at a position; undefined if it did not exist. */
 export interface Superseded {

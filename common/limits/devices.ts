@@ -1,0 +1,36 @@
+import { kibibyte, mebibyte } from './units.ts';
+
+/** The limits of what a device syncs and queues. */
+export const syncLimits = {
+  /** Of one device. Each lengthens the token of each event. */
+  scopes: 100,
+  /** Of one device, which holds them all in memory. */
+  rows: 500_000,
+  /** Of one window, also once it has grown. The server looks at them all when one of them changes. */
+  windowRows: 5_000,
+  /** In the outbox of one device. */
+  operations: 10_000,
+  /** Mutations that failed without a token, and wait for their user. They share one stored entry. */
+  tokenlessFailures: 100,
+  /** Queued operations in one request: 1,000 take two round trips. */
+  batchedOperations: 500,
+  customMutations: 1_000,
+  /** Documents that are read at once. */
+  pageRows: 1_000,
+  /** The memory of the documents of one event, but for the last. They are encoded in some milliseconds. */
+  eventBytes: mebibyte,
+} as const;
+
+/** The limits of the files of a device. */
+export const deviceFileLimits = {
+  /** Of one request and one stored entry. nginx takes a megabyte by default. */
+  chunkBytes: 512 * kibibyte,
+  /** By default: some 300 photos, and far below a browser's quota. */
+  cacheBytes: 1024 * mebibyte,
+  /** It travels in a header, of which proxies take 8 KiB. */
+  metadataBytes: 4 * kibibyte,
+  /** A device counts on an upload that no document contains for so long: well within the server's week. */
+  uploadKeptMilliseconds: 3 * 24 * 3_600_000,
+  /** The cache keeps an added file that no mutation names yet for so long after its last use. */
+  draftMilliseconds: 24 * 3_600_000,
+} as const;

@@ -1,0 +1,24 @@
+import { mebibyte } from './units.ts';
+
+/** The limits of the heap and its caches. */
+export const memoryLimits = {
+  /** The part of the heap for the program, the recent history, the newest entries, idempotency keys and the like. */
+  fixedHeapBytes: 256 * mebibyte,
+  /**
+   * The share of the rest for documents that did not change since they were written to the table: these need not be
+   * decoded again. The other half is for indexes, live queries, requests and garbage.
+   */
+  recentDocumentShare: 0.5,
+  /** Their limit in Node's default heap: some 200,000 small ones. They get their share of what an operator adds. */
+  recentDocumentBytes: 256 * mebibyte,
+  largestDefaultHeapBytes: 4_144 * mebibyte,
+  /**
+   * The share of V8's heap limit that may be in use after a garbage collection. Above it, writes are refused: with less
+   * to spare, V8 spends most of its time on collections, and then ends the process.
+   */
+  fullHeapShare: 0.8,
+  /** What stays free of even the smallest V8 heap: a mutation that writes 50,000 values takes 30 MiB while it runs. */
+  freeHeapBytes: 48 * mebibyte,
+  /** What pages of indexes may take in memory, as a part of what documents may. */
+  recentIndexShare: 0.25,
+} as const;

@@ -1,0 +1,43 @@
+import { kibibyte, mebibyte } from './units.ts';
+
+/** The limits of one GraphQL operation. */
+export const operationLimits = {
+  /**
+   * The result of one operation in memory, as it is estimated while it is made: a page of 10,000 documents of 25 kB.
+   * Requests that need more at once would take the memory of all others.
+   */
+  operationMemoryBytes: 256 * mebibyte,
+  /** The share of the heap that the writes of one operation may take, as resolvers/write-size.ts estimates them. */
+  writtenHeapShare: 1 / 2,
+  /** Operations that run side by side have that share together. One that writes no more than this always has room. */
+  smallWrittenBytes: 4 * mebibyte,
+  /** The documents behind sets of references in one result. No argument sizes these lists, and nested ones multiply. */
+  documentsBehindSets: 100_000,
+  /** A custom resolver may wait for other services, but no longer than clients wait for an answer. */
+  customResolverMilliseconds: 30_000,
+  /** Commands in one request without GraphQL. They become fields of one mutation, which the next limits apply to. */
+  commands: 500,
+  /** The characters, depth and tokens of one GraphQL document: more than anyone writes by hand. */
+  queryCharacters: 100 * kibibyte,
+  queryDepth: 24,
+  queryTokens: 20_000,
+  /** Nested brackets of any kind: the deepest document as a literal, far from a stack overflow in the parser. */
+  queryNesting: 256,
+  /** Characters of parsed queries in the cache; as syntax trees they take about a hundred times as much memory. */
+  cachedQueryCharacters: 512 * kibibyte,
+  /** Characters of the queries that clients store by hash, in total and each. An app has some tens of thousands. */
+  storedQueryCharacters: 8 * mebibyte,
+  storedQueryCharactersPerClient: 512 * kibibyte,
+  /** An operation whose reused fragments give it more fields gets no plan: a planned field takes a kilobyte. */
+  charactersPerPlannedField: 4,
+  /** How long a request waits for its token. */
+  tokenWaitMilliseconds: 5_000,
+  /** `causality.client`, the name of a writer: room for a UUID and a prefix. Only its hash is stored. */
+  clientNameCharacters: 128,
+  /** A24. How far `writtenAt` may be behind: adapters correct their clocks by the `Date` header, in whole seconds. */
+  clientClockMilliseconds: 3_000,
+  /** A24. The tokens, and the clients, of `causality.seen`: about one for each collection of an app. */
+  seenItems: 32,
+  /** A read view that is open longer is ended with an error, as it keeps former states in memory. */
+  viewMilliseconds: 60_000,
+} as const;
