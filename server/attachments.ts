@@ -27,7 +27,7 @@ export async function openAttachments(parts: AttachmentParts, closers: Closers) 
   const { configuration, definitions, identity } = parts;
   const { replica, channel } = parts.store;
   const { timers, random, logger } = parts.system;
-  const blobs = await openBlobStore(configuration, timers.now(), logger, closers);
+  const blobs = parts.system.blobs ?? (await openBlobStore(configuration, timers.now(), logger, closers));
   const openSignedUrls = async () =>
     new SignedUrls({
       keys: await openSiteKeys({ replica, timers, random, logger }),

@@ -12,6 +12,7 @@ export async function openStoreWithBuckets(
   addresses: Addresses,
   options: StoreOptions,
   closers: Closers,
+  storeOf: typeof openStore = openStore,
 ): Promise<Store> {
   const opened: Disposable[] = [];
   const open = async (address: Addresses['snapshotBucket']): Promise<Bucket | undefined> => {
@@ -27,6 +28,6 @@ export async function openStoreWithBuckets(
   });
   const snapshotBucket = await open(addresses.snapshotBucket);
   const formerSnapshotBucket = await open(addresses.formerSnapshotBucket);
-  store = await openStore({ ...options, snapshotBucket, formerSnapshotBucket });
+  store = await storeOf({ ...options, snapshotBucket, formerSnapshotBucket });
   return store;
 }

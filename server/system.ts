@@ -7,10 +7,13 @@ import type { Turns } from '../replica/environment/turns.ts';
 import type { FormatRange } from '../replica/log/formats.ts';
 import type { ReplicaTiming } from '../replica/options.ts';
 import { random, timers } from '../replica/store/machine.ts';
+import type { Store, StoreOptions } from '../replica/store/store.ts';
+import type { BlobStore } from '../uploads/blobs/blobs.ts';
 import type { Environment } from './config/kinds.ts';
 import type { SaveProposal } from './http/proposed-collections.ts';
 import type { JobTimers } from './jobs/waiting.ts';
 import type { LinkLimits } from './sites/link-socket.ts';
+import type { HeapWatch } from './telemetry/heap-watch.ts';
 import { readableLine } from './telemetry/log-lines.ts';
 import type { ByteBudget } from './traffic/byte-budget.ts';
 import type { Pace } from './traffic/least-rate.ts';
@@ -29,6 +32,10 @@ export interface System {
   readonly environment?: Environment;
   /** Only under `tideline dev`. */
   readonly saveProposal?: SaveProposal | undefined;
+  /** Override what the configuration names; a simulation has its own Redis, disks and memory. */
+  readonly openStore?: (options: StoreOptions) => Promise<Store>;
+  readonly blobs?: BlobStore;
+  readonly heap?: HeapWatch;
   /** Overrides the scheduler of the process; tests hold work back. */
   readonly turns?: Turns;
   /** Overrides `timers` for sinks, schedules and expiry; a test site wakes them itself. */

@@ -89,7 +89,7 @@ async function open(configuration: Configuration, given: Definitions, system: Sy
   const { replicaName } = configuration;
   const tracing = await openTracing({ ...system, replicaName, definitions, schema }, closers);
   const deliveries = new Deliveries(timers.now, tracing?.writes);
-  const heap = new HeapWatch();
+  const heap = system.heap ?? new HeapWatch();
   closers.push(async () => heap[Symbol.dispose]());
   const store = await openWatchedStore(configuration, definitions, system, deliveries, heap, closers);
   if (store.openTraceChannel) tracing?.writes.connect(store.openTraceChannel);
@@ -138,7 +138,7 @@ function openAuditLog(path: string | undefined, { logger, timers }: System, clos
 async function openWatchedStore(
   configuration: Configuration,
   { collections, indexes, sinks = [], spokes, history }: Definitions,
-  { timers, random, heapBytes, logger, turns, timing, reads, environment }: System,
+  { timers, random, heapBytes, logger, turns, timing, reads, environment, openStore }: System,
   writeObserver: WriteObserver,
   heap: HeapWatch,
   closers: Closers,
@@ -172,7 +172,7 @@ async function openWatchedStore(
     ...((sinks.length > 0 || haveUniqueKeys(collections) || isLinked) && { wantedFormat: orderedFormat }),
     ...(history && { wantedFormat: historyFormat }),
   };
-  return await openStoreWithBuckets(configuration, options, closers);
+  return await openStoreWithBuckets(configuration, options, closers, openStore);
 }
 
 /** S2. By its name, a replica is part of a spoke or not. */

@@ -28,13 +28,18 @@ export function answerFetch(handler: RequestHandler['handler']): (request: Reque
   return (request) => fetchInMemory(server, request, request.signal);
 }
 
-export async function fetchInMemory(server: Server, request: Request, signal: AbortSignal): Promise<Response> {
+export function fetchInMemory(server: Server, request: Request, signal: AbortSignal): Promise<Response> {
   const [near, far] = End.pair();
   server.emit('connection', far);
+  return fetchOver(near, request, signal);
+}
+
+/** Sends the only request of a connection. */
+export async function fetchOver(connection: Duplex, request: Request, signal: AbortSignal): Promise<Response> {
   const { host, pathname, search } = new URL(request.url);
   const headers = Object.fromEntries([...request.headers].filter(([name]) => !ofConnection.has(name)));
   const sent = send({
-    createConnection: () => near,
+    createConnection: () => connection,
     method: request.method,
     path: `${pathname}${search}`,
     headers: { host, ...headers },

@@ -10,6 +10,7 @@ import { decodeUnlessKnown } from '../../replica/log/entry.ts';
 import type { Process } from './process.ts';
 import type { Random, Span } from './random.ts';
 import type { SimulatedRedis } from './redis.ts';
+import type { RedisHost } from './redis-host.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { Server } from './server.ts';
 
@@ -29,8 +30,8 @@ export interface Conditions {
 }
 
 /** The network from one machine to the server that it uses as Redis. */
-export interface Link {
-  server: Server;
+export interface Link<Host extends RedisHost = Server> {
+  server: Host;
   isUp: boolean;
   readonly conditions: Conditions;
 }
@@ -38,7 +39,7 @@ export interface Link {
 export interface ConnectionParts {
   readonly scheduler: Scheduler;
   readonly random: Random;
-  readonly link: Link;
+  readonly link: Link<RedisHost>;
   readonly process: Process;
 }
 
@@ -185,6 +186,10 @@ export class Connection {
     this.#isReady = false;
     this.#isSubscribed = false;
     this.#parts.link.server.connections.delete(this);
+  }
+
+  get isSubscribed(): boolean {
+    return this.#isSubscribed && this.#parts.link.isUp;
   }
 
   get inFlight(): number {

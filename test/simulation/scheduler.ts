@@ -74,12 +74,19 @@ export class Scheduler {
   #step(done: () => boolean, end: number): boolean | undefined {
     this.#afterEach();
     if (done()) return true;
+    if (this.runNext(end)) return undefined;
+    this.now = end;
+    return false;
+  }
+
+  /** @returns false if no event is due by the given time */
+  runNext(end = Number.POSITIVE_INFINITY): boolean {
     const event = this.#pop(end);
-    this.now = event?.at ?? end;
     if (!event) return false;
+    this.now = event.at;
     this.events += 1;
     event.call?.();
-    return undefined;
+    return true;
   }
 
   /** The next event that is not disposed. */

@@ -1,11 +1,11 @@
 /** The three adapters in two tabs, in virtual time. `npm run soak -- outbox` runs 1,000 schedules. */
 import { expect, it } from 'vitest';
 import { scaled, seed } from '../../seed.ts';
-import { bundle, type Mutation } from './simulation/bundles.ts';
+import { bundle, type Mutation } from '../../world/platform/bundles.ts';
 import { type AppBundle, Schedule } from './simulation/schedule.ts';
 import { stories, storySeed } from './simulation/stories.ts';
 
-const app: AppBundle = await bundle('./app.ts');
+const app: AppBundle = await bundle('./test/clients/outbox/simulation/app.ts');
 
 it.each(Array.from({ length: scaled(5) }, (_, index) => seed + index))(
   'loses and doubles no edit with seed %i',
@@ -53,7 +53,10 @@ it.each<[string, Mutation, keyof typeof stories]>([
     'a row overtakes the row that it needs, and the user changes',
   ],
 ])('reports "%s" for a deliberate fault', async (kind, mutation, story) => {
-  const { problems } = await new Schedule(await bundle('./app.ts', mutation), storySeed).run(stories[story]);
+  const { problems } = await new Schedule(
+    await bundle('./test/clients/outbox/simulation/app.ts', mutation),
+    storySeed,
+  ).run(stories[story]);
 
   expect(problems.join('\n')).toContain(`${kind}: `);
 });

@@ -14,6 +14,10 @@ export class MemoryBlobs implements BlobStore {
     this.#now = now;
   }
 
+  get contents(): ReadonlyMap<string, Buffer> {
+    return this.#blobs;
+  }
+
   async createPartial(): Promise<PartialBlob> {
     let bytes: Buffer | undefined = Buffer.alloc(0);
     return this.#partial({ get: () => bytes, set: (value) => (bytes = value) }, true);

@@ -1,6 +1,7 @@
 /** fake-indexeddb in virtual time, with a quota, closed connections, and pages that end within a transaction. */
+
+import { bundle } from '../../../world/platform/bundles.ts';
 import type { Page, World } from './browser.ts';
-import { bundle } from './bundles.ts';
 
 /** The private parts of fake-indexeddb that faults need. */
 interface Transaction extends IDBTransaction {

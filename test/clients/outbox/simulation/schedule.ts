@@ -1,9 +1,9 @@
 /** One seeded schedule: two users edit in two tabs under faults. Then all heals, and the oracles judge. */
 import { setMaxListeners } from 'node:events';
 import { Random } from '../../../simulation/random.ts';
+import type { Bundle } from '../../../world/platform/bundles.ts';
 import type { App, start } from './app.ts';
 import { faultNames, Page, World } from './browser.ts';
-import type { Bundle } from './bundles.ts';
 import { type Edit, problemsOf } from './oracles.ts';
 import { tables, tokenOf, troubles, users } from './site.ts';
 

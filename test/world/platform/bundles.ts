@@ -1,8 +1,9 @@
 /** Turns modules into functions of their globals, so that each page has its own modules, timers and network. */
 import { readFile } from 'node:fs/promises';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { compileFunction } from 'node:vm';
 import { build, type Plugin } from 'esbuild';
+import { root } from '../../tidy/source-files.ts';
 
 export type Bundle<Exports> = (globals: Record<string, unknown>) => Exports;
 
@@ -19,13 +20,14 @@ const mutating = ([file, right, wrong]: Mutation): Plugin => ({
     }),
 });
 
+/** @param entry a package, or a path from the repository's root */
 export async function bundle<Exports>(entry: string, mutation?: Mutation): Promise<Bundle<Exports>> {
   const { outputFiles } = await build({
-    stdin: {
-      contents: `export * from ${JSON.stringify(entry)}`,
-      resolveDir: fileURLToPath(new URL('.', import.meta.url)),
-    },
-    ...{ bundle: true, globalName: 'exported', define: { 'process.env.NODE_ENV': '"production"' } },
+    stdin: { contents: `export * from ${JSON.stringify(entry)}`, resolveDir: root },
+    nodePaths: [join(root, 'test/clients/node_modules')],
+    bundle: true,
+    globalName: 'exported',
+    define: { 'process.env.NODE_ENV': '"production"' },
     write: false,
     plugins: mutation ? [mutating(mutation)] : [],
   });

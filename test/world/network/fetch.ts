@@ -1,0 +1,44 @@
+/** `fetch` over simulated sockets. Node's own has a pool and timers that would outlast a world. */
+import type { Duplex } from 'node:stream';
+import { fetchOver } from '../../../server/http/fetch.ts';
+
+export const fetchThrough =
+  (connect: (port: number) => Duplex) =>
+  async (input: string | URL | Request, init?: RequestInit): Promise<Response> => {
+    // A request with a signal would stay in memory until the garbage collector has run twice.
+    const request = new Request(input, { ...init, signal: null });
+    const signal = init?.signal ?? (input instanceof Request ? input : request).signal;
+    const { url, method, headers } = request;
+    const isStreamed = init?.body instanceof ReadableStream;
+    const body = isStreamed || request.body === null ? request.body : await request.arrayBuffer();
+    if (body instanceof ArrayBuffer) headers.set('content-length', String(body.byteLength));
+    if (!headers.has('accept')) headers.set('accept', '*/*');
+    if (!headers.has('accept-encoding')) headers.set('accept-encoding', 'gzip');
+    signal.throwIfAborted();
+    try {
+      const sent = new Request(url, { method, headers, body, duplex: 'half' });
+      const response = await fetchOver(connect(Number(new URL(url).port)), sent, signal);
+      return Object.defineProperty(decoded(response, signal), 'url', { value: url });
+    } catch (cause) {
+      throw failureOf(cause, signal);
+    }
+  };
+
+const failureOf = (cause: unknown, signal: AbortSignal): unknown =>
+  signal.aborted ? signal.reason : new TypeError('fetch failed', { cause });
+
+function decoded(response: Response, signal: AbortSignal): Response {
+  const { body, headers } = response;
+  if (body === null) return response;
+  const isCompressed = headers.get('content-encoding') === 'gzip';
+  const reader = (isCompressed ? body.pipeThrough(new DecompressionStream('gzip')) : body).getReader();
+  const plain = new ReadableStream({
+    async pull(controller) {
+      const { done, value } = await reader.read().catch((cause) => Promise.reject(failureOf(cause, signal)));
+      if (done) controller.close();
+      else controller.enqueue(value);
+    },
+    cancel: (reason) => reader.cancel(reason),
+  });
+  return new Response(plain, response);
+}
