@@ -30,7 +30,7 @@ export interface ReadOptions {
   readonly completed?: (() => void) | undefined;
 }
 
-/** A WebSocket counts as lost after this many milliseconds of silence. The server pings every 12 seconds. */
+/** A WebSocket counts as lost after this many milliseconds of silence. */
 const longestSilence = 30_000;
 
 /** A replica that shuts down sends its clients to the others. */
@@ -76,6 +76,8 @@ export class Socket {
       webSocketImpl: isClass(implementation) ? hearingErrors(implementation) : implementation,
       // The connection subscribes again, as it has to ask for the variables first.
       retryAttempts: 0,
+      // Browsers hide the server's own pings from a page, so only the answers to these end a silence.
+      keepAlive: longestSilence / 2,
       on: {
         connecting: () => {
           unwatch = reachability.watch(cut);
