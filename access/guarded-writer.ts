@@ -20,14 +20,13 @@ import type { Path } from '../replica/values/keypath.ts';
 import type { ValueObject } from '../replica/values/value.ts';
 import { checkUploader, uploadId } from './attachments.ts';
 import { type Completed, createdDocument, updateCompleted, upsertCompleted } from './completed-writes.ts';
-import { followRemoval, hasUnseenDependents } from './dependents.ts';
 import { checkNotErased, requestErasure } from './erasure.ts';
 import { GuardedReader } from './guarded-reader.ts';
 import { withLeaves } from './judged-fields.ts';
 import { type MigratedWrite, MigratedWrites } from './migrated-writes.ts';
 import { isNamedByHidden } from './named-ids.ts';
 import { type Refusal, refusalIn, takenId } from './refusals.ts';
-import { removeNamed } from './remnants.ts';
+import { removeWithDependents } from './removal.ts';
 import type { Rights } from './rights.ts';
 import type { ServerValues } from './server-values.ts';
 import { checkFields, checkOperations, isVisible, seen, shownPart } from './sight.ts';
@@ -242,23 +241,20 @@ export class GuardedWriter extends GuardedReader {
   /**
    * False if the principal does not see the document, or if it stays for writes that its client had not seen (A23).
    * @param definitions say what happens to the documents that refer to it
-   * @param mayHide whether such writes may stay as a remnant that the principal does not see, or go with a dependent
+   * @param mustBeWhole V29. Such writes then cause a PreconditionFailedError
    * @throws {ForbiddenError} @throws {TransactionConflictError} this transaction has upserted it
    * @throws {PayloadTooLargeError} too many documents refer to it
    */
-  *remove(collection: string, id: string, definitions: DefinedCollections, mayHide = true): Steps<boolean> {
+  *remove(collection: string, id: string, definitions: DefinedCollections, mustBeWhole = false): Steps<boolean> {
     const before = this.#removable(collection, id);
     if (before === undefined) return false;
     // Verdicts from before the removal do not hold for what it leaves.
     const sight = (one: StoredDocument) => seen(this.rights, one, this.#writer);
-    const mustKnowAll = !mayHide && this.#writer.isEarlier;
-    if (mustKnowAll && (yield* hasUnseenDependents(this.#writer, definitions, before, sight))) return false;
-    if (!removeNamed(this.#writer, definitions, before, sight, mayHide)) return false;
-    yield* followRemoval(this.#writer, definitions, { collection, id }, (written) => {
-      this.#touched?.add(written.collection, written.id);
-    });
+    const onWritten = (written: DocumentKey) => this.#touched?.add(written.collection, written.id);
+    const removal = { writer: this.#writer, definitions, sight, mustBeWhole, onWritten };
+    const isRemoved = yield* removeWithDependents(before, removal);
     this.forgetSearches();
-    return true;
+    return isRemoved;
   }
 
   /** X1. Needs the right to remove. Only the admin erases a document that is gone. @throws {ForbiddenError} */

@@ -25,7 +25,7 @@ const keep = new Error('the document stays');
 
 /**
  * A23. Removes a document, unless what would be left is no proper remnant.
- * @param mayHide whether the remnant may be one that the remover does not see
+ * @param mayLeaveRemnant false for a removal that must be whole (V29)
  * @returns false if the document stays as it is
  */
 export function removeNamed(
@@ -33,7 +33,7 @@ export function removeNamed(
   definitions: DefinedCollections,
   before: StoredDocument,
   seen: Sight,
-  mayHide: boolean,
+  mayLeaveRemnant: boolean,
 ): boolean {
   const { collection, id } = before;
   if (!writer.isEarlier) return writer.remove(collection, id);
@@ -45,9 +45,10 @@ export function removeNamed(
       if (left === undefined) return true;
       if (!isRemnant(left.state)) throw keep;
       if (givenLeaves(definitions, left).length === 0) return writer.asOfNow(() => writer.remove(collection, id));
+      if (!mayLeaveRemnant) throw keep;
       if (turnedLeaves(definitions, before, left).length > 0 || losesExpiry(definitions, before, left)) throw keep;
       const shownLeft = seen(left);
-      if (shownLeft === undefined ? !mayHide : !mayBeShown(definitions, shown, shownLeft)) throw keep;
+      if (shownLeft !== undefined && !mayBeShown(definitions, shown, shownLeft)) throw keep;
       return true;
     });
   } catch (error) {

@@ -1,7 +1,7 @@
 /** The requests that the generic and the typed mutations make of their transaction. */
 
 import { givenFields } from '../access/server-values.ts';
-import { ForbiddenError, PreconditionFailedError, TypeMismatchError } from '../common/errors.ts';
+import { ForbiddenError, TypeMismatchError } from '../common/errors.ts';
 import { isRecord } from '../definitions/check-conditions.ts';
 import { takesDigitsIn } from '../definitions/kinds.ts';
 import { hasTwoNames, namedPath, withStoredKeys } from '../definitions/renames.ts';
@@ -198,21 +198,13 @@ export function updateSelected<Payload>(
 /** @returns whether the document was there */
 type TakeAway = (writer: SharedWriter, id: string) => Steps<boolean>;
 
-const changedMeanwhile =
-  'was not removed, because it or something that belongs to it has changes that you had not seen';
-
 /** @returns whether the document was there @throws {PreconditionFailedError} it stays, despite `mustRemove` */
-export function* removeDocument(
+export const removeDocument = (
   writer: SharedWriter,
   collection: string,
   id: string,
   { definitions, mustRemove }: SharedContext,
-): Steps<boolean> {
-  const isRemoved = yield* writer.remove(collection, id, definitions, !mustRemove);
-  if (!isRemoved && mustRemove && writer.has(collection, id))
-    throw new PreconditionFailedError(collection, id, changedMeanwhile);
-  return isRemoved;
-}
+): Steps<boolean> => writer.remove(collection, id, definitions, mustRemove);
 
 /** How documents of a collection leave: for everybody, or only here. */
 const waysOut = (collection: string, context: SharedContext): Readonly<Record<'remove' | 'evict', TakeAway>> => ({

@@ -1,0 +1,58 @@
+/** The removal of a document with its dependents, once the rules have allowed it. */
+import { PreconditionFailedError } from '../common/errors.ts';
+import type { DefinedCollections } from '../definitions/definitions.ts';
+import type { Steps } from '../replica/environment/turns.ts';
+import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
+import type { DocumentWriter } from '../replica/transaction.ts';
+import { followRemoval, hasUnseenDependents } from './dependents.ts';
+import { givenLeaves, removeNamed, type Sight } from './remnants.ts';
+
+export interface Removal {
+  readonly writer: DocumentWriter;
+  readonly definitions: DefinedCollections;
+  readonly sight: Sight;
+  /** V29. A device or an adapter has queued the removal, and can hand it back to its user. */
+  readonly mustBeWhole: boolean;
+  /** Learns of each dependent that is changed or removed. */
+  onWritten(dependent: DocumentKey): void;
+}
+
+const changedMeanwhile =
+  'was not removed, because it or something that belongs to it has changes that you had not seen';
+
+/**
+ * @returns false if the document stays for writes that its client had not seen (A23)
+ * @throws {PreconditionFailedError} the removal must be whole, and is not @see followRemoval
+ */
+export function* removeWithDependents(document: StoredDocument, removal: Removal): Steps<boolean> {
+  const { writer, definitions, sight, mustBeWhole, onWritten } = removal;
+  if (mustBeWhole && writer.isEarlier) {
+    if (yield* removeWhole(document, removal)) return true;
+    throw new PreconditionFailedError(document.collection, document.id, changedMeanwhile);
+  }
+  if (!removeNamed(writer, definitions, document, sight, true)) return false;
+  yield* followRemoval(writer, definitions, document, onWritten);
+  return true;
+}
+
+/** V29. @returns false if a remnant would stay, other than that of a dependent which the remover does not see */
+function* removeWhole(document: StoredDocument, { writer, definitions, sight, onWritten }: Removal): Steps<boolean> {
+  if (yield* hasUnseenDependents(writer, definitions, document, sight)) return false;
+  if (!removeNamed(writer, definitions, document, sight, false)) return false;
+  const dependents: DocumentKey[] = [];
+  yield* followRemoval(writer, definitions, document, (dependent) => {
+    dependents.push(dependent);
+    onWritten(dependent);
+  });
+  for (const { collection, id } of dependents) {
+    const remnant = writer.isRemoved(collection, id) && writer.get(collection, id);
+    if (remnant && sight(remnant)) {
+      if (writer.hasUnseen(collection, id, givenLeaves(definitions, remnant))) return false;
+      // A24. The user had seen these values under the token of another collection.
+      writer.asOfNow(() => writer.remove(collection, id));
+    }
+    yield;
+  }
+  return true;
+}
