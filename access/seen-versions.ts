@@ -6,7 +6,7 @@
  *      and no author.
  */
 import type { DocumentName } from '../replica/crdt/delta.ts';
-import { allPaths, writtenPaths } from '../replica/crdt/written-paths.ts';
+import { allPaths, writesBetween, writtenPaths } from '../replica/crdt/written-paths.ts';
 import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
@@ -76,7 +76,10 @@ function firstChange(versions: Iterable<DocumentVersion>): DocumentVersion | und
 export function wholeVersion(version: DocumentVersion): SeenVersion {
   const { collection, kind, writes, subject } = version;
   const [before, after] = [version.before(), version.after()];
-  const paths = after === undefined ? [] : before === undefined ? allPaths(after.state) : writtenPaths(writes);
+  // A removal that leaves a remnant names only the root, which has no keypath.
+  const isPartialRemoval = after && writes.some((write) => write.kind === 'remove' && write.path.length === 0);
+  const written = isPartialRemoval ? writesBetween(before?.state, after.state) : writes;
+  const paths = after === undefined ? [] : before === undefined ? allPaths(after.state) : writtenPaths(written);
   return { collection, kind, paths, before, after, hidden: [], subject };
 }
 
