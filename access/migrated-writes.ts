@@ -24,7 +24,7 @@ import { definedFields, fieldBelow, referenceIn, rootOf } from '../definitions/v
 import { refusalOf } from '../definitions/written-values.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import { storingOf } from '../replica/crdt/implied-storing.ts';
-import { livenessOf } from '../replica/crdt/node.ts';
+import { isLive, livenessOf, nodeAt } from '../replica/crdt/node.ts';
 import { isRemnant } from '../replica/crdt/unsettled.ts';
 import { DraftWriter } from '../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation } from '../replica/crdt/writes.ts';
@@ -72,7 +72,13 @@ export class MigratedWrites {
     this.#changed = changed;
   }
 
-  /** D36. The work of `tideline migrate`. Undefined if the document stays as it is. */
+  /** D36. The work of `tideline migrate`. Unlike an undo, the command can wait until all replicas are upgraded. */
+  migrateByCommand(definition: CollectionDefinition, id: string): Outcome {
+    this.#writer.requireBackfills();
+    return this.migrate(definition, id);
+  }
+
+  /** D36. Brings a document up to date, under a condition. Undefined if the document stays as it is. */
   migrate(definition: CollectionDefinition, id: string): Outcome {
     const [writer, collection] = [this.#writer, definition.name];
     const found = writer.get(collection, id);
@@ -110,10 +116,14 @@ export class MigratedWrites {
 
   /** D31. Brings a document up to date before a write, unless that could make the write fail. */
   prepare({ definition, replaced }: MigratedWrite, document: StoredDocument): void {
-    const { operations } = checkedBackfill(definition, asStored(document), { replaced });
-    const mayFail = operations.some(({ path }) => constrainedPaths(definition).some((one) => overlaps(one, path)));
+    const stored = asStored(document);
+    const isConstrained = (path: Path) => constrainedPaths(definition).some((one) => overlaps(one, path));
+    // A new field is backfilled all the same: its value may come from an edit that the write had not seen.
+    const skipped = replaced.filter((key) => isLive(nodeAt(stored.state.root, [key])) || isConstrained([key]));
+    const { operations } = checkedBackfill(definition, stored, { replaced: skipped });
+    const mayFail = operations.some(({ path }) => isConstrained(path));
     // M31. Default data that came with an unseen edit would outlive the removal of its field.
-    const lost = this.#writer.isEarlier ? replaced.filter((key) => isDefaultAt(asStored(document), key)) : [];
+    const lost = this.#writer.isEarlier ? replaced.filter((key) => isDefaultAt(stored, key)) : [];
     const removals = lost.map((key) => ({ kind: 'remove', path: [key] }) as const);
     this.#asOfNow(definition, document, [...(mayFail ? [] : operations), ...removals]);
   }

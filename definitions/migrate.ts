@@ -17,6 +17,14 @@ import { checkValue } from './written-values.ts';
 /** Top-level fields, by the keys under which documents store them. */
 export type Fields = ReadonlyMap<string, Value>;
 
+export const without = (keys: Iterable<string>): Fields => new Map(Array.from(keys, (key) => [key, null]));
+
+/** An old field is deprecated, or has no definition. */
+export function isOld({ fields }: CollectionDefinition, key: string): boolean {
+  const field = fieldAt(fields, key);
+  return field === undefined || field.deprecated !== undefined;
+}
+
 export interface Migrated {
   /** All that the function has returned, also values that the document has already. */
   readonly fields: Fields;

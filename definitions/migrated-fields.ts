@@ -1,12 +1,15 @@
 /** Decides which results of `migrate` are written, and by which operations. docs/internals/migrations.md */
+import { isEdit } from '../replica/crdt/backfill.ts';
 import { listedConflicts, valueAt } from '../replica/crdt/document.ts';
+import { liveEntries } from '../replica/crdt/live-entries.ts';
 import { livenessOf, nodeAt, shownType } from '../replica/crdt/node.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, overlaps, type Path } from '../replica/values/keypath.ts';
 import { equalValues, isValueObject, type Value } from '../replica/values/value.ts';
 import type { CollectionDefinition } from './definitions.ts';
-import { type Fields, type Migrated, migrated } from './migrate.ts';
+import { type Fields, isOld, type Migrated, migrated, without } from './migrate.ts';
+import { withBackfills } from './migrated-inputs.ts';
 import { fieldAt, fieldBelow, rootOf } from './values.ts';
 
 export interface Plan {
@@ -15,16 +18,8 @@ export interface Plan {
   readonly problem?: string;
 }
 
-/** An old field is deprecated, or has no definition. */
-function isOld({ fields }: CollectionDefinition, key: string): boolean {
-  const field = fieldAt(fields, key);
-  return field === undefined || field.deprecated !== undefined;
-}
-
 const valueIn = (document: StoredDocument | undefined, key: string): Value =>
   (document && valueAt(document.state, [key])) ?? null;
-
-const without = (keys: Iterable<string>): Fields => new Map(Array.from(keys, (key) => [key, null]));
 
 const differs = (one: Migrated, other: Migrated, key: string): boolean =>
   !equalValues(one.fields.get(key), other.fields.get(key));
@@ -33,6 +28,12 @@ const differs = (one: Migrated, other: Migrated, key: string): boolean =>
 export const isDefaultAt = ({ state }: StoredDocument, key: string): boolean =>
   livenessOf(nodeAt(state.root, [key])) === 1;
 
+/** Whether a field has a value that nobody wrote into it. */
+function isBackfilled({ state }: StoredDocument, key: string): boolean {
+  const entries = liveEntries(state.root, [key]);
+  return entries.length > 0 && !entries.some(({ stamp }) => isEdit(stamp));
+}
+
 export interface BackfillOptions {
   /** The keys of fields to leave alone. */
   readonly replaced?: readonly string[];
@@ -40,7 +41,7 @@ export interface BackfillOptions {
   readonly outdated?: Fields;
 }
 
-/** D31. Brings a stored document up to date, with default data. */
+/** D31. Brings a stored document up to date. */
 export function backfillOf(
   definition: CollectionDefinition,
   document: StoredDocument,
@@ -52,9 +53,11 @@ export function backfillOf(
     const some = replaced.includes(key) ? [] : operationsFor(definition, document, [key], value, true);
     return some.length > 0 && isEdited(definition, document, result, key) ? [] : some;
   });
-  const conflicts = operations.length === 0 ? [] : listedConflicts(document.state);
+  if (operations.length === 0) return { operations };
+  const conflicts = listedConflicts(document.state);
   const disputed = conflicts.find(({ path }) => operations.some((operation) => overlaps(operation.path, path)));
-  if (disputed === undefined) return { operations };
+  const migration = { definition, document, outdated: [...outdated.keys()] };
+  if (disputed === undefined) return { operations: withBackfills(migration, operations) };
   return { operations: [], problem: `${formatKeypath(disputed.path)} has a conflict: settle it, and migrate again` };
 }
 
@@ -63,7 +66,7 @@ export function backfillOf(
  * or spoke without the function changes an old field alone.
  */
 export function outdatedFields(definition: CollectionDefinition, document: StoredDocument): Fields {
-  const filled = Object.keys(definition.fields).filter((key) => !isOld(definition, key) && isDefaultAt(document, key));
+  const filled = Object.keys(definition.fields).filter((key) => !isOld(definition, key) && isBackfilled(document, key));
   if (filled.length === 0) return new Map();
   const anew = migrated(definition, document, without(filled));
   const old = [...anew.read].filter((key) => isOld(definition, key));
@@ -78,7 +81,7 @@ export function outdatedFields(definition: CollectionDefinition, document: Store
 /** D32. Whether a result comes from old fields, and would replace what somebody has written or cleared since. */
 function isEdited(definition: CollectionDefinition, document: StoredDocument, result: Migrated, key: string): boolean {
   const value = valueAt(document.state, [key]);
-  if (value === undefined || isDefaultAt(document, key)) return false;
+  if (value === undefined || isBackfilled(document, key)) return false;
   return (value === null || !result.read.has(key)) && isDerived(definition, document, result, key);
 }
 

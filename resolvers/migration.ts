@@ -44,7 +44,7 @@ export function migrateDocuments(
     const migrate = (id: string) => {
       const before = writer.get(collection, id);
       const { migrations } = writer;
-      const outcome = defaults ? migrations.storeDefaults(definition, id) : migrations.migrate(definition, id);
+      const outcome = defaults ? migrations.storeDefaults(definition, id) : migrations.migrateByCommand(definition, id);
       if (outcome === undefined) return;
       const problem = 'problem' in outcome ? outcome.problem.slice(0, migrationLimits.migrateProblemCharacters) : null;
       listed.push(JSON.stringify({ id, problem } satisfies MigratedDocument));

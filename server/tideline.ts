@@ -8,7 +8,7 @@ import { ownersOf } from '../definitions/owners.ts';
 import { ruleWarnings } from '../definitions/rule-warnings.ts';
 import { haveUniqueKeys } from '../definitions/unique-keys.ts';
 import type { WriteObserver } from '../replica/environment/write-observer.ts';
-import { historyFormat, orderedFormat } from '../replica/log/formats.ts';
+import { backfillFormat, historyFormat, orderedFormat } from '../replica/log/formats.ts';
 import { replicaNameAt, replicaNameAtHub } from '../replica/names/spoke-names.ts';
 import { ImpliedValues } from '../replica/query/implied-values.ts';
 import type { Replica } from '../replica/replica.ts';
@@ -171,6 +171,7 @@ async function openWatchedStore(
     release,
     ...((sinks.length > 0 || haveUniqueKeys(collections) || isLinked) && { wantedFormat: orderedFormat }),
     ...(history && { wantedFormat: historyFormat }),
+    ...(collections.some(({ migrate }) => migrate) && { wantedFormat: backfillFormat }),
   };
   return await openStoreWithBuckets(configuration, options, closers, openStore);
 }

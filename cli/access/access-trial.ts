@@ -191,6 +191,8 @@ export class SampleDocuments implements WholeWriter {
 
   noteAdmin(): void {}
 
+  requireBackfills(): void {}
+
   require(): void {}
 
   requireUnchanged(): void {}

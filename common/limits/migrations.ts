@@ -4,6 +4,8 @@ export const migrationLimits = {
   migratedDocuments: 200,
   /** Calls of `migrate` for one document: enough for a step from each of many releases, and it ends an endless one. */
   migrateRounds: 32,
+  /** The fields, and the members, of a document whose results are traced. Each costs further calls of the function. */
+  migrateTrials: 256,
   /** Of what `migrate` throws for one document: a message, not a dump. */
   migrateProblemCharacters: 500,
 } as const;

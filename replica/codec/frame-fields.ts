@@ -1,6 +1,8 @@
 /** The fields at the end of a delta's frame, from format 4 on. docs/internals/codec.md, section "Deltas". */
+import { hasBackfills } from '../crdt/backfill.ts';
 import type { Condition, Delta, DocumentOperations } from '../crdt/delta.ts';
 import type { Earlier, Time } from '../crdt/version.ts';
+import { readBackfills, writeBackfills } from './backfills-codec.ts';
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
 import { readField, writeField } from './optional-fields.ts';
@@ -23,6 +25,7 @@ const tags = {
   undoes: 8,
   asAdmin: 9,
   originals: 10,
+  backfills: 11,
 } as const;
 const clientBytes = 8;
 const transactionBytes = 16;
@@ -30,8 +33,8 @@ const transactionBytes = 16;
 export const noFields: FrameFields = {};
 
 /** `undoes` comes only with `earlier`, and `asAdmin` only with `subject`. */
-export const hasFields = ({ conditions, subject, earlier, observed, refresh }: FrameFields): boolean =>
-  (conditions ?? subject ?? earlier ?? observed ?? refresh) !== undefined;
+export const hasFields = ({ conditions, subject, earlier, observed, refresh, operations }: Delta): boolean =>
+  (conditions ?? subject ?? earlier ?? observed ?? refresh) !== undefined || operations.some(hasBackfills);
 
 export function writeFields(frames: ByteWriter, delta: Delta): void {
   const { conditions, subject, earlier, observed, refresh, undoes, asAdmin, time } = delta;
@@ -44,6 +47,8 @@ export function writeFields(frames: ByteWriter, delta: Delta): void {
   if (asAdmin) writeField(frames, tags.asAdmin, () => {});
   if (earlier !== undefined && delta.operations.some(hasOriginals))
     writeField(frames, tags.originals, () => writeOriginals(frames, delta.operations));
+  if (delta.operations.some(hasBackfills))
+    writeField(frames, tags.backfills, () => writeBackfills(frames, delta.operations));
 }
 
 /** @param time that of the transaction @param documents those that it names @throws {MalformedBytesError} */
@@ -55,7 +60,9 @@ export function readFields(reader: ByteReader, time: Time, documents: Delta['ope
   const refresh = readField(reader, tags.refresh, () => readRefresh(reader, documents.length));
   const undoes = readField(reader, tags.undoes, () => reader.hex(transactionBytes));
   const asAdmin = readField(reader, tags.asAdmin, () => true as const);
-  const operations = earlier ? readField(reader, tags.originals, () => readOriginals(reader, documents)) : undefined;
+  const restoring = earlier ? readField(reader, tags.originals, () => readOriginals(reader, documents)) : undefined;
+  const operations =
+    readField(reader, tags.backfills, () => readBackfills(reader, restoring ?? documents)) ?? restoring;
   return { conditions, subject, earlier, observed, refresh, undoes, asAdmin, operations };
 }
 

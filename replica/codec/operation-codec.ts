@@ -182,7 +182,7 @@ function readOperationPath(reader: ByteReader, keys: number): Path {
   return path;
 }
 
-function readKeys(reader: ByteReader, count: number): Path {
+export function readKeys(reader: ByteReader, count: number): Path {
   if (count > documentLimits.documentDepth) throw reader.malformed('a path is too deep');
   const path: string[] = [];
   for (let left = count; left > 0; left--) path.push(readKey(reader));

@@ -4,6 +4,7 @@
  */
 
 import type { Path } from '../values/keypath.ts';
+import { isFill } from './backfill.ts';
 import { type Cell, countInto, countNothing, emptyCounter, noteSeen, raiseFloors } from './counter.ts';
 import type { Floor, WireOperation } from './delta.ts';
 import type { DocumentNode } from './document-node.ts';
@@ -26,7 +27,8 @@ export function applyOperation(
   operation: WireOperation,
   edit: Edit,
 ): DocumentNode | undefined {
-  const { observed, original } = operation;
+  const { observed, original, backfill } = operation;
+  if (backfill) return edit.backfilling(root, backfill, () => applyEffect(root, operation, edit));
   if (original)
     return edit.restoring(original, () => applyOperation(root, { ...operation, original: undefined }, edit));
   if (observed === undefined) return applyEffect(root, operation, edit);
@@ -58,13 +60,13 @@ function changedBy(operation: WireOperation, node: DocumentNode, edit: Edit): Do
     case 'assign':
       return assign(node, operation, edit);
     case 'makeMap':
-      return makeMap(node, operation, edit);
+      return makeMap(withoutUnseenMap(node, edit), operation, edit);
     case 'makeCounter':
       return makeCounter(node, operation, edit);
     case 'increment':
       return increment(node, operation, edit);
-    case 'remove': // M7
-      return edit.dropNode(node);
+    case 'remove':
+      return remove(node, edit);
   }
 }
 
@@ -74,7 +76,24 @@ type Of<Kind extends WireOperation['kind']> = Extract<WireOperation, { kind: Kin
 function assign(node: DocumentNode, { value, isDefault }: Of<'assign'>, edit: Edit): DocumentNode | undefined {
   const own = new RegisterNode(edit.stamp(isDefault), value);
   if (node === emptyNode || (node instanceof RegisterNode && edit.writer.covers(node.stamp))) return own;
-  return nodeOf(replaceEntries(node.registers, edit.writer, own), edit.dropMap(node.map), hideCounter(node, edit));
+  const assigned = nodeOf(
+    replaceEntries(node.registers, edit.writer, own),
+    edit.dropMap(node.map),
+    hideCounter(node, edit),
+  );
+  return assigned && edit.dropFills(assigned);
+}
+
+/** M7. Drops what the writer had seen at the node and below. */
+function remove(node: DocumentNode, edit: Edit): DocumentNode | undefined {
+  const unseen = edit.dropNode(node);
+  return unseen && edit.dropFills(unseen);
+}
+
+/** M41. A writer who saw no map sends no removal before its own map. */
+function withoutUnseenMap(node: DocumentNode, edit: Edit): DocumentNode {
+  const isUnseen = node.map?.presence.some((stamp) => isFill(stamp) && !edit.writer.covers(stamp));
+  return isUnseen ? (edit.dropFills(node) ?? emptyNode) : node;
 }
 
 /** The fast path of assign, for a field of the root map. Undefined: the operation needs the general path. */

@@ -5,6 +5,7 @@
 
 import type { Path } from '../values/keypath.ts';
 import type { Value, ValueObject } from '../values/value.ts';
+import type { Backfill } from './backfill.ts';
 import type { DocumentState } from './document-node.ts';
 import type { Original } from './originals.ts';
 import type { Totals } from './totals.ts';
@@ -32,6 +33,8 @@ export type WireOperation = Effect & {
   readonly observed?: readonly DotName[] | undefined;
   /** H24. What the entry of an undo stands for. */
   readonly original?: Original | undefined;
+  /** M39. Whose stamp the entry of a migration gets. */
+  readonly backfill?: Backfill | undefined;
 };
 
 /** `isDefault` marks default data, whose entries have time 0. */

@@ -34,10 +34,15 @@ export function updateOverImplied(
     // H37. An undo must find that the write replaced the implied members, though it drops no entry.
     if (draft.keepsHistory && replacesImplied(draft, fields, operation))
       draft.update({ kind: 'remove', path }, isCounter);
-    if (run?.isOnDefault && (isAddition || isOfDefault(run.set, path))) {
-      // D20. A discard is default data, so that a concurrent addition wins.
-      draft.redo({ kind: 'assign', path, value: isAddition, floors: [], isDefault: !isAddition });
-    } else draft.update(operation, isCounter);
+    draft.backfill = 'backfill' in operation ? operation.backfill : undefined;
+    try {
+      if (run?.isOnDefault && (isAddition || isOfDefault(run.set, path))) {
+        // D20. A discard is default data, so that a concurrent addition wins.
+        draft.redo({ kind: 'assign', path, value: isAddition, floors: [], isDefault: !isAddition });
+      } else draft.update(operation, isCounter);
+    } finally {
+      draft.backfill = undefined;
+    }
   }
 }
 

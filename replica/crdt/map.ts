@@ -6,10 +6,13 @@
  */
 
 import type { Value } from '../values/value.ts';
+import { type Backfill, isFill } from './backfill.ts';
+import { backfillStamp } from './backfill-stamp.ts';
 import { resetSeen } from './counter.ts';
 import type { DocumentNode, DocumentState, Liveness } from './document-node.ts';
 import { MapNode } from './map-node.ts';
 import { livenessOf, nodeOf } from './node.ts';
+import { isSameDot } from './observed.ts';
 import type { Original } from './originals.ts';
 import { dropStamps, makeStamp, type Stamp } from './stamp.ts';
 import { CounterNode, RegisterNode } from './tree.ts';
@@ -33,6 +36,9 @@ export class Edit {
   #defaultStamp: Stamp | undefined;
   #earlierStamp: Stamp | undefined;
   #original: Original | undefined;
+  /** The last backfill, and the stamp that its first operation found. */
+  #judged: { readonly backfill: Backfill; readonly stamp: Stamp | undefined } | undefined;
+  #inherited: Stamp | undefined;
 
   constructor(writer: Writer) {
     this.writer = writer;
@@ -40,6 +46,7 @@ export class Edit {
   }
 
   stamp(isDefault: boolean): Stamp {
+    if (this.#inherited) return this.#inherited;
     if (this.#original) return this.#make(isDefault);
     if (this.writer !== this.#transaction) {
       if (isDefault) return this.#make(true);
@@ -60,6 +67,35 @@ export class Edit {
     const result = apply();
     this.#original = undefined;
     return result;
+  }
+
+  /** M39, M40. Applies an operation of a backfill, if that counts. @returns the new root */
+  backfilling(
+    root: DocumentNode | undefined,
+    backfill: Backfill,
+    apply: () => DocumentNode | undefined,
+  ): DocumentNode | undefined {
+    const transaction = this.#transaction;
+    if (this.#judged?.backfill !== backfill)
+      this.#judged = { backfill, stamp: backfillStamp(root, backfill, transaction) };
+    const { stamp } = this.#judged;
+    if (stamp === undefined) return root;
+    const keepsSiblings = backfill.kind === 'rewrite' || backfill.kind === 'add';
+    this.#inherited = stamp;
+    // S3. The transaction is asked first, so that a spoke notes the dot for a hub that skips backfills.
+    const applied = this.narrowed((dot) => (transaction.covers(dot) && !keepsSiblings) || isSameDot(dot, stamp), apply);
+    this.#inherited = undefined;
+    return applied;
+  }
+
+  /** M41. Drops the fills at the node and below it, whether the writer had seen them or not. */
+  dropFills(node: DocumentNode): DocumentNode | undefined {
+    if (this.#inherited) return node;
+    const { writer } = this;
+    this.writer = new NarrowWriter(writer, isFill);
+    const kept = this.dropNode(node);
+    this.writer = writer;
+    return kept;
   }
 
   /** M29, M30. Applies an operation that covers only some dots and its own. Its entries get the earlier time. */

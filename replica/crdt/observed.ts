@@ -10,6 +10,8 @@ export function compareDots(a: DotName, b: DotName): number {
   return a.number - b.number;
 }
 
+export const isSameDot = (a: DotName, b: DotName): boolean => compareDots(a, b) === 0;
+
 /** @param dots in the order of `compareDots` */
 export function isAmong(dots: readonly DotName[], dot: DotName): boolean {
   const found = dots[partitionPoint(0, dots.length, (index) => compareDots(dots[index] ?? dot, dot) < 0)];

@@ -5,7 +5,8 @@
 import { TransactionConflictError } from '../../common/errors.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { formatKeypath, type Path } from '../values/keypath.ts';
-import { applyEffect } from './apply.ts';
+import { applyEffect, applyOperation } from './apply.ts';
+import { isFill } from './backfill.ts';
 import { type Cell, type Counter, compareCells, counterValue } from './counter.ts';
 import type { DotName, Floor, WireOperation } from './delta.ts';
 import type { DocumentNode, DocumentState } from './document-node.ts';
@@ -14,7 +15,7 @@ import { Edit } from './map.ts';
 import { isLive, nodeAt, sameNode } from './node.ts';
 import { distinctDots, isAmong, naming } from './observed.ts';
 import { isRestored } from './originals.ts';
-import { Stamp } from './stamp.ts';
+import { byArrival, Stamp } from './stamp.ts';
 import { RegisterNode } from './tree.ts';
 import type { Writer } from './version.ts';
 import { NarrowWriter } from './writers.ts';
@@ -82,7 +83,8 @@ export class SeenPart {
 
   /** Applies an operation that the whole document has got as of now. */
   follow(operation: WireOperation): void {
-    if (this.#part) this.#part.root = applyEffect(this.#part.root, operation, this.#part.edit);
+    const apply = operation.backfill ? applyOperation : applyEffect;
+    if (this.#part) this.#part.root = apply(this.#part.root, operation, this.#part.edit);
   }
 
   /**
@@ -189,7 +191,7 @@ export class SeenPart {
 
   #isUnseen(dot: DotName): boolean {
     if (dot instanceof Stamp && isRestored(dot)) return this.#hasUnseenRestored && !this.#sight.has(dot);
-    return isAmong(this.#unseen, dot);
+    return isAmong(this.#unseen, dot) && !isFill(dot);
   }
 
   /** The dots that have an unseen entry within the reach of an operation. */
@@ -221,8 +223,6 @@ export class SeenPart {
 }
 
 const nameOf = (path: Path): string => (path.length === 0 ? 'the document' : JSON.stringify(formatKeypath(path)));
-const placeOf = ({ log, position }: Stamp): number => (log === undefined ? Number.MAX_SAFE_INTEGER : position);
-const byArrival = (a: Stamp, b: Stamp): number => placeOf(a) - placeOf(b) || a.number - b.number;
 
 function stampsOf(node: DocumentNode, isDeep = true): readonly Stamp[] {
   const stamps: Stamp[] = [];

@@ -133,6 +133,11 @@ export function compareStamps(a: Stamp, b: Stamp): number {
   return b.number - a.number;
 }
 
+const placeOf = ({ log, position }: Stamp): number => (log === undefined ? Number.MAX_SAFE_INTEGER : position);
+
+/** Sorts in the order of the log, with the stamps that are in no log last. */
+export const byArrival = (a: Stamp, b: Stamp): number => placeOf(a) - placeOf(b) || a.number - b.number;
+
 /** Whether both name the same writer and time. Positions in a log are not compared. */
 export function sameStamp(a: Stamp, b: Stamp): boolean {
   return (

@@ -1,7 +1,9 @@
 /** Why a draft refuses a write. */
+
 import { BadUserInputError, IdImmutableError, TypeMismatchError } from '../../common/errors.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { formatKeypath, type Path } from '../values/keypath.ts';
+import type { Value } from '../values/value.ts';
 import { isValueObject } from '../values/value.ts';
 import type { DocumentNode, FieldType } from './document-node.ts';
 import { nodeAt, shownType } from './node.ts';
@@ -38,3 +40,6 @@ export const mismatch = (path: Path, problem: string): TypeMismatchError =>
 
 /** The type's name in error messages. */
 export const nameOf = (type: FieldType | undefined): string => `a ${type?.toLowerCase()}`;
+
+export const isNumber = (value: Value | undefined): value is number | bigint =>
+  typeof value === 'number' || typeof value === 'bigint';

@@ -1,11 +1,10 @@
-/**
- * Turns users' writes into wire operations, based on what the writer sees. docs/internals/data-model.md, section
- * "Writes".
- */
+/** Turns users' writes into wire operations, based on what the writer sees. docs/internals/data-model.md, "Writes". */
+
 import { BadUserInputError, IdImmutableError } from '../../common/errors.ts';
-import type { Path } from '../values/keypath.ts';
+import { isWithin, type Path } from '../values/keypath.ts';
 import { equalValues, isValueObject, levelsOf, type Value, type ValueObject } from '../values/value.ts';
 import { applyEffect, applyOperation } from './apply.ts';
+import type { Backfill, Backfilling } from './backfill.ts';
 import { counterValue, ownCell } from './counter.ts';
 import type { Intent, WireOperation } from './delta.ts';
 import type { DocumentNode, DocumentState } from './document-node.ts';
@@ -18,11 +17,11 @@ import type { Totals } from './totals.ts';
 import { CounterNode, RegisterNode } from './tree.ts';
 import { type IsCounter, isKept, type UpsertOptions } from './upsert-options.ts';
 import type { Writer } from './version.ts';
-import { checkLevels, checkNotWithinRegister, checkPath, mismatch, nameOf } from './write-checks.ts';
+import { checkLevels, checkNotWithinRegister, checkPath, isNumber, mismatch, nameOf } from './write-checks.ts';
 
 export type WriteStrategy = 'MERGE' | 'INSERT_IF_ABSENT' | 'INSERT_DEFAULT_IF_ABSENT' | 'UPDATE_DIFFERENT';
 
-interface SetOperation {
+interface SetOperation extends Backfilling {
   readonly kind: 'set';
   readonly path: Path;
   readonly value: Value;
@@ -33,7 +32,7 @@ interface SetOperation {
 
 export type UpdateOperation =
   | SetOperation
-  | { readonly kind: 'remove'; readonly path: Path }
+  | ({ readonly kind: 'remove'; readonly path: Path } & Backfilling)
   | { readonly kind: 'replaceWithCounter'; readonly path: Path }
   | { readonly kind: 'keep'; readonly path: Path; readonly type: 'MAP' | 'COUNTER' }
   | { readonly kind: 'increment'; readonly path: Path; readonly by: number };
@@ -57,6 +56,8 @@ export class DocumentDraft {
   isAsOfNow = false;
   /** H37. While this is set, the removal of a missing field is an operation, which an undo can find. */
   keepsHistory = false;
+  /** M39. While this is set, the operations on its node belong to it. */
+  backfill: Backfill | undefined;
 
   /**
    * @param writer covers everything, as a transaction has seen all that its staging sees
@@ -379,8 +380,10 @@ export class DocumentDraft {
     return nodeAt(this.#seenRoot, path);
   }
 
-  #apply(operation: WireOperation): void {
-    const earlier = operation.observed ? undefined : this.#earlier;
+  #apply(drafted: WireOperation): void {
+    const backfill = drafted.observed ? undefined : this.backfill;
+    const operation = backfill && isWithin(drafted.path, backfill.path) ? { backfill, ...drafted } : drafted;
+    const earlier = operation.observed || operation.backfill ? undefined : this.#earlier;
     for (const part of earlier?.partsOf(this.#root, operation) ?? nothing) this.#apply(part);
     const narrowed = earlier?.apply(this.#root, operation, this.#edit);
     this.#root = narrowed ? narrowed.root : applyOperation(this.#root, operation, this.#edit);
@@ -390,9 +393,6 @@ export class DocumentDraft {
     if (operation.kind !== 'remove') earlier?.checkSiblings(this.#root, operation.path);
   }
 }
-
-const isNumber = (value: Value | undefined): value is number | bigint =>
-  typeof value === 'number' || typeof value === 'bigint';
 
 /** A literal array has no spare capacity; an array from a spread has. */
 const pathBelow = (path: Path, key: string): Path => (path.length === 0 ? [key] : [...path, key]);

@@ -27,7 +27,7 @@ export function encodeSight(delta: Delta, change: AppliedChange): EncodedSight |
   const { collection, id, before, after } = change;
   const isRemoved = !after && isWhole(before) && change.operations.some(({ path }) => path.length === 0);
   if (isRemoved || change.isErased || delta.refresh || delta.author === completionAuthor) return undefined;
-  const removals = undoes === undefined ? change.operations.filter(isRemoval) : [];
+  const removals = undoes === undefined ? change.operations.filter(isRemoval).filter(({ backfill }) => !backfill) : [];
   if (removals.length === 0 && !(undoes === undefined ? observed?.size : spokeOf(origin))) return undefined;
   const operations = removals.length > 0 ? [{ collection, id, operations: removals }] : [];
   const isOutlived = removals.some(({ path }) => {

@@ -9,9 +9,12 @@
  * 3             4                   the same, with conditions, subjects and earlier writes in deltas, and with their
  *                                   traces in snapshots. A site gets it only if something needs it (C6)
  * 4             4                   the same, with versions, undos and erasures. A site gets it only if it uses them
+ * 5             4                   the same, with backfills in deltas. A site gets it only if it migrates documents
  */
+
 import { UnknownFormatError } from '../../common/errors.ts';
 import { type BatchFormat, formatFor } from '../codec/delta-codec.ts';
+import { hasBackfills } from '../crdt/backfill.ts';
 import type { Delta } from '../crdt/delta.ts';
 
 /** The first and the last format, both included. */
@@ -29,8 +32,11 @@ export const orderedFormat = 3;
 /** The first format with history, undo and erasure. */
 export const historyFormat = 4;
 
+/** The first format in which migrated values keep their stamps. */
+export const backfillFormat = 5;
+
 /** The formats that this version reads. */
-export const readableFormats: FormatRange = [firstFormat, historyFormat];
+export const readableFormats: FormatRange = [firstFormat, backfillFormat];
 
 /** @throws {UnknownFormatError} this version does not read the site's format */
 export function checkFormat(format: number, [from, to]: FormatRange): void {
@@ -42,4 +48,5 @@ export const batchFormatOf = (siteFormat: number): BatchFormat =>
   siteFormat < keyedFormat ? 2 : siteFormat < orderedFormat ? 3 : 4;
 
 /** The lowest format of a site whose log can hold these deltas. */
-export const siteFormatFor = (deltas: readonly Delta[]): number => formatFor(deltas) - 1;
+export const siteFormatFor = (deltas: readonly Delta[]): number =>
+  deltas.some(({ operations }) => operations.some(hasBackfills)) ? backfillFormat : formatFor(deltas) - 1;

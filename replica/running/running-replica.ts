@@ -392,6 +392,7 @@ class RunningReplica implements WholeReplica {
 /** Opens a replica at once; `ready` resolves when it has caught up. The replica does not close its adapters. */
 export function openReplica(options: ReplicaOptions): Replica {
   // N1. No released version that lacks this format could load a generation in a bucket.
-  const wanted = options.snapshots && options.snapshotBucket && { wantedFormat: orderedFormat };
+  const wantedFormat = Math.max(orderedFormat, options.wantedFormat ?? 0);
+  const wanted = options.snapshots && options.snapshotBucket && { wantedFormat };
   return new RunningReplica({ ...options, ...wanted, turns: options.turns ?? turnsBy(options.timers) });
 }

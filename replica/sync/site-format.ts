@@ -3,7 +3,7 @@ import { StoreUnavailableError } from '../../common/errors.ts';
 import { logLimits } from '../../common/limits/log.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Head } from '../crdt/version.ts';
-import { type FormatRange, keyedFormat, orderedFormat } from '../log/formats.ts';
+import { backfillFormat, type FormatRange, historyFormat, keyedFormat, orderedFormat } from '../log/formats.ts';
 import type { Journal } from '../log/journal.ts';
 import type { Log } from '../log/log.ts';
 import type { Link, LinkWatcher } from './link.ts';
@@ -19,6 +19,12 @@ export interface SiteFormatOptions {
   readonly reads: FormatRange;
   readonly wantedFormat: number | undefined;
 }
+
+const featuresByFormat: ReadonlyMap<number, string> = new Map([
+  [orderedFormat, 'basedOn, writtenAt, unique, sequence, ifUnchangedSince, expires, sinks'],
+  [historyFormat, 'history, undo, erase'],
+  [backfillFormat, 'tideline migrate'],
+]);
 
 export class SiteFormat implements LinkWatcher {
   readonly #options: SiteFormatOptions;
@@ -69,6 +75,13 @@ export class SiteFormat implements LinkWatcher {
     return looked;
   }
 
+  /** Like `askFor`, for a write that can do without the format: undefined also if the site cannot get it now. */
+  tryFor(format: number): Promise<void> | undefined {
+    const { link, peers, reads } = this.#options;
+    const isPossible = link.kind === 'attached' && reads[1] >= format && peers.allRead(format) && this.#refusals === 0;
+    return isPossible ? this.askFor(format) : undefined;
+  }
+
   /**
    * M36. Like `askForOrder`, for a transaction that was made earlier. A replica that is cut off cannot ask: it decides
    * for the format, unless it had heard a replica that does not read it, and raises the site's when it is back.
@@ -83,10 +96,7 @@ export class SiteFormat implements LinkWatcher {
 
   #checkReaders(format: number): void {
     if (this.#options.reads[1] >= format && this.#options.peers.allRead(format)) return;
-    const features =
-      format > orderedFormat
-        ? 'history, undo, erase'
-        : 'basedOn, writtenAt, unique, sequence, ifUnchangedSince, expires, sinks';
+    const features = featuresByFormat.get(format);
     throw new StoreUnavailableError(
       `this write needs site format ${format} (${features}), and a replica of the site does not read it: upgrade all replicas`,
     );

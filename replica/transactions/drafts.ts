@@ -2,6 +2,7 @@
 
 import { BadUserInputError } from '../../common/errors.ts';
 import type { DocumentOperations } from '../crdt/delta.ts';
+import { isSameDot } from '../crdt/observed.ts';
 import type { DocumentDraft } from '../crdt/writes.ts';
 import type { Steps } from '../environment/turns.ts';
 import type { ImpliedValues } from '../query/implied-values.ts';
@@ -15,6 +16,13 @@ export interface Draft {
   upserted: boolean;
   removed: boolean;
 }
+
+/** An increment counts into a cell of its origin, and a backfill may have an entry of its own transaction as its source. */
+export const namesOwnOrigin = ({ draft: { operations, writer } }: Draft): boolean =>
+  operations.some(
+    ({ kind, backfill }) =>
+      kind === 'increment' || (backfill && 'source' in backfill && isSameDot(backfill.source, writer)),
+  );
 
 export const undoNotAlone = (): BadUserInputError =>
   new BadUserInputError('transaction', 'an undo must be the only write of its operation: send the others apart');

@@ -1,4 +1,5 @@
 /** One run of a transaction's requests. Holds drafts of the documents that they write, over a view of staging. */
+
 import { DocumentNotFoundError, PreconditionFailedError } from '../../common/errors.ts';
 import { seenState } from '../crdt/conditions.ts';
 import type { Condition, DocumentOperations, Intent } from '../crdt/delta.ts';
@@ -26,7 +27,7 @@ import { isSystemCollection } from '../values/collections.ts';
 import type { Path } from '../values/keypath.ts';
 import type { ValueObject } from '../values/value.ts';
 import type { ClientSight } from './client-sight.ts';
-import { type Draft, Drafts, undoNotAlone } from './drafts.ts';
+import { type Draft, Drafts, namesOwnOrigin, undoNotAlone } from './drafts.ts';
 import type { LoggedState } from './logged-state.ts';
 import { RunNotes } from './run-notes.ts';
 
@@ -110,8 +111,7 @@ export class PrivateView extends RunNotes implements WholeWriter {
 
   /** Whether its operations or evictions hold only for its origin. */
   get isBoundToOrigin(): boolean {
-    const counts = ({ draft }: Draft) => draft.operations.some(({ kind }) => kind === 'increment');
-    return this.#evictions !== undefined || this.#drafts.values().some(counts);
+    return this.#evictions !== undefined || this.#drafts.values().some(namesOwnOrigin);
   }
 
   require(collection: string, id: string): void {
@@ -359,7 +359,8 @@ export class PrivateView extends RunNotes implements WholeWriter {
   ): StoredDocument {
     if (!this.get(collection, id)) throw new DocumentNotFoundError(collection, id);
     const { draft } = this.#draft(collection, id);
-    updateOverImplied(draft, this.#base.implied.fieldsOf(collection), operations, isCounter);
+    const taken = this.#logged?.takesBackfills ? operations : this.inOlderFormat(operations);
+    updateOverImplied(draft, this.#base.implied.fieldsOf(collection), taken, isCounter);
     return this.#written(collection, id);
   }
 

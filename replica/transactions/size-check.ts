@@ -3,6 +3,7 @@
 import { PayloadTooLargeError } from '../../common/errors.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { transactionLimits } from '../../common/limits/transactions.ts';
+import type { Backfill } from '../crdt/backfill.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { type Size, sizeOfDocument, Tally } from '../crdt/memory.ts';
 import { isSameOriginal, type Original } from '../crdt/originals.ts';
@@ -42,6 +43,7 @@ export class SizeCheck {
    */
   add(collection: string, id: string, { operations, former, state }: Change): void {
     let last: Original | undefined;
+    let backfill: Backfill | undefined;
     for (const operation of operations) {
       this.#tally.memoryBytes += memoryOf.operation;
       if (operation.observed) this.#tally.memoryBytes += memoryOf.array + memoryOf.entry * operation.observed.length;
@@ -49,6 +51,11 @@ export class SizeCheck {
         last = operation.original;
         this.#tally.memoryBytes += memoryOf.entry;
         this.#tally.addValue(last.mark);
+      }
+      if (operation.backfill && operation.backfill !== backfill) {
+        backfill = operation.backfill;
+        this.#tally.memoryBytes += memoryOf.operation;
+        if (backfill.kind === 'rewrite') this.#tally.addValue(backfill.former);
       }
       if (operation.kind === 'assign') this.#tally.addValue(operation.value);
     }

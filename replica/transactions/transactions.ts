@@ -15,6 +15,7 @@ import type { Timers } from '../environment/timers.ts';
 import { atOnce, done, type Steps, type Turns } from '../environment/turns.ts';
 import type { StagingObserver } from '../environment/write-observer.ts';
 import type { StagedTransaction } from '../history/staged.ts';
+import { backfillFormat } from '../log/formats.ts';
 import { newDocumentId, repeatableDocumentId } from '../log/ids.ts';
 import type { Eviction, Journal } from '../log/journal.ts';
 import { nameOf } from '../names/event-id.ts';
@@ -50,7 +51,7 @@ export interface TransactionsOptions extends WritingSite {
   readonly lastNumber: number;
   readonly idempotent: IdempotentRequests;
   readonly order: SiteOrder;
-  readonly format: Pick<SiteFormat, 'isOrdered' | 'askForEarlier'>;
+  readonly format: Pick<SiteFormat, 'isOrdered' | 'has' | 'askFor' | 'tryFor' | 'askForEarlier'>;
   readonly timers: Timers;
   readonly turns: Turns;
   /** The most documents that a commit checks and encodes without a pause. */
@@ -67,7 +68,7 @@ export class Transactions {
   constructor(options: TransactionsOptions) {
     this.#options = options;
     this.#line = new CommitLine(options.turns);
-    this.#logged = new LoggedState(options.state);
+    this.#logged = new LoggedState(options.state, options.format);
   }
 
   /** @param claim of a request with an idempotency key */
@@ -217,6 +218,14 @@ export class Transactions {
     }
   }
 
+  /** M42. Undefined if the run may be committed. Otherwise it runs again. */
+  #waitForBackfills({ backfills }: PrivateView): Promise<void> | undefined {
+    const { format } = this.#options;
+    if (backfills === undefined) return undefined;
+    if (backfills === 'required') return format.askFor(backfillFormat);
+    return format.has(backfillFormat) ? Promise.resolve() : format.tryFor(backfillFormat);
+  }
+
   /** C25. Undefined if the commit lacks no index. */
   #waitForIndex(commit: Commit): Promise<void> | undefined {
     if (commit.unbuilt && this.#logged.hurry(commit.unbuilt.index))
@@ -252,6 +261,7 @@ export class Transactions {
       const isInDoubt = view.hasMissed || (view.hasBuiltOn && staged === undefined);
       const waited =
         (commit.conditions && order.waitToStage(commit.conditions)) ??
+        (staged && this.#waitForBackfills(view)) ??
         (isInDoubt ? order.waitForDecisions() : undefined);
       if (waited || view.errand) return waited ?? view.errand;
       prepared = { view, again, staged };

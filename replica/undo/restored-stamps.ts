@@ -1,5 +1,7 @@
 /** H24. Makes and reads the marks by which restored entries stand for their originals. */
+
 import { undoLimits } from '../../common/limits/history.ts';
+import { derivedClient, isDerived } from '../crdt/backfill.ts';
 import type { DocumentName } from '../crdt/delta.ts';
 import { stampsInNode } from '../crdt/document.ts';
 import { isRestored, markSign, type Original } from '../crdt/originals.ts';
@@ -49,7 +51,9 @@ export function originalOf(stamps: readonly Stamp[]): Original {
 
 /** Whether a client wrote an entry, or its original. */
 export const isOfClient = (stamp: Stamp, client: string): boolean =>
-  isRestored(stamp) ? client.startsWith(markOf(stamp).client) : stamp.client === client;
+  isRestored(stamp)
+    ? client.startsWith(markOf(stamp).client)
+    : stamp.client === (isDerived(stamp) ? derivedClient(client) : client);
 
 /** Whether a client had seen the original with a time. Undefined if that is too many versions back. */
 export type SeenTimes = (time: Time) => boolean | undefined;

@@ -72,6 +72,7 @@ const constrainedWriter = (writer: DocumentWriter, constraints: Constraints): Wh
   },
 
   noteAdmin: () => writer.noteAdmin(),
+  requireBackfills: () => writer.requireBackfills(),
   time: writer.time,
   isEarlier: writer.isEarlier,
   isRemoved: (collection, id) => writer.isRemoved(collection, id),

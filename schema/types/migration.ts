@@ -15,7 +15,7 @@ export function addMigration(builder: Builder): void {
     migrateDocuments: t.field({
       type: [migrated],
       description:
-        "Runs a collection's `migrate` over stored documents. What it writes loses to every concurrent edit. Admin only.",
+        "Runs a collection's `migrate` over stored documents. A migrated value merges like the edit that it came from. Admin only.",
       args: {
         collection: t.arg.string({ required: true, description: 'A collection that has a definition.' }),
         ids: t.arg.idList({ required: true, description: 'The `_id`s. Missing documents are passed over.' }),

@@ -8,7 +8,7 @@ import type { Origin } from '../../crdt/version.ts';
 import type { Timers } from '../../environment/timers.ts';
 import type { Turns } from '../../environment/turns.ts';
 import { batchOf, offeredIn } from '../../log/batch.ts';
-import { orderedFormat } from '../../log/formats.ts';
+import { backfillFormat, orderedFormat, siteFormatFor } from '../../log/formats.ts';
 import type { Log } from '../../log/log.ts';
 import type { Selection } from '../../query/filters/selection.ts';
 import { asStored, type StoredDocument } from '../../query/stored-document.ts';
@@ -27,7 +27,7 @@ export interface OwnSite {
   readonly log: Log;
   readonly link: Link;
   readonly follower: Pick<Follower, 'offer' | 'catchUp'>;
-  readonly format: Pick<SiteFormat, 'askForOrder'>;
+  readonly format: Pick<SiteFormat, 'askForOrder' | 'tryFor' | 'has'>;
   readonly waits: Pick<TokenWaits, 'until'>;
   readonly secret: string;
   readonly clock: HybridClock;
@@ -52,13 +52,20 @@ export async function appendDirectly(site: OwnSite, prefix: Prefix, deltas: read
   for (let waited = format.askForOrder(); waited; waited = format.askForOrder()) await waited;
   const offers = deltas.map((delta) => ({ delta, isOverdue }));
   const batch = await turns.inBackground(batchOf(prefix.head.log, offers, log.format));
-  if (link.kind !== 'attached' || state.prefix !== prefix || log.format < orderedFormat)
+  const needed = Math.max(orderedFormat, siteFormatFor(deltas));
+  if (link.kind !== 'attached' || state.prefix !== prefix || log.format < needed)
     throw new LogUnavailableError('the log takes no writes now', true);
   for (const [entry, offered] of offeredIn(await log.append(batch, prefix.head, secret), offers))
     follower.offer(entry, offered);
   const hasAll = () => deltas.every(({ origin, number }) => number <= (prefix.origins.get(origin) ?? 0));
   if (!hasAll()) await follower.catchUp();
   return hasAll();
+}
+
+/** M42. Asks for the site format of backfills. @returns false if a replica does not read it */
+export async function takesBackfills({ format }: OwnSite): Promise<boolean> {
+  for (let waited = format.tryFor(backfillFormat); waited; waited = format.tryFor(backfillFormat)) await waited;
+  return format.has(backfillFormat);
 }
 
 /** The matches of a range in the log's state, in the order of their ids. Each list is read when it is asked for. */

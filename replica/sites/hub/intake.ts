@@ -1,8 +1,10 @@
 /** S6 to S8, S20. Turns the writes of a spoke into transactions for the hub's log. */
+
 import { MalformedBytesError, PayloadTooLargeError } from '../../../common/errors.ts';
 import { documentLimits } from '../../../common/limits/documents.ts';
 import { logLimits } from '../../../common/limits/log.ts';
 import { decodeDelta } from '../../codec/delta-codec.ts';
+import { withoutBackfills } from '../../crdt/backfill.ts';
 import { millisecondsOf, timeAt } from '../../crdt/clock.ts';
 import type { Delta, DocumentOperations } from '../../crdt/delta.ts';
 import { applyOperations, documentExists } from '../../crdt/document.ts';
@@ -35,6 +37,8 @@ export interface Intake {
   readonly collections: HubCollections | undefined;
   readonly horizons?: Horizons | undefined;
   readonly now: number;
+  /** M42. A replica of the hub does not read them. */
+  readonly skipsBackfills?: boolean;
 }
 
 const refusedBefore = 'the hub had refused it before its log went back';
@@ -57,8 +61,11 @@ export function* judged(intake: Intake, push: Message<'push'>): Steps<readonly D
 }
 
 /** Keeps only what a spoke may say. */
-function cleaned(delta: Delta, { spoke, now }: Intake): Delta {
-  const { origin, number, operations, idempotency, author, subject, observed, undoes, asAdmin } = delta;
+function cleaned(delta: Delta, { spoke, now, skipsBackfills }: Intake): Delta {
+  const { origin, number, idempotency, author, subject, observed, undoes, asAdmin } = delta;
+  const operations = skipsBackfills
+    ? delta.operations.map((touched) => ({ ...touched, operations: withoutBackfills(touched.operations) }))
+    : delta.operations;
   if (!isOrigin(origin) || spokeOf(origin) !== spoke || delta.refresh || operations.length === 0)
     throw new MalformedBytesError(`the spoke ${spoke} sent what is no write of its own`);
   // S20

@@ -22,6 +22,7 @@ import * as link from '../../../replica/sites/messages.ts';
 import { decodeHeartbeat, encodeHeartbeat } from '../../../replica/sync/heartbeat.ts';
 import { decodeMessage, encodeMessage } from '../../../uploads/transfer/messages.ts';
 import { encodeDelta } from '../encoders.ts';
+import { backfillDelta } from './backfill-values.ts';
 import { earlierDelta, earlierState, earlierVoidedState } from './earlier-values.ts';
 import { golden } from './golden.ts';
 import { factsOfSpoke, linkMessages, pageWithDocument, spokeFacts, spokeRecords } from './link-values.ts';
@@ -126,6 +127,7 @@ const formats: Readonly<Record<string, Format>> = {
     value: conditionalDelta,
   },
   'delta 4, made earlier': { write: () => encodeDelta(earlierDelta), read: decodeDelta, value: earlierDelta },
+  'delta 4, with backfills': { write: () => encodeDelta(backfillDelta), read: decodeDelta, value: backfillDelta },
   'delta 4, of a spoke': { write: () => encodeDelta(observingDelta), read: decodeDelta, value: observingDelta },
   'delta 4, a refresh': { write: () => encodeDelta(refreshDelta), read: decodeDelta, value: refreshDelta },
   'entry 2 of batch 4': ofEntry(3, keyedDelta),

@@ -61,7 +61,13 @@ export function setUp({ lastNumber = 0, appliedDocuments = 1_000 } = {}, stepsPe
     waiters,
     hidden: inside.unsent,
   });
-  const format = { isOrdered: true, askForOrder: () => undefined, askForEarlier: () => undefined };
+  const format = {
+    isOrdered: true,
+    has: () => true,
+    askFor: () => undefined,
+    tryFor: () => undefined,
+    askForEarlier: () => undefined,
+  };
   const transactions = new Transactions({
     hubCollections: () => undefined,
     ...{ state, queue, journal, clock, random, lastNumber, idempotent, appliedDocuments },

@@ -1,0 +1,140 @@
+/** D38. Finds out what each result of `migrate` comes from, by calling the function with parts of the document. */
+import { migrationLimits } from '../common/limits/migrations.ts';
+import { isEdit } from '../replica/crdt/backfill.ts';
+import { valueAt } from '../replica/crdt/document.ts';
+import { liveEntries } from '../replica/crdt/live-entries.ts';
+import type { UpdateOperation } from '../replica/crdt/writes.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
+import { formatKeypath, type Path } from '../replica/values/keypath.ts';
+import { emptyObject, equalValues, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
+import type { CollectionDefinition } from './definitions.ts';
+import { type Fields, isOld, migrated, without } from './migrate.ts';
+import {
+  type Input,
+  inputAt,
+  lastInput,
+  type StampedSet,
+  sourceOf,
+  stampedSet,
+  stampedSets,
+} from './migrated-stamps.ts';
+import { memberAt } from './required.ts';
+import { fieldBelow, rootOf } from './values.ts';
+
+export interface Migration {
+  readonly definition: CollectionDefinition;
+  readonly document: StoredDocument;
+  /** The keys of the backfilled fields that are computed anew (D36). */
+  readonly outdated: readonly string[];
+}
+
+/** Gives each value its backfill. The removals come last, as they take the sources away. */
+export function withBackfills(
+  migration: Migration,
+  operations: readonly UpdateOperation[],
+): readonly UpdateOperation[] {
+  const { definition, document } = migration;
+  const { root } = document.state;
+  const sets = operations.filter((operation) => operation.kind === 'set');
+  const written = new Set(sets.map(({ path }) => formatKeypath(path)));
+  const removed = operations.map(({ path }) => path).filter((path) => !written.has(formatKeypath(path)));
+  const inputsByKey = inputsOfFields(migration, operations, removed);
+  const { renamed, lastByMap } = renamedMembers(migration, removed);
+  const paired = new Set(renamed.map(({ path }) => formatKeypath(path)));
+  const targets = sets.flatMap(({ path, value }) => {
+    if (paired.has(formatKeypath(path))) return [];
+    const inputs = inputsByKey.get(path[0] ?? '') ?? [];
+    const neighbour = valueAt(document.state, path) === undefined && lastByMap.get(formatKeypath(path.slice(0, -1)));
+    return { path, value, inputs: neighbour ? [...inputs, neighbour] : inputs };
+  });
+
+  // An edit that becomes no value stays as null, so it still wins over older edits.
+  const moved = new Set([...inputsByKey.values()].flat().map(({ path }) => path[0]));
+  const isNulled = ([key = '', member]: Path) =>
+    member === undefined &&
+    !isOld(definition, key) &&
+    !moved.has(key) &&
+    liveEntries(root, [key]).some(({ stamp }) => isEdit(stamp));
+  const nulls = removed.filter(isNulled).map((path) => ({ path, value: null, inputs: [] }));
+  return [
+    ...[...renamed, ...stampedSets(root, [...targets, ...nulls])].flatMap((set) => withReset(definition, set)),
+    ...removed.filter((path) => !isNulled(path)).map((path) => ({ kind: 'remove', path }) as const),
+  ];
+}
+
+/** M18. A number becomes a counter only where nothing is shown. */
+function withReset(definition: CollectionDefinition, set: StampedSet): readonly UpdateOperation[] {
+  const { path, backfill } = set;
+  return fieldBelow(rootOf(definition), path)?.kind === 'counter' ? [{ kind: 'remove', path, backfill }, set] : [set];
+}
+
+/** By the key of a result: the old and the changed fields without which it would be different. */
+function inputsOfFields(
+  { definition, document, outdated }: Migration,
+  operations: readonly UpdateOperation[],
+  removed: readonly Path[],
+): ReadonlyMap<string, readonly Input[]> {
+  const changed = new Set(operations.flatMap(({ path }) => path.slice(0, 1)));
+  const cleared = new Set(removed.flatMap((path) => (path.length === 1 ? path : [])));
+  const results = [...changed].filter((key) => !cleared.has(key));
+  const inputsByKey = new Map<string, Input[]>(results.map((key) => [key, []]));
+  const whole = migrated(definition, document, without(outdated));
+  const candidates = [...whole.read].filter((key) => isOld(definition, key) || changed.has(key));
+  for (const [index, key] of candidates.entries()) {
+    const others = results.filter((result) => result !== key);
+    const fate = cleared.has(key) ? 'removed' : changed.has(key) ? 'changed' : 'kept';
+    const [input] = others.length === 0 || outdated.includes(key) ? [] : inputAt(document.state.root, [key], fate);
+    if (input === undefined) continue;
+    const trial =
+      index < migrationLimits.migrateTrials ? migrated(definition, document, without([...outdated, key])) : undefined;
+    // A function that tidies a required field may throw without it, whatever else it computes.
+    if (trial?.problem !== undefined && fate === 'changed') continue;
+    for (const result of others)
+      if (!equalValues(whole.fields.get(result), trial?.fields.get(result))) inputsByKey.get(result)?.push(input);
+  }
+  return inputsByKey;
+}
+
+/** Pairs each removed member with its new keys. The last removed member of a map stands in for unknown sources. */
+function renamedMembers({ definition, document }: Migration, removed: readonly Path[]) {
+  const renamed: StampedSet[] = [];
+  const lastByMap = new Map<string, Input | undefined>();
+  const members = removed.flatMap((path) => (path.length > 1 ? inputAt(document.state.root, path, 'removed') : []));
+  const results: Fields = members.length > 0 ? migrated(definition, document).fields : new Map();
+  for (const [index, member] of members.entries()) {
+    const map = formatKeypath(member.path.slice(0, -1));
+    lastByMap.set(map, lastInput([lastByMap.get(map) ?? member, member]));
+    if (index >= migrationLimits.migrateTrials) continue;
+    for (const path of successorsOf(definition, document, member.path, valueAt(document.state, member.path) ?? null)) {
+      const value = resultAt(results, path);
+      const stored = valueAt(document.state, path);
+      if (value !== undefined && (stored === undefined || (stored === true && value === true)))
+        renamed.push(stampedSet(value, { kind: 'add', path, source: sourceOf(member.last) }));
+    }
+  }
+  return { renamed, lastByMap };
+}
+
+/** The keypaths that the function makes of a member, if its map has no other. */
+export function successorsOf(
+  definition: CollectionDefinition,
+  document: StoredDocument,
+  member: Path,
+  value: Value,
+): readonly Path[] {
+  const map = member.slice(0, -1);
+  const [key = '', ...below] = map;
+  const keysFor = (members: ValueObject) => {
+    const field = below.reduceRight((inner, name) => objectOf(name, inner), members);
+    const result = resultAt(migrated(definition, document, new Map([[key, field]])).fields, map);
+    return isValueObject(result) ? Object.keys(result) : [];
+  };
+  const keys = keysFor(objectOf(member.at(-1) ?? '', value));
+  const constants = new Set(keys.length > 0 ? keysFor(emptyObject()) : []);
+  return keys.filter((name) => !constants.has(name)).map((name) => [...map, name]);
+}
+
+const objectOf = (key: string, value: Value): ValueObject => Object.assign(emptyObject(), { [key]: value });
+
+const resultAt = (fields: Fields, [key = '', ...below]: Path): Value | undefined =>
+  memberAt(fields.get(key) ?? null, below);

@@ -1,0 +1,61 @@
+/**
+ * M39. A backfill writes what a migration has computed. It is nobody's edit: its entries get the stamp of their source,
+ * so each write covers them exactly if it had seen that source. docs/internals/migrations.md
+ */
+import type { Path } from '../values/keypath.ts';
+import type { Value } from '../values/value.ts';
+import { isRestored } from './originals.ts';
+import { makeStamp, Stamp } from './stamp.ts';
+import type { Dot } from './version.ts';
+
+/** Names an entry of the same document. */
+export interface Source extends Pick<Dot, 'origin' | 'number'> {
+  readonly path: Path;
+}
+
+/** The consecutive operations that write one node share this object, and count together or not at all. */
+export type Backfill = { readonly path: Path } & (
+  | { readonly kind: 'fill' }
+  // Gives one register another value, and leaves its siblings.
+  | { readonly kind: 'rewrite'; readonly source: Source; readonly former: Value }
+  // The source of a copy stays, and the others go. An addition leaves the entries that the node has.
+  | { readonly kind: 'copy' | 'move' | 'add'; readonly source: Source }
+);
+
+export interface Backfilling {
+  readonly path: Path;
+  readonly backfill?: Backfill | undefined;
+}
+
+const isBackfill = ({ backfill }: Backfilling): boolean => backfill !== undefined;
+
+export const hasBackfills = ({ operations }: { readonly operations: readonly Backfilling[] }): boolean =>
+  operations.some(isBackfill);
+
+/** M42. What is left writes default data, which every site format has. */
+export const withoutBackfills = <Operation extends Backfilling>(
+  operations: readonly Operation[],
+): readonly Operation[] =>
+  operations.some(isBackfill) ? operations.map((operation) => ({ ...operation, backfill: undefined })) : operations;
+
+/** Takes the place of the last digit of the client's hash, so documents keep their format. */
+const derivedSign = '+';
+const noClient = '0'.repeat(16);
+
+export const derivedClient = (client = noClient): string => client.slice(0, -1) + derivedSign;
+
+/** Whether a migration has computed an entry from another node, or from nothing. */
+export const isDerived = ({ client }: Stamp): boolean => client?.endsWith(derivedSign) ?? false;
+
+/** Whether somebody wrote an entry into its field, in whatever spelling. */
+export const isEdit = (stamp: Stamp): boolean => !stamp.isDefault && !isDerived(stamp);
+
+/** M41. A fill is default data without a source. */
+export const isFill = (dot: Pick<Dot, 'origin'>): boolean => dot instanceof Stamp && dot.isDefault && isDerived(dot);
+
+/** The mark of a restored entry has no room for the sign. */
+export function derivedFrom(stamp: Stamp): Stamp {
+  if (isRestored(stamp)) return stamp;
+  const { log, position, origin, number, time, isDefault, client, isEarlier } = stamp;
+  return makeStamp(log, position, origin, number, time, isDefault, { client: derivedClient(client), isEarlier });
+}

@@ -1,0 +1,57 @@
+/** An app before and after the deploy of its `migrate`. */
+import {
+  collection,
+  counter,
+  defineCollections,
+  json,
+  map,
+  setOf,
+  signedIn,
+  string,
+} from '../../../definitions/language.ts';
+
+const access = { read: signedIn, create: signedIn, update: signedIn, remove: signedIn };
+
+const fields = {
+  team: string({ required: true }),
+  title: string(),
+  note: string(),
+  state: string(),
+  contact: string({ deprecated: 'Use name.' }),
+  name: string(),
+  phone: string({ deprecated: 'Use number.' }),
+  number: string(),
+  address: json({ deprecated: 'Use location.' }),
+  location: json(),
+  place: map({ room: string(), shelf: string() }),
+  tags: setOf(string()),
+  hours: counter(),
+};
+
+const isUntidy = (text: string | null | undefined): boolean => text != null && text !== text.trim();
+
+const before = collection('Job', fields, { access });
+
+const after = collection('Job', fields, {
+  access,
+  migrate(job) {
+    if (isUntidy(job.title)) return { title: job.title?.trim() || null };
+    if (job.contact !== null && job.name === null) return { name: job.contact };
+    if (job.phone !== null) return { number: job.phone, phone: null };
+    if (job.address !== null) return { location: job.address, address: null };
+    if (isUntidy(job.place?.room) || isUntidy(job.place?.shelf))
+      return { place: { room: job.place?.room?.trim() ?? null, shelf: job.place?.shelf?.trim() ?? null } };
+    if (job.tags.some(isUntidy)) return { tags: job.tags.map((tag) => tag.trim()) };
+    if (job.state === null) return { state: 'open' };
+    return undefined;
+  },
+});
+
+/** `twins` never gets the function. */
+export const release = (hasMigrate: boolean) =>
+  defineCollections(
+    { jobs: hasMigrate ? after : before, twins: collection('Twin', fields, { access }) },
+    { history: { days: 1 }, spokes: { shop: { jobs: { write: true }, twins: { write: true } } } },
+  );
+
+export const migrating = 'mutation ($ids: [ID!]!) { migrateDocuments(collection: "jobs", ids: $ids) { _id problem } }';
