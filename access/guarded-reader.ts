@@ -184,8 +184,10 @@ export class GuardedReader {
   versionJudge(versions: Versions, collection: string, id: string | undefined): VersionJudge | undefined {
     if (this.isUnlimited) return wholeVersion;
     if (id === undefined) return undefined;
-    const isVisitor = this.subject === undefined;
-    return versionJudge({ rights: this.rights, reader: this.#reader, versions, isVisitor }, { collection, id });
+    return versionJudge(
+      { rights: this.rights, reader: this.#reader, versions, subject: this.subject },
+      { collection, id },
+    );
   }
 
   /** The names of all collections in which the principal sees a document, in arbitrary order. */

@@ -5,6 +5,7 @@
  * H11. `access.history` must hold wherever the read rules must. Without that rule, a visitor gets no removed document
  *      and no author.
  */
+
 import type { DocumentName } from '../replica/crdt/delta.ts';
 import { allPaths, writesBetween, writtenPaths } from '../replica/crdt/written-paths.ts';
 import type { DocumentReader } from '../replica/query/indexes/document-reader.ts';
@@ -14,6 +15,7 @@ import type { DocumentVersion, Versions } from '../replica/versions.ts';
 import { judgeByParents } from './former-parents.ts';
 import { type Moment, PastVerdicts } from './past-verdicts.ts';
 import type { Rights } from './rights.ts';
+import { joinedIds, type RuleFilter, type Some } from './rule-filter.ts';
 import { type PastChange, type PastJudge, seenPastChange, seenSides } from './seen-change.ts';
 import { isVisible, predicateOf } from './sight.ts';
 
@@ -27,8 +29,8 @@ interface Sight {
   readonly rights: Rights;
   readonly reader: DocumentReader;
   readonly versions: Versions;
-  /** Nobody is signed in. */
-  readonly isVisitor: boolean;
+  /** Undefined if nobody is signed in. */
+  readonly subject: string | undefined;
 }
 
 /** Gives undefined for a version of which the principal may know nothing. */
@@ -36,26 +38,41 @@ export type VersionJudge = (version: DocumentVersion) => SeenVersion | undefined
 
 /** @returns undefined if the principal may know nothing of the document's history */
 export function versionJudge(sight: Sight, document: DocumentName): VersionJudge | undefined {
-  const { rights, reader, versions } = sight;
+  const { reader, versions } = sight;
   const present = reader.get(document.collection, document.id);
   // The last version is no removal while this replica has the removal only in its journal, or has evicted the document.
   const last = present ? undefined : firstChange(versions.ofDocument(document));
+  const asReader = judgeWith(VersionVerdicts, sight, present, last);
+  if (asReader || last?.kind !== 'removed' || sight.subject === undefined || last.subject !== sight.subject)
+    return asReader;
+  const asRemover = judgeWith(RemoverVerdicts, sight, present, last);
+  return asRemover && ((version) => (version.number === last.number ? asRemover(version) : undefined));
+}
+
+/** @param last the last version of a document that is not present */
+function judgeWith(
+  Verdicts: typeof VersionVerdicts,
+  sight: Sight,
+  present: StoredDocument | undefined,
+  last: DocumentVersion | undefined,
+): VersionJudge | undefined {
+  const { rights, reader, versions } = sight;
   const verdictsAt = (version: DocumentVersion, { state }: StoredDocument) =>
-    new VersionVerdicts(sight, version, { time: version.time, stamp: state.lastStamp }, last?.transaction);
+    new Verdicts(sight, version, { time: version.time, stamp: state.lastStamp }, last?.transaction);
   const judged = present ?? last?.after() ?? last?.before();
   if (judged === undefined) return undefined;
-  const rule = rights.history(document.collection);
-  const isRestricted = sight.isVisitor && rule === undefined;
+  const rule = rights.history(judged.collection);
+  const isRestricted = sight.subject === undefined && rule === undefined;
   const referred = last ? verdictsAt(last, judged) : reader;
   if (!isVisible(rights, judged, referred) || (isRestricted && present === undefined)) return undefined;
   if (rule && !predicateOf(rule)(judged, referred)) return undefined;
   // H9. A retired field keeps hiding the author whom it names.
-  const hidesAuthor = isRestricted || rights.retired(document.collection).some(({ namesAuthor }) => namesAuthor);
+  const hidesAuthor = isRestricted || rights.retired(judged.collection).some(({ namesAuthor }) => namesAuthor);
   return (version) => {
     const change = wholeVersion(version);
     const verdicts = verdictsAt(version, change.after ?? change.before ?? judged);
     // The version may belong to a removed document whose id is in use again.
-    if (isRestricted && verdicts.target(document.collection, document.id) === undefined) return undefined;
+    if (isRestricted && verdicts.target(judged.collection, judged.id) === undefined) return undefined;
     const sides = seenSides(rights, change, judgeOf(version, verdicts, versions), rule);
     const seen = (sides.before ?? sides.after) && seenPastChange(rights, change, sides);
     const hidden = [sides.before, sides.after].flatMap((side) => side?.hidden ?? []);
@@ -85,15 +102,15 @@ export function wholeVersion(version: DocumentVersion): SeenVersion {
 
 /** H8. Knows from the history which of today's documents are those that a version referred to. */
 class VersionVerdicts extends PastVerdicts {
-  readonly #versions: Versions;
-  readonly #version: DocumentVersion;
+  protected readonly versions: Versions;
+  protected readonly version: DocumentVersion;
   readonly #removedBy: string | undefined;
 
   /** @param removedBy the transaction that removed the judged document */
   constructor({ reader, versions }: Sight, version: DocumentVersion, moment: Moment, removedBy: string | undefined) {
     super(reader, moment);
-    this.#versions = versions;
-    this.#version = version;
+    this.versions = versions;
+    this.version = version;
     this.#removedBy = removedBy;
   }
 
@@ -101,8 +118,8 @@ class VersionVerdicts extends PastVerdicts {
   override target(collection: string, id: string): StoredDocument | undefined {
     const present = super.target(collection, id);
     if (present !== undefined || this.#removedBy === undefined) return present;
-    for (const removal of this.#versions.removalsOf({ collection, id })) {
-      if (removal.number < this.#version.firstNumber) break;
+    for (const removal of this.versions.removalsOf({ collection, id })) {
+      if (removal.number < this.version.firstNumber) break;
       const former = removal.transaction === this.#removedBy ? removal.before() : undefined;
       if (former) return this.existed(former, removal.number) ? former : undefined;
     }
@@ -112,12 +129,28 @@ class VersionVerdicts extends PastVerdicts {
   /** A document that an undo brought back is the one that was removed. Any other creation begins another one. */
   protected override existed(document: StoredDocument, below?: number): boolean {
     let earliest: DocumentVersion | undefined;
-    for (const removal of this.#versions.removalsOf(document, below)) {
-      if (removal.number < this.#version.firstNumber) break;
-      const next = firstChange(this.#versions.laterThan(removal));
+    for (const removal of this.versions.removalsOf(document, below)) {
+      if (removal.number < this.version.firstNumber) break;
+      const next = firstChange(this.versions.laterThan(removal));
       if (next?.undoes === undefined) return false;
       earliest = removal;
     }
     return super.existed(earliest?.before() ?? document);
+  }
+}
+
+/** H12. For whoever removed a team, the memberships that went with it still count. */
+class RemoverVerdicts extends VersionVerdicts {
+  override ruleFor(document: StoredDocument, rule: RuleFilter): RuleFilter {
+    const isJudged = document.collection === this.version.collection && document.id === this.version.id;
+    return isJudged ? rule : super.ruleFor(document, rule);
+  }
+
+  override hasSome(some: Some, id: string, except?: ReadonlySet<string>): boolean {
+    for (const version of this.versions.ofTransaction(this.version.transaction) ?? []) {
+      const former = version.collection === some.collection && version.before();
+      if (former && joinedIds(some, former).includes(id) && this.allows(some.filter, former)) return true;
+    }
+    return super.hasSome(some, id, except);
   }
 }

@@ -73,6 +73,8 @@ export interface Manifest {
   readonly isAdmin: boolean;
   /** Whether no rule limits the user. */
   readonly isUnlimited: boolean;
+  /** V31. Whether the site keeps a history, and `undo` takes an alias. */
+  readonly canUndo?: true;
   /** Only those that `onCreate` and `onWrite` take. */
   readonly claims: Json;
 }

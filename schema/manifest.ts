@@ -48,6 +48,7 @@ export function manifestOf(options: ManifestOptions): { readonly manifest: Manif
     isAdmin: principal.isAdmin,
     isUnlimited: rights.isUnlimited,
     claims: claimsAt(principal.claims, claims),
+    ...(options.definitions.history && { canUndo: true as const }),
   };
   return { manifest: { ...members, ...own }, hash: sha256Hex(hash + JSON.stringify(own)).slice(0, 32) };
 }

@@ -1,6 +1,8 @@
 /** Runs a session's mutations: on the device and into the outbox, or at the server. Hands refused ones back. */
+
 import { getOperationAST } from 'graphql';
 import { syncLimits } from '../../common/limits/devices.ts';
+import { aliasPrefix } from '../../common/operation-names.ts';
 import type { Trial } from '../../device/engine-types.ts';
 import { newKey } from '../connection/connection.ts';
 import { badInput, finalErrors, RequestError, temporaryErrors } from '../connection/request-error.ts';
@@ -24,6 +26,12 @@ const showMilliseconds = 3_000;
 
 const outboxFull = `the device has ${syncLimits.operations} unsent mutations, which is its limit: go online first`;
 const unanswered = 'the mutation is stored on the device and counts once, but the server has not given its result';
+
+/** V31. The alias stands where the server's result has the id of the transaction. */
+const withAlias = (result: Result, { key }: OutboxWrite): Result => ({
+  ...result,
+  extensions: { ...result.extensions, causality: { transaction: aliasPrefix + key } },
+});
 
 interface Making {
   readonly basedOn?: string | undefined;
@@ -111,7 +119,8 @@ export class Mutations {
     };
     const stored = store.add(write, replaced?.key);
     if (replaced) await stored;
-    return [stored.then(() => (isCovered ? local : this.#answerTo(write, local, replaced !== undefined)))];
+    const result = store.copy.manifest?.manifest.canUndo ? withAlias(local, write) : local;
+    return [stored.then(() => (isCovered ? result : this.#answerTo(write, result, replaced !== undefined)))];
   }
 
   async #direct(

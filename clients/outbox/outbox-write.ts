@@ -1,4 +1,5 @@
 /** A write as the outbox stores it: plain data, from which any tab can send it. */
+import { keyOfGeneration } from '../../common/operation-names.ts';
 import type { GraphQLAnswerError } from '../connection/request-error.ts';
 import type { User } from '../connection/users.ts';
 
@@ -103,7 +104,7 @@ export const operationRequest = <Body extends object>(body: Body, causality?: Ca
 });
 
 export const idempotencyKeyOf = ({ key, generation = 0 }: Pick<OutboxWrite, 'key' | 'generation'>): string =>
-  generation > 0 ? `${key}-${generation}` : key;
+  keyOfGeneration(key, generation);
 
 /** A request to the replication endpoint. */
 export const pushRequest = <Body extends object>(

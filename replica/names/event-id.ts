@@ -8,6 +8,10 @@ export const nameOf = ({ origin, number }: Pick<ObservedWrite, 'origin' | 'numbe
 
 export const hashedId = (text: string): string => sha1(text).slice(0, idDigits);
 
+/** The id of the transaction of a request with an idempotency key. */
+export const requestIdOf = ({ key, fingerprint }: { readonly key: string; readonly fingerprint: string }): string =>
+  hashedId(`${key} ${fingerprint}`);
+
 /** O4. After healing, another transaction of the same request may count in place of this one. */
 export const eventIdOf = (write: Omit<ObservedWrite, 'time'>): string =>
-  hashedId(write.idempotency ? `${write.idempotency.key} ${write.idempotency.fingerprint}` : nameOf(write));
+  write.idempotency ? requestIdOf(write.idempotency) : hashedId(nameOf(write));
