@@ -29,6 +29,7 @@ import { type Refusal, refusalIn, takenId } from './refusals.ts';
 import { removeWithDependents } from './removal.ts';
 import type { Rights } from './rights.ts';
 import type { ServerValues } from './server-values.ts';
+import { ShownRowChecks, type ShownRows } from './shown-rows.ts';
 import { checkFields, checkOperations, isVisible, seen, shownPart } from './sight.ts';
 import { unusedCollection, unusedMark } from './unused.ts';
 import type { Referred, Written } from './verdicts.ts';
@@ -92,6 +93,10 @@ export class GuardedWriter extends GuardedReader {
   /** No rule judges these writes. */
   get migrations(): MigratedWrites {
     return new MigratedWrites(this.#writer, this.isUnlimited, () => this.forgetSearches());
+  }
+
+  get shownRows(): ShownRows {
+    return new ShownRowChecks(this.#writer, this.rights, (document) => this.#isVisible(document));
   }
 
   /** D31. Comes before a write. Does nothing if the principal does not see the document. */

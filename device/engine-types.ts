@@ -1,5 +1,7 @@
 /** What the device client and its engine say to each other. */
+
 import type { DocumentNode, FormattedExecutionResult } from 'graphql';
+import type { NamedRows } from '../resolvers/device-operation.ts';
 import type { SyncRow } from '../resolvers/sync/rows.ts';
 import type { RecordFields } from '../uploads/records/attachments.ts';
 
@@ -42,6 +44,7 @@ export interface QueuedOperation extends LocalRequest {
   readonly writtenAt: number;
   readonly basedOn?: string | undefined;
   readonly matched?: Matched | undefined;
+  readonly rows?: NamedRows | undefined;
   /** By id, the records of the files that it names. */
   readonly files?: Readonly<Record<string, RecordFields>> | undefined;
 }
@@ -89,6 +92,7 @@ export interface Trial {
   /** W9. That of a queued operation whose value it replaces: what has arrived beneath that value was never shown. */
   readonly basedOn?: string;
   readonly matched?: Matched | undefined;
+  readonly rows?: NamedRows | undefined;
   /** V24. The documents that it creates under a chosen id, each as its collection and id. */
   readonly creates?: readonly string[] | undefined;
 }

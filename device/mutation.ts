@@ -42,7 +42,7 @@ export class MutationRun implements SharedTransaction {
   constructor(
     ground: Ground,
     plan: Plan,
-    { seed, matched, writtenAt, files = {} }: QueuedOperation,
+    { seed, matched, rows, writtenAt, files = {} }: QueuedOperation,
     optimistic: OptimisticFunctions,
   ) {
     this.#plan = plan;
@@ -50,7 +50,7 @@ export class MutationRun implements SharedTransaction {
     this.#writer = new LocalWriter(ground, writtenAt);
     for (const [id, value] of Object.entries(files))
       this.#writer.writes.in(attachmentsCollection).set(id, new ConfirmedRow(attachmentsCollection, id, { value }));
-    this.#device = new DeviceOperation({ seed, matched, subject: ground.api.principal.subject });
+    this.#device = new DeviceOperation({ seed, matched, rows, subject: ground.api.principal.subject });
     this.#context = { ...this.#writer.context, transaction: this, device: this.#device };
   }
 
@@ -67,8 +67,10 @@ export class MutationRun implements SharedTransaction {
     if (direct) return { kind: 'direct', result: notSynced(needsServer(`the field ${direct.name}`)) };
     const outcome = this.#outcome();
     const creates = this.#writer.created.map(keyOf);
+    const { rows } = this.#writer.shownRows;
     return {
       ...outcome,
+      ...(rows && { rows }),
       ...(this.#matched.size > 0 && { matched: Object.fromEntries(this.#matched) }),
       ...(creates.length > 0 && { creates }),
     };

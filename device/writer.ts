@@ -1,4 +1,5 @@
 /** The writes of one operation, in a layer of their own. Rules and unique keys are left to the server. */
+
 import type { Completion } from '../access/guarded-writer.ts';
 import { nobody, ServerValues } from '../access/server-values.ts';
 import { checkFields, checkOperations } from '../access/sight.ts';
@@ -25,6 +26,7 @@ import { type Ground, hasId, LocalReader } from './reader.ts';
 import type { IdRead } from './reads.ts';
 import { NotSyncedError, needsServer } from './results.ts';
 import { isGenerated, localWriter, type Row, type Slot, WrittenRow } from './row.ts';
+import { ShownRowNotes } from './shown-rows.ts';
 import type { Replaced } from './store.ts';
 
 export class LocalWriter extends LocalReader implements SharedWriter {
@@ -34,6 +36,7 @@ export class LocalWriter extends LocalReader implements SharedWriter {
   readonly replaced: Replaced[] = [];
   /** V24. The documents that it creates under a chosen id. */
   readonly created: IdRead[] = [];
+  readonly shownRows = new ShownRowNotes(({ collection, id }) => Boolean(this.slot(collection, id)));
   /** The ids that count as free although no scope says so. */
   readonly #free = new ByDocument<'generated' | 'guessed'>();
   readonly #upserted = new ByDocument<true>();

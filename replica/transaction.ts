@@ -3,7 +3,7 @@
 import type { WithAdded } from '../common/added-members.ts';
 import { type NotUniqueError, PayloadTooLargeError, TransactionConflictError } from '../common/errors.ts';
 import { documentLimits } from '../common/limits/documents.ts';
-import type { Intent } from './crdt/delta.ts';
+import type { DocumentName, Intent } from './crdt/delta.ts';
 import type { Earlier, Time } from './crdt/version.ts';
 import type { UpdateOperation, WriteStrategy } from './crdt/writes.ts';
 import type { Timers } from './environment/timers.ts';
@@ -35,6 +35,16 @@ export interface EarlierWrite {
   readonly isDefaultClient: boolean;
   /** X49. Learns of each document that a run looks up by its id, also of a missing one. */
   readonly onRead?: (collection: string, id: string) => void;
+}
+
+/** Answers for the client of an earlier write about documents that the transaction does not find. */
+export interface MissedRemovals {
+  /** Whether the document was erased before the client heard of that. */
+  hasMissedErasure(name: DocumentName): boolean;
+  /** Whether the client's token shows the document, and another client has removed it since. */
+  hasMissedRemoval(name: DocumentName, subject: string | undefined): boolean;
+  /** The document as its last removal found it. Undefined if there was none, or if no history reaches back. */
+  removedDocument(name: DocumentName): StoredDocument | undefined;
 }
 
 export interface RemoveOptions {
@@ -70,6 +80,8 @@ export interface WholeWriter extends DocumentReader {
   readonly time: Time;
   /** Whether the transaction was made earlier. */
   readonly isEarlier: boolean;
+  /** Undefined for an ordinary transaction. */
+  readonly sight: MissedRemovals | undefined;
   /**
    * W4. Makes ordinary writes, even in a transaction that was made earlier: they cover all that is here, and get
    * `time`. Writes to system collections always do.

@@ -1,11 +1,24 @@
 /** V15. Lets a queued mutation do at the server what it did on its device: the same new ids, and the same matches. */
+
+import type { Rights } from '../access/rights.ts';
+import type { ShowingDevice } from '../access/shown-rows.ts';
 import { sha256Hex } from '../common/sha256.ts';
+import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
+
+/** V27. The documents that an operation names by their ids, each as its collection, a space and its id. */
+export interface NamedRows {
+  /** The device showed these when the user made the operation. */
+  readonly shown: readonly string[];
+  readonly absent: readonly string[];
+}
 
 export interface DeviceOperationOptions {
   readonly seed: string;
   /** By the response key of a write by filter: the ids that the device matched. */
   readonly matched?: Readonly<Record<string, readonly string[]>> | undefined;
+  readonly rows?: NamedRows | undefined;
   readonly subject: string | undefined;
+  readonly rights?: Rights | undefined;
 }
 
 export type NewId = (collection: string) => string;
@@ -28,7 +41,10 @@ function takeNumber(counts: Map<string, number>, collection: string): number {
   return number;
 }
 
-export class DeviceOperation {
+export class DeviceOperation implements ShowingDevice {
+  readonly subject: string | undefined;
+  readonly rights: Rights | undefined;
+  readonly #showedByRow = new Map<string, boolean>();
   readonly #options: DeviceOperationOptions;
   #responseKey = '';
   /** By collection: how many ids the root field has taken. */
@@ -36,6 +52,14 @@ export class DeviceOperation {
 
   constructor(options: DeviceOperationOptions) {
     this.#options = options;
+    this.subject = options.subject;
+    this.rights = options.rights;
+    for (const row of options.rows?.absent ?? []) this.#showedByRow.set(row, false);
+    for (const row of options.rows?.shown ?? []) this.#showedByRow.set(row, true);
+  }
+
+  showed({ collection, id }: DocumentKey): boolean | undefined {
+    return this.#showedByRow.get(`${collection} ${id}`);
   }
 
   /** A root field begins. In a mutation, they run one after the other. */

@@ -21,7 +21,7 @@ export type SharedReader = AttachmentReader &
 export interface SharedWriter
   extends SharedReader,
     Pick<GuardedWriter, 'upsert' | 'update' | 'remove' | 'evict' | 'has' | 'isTaken' | 'asIfWon'>,
-    Pick<GuardedWriter, 'time' | 'atomically' | 'atCommit' | 'require' | 'requireUnchanged'>,
+    Pick<GuardedWriter, 'time' | 'atomically' | 'atCommit' | 'require' | 'requireUnchanged' | 'shownRows'>,
     Partial<Pick<GuardedWriter, 'backfill' | 'checkNotErased'>> {
   /** Comes before the reads of an upsert. A device then takes a document that it does not know for absent. */
   willUpsert?(collection: string, id: string): void;

@@ -108,6 +108,7 @@ export function upsertOf(
   return (writer, newId) => {
     // D13. Another replica may be creating a document with the same id. A generated id needs no such condition.
     if (strategy === 'CREATE' && id !== undefined) writer.require(collection, id);
+    else if (context.device && id !== undefined) writer.shownRows.checkUpsert({ collection, id }, context.device);
     checkAttachments(writer, attachments);
     return new DefinedWriter(writer, collection, context).upsert(id ?? newId(collection), fields, strategy, argumentOf);
   };

@@ -105,8 +105,10 @@ export class Mutations {
     if (shown.operationCount >= syncLimits.operations)
       throw new RequestError(finalErrors('PAYLOAD_TOO_LARGE', outboxFull));
     const { body } = request;
+    // V28. A form may still show a row that has left the device.
+    const rows = basedOn === undefined ? trial.rows : trial.rows && { ...trial.rows, absent: [] };
     const made = queue.writeOf(
-      { ...body, extensions: { ...body.extensions, device: { seed, matched: trial.matched } } },
+      { ...body, extensions: { ...body.extensions, device: { seed, matched: trial.matched, rows } } },
       seen,
       files || operations.hasAny ? { files, footprint: shown.engine?.footprintOf(operation) } : {},
     );

@@ -3,7 +3,7 @@
  * V5. They reach the server in their order, but for V23, each as one transaction. Those that wait share a request.
  */
 import { syncLimits } from '../../common/limits/devices.ts';
-import type { Footprint, Matched, QueuedOperation } from '../../device/engine-types.ts';
+import type { Footprint, QueuedOperation } from '../../device/engine-types.ts';
 import { newKey } from '../connection/connection.ts';
 import { type RequestError, raise } from '../connection/request-error.ts';
 import type { Status } from '../connection/status.ts';
@@ -19,7 +19,7 @@ import type { RequestBody } from './requests.ts';
 
 export interface OperationBody extends RequestBody {
   readonly extensions: RequestBody['extensions'] & {
-    readonly device: { readonly seed: string; readonly matched?: Matched | undefined };
+    readonly device: Pick<QueuedOperation, 'seed' | 'matched' | 'rows'>;
   };
 }
 

@@ -1,26 +1,30 @@
 /**
  * Tells what the client of an earlier write had seen. docs/internals/data-model.md, "Writes that were made earlier".
  */
+
 import { operationLimits } from '../../common/limits/operations.ts';
 import { millisecondsOf, timeAt } from '../crdt/clock.ts';
 import type { DocumentName } from '../crdt/delta.ts';
-import { stampsInNode, touchPosition } from '../crdt/document.ts';
+import { documentExists, stampsInNode, touchPosition } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { nodeAt } from '../crdt/node.ts';
 import { isRestored } from '../crdt/originals.ts';
 import { forEachStamp, type Sight } from '../crdt/seen-part.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import { type Context, covers, type Dot, type Earlier, noOthers, type Position, type Time } from '../crdt/version.ts';
+import { anyTombstoneOf } from '../erasure/tombstones.ts';
 import { newestSeenState } from '../events/seen-state.ts';
 import { StoredVersions } from '../events/stored-versions.ts';
 import type { Token } from '../names/causality-token.ts';
+import type { StoredDocument } from '../query/stored-document.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import type { Formers } from '../state/prefix/recent-history.ts';
 import type { FormerState } from '../state/views.ts';
-import type { EarlierWrite } from '../transaction.ts';
+import type { EarlierWrite, MissedRemovals } from '../transaction.ts';
 import { digitsOfLog, isOfClient, markOf, type SeenTimes, seenTimes } from '../undo/restored-stamps.ts';
 import type { Path } from '../values/keypath.ts';
 import { compareStrings } from '../values/value.ts';
+import { LastRemovals } from './last-removals.ts';
 
 /** A token has no transaction of its own. */
 const nobody = { origin: '', number: 0 };
@@ -31,12 +35,13 @@ export interface TokenPlacer {
 }
 
 /** Serves one run of a transaction. */
-export class ClientSight {
+export class ClientSight implements MissedRemovals {
   readonly #write: EarlierWrite;
   readonly #prefix: Prefix;
   /** Undefined if there is none, or if the site cannot place it. */
   readonly #token: Token | undefined;
   readonly #standing: TokenPlacer;
+  readonly #removals: LastRemovals;
   #ofDependents: readonly ClientSight[] | undefined;
   #formers: Map<string, Formers | undefined> | undefined;
 
@@ -44,6 +49,7 @@ export class ClientSight {
     this.#write = write;
     this.#prefix = prefix;
     this.#standing = standing;
+    this.#removals = new LastRemovals(prefix);
     this.#token = write.basedOn && standing.places(write.basedOn) ? write.basedOn : undefined;
   }
 
@@ -91,6 +97,37 @@ export class ClientSight {
     if (!token?.position) return this.#isOlder({ time });
     const context = { log: token.log, position: token.position, numberBefore: 0, others: token.journaled };
     return covers(context, nobody, this.#prefix.ancestry, dot);
+  }
+
+  hasMissedErasure(name: DocumentName): boolean {
+    const tombstone = anyTombstoneOf(this.#prefix, name);
+    return tombstone !== undefined && !this.hasSeen(name.collection, tombstone.arrival, tombstone.time);
+  }
+
+  /** V28. Without the removed state, only a removal that is later than the write counts. */
+  hasMissedRemoval(name: DocumentName, subject: string | undefined): boolean {
+    const { collection, id } = name;
+    const prefix = this.#prefix;
+    const isSynced = this.#write.collections?.includes(collection) ?? true;
+    const removed = isSynced && !documentExists(prefix.state(collection, id)) && prefix.removed.get(collection, id);
+    if (!removed) return false;
+    const dot = { log: prefix.head.log, position: removed.position, origin: '-', number: 1 };
+    if (this.hasSeen(collection, dot, removed.time)) return false;
+    const removal = this.#removals.of(name);
+    if (removal === undefined) return !this.#isOlder(removed);
+    if (removal.isOwn(this.#write, subject)) return false;
+    const { has } = this.of(collection, id, { state: removal.state, hidden: false });
+    const stamps = removal.state ? stampsInNode(removal.state.root) : [];
+    return stamps.some(
+      (stamp) => !isBackfill(stamp, removal.state) && (has(stamp) || this.hasSeen(collection, stamp, stamp.time)),
+    );
+  }
+
+  removedDocument(name: DocumentName): StoredDocument | undefined {
+    const logged = this.#prefix.state(name.collection, name.id);
+    // The log still has a document whose removal is staged.
+    const state = documentExists(logged) ? logged : this.#removals.of(name)?.state;
+    return this.#prefix.documents.implied.document(name.collection, name.id, state);
   }
 
   /** A24. A write that names its `collections` has one token for them all, so its own sight decides. */

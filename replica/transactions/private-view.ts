@@ -51,7 +51,7 @@ export class PrivateView extends RunNotes implements WholeWriter {
   readonly #beside: Beside | undefined;
   readonly #logged: LoggedState | undefined;
   /** Undefined for an ordinary transaction. */
-  #sight: ClientSight | undefined;
+  sight: ClientSight | undefined;
   #isAsOfNow = false;
   /** Whether it has read or written something that an undecided transaction writes, without seeing that write. */
   hasMissed = false;
@@ -71,7 +71,7 @@ export class PrivateView extends RunNotes implements WholeWriter {
     sight?: ClientSight,
   ) {
     super();
-    this.#sight = sight;
+    this.sight = sight;
     this.#logged = logged;
     this.#beside = beside;
     this.#base = base;
@@ -88,7 +88,7 @@ export class PrivateView extends RunNotes implements WholeWriter {
   }
 
   get isEarlier(): boolean {
-    return this.#sight !== undefined;
+    return this.sight !== undefined;
   }
 
   get origin(): Origin {
@@ -182,12 +182,12 @@ export class PrivateView extends RunNotes implements WholeWriter {
   }
 
   hasUnseen(collection: string, id: string, paths: readonly Path[]): boolean {
-    return this.#sight?.hasUnseen(collection, id, this.#former(collection, id), paths) ?? false;
+    return this.sight?.hasUnseen(collection, id, this.#former(collection, id), paths) ?? false;
   }
 
   beginUndo({ undoes, earlier }: Undoing): () => void {
     if (this.undoes !== undefined || this.documentCount > 0) throw undoNotAlone();
-    [this.undoes, this.#sight] = [undoes, undefined];
+    [this.undoes, this.sight] = [undoes, undefined];
     this.#writer = new DraftWriter(this.origin, this.number, this.time, earlier);
     return () => this.#drafts.seal();
   }
@@ -281,7 +281,7 @@ export class PrivateView extends RunNotes implements WholeWriter {
   }
 
   #noteRead(collection: string, id: string): void {
-    this.#sight?.noteRead(collection, id);
+    this.sight?.noteRead(collection, id);
     if (this.#beside?.undecided.writes(collection, id)) this.hasMissed = true;
   }
 
@@ -315,7 +315,7 @@ export class PrivateView extends RunNotes implements WholeWriter {
   #newDraft(collection: string, id: string): Draft {
     this.#drafts.countDocument(collection);
     const former = this.#former(collection, id);
-    const sight = this.#sight && !isSystemCollection(collection) ? this.#sight.of(collection, id, former) : undefined;
+    const sight = this.sight && !isSystemCollection(collection) ? this.sight.of(collection, id, former) : undefined;
     const made: Draft = {
       draft: new DocumentDraft(former.state, this.#writer, sight),
       upserted: false,

@@ -75,6 +75,7 @@ const constrainedWriter = (writer: DocumentWriter, constraints: Constraints): Wh
   requireBackfills: () => writer.requireBackfills(),
   time: writer.time,
   isEarlier: writer.isEarlier,
+  sight: writer.sight,
   isRemoved: (collection, id) => writer.isRemoved(collection, id),
   redo: (collection, id, intent) => writer.redo(collection, id, intent),
   evict: (collection, id) => writer.evict(collection, id),

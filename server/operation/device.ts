@@ -1,8 +1,12 @@
 /** `extensions.device`: what a mutation that a device has run already says about that run. docs/guide/syncing.md */
+
+import type { Principal } from '../../access/principal.ts';
+import type { Rights } from '../../access/rights.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { operationLimits } from '../../common/limits/operations.ts';
-import { DeviceOperation } from '../../resolvers/device-operation.ts';
+import { isRecord } from '../../definitions/check-conditions.ts';
+import { DeviceOperation, type NamedRows } from '../../resolvers/device-operation.ts';
 import type { OperationRequest } from './request.ts';
 
 export const isFromDevice = (request: unknown): boolean => Object(request).extensions?.device?.seed !== undefined;
@@ -13,12 +17,17 @@ const areIds = (ids: unknown): boolean =>
 const isMatched = (matched: unknown): matched is Readonly<Record<string, readonly string[]>> =>
   typeof matched === 'object' && matched !== null && Object.values(matched).every(areIds);
 
+const areTexts = (list: unknown): boolean => Array.isArray(list) && list.every((text) => typeof text === 'string');
+
+const areRows = (rows: unknown): rows is NamedRows => isRecord(rows) && areTexts(rows.shown) && areTexts(rows.absent);
+
 /** @throws {BadUserInputError} */
 export function deviceOperationOf(
   request: Pick<OperationRequest, 'extensions' | 'principal'>,
+  rightsOf: (principal: Principal) => Rights,
 ): DeviceOperation | undefined {
   if (!isFromDevice(request)) return undefined;
-  const { seed, matched = {} }: Readonly<Record<string, unknown>> = Object(request.extensions?.device);
+  const { seed, matched = {}, rows }: Readonly<Record<string, unknown>> = Object(request.extensions?.device);
   const most = operationLimits.clientNameCharacters;
   if (typeof seed !== 'string' || seed === '' || seed.length > most)
     throw new BadUserInputError('extensions.device.seed', `must be a string of 1 to ${most} characters`);
@@ -26,5 +35,11 @@ export function deviceOperationOf(
     const problem = `must have a list of at most ${documentLimits.transactionDocuments} ids for each write by filter`;
     throw new BadUserInputError('extensions.device.matched', problem);
   }
-  return new DeviceOperation({ seed, matched, subject: request.principal.subject });
+  if (rows !== undefined && !areRows(rows))
+    throw new BadUserInputError(
+      'extensions.device.rows',
+      'must have the lists shown and absent, such as ["notes plan"]',
+    );
+  const { principal } = request;
+  return new DeviceOperation({ seed, matched, rows, subject: principal.subject, rights: rightsOf(principal) });
 }

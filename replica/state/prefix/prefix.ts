@@ -305,7 +305,7 @@ export class Prefix implements Touched {
       const removed =
         removedAt === undefined ? undefined : { collection, id, position: removedAt, time: this.removed.newest };
       this.documents.set(collection, id, state, removed);
-      if (!isVoid) this.recent.record(position, collection, id, before, bytes);
+      if (!isVoid) this.recent.record(position, collection, id, before, bytes, delta.earlier?.client);
       for (const watcher of this.#watchers) watcher.put(record, before === undefined);
     }
     if (transaction.spoke) for (const record of transaction.spoke.records) this.#putDerived(record);

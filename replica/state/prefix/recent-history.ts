@@ -18,6 +18,8 @@ export interface Former {
   readonly id: string;
   readonly state: DocumentState | undefined;
   readonly bytes: number;
+  /** The client of that transaction, if it was made earlier. */
+  readonly client?: string | undefined;
 }
 
 interface Collection {
@@ -76,9 +78,10 @@ export class RecentHistory {
     former: DocumentState | undefined,
     /** See retainedBytes. */
     bytes: number,
+    client?: string,
   ): void {
     const touched = this.#collectionOf(collection, position);
-    touched.formers.add({ position, id, state: former, bytes });
+    touched.formers.add({ position, id, state: former, bytes, client });
     touched.lastTouched = position;
     this.#order.add(touched);
     this.#bytes += bytes;

@@ -1,0 +1,84 @@
+/**
+ * Holds a queued operation to the rows that its device showed. docs/internals/queued-operations.md has the rules.
+ * A client can claim any row, so a hidden document gets the same refusal as one that never existed.
+ */
+import { DocumentNotFoundError } from '../common/errors.ts';
+import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
+import type { DocumentWriter } from '../replica/transaction.ts';
+import type { Rights } from './rights.ts';
+import { isVisible } from './sight.ts';
+import { Verdicts } from './verdicts.ts';
+
+export interface ShowingDevice {
+  readonly subject: string | undefined;
+  /** The user's rights, also where own code writes as the admin. Only the server knows them. */
+  readonly rights: Rights | undefined;
+  /** Whether the device showed a row. Undefined if the operation does not say. */
+  showed(row: DocumentKey): boolean | undefined;
+}
+
+/** Each check comes before its write. */
+export interface ShownRows {
+  /** @throws {DocumentNotFoundError} */
+  checkUpsert(row: DocumentKey, device: ShowingDevice): void;
+}
+
+const goneMeanwhile = 'it was removed meanwhile, or you may not see it any more, so this mutation was not saved';
+
+function refuse({ collection, id }: DocumentKey): never {
+  throw new DocumentNotFoundError(collection, id, goneMeanwhile);
+}
+
+export class ShownRowChecks implements ShownRows {
+  readonly #writer: DocumentWriter;
+  readonly #rights: Rights;
+  readonly #isVisible: (document: StoredDocument) => boolean;
+
+  constructor(writer: DocumentWriter, rights: Rights, isVisible: (document: StoredDocument) => boolean) {
+    this.#writer = writer;
+    this.#rights = rights;
+    this.#isVisible = isVisible;
+  }
+
+  /** V27. An upsert of a row that the device showed is an edit. */
+  checkUpsert(row: DocumentKey, device: ShowingDevice): void {
+    const showed = device.showed(row);
+    if (showed === false || !this.#isMissing(row)) return;
+    if (showed) refuse(row);
+    // V28. The operation does not say, so the token tells.
+    const { sight } = this.#writer;
+    if (!sight?.hasMissedRemoval(row, device.subject)) return;
+    const rights = device.rights ?? this.#rights;
+    const removed = sight.removedDocument(row);
+    if (removed && this.#wouldSee(rights, removed)) refuse(row);
+    // The document may have been hidden, so only a user whom the rules let create it learns of its removal.
+    if (!removed && rights.isUnlimited === this.#rights.isUnlimited) this.#writer.atCommit(() => refuse(row));
+  }
+
+  /** Whether others have removed or hidden a document. X5 decides about a write to an erased document. */
+  #isMissing(row: DocumentKey): boolean {
+    const { sight } = this.#writer;
+    if (sight === undefined || this.#writer.isRemoved(row.collection, row.id)) return false;
+    const stored = this.#writer.stored(row.collection, row.id);
+    return stored ? !this.#isVisible(stored) : !sight.hasMissedErasure(row);
+  }
+
+  #wouldSee(rights: Rights, removed: StoredDocument): boolean {
+    return isVisible(rights, removed, new VerdictsWithRemoved(this.#writer));
+  }
+}
+
+/** A note that went with its chart is judged by that chart. */
+class VerdictsWithRemoved extends Verdicts {
+  readonly #sight: DocumentWriter['sight'];
+
+  constructor(writer: DocumentWriter) {
+    super(writer);
+    this.#sight = writer.sight;
+  }
+
+  override target(collection: string, id: string): StoredDocument | undefined {
+    return super.target(collection, id) ?? this.#sight?.removedDocument({ collection, id });
+  }
+}

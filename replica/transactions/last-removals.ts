@@ -1,0 +1,47 @@
+/** V28. What a replica still knows of the last removal of a document. Serves one run of a transaction. */
+import type { DocumentName } from '../crdt/delta.ts';
+import { documentExists } from '../crdt/document.ts';
+import type { DocumentState } from '../crdt/document-node.ts';
+import { StoredVersions } from '../events/stored-versions.ts';
+import type { Prefix } from '../state/prefix/prefix.ts';
+import type { Formers } from '../state/prefix/recent-history.ts';
+import type { EarlierWrite } from '../transaction.ts';
+
+export interface LastRemoval {
+  /** The state that the removal took. */
+  readonly state: DocumentState | undefined;
+  /** Whether the client of a write has made the removal itself. */
+  isOwn(write: EarlierWrite, subject: string | undefined): boolean;
+}
+
+export class LastRemovals {
+  readonly #prefix: Prefix;
+  readonly #formersByCollection = new Map<string, Formers>();
+
+  constructor(prefix: Prefix) {
+    this.#prefix = prefix;
+  }
+
+  /** @param name of a document that the log lacks @throws {StoreUnavailableError} */
+  of(name: DocumentName): LastRemoval | undefined {
+    return this.#inRecentHistory(name) ?? this.#inVersions(name);
+  }
+
+  #inRecentHistory({ collection, id }: DocumentName): LastRemoval | undefined {
+    const formers = this.#formersByCollection.get(collection) ?? this.#prefix.recent.known(collection);
+    this.#formersByCollection.set(collection, formers);
+    const former = formers.get(id)?.findLast(({ state }) => documentExists(state));
+    return former && { state: former.state, isOwn: ({ client }) => client === former.client };
+  }
+
+  /** A version names no client, so each earlier removal by the same user counts as the client's own. */
+  #inVersions(name: DocumentName): LastRemoval | undefined {
+    const [version] = new StoredVersions({ prefix: this.#prefix }).removalsOf(name);
+    if (version === undefined) return undefined;
+    return {
+      state: version.stateBefore(),
+      isOwn: ({ writtenAt = version.writtenAt }, subject) =>
+        subject === version.subject && version.writtenAt <= writtenAt,
+    };
+  }
+}
