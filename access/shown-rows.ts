@@ -2,7 +2,7 @@
  * Holds a queued operation to the rows that its device showed. docs/internals/queued-operations.md has the rules.
  * A client can claim any row, so a hidden document gets the same refusal as one that never existed.
  */
-import { DocumentNotFoundError } from '../common/errors.ts';
+import { DocumentNotFoundError, PreconditionFailedError } from '../common/errors.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { DocumentWriter } from '../replica/transaction.ts';
@@ -22,9 +22,17 @@ export interface ShowingDevice {
 export interface ShownRows {
   /** @throws {DocumentNotFoundError} */
   checkUpsert(row: DocumentKey, device: ShowingDevice): void;
+  /** For a removal by id. @throws {DocumentNotFoundError} */
+  checkRemoval(row: DocumentKey, device: ShowingDevice): void;
+  /**
+   * For a row that a filter matched on the device, and does not match now.
+   * @throws {DocumentNotFoundError} @throws {PreconditionFailedError}
+   */
+  checkUnmatched(row: DocumentKey, write: 'update' | 'remove'): void;
 }
 
 const goneMeanwhile = 'it was removed meanwhile, or you may not see it any more, so this mutation was not saved';
+const changedMeanwhile = 'has changed and does not match the filter any more, so this mutation was not saved';
 
 function refuse({ collection, id }: DocumentKey): never {
   throw new DocumentNotFoundError(collection, id, goneMeanwhile);
@@ -54,6 +62,30 @@ export class ShownRowChecks implements ShownRows {
     if (removed && this.#wouldSee(rights, removed)) refuse(row);
     // The document may have been hidden, so only a user whom the rules let create it learns of its removal.
     if (!removed && rights.isUnlimited === this.#rights.isUnlimited) this.#writer.atCommit(() => refuse(row));
+  }
+
+  /** V30. A removal does not pass over a shown row in silence. */
+  checkRemoval(row: DocumentKey, device: ShowingDevice): void {
+    if (device.showed(row) && this.#isMissing(row) && !this.#isKnownAsRemoved(row)) refuse(row);
+  }
+
+  /** V30. Nor does a write by filter. */
+  checkUnmatched(row: DocumentKey, write: 'update' | 'remove'): void {
+    const { collection, id } = row;
+    const writer = this.#writer;
+    if (this.#isMissing(row)) {
+      if (write === 'update' || !this.#isKnownAsRemoved(row)) refuse(row);
+    } else if (writer.isEarlier && !writer.isRemoved(collection, id) && writer.stored(collection, id)) {
+      throw new PreconditionFailedError(collection, id, changedMeanwhile);
+    }
+  }
+
+  /** Whether the principal may know that a missing document is removed, and not just hidden. */
+  #isKnownAsRemoved(row: DocumentKey): boolean {
+    if (this.#writer.stored(row.collection, row.id)) return false;
+    if (this.#rights.visible(row.collection) === undefined) return true;
+    const removed = this.#writer.sight?.removedDocument(row);
+    return removed !== undefined && this.#wouldSee(this.#rights, removed);
   }
 
   /** Whether others have removed or hidden a document. X5 decides about a write to an erased document. */

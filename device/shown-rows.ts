@@ -25,6 +25,13 @@ export class ShownRowNotes implements ShownRows {
     this.#note(row);
   }
 
+  checkRemoval(row: DocumentKey): void {
+    this.#note(row);
+  }
+
+  /** The row may only have left the scopes, so the server decides. */
+  checkUnmatched(): void {}
+
   /** A later write of the same operation finds what the first has left. */
   #note(row: DocumentKey): void {
     const key = keyOf(row);

@@ -8,7 +8,7 @@ import { hasTwoNames, namedPath, withStoredKeys } from '../definitions/renames.t
 import { fieldBelow, rootOf } from '../definitions/values.ts';
 import { withFittingAsStored } from '../definitions/written-values.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
-import { converted, done, type MaybePromise, mapped, type Steps } from '../replica/environment/turns.ts';
+import { converted, done, each, type MaybePromise, mapped, type Steps } from '../replica/environment/turns.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { documentJson } from '../replica/store/documents.ts';
 import type { FilterOfMany } from '../replica/transaction.ts';
@@ -178,21 +178,37 @@ export interface Selection {
   readonly collection: string;
   /** The filter, which may depend on what is read; undefined for all documents. */
   readonly filterIn: FilterOfMany<SharedReader>;
+  /** For a queued operation: the ids that the filter matched on its device. */
+  readonly matched?: readonly string[] | undefined;
 }
 
 /** Documents that are updated, removed or evicted in one step: a millisecond. */
 const writtenAtOnce = 64;
 
+/** V30. @param ids those that the filter matches now @see ShownRows.checkUnmatched */
+function* checkMatches(
+  writer: SharedWriter,
+  { collection, matched }: Selection,
+  ids: readonly string[],
+  write: 'update' | 'remove',
+): Steps<void> {
+  if (matched === undefined) return;
+  const reached = new Set(ids);
+  const missed = matched.filter((id) => !reached.has(id));
+  yield* each(missed, (id) => writer.shownRows.checkUnmatched({ collection, id }, write), writtenAtOnce);
+}
+
 /** @param payloadOf converts the updated documents */
 export function updateSelected<Payload>(
   context: SharedContext,
-  { collection, filterIn }: Selection,
+  selection: Selection,
   updater: Updater,
   payloadOf: (documents: readonly StoredDocument[]) => Payload,
 ): MaybePromise<Payload> {
-  const updated = transactionOf(context).requestMany(collection, filterIn, (writer, ids) =>
-    writeEach(ids, updater(writer, ids.length), writtenAtOnce),
-  );
+  const updated = transactionOf(context).requestMany(selection.collection, selection.filterIn, function* (writer, ids) {
+    yield* checkMatches(writer, selection, ids, 'update');
+    return yield* writeEach(ids, updater(writer, ids.length), writtenAtOnce);
+  });
   return context.turns.run(converted(updated, payloadOf));
 }
 
@@ -226,6 +242,7 @@ export function takeAway(
   const takeOne = waysOut(collection, context)[how];
   const taken = transactionOf(context).requestInSteps((writer) => {
     const id = unchanged(writer, namedId(writer, name));
+    if (context.device) writer.shownRows.checkRemoval({ collection, id }, context.device);
     return converted(takeOne(writer, id), (isTaken): readonly string[] => (isTaken ? [id] : []));
   });
   return context.turns.run(converted(taken, (ids) => ({ view, collection, ids })));
@@ -240,6 +257,7 @@ export function takeAwayMany(
   const { collection, filterIn } = selection;
   const takeOne = waysOut(collection, context)[how];
   const taken = transactionOf(context).requestMany(collection, filterIn, function* (writer, ids) {
+    yield* checkMatches(writer, selection, ids, 'remove');
     const kept = new Set<string>();
     for (const [index, id] of ids.entries()) {
       if (index > 0 && index % writtenAtOnce === 0) yield;

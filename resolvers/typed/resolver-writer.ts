@@ -82,6 +82,7 @@ export const writerIn = (context: SharedContext, writer: SharedWriter, newId: Ne
   remove(collection: string, id: string, options: PreconditionArguments = {}): boolean {
     const named = namedId(writer, checkName(context, collection, id));
     const unchanged = checkPrecondition(collection, options)(writer, named);
+    if (context.device) writer.shownRows.checkRemoval({ collection, id: named }, context.device);
     return writer.atomically(() => atOnce(removeDocument(writer, collection, unchanged, context)));
   },
 });

@@ -67,6 +67,7 @@ export function typedWrites(definition: CollectionDefinition) {
   const selectionIn = (selection: TypedSelection, { definitions, device }: SharedContext): Selection => ({
     collection,
     filterIn: selectingFilter(definition, selection, definitions, device?.matched),
+    matched: device?.matched,
   });
   const typedMany = (documents: readonly StoredDocument[]) => documents.map(typed).filter(isComplete);
   function upsertBy(how: Upserting, args: object, context: SharedContext): MaybePromise<TypedDocument> {
