@@ -163,6 +163,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     failures,
     logger,
     elapsed,
+    now: timers.now,
     maximumSockets: system.maximumSockets ?? socketLimits.sockets,
     admissions,
     turns: replica.turns,

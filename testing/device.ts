@@ -91,8 +91,12 @@ export class Device<Collections> implements TestDevice<Collections> {
     const { fetch, webSocketImpl } = this.#line;
     const network = { url: `${origin}/graphql`, fetch, webSocketImpl, accessToken: () => this.#token };
     const client = createClient<Collections>({ ...this.#options, ...network });
-    // The outbox dates all writes. Each of its times is later than the one before.
-    Outbox.of(client.connection).now = () => {
+    // Writes get the time of the site's clock, which needs no correction.
+    const outbox = Outbox.of(client.connection);
+    outbox.moment = () => ({ date: this.#clock.now, elapsed: 0, page: '' });
+    outbox.clock.corrected = (time) => Math.round(time);
+    // Each time in the order of writes is later than the one before.
+    outbox.now = () => {
       this.#lastTime = Math.max(this.#clock.now, this.#lastTime + 0.001);
       return this.#lastTime;
     };

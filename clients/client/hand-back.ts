@@ -121,11 +121,9 @@ export class HandBack {
     const writes: OperationWrite[] = [];
     for (const mutation of failed) {
       const { key, body, writtenAt, errors } = mutation;
-      const write = queue.writeOf(
-        body,
-        { basedOn: nothingSeen, writtenAt },
-        { files: await this.#copyFiles(mutation) },
-      );
+      const write = queue.writeOf(body, { basedOn: nothingSeen, writtenAt }, writtenAt, {
+        files: await this.#copyFiles(mutation),
+      });
       writes.push({ ...write, key, errors, state: 'refused' });
     }
     let isStored = false;

@@ -86,8 +86,9 @@ export class Mutations {
     if (replaced && !this.#refused.has(replaced.key))
       throw badInput('retry: this entry is retried or dismissed already');
     const seed = replaced ? operationIn(replaced).extensions.device.seed : newKey();
-    const writtenAt = queue.outbox.now();
-    const operation = { ...request, seed, files, writtenAt: Math.floor(writtenAt) };
+    const moment = queue.outbox.moment();
+    const order = queue.outbox.now();
+    const operation = { ...request, seed, files, writtenAt: moment.date };
     const trial = shown.engine?.attempt(operation);
     if (trial === undefined || trial.kind === 'direct') {
       // Only the tab that sends can hold later mutations back.
@@ -100,7 +101,7 @@ export class Mutations {
     // Of rows outside the scopes, the user has seen what the server showed up to now.
     const based = shown.scopes.filter(({ where, edge }) => !local.errors || basedOn !== undefined || !(where ?? edge));
     const collections = [...new Set(based.map(({ collection }) => collection))];
-    const seen = { basedOn: basedOn ?? trial.basedOn ?? shown.basedOn, collections, writtenAt };
+    const seen = { basedOn: basedOn ?? trial.basedOn ?? shown.basedOn, collections, writtenAt: moment.date, moment };
     if (local.errors && (isCovered || !(await isOnline(session)))) return [local];
     if (shown.operationCount >= syncLimits.operations)
       throw new RequestError(finalErrors('PAYLOAD_TOO_LARGE', outboxFull));
@@ -110,6 +111,7 @@ export class Mutations {
     const made = queue.writeOf(
       { ...body, extensions: { ...body.extensions, device: { seed, matched: trial.matched, rows } } },
       seen,
+      order,
       files || operations.hasAny ? { files, footprint: shown.engine?.footprintOf(operation) } : {},
     );
     const named = () => shown.engine?.namedBy(operation) ?? [];

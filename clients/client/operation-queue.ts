@@ -107,10 +107,10 @@ export class OperationQueue implements WriteSource {
     return baseless.length > 0;
   }
 
-  writeOf(body: OperationBody, causality: Causality, use: FileUse): OperationWrite {
-    const { writtenAt } = causality;
+  /** @param order see `Outbox.now` */
+  writeOf(body: OperationBody, causality: Causality, order: number, use: FileUse): OperationWrite {
     return {
-      ...{ key: newKey(), source: this.name, user: this.user, made: { first: writtenAt, last: writtenAt } },
+      ...{ key: newKey(), source: this.name, user: this.user, made: { first: order, last: order } },
       // As writes to one document, operations never pass each other.
       ...{ collection: 'GraphQL', ids: [''], seen: [], needsSource: true, state: 'queued' },
       request: operationRequest(body, causality),

@@ -47,13 +47,13 @@ interface LocalWatch {
 
 function operationOf(write: OperationWrite): QueuedOperation {
   const { query, operationName, variables, extensions } = operationIn(write);
-  const [writtenAt, basedOn] = [Math.floor(write.made.last), write.request?.causality?.basedOn];
+  const causality = write.request?.causality;
   return {
     document: documentOf(query),
     operationName,
     variables,
-    writtenAt,
-    basedOn,
+    writtenAt: Math.floor(causality?.writtenAt ?? write.made.last),
+    basedOn: causality?.basedOn,
     files: write.files,
     ...extensions.device,
   };

@@ -3,7 +3,9 @@
  * lost connections and restarts of servers, at any replica. A request is only ever sent with a token of the
  * user who made it.
  */
+
 import { addressOf } from './address.ts';
+import { clockOf } from './device-clock.ts';
 import { naming, type Query } from './documents.ts';
 import { Endpoint } from './endpoint.ts';
 import { type Answer, authorizationOf, exchange, type Fetch, failureOf, parsed, post } from './http.ts';
@@ -89,6 +91,7 @@ export class Connection {
       users: this.#users,
       rateLimit: this.#rateLimit,
       reachability: this.#reachability,
+      clock: clockOf(this),
       webSocketImpl: options.webSocketImpl,
     });
   }

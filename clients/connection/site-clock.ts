@@ -1,14 +1,14 @@
 /** What a connection knows of the time at its site. A device's own clock may be wrong by years. */
+
 import type { Connection, RequestOptions } from './connection.ts';
+import { clockOf, type DeviceClock } from './device-clock.ts';
 import { probes } from './documents.ts';
+import { type EditMoment, isSteady, type Measurement, type Moment, siteTimeOf } from './moments.ts';
 import { BlockedError, RequestError } from './request-error.ts';
 import type { User } from './users.ts';
 
 /** For how many milliseconds an answer shows that the next request will arrive, unless another one fails. */
 const longestStamp = 60_000;
-
-/** The `Date` header has whole seconds, and servers cache it for one more. */
-const precision = 2_000;
 
 /** How far a device's clock may be ahead of the site's, if a stamp must be made from it. */
 const margin = 3_600_000;
@@ -19,25 +19,31 @@ export const stampFrom = (madeAt = 0): string => String(Math.max(0, Math.floor(m
 interface Reading {
   readonly stamp: string | undefined;
   readonly user: User | undefined;
-  /** By both clocks: one may be set back, and the other stands still while the device sleeps. */
-  readonly at: readonly [date: number, performance: number];
+  readonly at: Moment;
+  /** Of the server that takes the writes. The WebSocket may lead to another. */
+  readonly measured: Measurement | undefined;
 }
 
 export class SiteClock {
   readonly #connection: Connection;
   #reading: Reading | undefined;
-  #offset = 0;
+  readonly #device: DeviceClock;
 
   constructor(connection: Connection) {
     this.#connection = connection;
+    this.#device = clockOf(connection);
     connection.status.subscribe(() => {
       if (!connection.status.get().isConnected) this.doubt();
     });
   }
 
-  /** W12. The site's time at a time of this device. A clock that is as good as the measurement stays as it is. */
-  corrected(time: number): number {
-    return Math.round(time + this.#offset);
+  /** W12. The site's time at a time of this device. @param moment of that time; released clients stored none */
+  corrected(time: number, moment?: EditMoment): number {
+    const measured = this.#reading?.measured ?? this.#device.measured.get();
+    const now = this.#device.now();
+    // Another tab may have made the edit after this tab's measurement.
+    const latest = measured && isSteady(measured, now) ? { ...now, offset: measured.offset } : measured;
+    return Math.round(moment ? siteTimeOf(moment, latest) : time + (latest?.offset ?? 0));
   }
 
   /** A request has failed, so the next one may not arrive either. */
@@ -51,31 +57,27 @@ export class SiteClock {
    */
   async read({ user, signal, waiting }: RequestOptions): Promise<string | undefined> {
     const known = this.#reading;
-    if (known !== undefined && known.user === user && isFresh(known)) return known.stamp;
-    let sentAt = 0;
+    if (known !== undefined && known.user === user && isFresh(known, this.#device.now())) return known.stamp;
+    let sent = this.#device.now();
     const ready = async () => {
-      sentAt = Date.now();
+      sent = this.#device.now();
       return undefined;
     };
     let stamp: string | undefined;
+    let measured: Measurement | undefined;
     try {
       type Data = { readonly viewer: { readonly idempotencyStamp: string } | null };
       const { data, date } = await this.#connection.request<Data>(probes.stamp, {}, { user, signal, waiting, ready });
       stamp = data.viewer?.idempotencyStamp;
-      if (date !== undefined) this.#offset = offsetOf(date, sentAt, Date.now());
+      // The header leaves out the fraction of its second.
+      if (date !== undefined) measured = this.#device.measure(date + 500, sent);
     } catch (error) {
       // A server of a former release has no stamps. That is no verdict on a write.
       if (!(error instanceof RequestError) || error instanceof BlockedError) throw error;
     }
-    this.#reading = { stamp, user, at: [Date.now(), performance.now()] };
+    this.#reading = { stamp, user, at: this.#device.now(), measured };
     return stamp;
   }
 }
 
-const isFresh = ({ at }: Reading): boolean =>
-  Math.abs(Date.now() - at[0]) < longestStamp && performance.now() - at[1] < longestStamp;
-
-function offsetOf(date: number, sentAt: number, answeredAt: number): number {
-  const isRight = date > sentAt - precision && date < answeredAt + precision;
-  return isRight ? 0 : date + 500 - (sentAt + answeredAt) / 2;
-}
+const isFresh = ({ at }: Reading, now: Moment): boolean => isSteady(at, now) && now.elapsed - at.elapsed < longestStamp;

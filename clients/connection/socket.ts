@@ -3,6 +3,7 @@
 import type { FormattedExecutionResult } from 'graphql';
 import { type Client, CloseCode, createClient } from 'graphql-ws/client';
 import type { Address } from './address.ts';
+import type { DeviceClock } from './device-clock.ts';
 import { authorizationOf } from './http.ts';
 import type { Reachability } from './reachability.ts';
 import { BlockedError, finalErrors, type GraphQLAnswerError, RequestError } from './request-error.ts';
@@ -13,6 +14,7 @@ export interface SocketOptions {
   lost(address: Address | undefined): void;
   accessToken(): string | undefined;
   readonly reachability: Reachability;
+  readonly clock: DeviceClock;
   readonly webSocketImpl: unknown;
 }
 
@@ -54,7 +56,7 @@ export class Socket {
   /** Whether the server took the token at the last attempt to connect. */
   #wasAcknowledged = false;
 
-  constructor({ address, lost, accessToken, reachability, webSocketImpl }: SocketOptions) {
+  constructor({ address, lost, accessToken, reachability, clock, webSocketImpl }: SocketOptions) {
     // A device that changes its network does not notice that its connection is gone.
     let silence: ReturnType<typeof setTimeout> | undefined;
     const cut = () => this.#client.terminate();
@@ -64,6 +66,7 @@ export class Socket {
       silence = setTimeout(cut, longestSilence);
     };
     let used: Address | undefined;
+    let greeted = clock.now();
     let unwatch = () => {};
     const implementation = webSocketImpl ?? globalThis.WebSocket;
     this.#client = createClient({
@@ -72,7 +75,10 @@ export class Socket {
         used = address();
         return used.href.replace(/^http/, 'ws');
       },
-      connectionParams: () => authorizationOf(accessToken()),
+      connectionParams: () => {
+        greeted = clock.now();
+        return { ...authorizationOf(accessToken()), wantsTime: true };
+      },
       webSocketImpl: isClass(implementation) ? hearingErrors(implementation) : implementation,
       // The connection subscribes again, as it has to ask for the variables first.
       retryAttempts: 0,
@@ -85,7 +91,9 @@ export class Socket {
           silence = setTimeout(cut, longestSilence);
         },
         opened: heard,
-        connected: () => {
+        connected: (_, payload) => {
+          // W41. A device that has only read must know its offset before it goes offline, too.
+          if (typeof payload?.time === 'number') clock.measure(payload.time, greeted);
           this.#isAcknowledged = this.#wasAcknowledged = true;
         },
         message: () => {

@@ -1,5 +1,6 @@
 /** The subscriptions of a connection, over one WebSocket. They go on after lost connections, at any replica. */
 
+import type { DeviceClock } from './device-clock.ts';
 import { naming, probes, type Query } from './documents.ts';
 import type { Endpoint, Waiting } from './endpoint.ts';
 import { jsonFieldsOf } from './json.ts';
@@ -36,6 +37,7 @@ export interface SubscriptionsOptions {
   readonly users: Users;
   readonly rateLimit: RateLimit;
   readonly reachability: Reachability;
+  readonly clock: DeviceClock;
   readonly webSocketImpl: unknown;
 }
 
@@ -210,6 +212,7 @@ export class Subscriptions {
         return accessToken;
       },
       reachability: this.#options.reachability,
+      clock: this.#options.clock,
       webSocketImpl: this.#options.webSocketImpl,
     });
     return this.#socket;

@@ -205,7 +205,7 @@ export function bodyOf(request: WriteRequest, clock: SiteClock, writer: object, 
   return { ...body, extensions: { ...Reflect.get(body, 'extensions'), causality, ...extensions } };
 }
 
-function basisOf({ basedOn, writtenAt }: Causality, clock: SiteClock): object {
-  const time = clock.corrected(writtenAt);
+function basisOf({ basedOn, writtenAt, moment }: Causality, clock: SiteClock): object {
+  const time = clock.corrected(writtenAt, moment);
   return time >= earliestTime ? { basedOn, writtenAt: time } : { basedOn: basedOn ?? nothingSeen };
 }

@@ -1,5 +1,7 @@
 /** A write as the outbox stores it: plain data, from which any tab can send it. */
+
 import { keyOfGeneration } from '../../common/operation-names.ts';
+import type { EditMoment } from '../connection/moments.ts';
 import type { GraphQLAnswerError } from '../connection/request-error.ts';
 import type { User } from '../connection/users.ts';
 
@@ -20,6 +22,8 @@ export interface Causality {
   readonly collections?: readonly string[];
   /** By the device's clock, in milliseconds. */
   readonly writtenAt: number;
+  /** W41. Missing in the writes of released clients. */
+  readonly moment?: EditMoment | undefined;
   /** W10. Names a writer who has seen all that it wrote before. By default, all writes of a store share a name. */
   readonly client?: string | undefined;
 }

@@ -5,7 +5,10 @@
  *      ▲               │  ▲                                   │
  *      └────change─────┘  └──────────claim, verdict───────────┘
  */
+
 import { type Connection, newKey } from '../connection/connection.ts';
+import { clockOf } from '../connection/device-clock.ts';
+import type { EditMoment } from '../connection/moments.ts';
 import { mostSeen } from '../connection/shown-tokens.ts';
 import { SiteClock } from '../connection/site-clock.ts';
 import { statusOf } from '../connection/status.ts';
@@ -61,6 +64,7 @@ export class Outbox implements SenderHost {
     this.clock = new SiteClock(connection);
     this.#status = new WriteStatus(statusOf(connection).part(), (key) => this.dismiss(key));
     this.#watch(this.#stores.open(undefined));
+    clockOf(connection).measured.subscribe(() => this.#keepMeasurement());
     connection.status.subscribe(() => {
       const { isConnected } = connection.status.get();
       this.#connectedAt = isConnected ? Math.min(this.#connectedAt, this.now()) : Number.POSITIVE_INFINITY;
@@ -68,7 +72,14 @@ export class Outbox implements SenderHost {
     });
   }
 
-  /** Is later at each call, and later than all known writes, even if the device's clock was set back. */
+  /** W41. Dates an edit that is made now. */
+  moment(): EditMoment {
+    const clock = clockOf(this.connection);
+    const measured = clock.measured.get() ?? [...this.#ownStores].find((store) => store.measured)?.measured;
+    return { ...clock.now(), measured };
+  }
+
+  /** Orders writes. Is later at each call, and later than all known writes, even if the device's clock was set back. */
   now(): number {
     this.#time = Math.max(Date.now(), this.#time + 0.001);
     return this.#time;
@@ -78,12 +89,14 @@ export class Outbox implements SenderHost {
   open(name: string | undefined): OpenedStore {
     const opened = this.#stores.open(name);
     this.#ownStores.add(opened.store);
+    void opened.loaded.then(() => this.#keepMeasurement());
     return opened;
   }
 
   /** Sends the writes of a source's own store, until the signal ends. */
   add(store: WriteStore, ended: AbortSignal): void {
     for (const stores of [this.#ownStores, this.#stores.given]) stores.add(store);
+    this.#keepMeasurement();
     const leave = store.subscribe((changes) => this.#route(store, changes));
     ended.addEventListener('abort', () => {
       leave();
@@ -222,6 +235,11 @@ export class Outbox implements SenderHost {
     });
     this.#readNotes();
     this.#noteAddress();
+  }
+
+  #keepMeasurement(): void {
+    const measured = clockOf(this.connection).measured.get();
+    if (measured) for (const store of this.#ownStores) store.keepMeasurement(measured);
   }
 
   #readNotes(): void {

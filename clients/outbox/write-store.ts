@@ -8,6 +8,7 @@
  */
 
 import { newKey } from '../connection/connection.ts';
+import type { Measurement } from '../connection/moments.ts';
 import { WritableStore } from '../connection/store.ts';
 import { type DeviceStorage, type Entries, type StorageError, storageErrorOf } from '../storage/storage.ts';
 import type { OutboxWrite } from './outbox-write.ts';
@@ -44,6 +45,7 @@ const writePrefix = 'outbox write ';
 /** A receipt shows that a write was stored, even after it is gone: see `adopt`. */
 const receiptPrefix = 'outbox receipt ';
 const [clientKey, answerKey] = ['outbox client', 'outbox answer'];
+const clockKey = 'outbox clock';
 
 /** For receipts, and for placeholders, whose source the app may have dropped. */
 export const keptMilliseconds = 30 * 24 * 3_600_000;
@@ -60,6 +62,8 @@ export class WriteStore {
   /** W10. The name under which its writes are sent. */
   client = newKey();
   answer: LastAnswer | undefined;
+  /** W41. Undefined unless the device's clock was wrong at the last contact. */
+  measured: Measurement | undefined;
   /** While the page is left, receipts stay: their writes may be parked. */
   keepsReceipts = false;
   companion: Companion | undefined;
@@ -77,6 +81,8 @@ export class WriteStore {
   #changes = 0;
   #saving: Promise<unknown> = Promise.resolve();
   #isLoadDue = false;
+  /** A transaction would create a cleared database again, which only a new write may do. */
+  #isCleared = false;
   #retry: ReturnType<typeof setTimeout> | undefined;
 
   /** @param lack why the storage is only a stand-in */
@@ -109,6 +115,8 @@ export class WriteStore {
     const found = await this.#storage.read('outbox ').catch((error: unknown) => this.#failed(error));
     this.#isLoadDue = found === undefined;
     if (found === undefined) return;
+    // Only `keepMeasurement` writes this entry.
+    this.measured = found.get(clockKey) as Measurement | undefined;
     const keys = new Set(this.#writes.keys());
     const isOld = (time: unknown) => Date.now() - Number(time) > keptMilliseconds;
     for (const [name, value] of found) {
@@ -116,6 +124,15 @@ export class WriteStore {
       else if (name.startsWith(receiptPrefix) && isOld(value)) this.#spentReceipts.push(name);
     }
     this.#take([...keys], found);
+  }
+
+  /** W41. For a later page that starts offline. A clock that stays right causes no transaction. */
+  keepMeasurement(measurement: Measurement): void {
+    const kept = measurement.offset === 0 ? undefined : measurement;
+    if (kept === this.measured || this.#isCleared) return;
+    this.measured = kept;
+    // Without the entry, that page takes the offset at the sending.
+    this.#storage.update([], () => new Map([[clockKey, kept]])).catch(() => undefined);
   }
 
   /** Reads what another tab has changed. */
@@ -287,6 +304,7 @@ export class WriteStore {
   }
 
   #markUnsaved(key: string): void {
+    this.#isCleared = false;
     this.#unsaved.set(key, ++this.#changes);
     this.#due.add(key);
     void this.saved();
@@ -336,6 +354,7 @@ export class WriteStore {
   }
 
   clear(): void {
+    this.#isCleared = true;
     this.#unsaved.clear();
     this.#due.clear();
     this.#show(new Map(Array.from(this.#writes.keys(), (key) => [key, undefined])), true);

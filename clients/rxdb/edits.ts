@@ -5,8 +5,10 @@
  * unsent edit, the user does not see it: that place keeps its token until it shows the server's value again.
  * W32. Edits that share a place are joined, with the older token and the later time. Others are sent one by one.
  */
+
 import { deepEqual } from 'rxdb';
 import { keysOf } from '../connection/keypath.ts';
+import type { EditMoment } from '../connection/moments.ts';
 import type { RequestError } from '../connection/request-error.ts';
 import type { Conflict } from '../connection/status.ts';
 import { nothingSeen } from '../outbox/outbox-write.ts';
@@ -16,10 +18,15 @@ import { changedIn, differing, distinct, type Path, touching } from './paths.ts'
 /** Null if it is not known what the user had seen, as for the edits that a former release stored. */
 export type Basis = string | null;
 
-interface Edit {
-  readonly paths: readonly Path[];
-  /** By the device's clock. */
+interface Dated {
+  /** By RxDB's clock, which follows the device's, but never goes back within a page. */
   readonly at: number;
+  /** W41. Missing for insertions, removals, and the edits of a former release. */
+  readonly moment?: EditMoment | undefined;
+}
+
+interface Edit extends Dated {
+  readonly paths: readonly Path[];
   /** The keypaths of the conflicts that it settles. */
   readonly settles: readonly string[];
 }
@@ -68,17 +75,20 @@ export interface Arrival {
 }
 
 /** The edits of a document that one request carries. */
-export interface Part {
+export interface Part extends Dated {
   readonly fields: State;
   readonly settles: readonly string[];
   readonly basedOn: Basis;
-  readonly at: number;
   /** Whether the document has no others. */
   readonly isAll: boolean;
 }
 
 /** Edits that are at most so many milliseconds apart count as made at once, like those of a bulk write. */
 export const atOnce = 100;
+
+const dateOf = ({ at, moment }: Dated): number => moment?.date ?? at;
+
+export const areAtOnce = (one: Dated, other: Dated): boolean => Math.abs(dateOf(one) - dateOf(other)) <= atOnce;
 
 const whole: Path = [];
 
@@ -141,18 +151,18 @@ export function withEdit(known: Known, edit: Edit): Known {
   const paths = distinct(joined.flatMap((one) => one.paths));
   const settles = [...new Set(joined.flatMap((one) => one.settles))];
   const others = (known.edits ?? []).filter((one) => !joined.includes(one));
-  return { ...known, edits: [...others, { paths, at: edit.at, settles }] };
+  return { ...known, edits: [...others, { ...edit, paths, settles }] };
 }
 
 /** The list of conflicts has shown the user all values of this place, also those under an unsent edit. */
-export function withSettlement(known: Known, keypath: string, at: number): Known {
+export function withSettlement(known: Known, keypath: string, at: number, moment?: EditMoment): Known {
   const path = keysOf(keypath);
   const isListed = known.conflicts?.some((conflict) => conflict.path === keypath) ?? false;
   const unseen = (known.unseen ?? []).flatMap(({ paths, since }) => {
     const others = paths.filter((other) => !(isListed && deepEqual(other, path)));
     return others.length === 0 ? [] : [{ paths: others, since }];
   });
-  return withEdit(compact({ ...known, unseen }), { paths: [path], at, settles: [keypath] });
+  return withEdit(compact({ ...known, unseen }), { paths: [path], at, moment, settles: [keypath] });
 }
 
 /** For the edits of a former release, under which it may have stored newer values. */
@@ -203,7 +213,9 @@ export function withAnswer({ fields, known }: Local, part: Pick<Part, 'fields' |
 export function allEdits(local: Local, standing: Standing, at: number): Part {
   const [oldest] = shared(editedPaths(local), basesOf(local.known, standing));
   const basedOn = oldest === undefined ? nothingSeen : oldest.since;
-  return { fields: local.fields, settles: settlesOf(local.known), basedOn, at, isAll: true };
+  const last = local.known?.edits?.at(-1);
+  const moment = last && at - last.at <= atOnce ? last.moment : undefined;
+  return { fields: local.fields, settles: settlesOf(local.known), basedOn, at, moment, isAll: true };
 }
 
 /** The oldest unsent edits of a document that can share a request. @param at the time of the last edit */
@@ -219,13 +231,14 @@ export function firstEdits(local: Local, standing: Standing, at: number): Part {
   const bases = basesOf(known, standing);
   const basisOf = (edit: Edit) => shared(edit.paths, bases)[0]?.since ?? null;
   const basedOn = basisOf(first);
-  const end = edits.findIndex((edit) => Math.abs(edit.at - first.at) > atOnce || basisOf(edit) !== basedOn);
+  const end = edits.findIndex((edit) => !areAtOnce(edit, first) || basisOf(edit) !== basedOn);
   const chosen = end < 0 ? edits : edits.slice(0, end);
   return {
     fields: end < 0 ? fields : changedIn(known.fields, fields, touching(chosen.flatMap((edit) => edit.paths))),
     settles: chosen.flatMap(({ settles }) => settles),
     basedOn,
     at: first.at,
+    moment: first.moment,
     isAll: end < 0,
   };
 }

@@ -16,6 +16,7 @@ import {
 import { filter, map, type Observable } from 'rxjs';
 import { documentJson } from '../connection/json.ts';
 import { withValueAt } from '../connection/keypath.ts';
+import type { EditMoment } from '../connection/moments.ts';
 import type { Renamed } from '../connection/renamed.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';
 import type { Made } from '../outbox/outbox-write.ts';
@@ -44,9 +45,11 @@ const longAgo = Date.UTC(1970, 0, 2);
 export class LocalCopy {
   readonly #collection: RxCollection;
   readonly #renamed: Renamed | undefined;
+  readonly #moment: () => EditMoment;
   #purgedUpTo: unknown = null;
 
-  constructor(collection: RxCollection, renamed?: Renamed) {
+  constructor(collection: RxCollection, moment: () => EditMoment, renamed?: Renamed) {
+    this.#moment = moment;
     this.#collection = collection;
     this.#renamed = renamed;
   }
@@ -91,7 +94,9 @@ export class LocalCopy {
       const at = now();
       const editedSince = times.editedSince === null ? at : madeOf(times).first;
       const known = knownIn(row._meta);
-      const tideline = known && withEdit(known, { paths: differing(fieldsOf(before), fieldsOf(row)), at, settles: [] });
+      const tideline =
+        known &&
+        withEdit(known, { paths: differing(fieldsOf(before), fieldsOf(row)), at, moment: this.#moment(), settles: [] });
       Object.assign(row, { _meta: { ...row._meta, editedSince, ...(tideline && { tideline }) } });
     };
     // Parallel hooks run after the others, which may change the document.
@@ -108,7 +113,7 @@ export class LocalCopy {
     await incrementalWriteQueue.addWrite(stored, (row: Row) => {
       if (row._deleted) throw gone();
       const known = knownIn(row._meta);
-      const _meta = { ...row._meta, ...(known && { tideline: withSettlement(known, keypath, now()) }) };
+      const _meta = { ...row._meta, ...(known && { tideline: withSettlement(known, keypath, now(), this.#moment()) }) };
       return { ...withValueAt(row, keypath, value), _meta };
     });
   }

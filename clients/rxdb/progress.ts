@@ -1,5 +1,7 @@
 /** What a replication stores beside its documents, in RxDB's checkpoint. Null stands for nothing. */
+
 import { newKey } from '../connection/connection.ts';
+import type { EditMoment } from '../connection/moments.ts';
 import type { Tokens } from '../connection/reader.ts';
 import { stampFrom } from '../connection/site-clock.ts';
 import { type Basis, isEdited, type Standing, withUnknownBasis } from './edits.ts';
@@ -11,6 +13,7 @@ export interface Push {
   readonly rows: readonly PushedRow[];
   readonly basedOn: Basis;
   readonly writtenAt: number;
+  readonly moment?: EditMoment | undefined;
   /** Whether it has all edits that its documents had. */
   readonly isAll: boolean;
   /** Its idempotency stamp, from before its first attempt. */

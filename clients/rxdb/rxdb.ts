@@ -11,6 +11,7 @@ import type { Connection } from '../connection/connection.ts';
 import type { Renamed } from '../connection/renamed.ts';
 import { RequestError } from '../connection/request-error.ts';
 import { type Synced, statusOf } from '../connection/status.ts';
+import { Outbox } from '../outbox/outbox.ts';
 import { storageErrorOf } from '../storage/storage.ts';
 import { exclusively } from '../storage/tabs.ts';
 import { checkpoint } from './checkpoint.ts';
@@ -69,7 +70,7 @@ export function replicateTideline<Collection extends RxCollection>(
   const { database } = collection;
   const ending = new AbortController();
   const closed = ending.signal;
-  const copy = new LocalCopy(collection, renamed);
+  const copy = new LocalCopy(collection, () => Outbox.of(connection).moment(), renamed);
   copy.convertEdits(closed);
   copy.recordEdits();
   let turn: Promise<unknown> = Promise.resolve();

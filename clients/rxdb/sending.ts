@@ -13,7 +13,7 @@ import type { User } from '../connection/users.ts';
 import { type OutboxWrite, pushRequest } from '../outbox/outbox-write.ts';
 import { mayHaveCounted, type Verdict } from '../outbox/transitions.ts';
 import type { Turn } from '../outbox/write-source.ts';
-import { allEdits, atOnce, firstEdits, isEdited, type Local, type Part, withAnswer } from './edits.ts';
+import { allEdits, areAtOnce, atOnce, firstEdits, isEdited, type Local, type Part, withAnswer } from './edits.ts';
 import type { LocalCopy } from './local-copy.ts';
 import type { State } from './merge.ts';
 import type { Placeholders } from './placeholders.ts';
@@ -115,9 +115,9 @@ export class Sending {
     const [first] = edits;
     if (first === undefined || done.length > 0) return undefined;
     const chosen = edits.filter(({ part }) => isAlike(part, first.part));
-    const { basedOn, at: writtenAt } = first.part;
+    const { basedOn, at: writtenAt, moment } = first.part;
     const [rows, isAll] = [chosen.map(({ row }) => row), chosen.every(({ part }) => part.isAll)];
-    return { key: newKey(), rows, basedOn, writtenAt, isAll, since: null, isAnswered: false };
+    return { key: newKey(), rows, basedOn, writtenAt, moment, isAll, since: null, isAnswered: false };
   }
 
   /** Takes back the edits of a document that JSON cannot hold, which were made while no replication ran. */
@@ -148,7 +148,12 @@ export class Sending {
   async #post(push: Push, { write, post }: Turn): Promise<Verdict | undefined> {
     const { ledger, receiving, counters, user } = this.#options;
     const { hasKnownOwner, client, written: token } = ledger.progress;
-    const causality = { basedOn: push.basedOn ?? undefined, writtenAt: Math.floor(push.writtenAt), client };
+    const causality = {
+      basedOn: push.basedOn ?? undefined,
+      writtenAt: Math.floor(push.writtenAt),
+      moment: push.moment,
+      client,
+    };
     const verdict = await receiving.during(
       post({
         ...{
@@ -169,8 +174,7 @@ export class Sending {
   }
 }
 
-const isAlike = (one: Part, other: Part): boolean =>
-  one.basedOn === other.basedOn && Math.abs(one.at - other.at) <= atOnce;
+const isAlike = (one: Part, other: Part): boolean => one.basedOn === other.basedOn && areAtOnce(one, other);
 
 const documentState = (_id: string, fields: State): DocumentState => ({ ...fields, _id, _deleted: fields === null });
 

@@ -133,6 +133,7 @@ export class CollectionWrites<Row extends Identified> implements WriteSource {
     const draft = {
       ...{ ...outbox.queued(), key: newKey(), source: this.name, collection, user: null, where: this.#where },
       ...{ rows, counters, basis, client, made: { first: time, last: time }, writtenAt: Date.now() },
+      moment: outbox.moment(),
       seen: rows.some((row) => '_deleted' in row.newDocumentState) ? shownTokens(outbox.connection) : undefined,
     };
     const write = rowWriteOf(draft, deepEquals);

@@ -1,4 +1,5 @@
 /** The writes of TanStack DB as the outbox stores them. */
+import type { EditMoment } from '../connection/moments.ts';
 import { RequestError } from '../connection/request-error.ts';
 import { type OutboxWrite, pushRequest, type WriteRequest } from '../outbox/outbox-write.ts';
 import { type Basis, type ChangedRow, type Identified, type IsSame, noBasis, oldestOf, sendableRow } from './write.ts';
@@ -22,6 +23,7 @@ export interface RowWrite<Row> extends OutboxWrite {
 
 export interface Draft<Row> extends Omit<RowWrite<Row>, 'request' | 'ids'>, Body<Row> {
   readonly writtenAt: number;
+  readonly moment?: EditMoment | undefined;
   readonly client?: string | undefined;
 }
 
@@ -29,8 +31,8 @@ const idsIn = (rows: readonly ChangedRow<Identified>[]) => rows.map(({ newDocume
 
 /** A write whose values JSON cannot hold is refused at once. */
 export function rowWriteOf<Row extends Identified>(draft: Draft<Row>, isSame: IsSame = Object.is): RowWrite<Row> {
-  const { rows, counters, writtenAt, client, ...write } = draft;
-  const causality = { basedOn: write.basis?.token, writtenAt, client };
+  const { rows, counters, writtenAt, moment, client, ...write } = draft;
+  const causality = { basedOn: write.basis?.token, writtenAt, moment, client };
   const having = (kept: readonly ChangedRow<Row>[]) => ({
     ...write,
     ids: idsIn(kept),
@@ -79,6 +81,7 @@ export function joined<Row extends Identified>(earlier: RowWrite<Row>, later: Ro
   return rowWriteOf({
     ...later,
     ...{ counters: body.counters, writtenAt: causality?.writtenAt ?? 0, client: causality?.client },
+    moment: causality?.moment,
     rows: [...byId.values()].flat(),
     basis: oldestOf([earlier.basis ?? noBasis, later.basis ?? noBasis]),
     made: { first: Math.min(earlier.made.first, later.made.first), last: later.made.last },

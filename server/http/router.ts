@@ -50,7 +50,7 @@ export interface PluggedTransports extends Required<Pick<WebSocketsOptions, 'int
 
 export interface RouterOptions
   extends Omit<GraphQLHandlerOptions, 'socketBuffers'>,
-    Pick<WebSocketsOptions, 'admissions' | 'compressesSockets' | 'turns'>,
+    Pick<WebSocketsOptions, 'admissions' | 'compressesSockets' | 'turns' | 'now'>,
     Pick<
       Handlers,
       | 'attachmentsHandler'

@@ -30,6 +30,8 @@ export interface WebSocketsOptions extends SessionServices {
   /** The maximum for all clients together. */
   readonly maximumSockets: number;
   readonly compressesSockets: boolean;
+  /** Milliseconds since 1970. */
+  now(): number;
   /** Undefined without plugins. */
   interceptorOf?(upgrade: IncomingMessage): Intercept;
   /** Called with 1 when a WebSocket opens, and with -1 when it closes. */
@@ -67,7 +69,11 @@ export class WebSockets {
     const { schema } = options;
     this.#protocol = makeServer<Record<string, unknown> | undefined, WebSocketSession>({
       connectionInitWaitTimeout: socketLimits.connectionInitMilliseconds,
-      onConnect: (context) => context.extra.connect(context),
+      onConnect: async (context) => {
+        const isAccepted = await context.extra.connect(context);
+        // W41. A page cannot read the `Date` header of an upgrade.
+        return isAccepted && context.connectionParams?.wantsTime === true ? { time: options.now() } : isAccepted;
+      },
       onSubscribe: ({ extra: session }, id, payload) => {
         const asked = session.begin(id, payload);
         if (!(asked instanceof Prepared)) return asked;

@@ -41,6 +41,16 @@ export default defineCollections(
     ),
   },
   {
+    spokes: {
+      branch: {
+        wards: { write: true },
+        posts: { write: true },
+        charts: { write: true },
+        notes: { write: true },
+        jobs: { write: true },
+        steps: { write: true },
+      },
+    },
     extend(builder, { transaction, asAdmin }) {
       builder.mutationField('promote', (t) =>
         t.field({
