@@ -8,11 +8,11 @@ export const ofEarlier: readonly Mutation[] = [
     change('M29', 'an earlier write covers its context', '=> isAmong(observed, dot)', '=> true'),
   ]),
   ...inFile('replica/crdt/map.ts', [
-    change('M30', 'an earlier write has the time of its arrival', 'by.isEarlier ? earlier.time : time', 'time'),
-    change('M30', 'an earlier write leaves no client in its stamps', 'client: earlier.client', 'client: undefined'),
+    change('M30', 'an earlier write has the time of its arrival', 'by.isEarlier ? earlierTime : time', 'time'),
+    change('M30', 'an earlier write leaves no client in its stamps', '?? earlier.client', ''),
   ]),
   ...inFile('replica/crdt/seen-part.ts', [
-    change('M31', 'an earlier write names unseen dots', '!isAmong(this.#unseen, dot) || isAmong(surplus, dot)', 'true'),
+    change('M31', 'an earlier write names unseen dots', '!isAmong(kept, dot) || isAmong(surplus, dot)', 'true'),
     change(
       'M32',
       'an earlier write is drafted against the whole document',

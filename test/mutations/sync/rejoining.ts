@@ -113,8 +113,8 @@ export const ofRejoining: readonly Mutation[] = [
     {
       rule: 'P21',
       what: 'the new generation is not listed',
-      find: 'const listed = await snapshots.list({ name: generation, chunks: index + snapshotLimits.chunksListedAtOnce }, lease);',
-      replacement: 'const listed = lease === undefined ? undefined : [];',
+      find: 'const listed = await snapshots.list(',
+      replacement: 'const listed = ((..._: unknown[]) => [])(',
     },
   ]),
   ...inFile('replica/sync/start/start.ts', [
