@@ -73,7 +73,7 @@ export const live = (
  * references
  */
 export async function openLiveAggregate(
-  context: Context,
+  context: Pick<Context, 'replica' | 'turns' | 'heap'>,
   query: AggregateQuery,
   after: string | null | undefined,
 ): Promise<Source<LiveAggregateShape>> {

@@ -1,11 +1,13 @@
 /**
  * Installs the packages of folders with their own package.json, unless they match the lock file:
- * `node scripts/require-packages.js test/clients bench`.
+ * `node scripts/require-packages.js test/clients bench`. With `--types`, it compiles no native addon, which takes
+ * minutes.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -39,16 +41,20 @@ const afterInstall = {
   'examples/tracker': linkPackage,
 };
 
-for (const folder of process.argv.slice(2)) {
+const { values, positionals } = parseArgs({ options: { types: { type: 'boolean' } }, allowPositionals: true });
+const command = values.types ? `${install} --ignore-scripts` : install;
+
+for (const folder of positionals) {
   const path = join(root, folder);
   const lock = readFileSync(join(path, 'package-lock.json'), 'utf8');
   // Written last: an installation that was cut short has none.
   const installed = join(path, 'node_modules/.installed-package-lock.json');
-  if (!existsSync(installed) || readFileSync(installed, 'utf8') !== lock) {
+  const wanted = values.types ? join(path, 'node_modules/.types-package-lock.json') : installed;
+  if (![installed, wanted].some((copy) => existsSync(copy) && readFileSync(copy, 'utf8') === lock)) {
     console.error(`${folder} has packages of its own, which are missing or outdated: installing them with npm ci`);
-    const { status } = spawnSync(install, { cwd: path, shell: true, stdio: ['ignore', process.stderr, 'inherit'] });
+    const { status } = spawnSync(command, { cwd: path, shell: true, stdio: ['ignore', process.stderr, 'inherit'] });
     if (status !== 0) process.exit(status ?? 1);
-    writeFileSync(installed, lock);
+    writeFileSync(wanted, lock);
   }
   afterInstall[folder]?.(folder);
 }

@@ -61,7 +61,7 @@ it('H7: a reader cannot tell apart two histories that differ in what the reader 
       }
 
       for (const variables of all.flatMap((id) => [{ id }, { id, ...filter }]))
-        for (let after = null; after !== false; ) {
+        for (let after: unknown = null; after !== false; ) {
           const { nodes, pageInfo } = Object(await worlds.ask(query, { ...variables, after })).data.history;
           versions += nodes.length;
           after = pageInfo.hasNextPage && pageInfo.endCursor;

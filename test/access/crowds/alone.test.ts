@@ -8,22 +8,45 @@ import { Subscription } from '../../../server/subscriptions/subscription.ts';
 import { type Api, openApi } from '../../schema/api.ts';
 import { scaled, seed } from '../../seed.ts';
 import { TestReader } from '../../server/subscriptions/test-reader.ts';
+import { there } from '../../servers/there.ts';
 import { operator } from '../rights.ts';
 import { type Asked, clubs, names, scenarioOf, type Write } from './scenario.ts';
 
+type Row = { readonly _id: string };
+
+/** What the scenarios select. The test's reader gives its answers no type. */
+interface Answer {
+  readonly data?: {
+    readonly rows: {
+      readonly initial: boolean;
+      readonly token: string;
+      readonly nodes?: readonly Row[];
+      readonly inserted?: readonly { readonly node: Row }[];
+      readonly updated?: readonly { readonly node: Row }[];
+      readonly removed?: readonly Row[];
+    };
+  };
+  readonly errors?: unknown;
+  readonly extensions: { readonly causality: { readonly token: string } };
+}
+
 /** One subscription over all its connections, and the rows that its events give. */
 class Follower {
+  readonly api: Api;
+  readonly principal: Principal;
+  readonly isSlow: boolean;
+  readonly asked: Asked;
   readonly events: unknown[] = [];
   #rows = new Map();
   #token: string | undefined;
   #open: { reader: TestReader; subscription: Subscription } | undefined;
 
-  constructor(
-    readonly api: Api,
-    readonly principal: Principal,
-    readonly isSlow: boolean,
-    readonly asked: Asked,
-  ) {}
+  constructor(api: Api, principal: Principal, isSlow: boolean, asked: Asked) {
+    this.api = api;
+    this.principal = principal;
+    this.isSlow = isSlow;
+    this.asked = asked;
+  }
 
   async open() {
     if (this.#open) return;
@@ -45,17 +68,17 @@ class Follower {
     while (reader && (reader.unread.length > 0 || reader.connection.hasWaiting)) {
       const answer = reader.read()?.answer;
       if (answer === undefined) await setImmediate();
-      else this.#take(answer);
+      else this.#take(answer as Answer);
     }
     expect(reader?.error).toBeUndefined();
   }
 
-  #take({ data, errors, extensions }) {
+  #take({ data, errors, extensions }: Answer) {
     // The runs of a scenario differ in their positions, but not in their tags.
     this.events.push({ ...data?.rows, errors, token: data?.rows.token.split('.')[1] });
     // Events that were sent behind a failed one change a result which this reader never got.
     if (errors || !this.#open) return this.close();
-    const { initial, token, nodes, inserted = [], updated = [], removed = [] } = data.rows;
+    const { initial, token, nodes, inserted = [], updated = [], removed = [] } = there(data, 'data').rows;
     expect(extensions.causality.token).toBe(token);
     this.#token = token;
     if (initial || nodes) this.#rows = new Map(nodes?.map((node) => [node._id, node]));
@@ -68,7 +91,7 @@ class Follower {
   async check() {
     await this.read();
     if (!this.#open) return;
-    const { rows } = await this.api.as(this.principal).run(this.asked.query);
+    const { rows } = (await this.api.as(this.principal).run(this.asked.query)) as { rows: { nodes: Row[] } };
     const fresh = Object.fromEntries(rows.nodes.map((node) => [node._id, node]));
     expect(Object.fromEntries(this.#rows), `${this.principal.subject}: ${this.asked.subscription}`).toEqual(fresh);
   }
@@ -87,7 +110,10 @@ let rightsOf = rightsByRules(clubs());
 let calm: Api;
 let rushed: Api;
 beforeAll(async () => {
-  const options = { rightsOf: (one) => rightsOf(one), parentFolder: existsSync('/dev/shm') ? '/dev/shm' : undefined };
+  const options = {
+    rightsOf: (one: Principal) => rightsOf(one),
+    parentFolder: existsSync('/dev/shm') ? '/dev/shm' : undefined,
+  };
   calm = await openApi(clubs(), { ...options, turnMilliseconds: Number.POSITIVE_INFINITY });
   rushed = await openApi(clubs(), { ...options, turnMilliseconds: 0 });
 });
@@ -107,7 +133,7 @@ async function play(api: Api, { definitions, asked, readers, steps }: ReturnType
   try {
     for (const step of steps) {
       if (step.kind === 'write') await write(api, step.writes, step.isBlind ? { basedOn, writtenAt: 1e12 } : {});
-      else for (const follower of all[step.reader]) await follower[step.kind]();
+      else for (const follower of there(all[step.reader], 'reader')) await follower[step.kind]();
       if (api === rushed) continue;
       await setImmediate();
       for (const follower of all.flat())
@@ -117,7 +143,7 @@ async function play(api: Api, { definitions, asked, readers, steps }: ReturnType
   } finally {
     for (const follower of all.flat()) follower.close();
   }
-  expect(api.replica.watches.sizes).toEqual([]);
+  expect(api.replica.watches).toHaveProperty('sizes', []);
   return all.map((followers) => followers.map(({ asked, events }) => ({ asked, events })));
 }
 

@@ -4,6 +4,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import { Connection } from '../../../clients/connection/connection.ts';
 import { Reader } from '../../../clients/connection/reader.ts';
+import type { RowChange } from '../../../clients/connection/row-change.ts';
 import { Status } from '../../../clients/connection/status.ts';
 import { liveLimits } from '../../../common/limits/live-queries.ts';
 import { scaled } from '../../seed.ts';
@@ -34,7 +35,7 @@ it('A35: a member gains more documents than a result may have, follows them, and
   const connection = new Connection({ url: `${b.url}/graphql`, accessToken: () => token, webSocketImpl: WebSocket });
   const [ids, closed] = [new Set<string>(), new AbortController()];
   onTestFinished(() => closed.abort() ?? connection.dispose());
-  const next = ({ isWhole, rows }) => {
+  const next = ({ isWhole, rows }: RowChange<object>) => {
     if (isWhole) ids.clear();
     for (const [id, row] of rows) ids[row ? 'add' : 'delete'](id);
   };

@@ -9,6 +9,7 @@ import type { LiveResult } from '../../../resolvers/streams.ts';
 import { type OpenReplica, openEmbedded, openOnRedis, temporaryFolder, upsert } from '../../replica/replicas.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { startRedis } from '../../servers/redis.ts';
+import { there } from '../../servers/there.ts';
 import { eventually } from '../../servers/wait.ts';
 import { person } from '../rights.ts';
 import choirs from './choirs.ts';
@@ -67,7 +68,8 @@ it('A35: a slow reader gets the missed edits as one event, and the whole result 
   const events: LiveResult[] = [];
   using source = songsOfAnn(replica, events);
   for (const _id of ['a', 'b']) await upsert(replica, 'songs', { _id, choir: 'big' });
-  const caughtUp = () => shown(source.since(events[0], events[events.length - 1], events.length));
+  const caughtUp = () =>
+    shown(source.since(there(events[0], 'first event'), there(events.at(-1), 'last event'), events.length));
   const edit = { id: 'gone', was: undefined, is: undefined, reason: undefined };
   const missMany = () => source.edited({ edit, earlier: undefined, length: liveLimits.liveDocuments + 1 });
 

@@ -15,6 +15,7 @@ import {
   signedIn,
   string,
 } from '../../../definitions/language.ts';
+import { there } from '../../servers/there.ts';
 import { Random } from '../../simulation/random.ts';
 import { person } from '../rights.ts';
 
@@ -33,12 +34,15 @@ const ofClub = [
 
 /** @param random undefined for no rules */
 export function clubs(random?: Random) {
-  const any = (...choices) => random && choices[random.below(choices.length)];
+  const any = <Choices extends unknown[]>(...choices: Choices): Choices[number] | undefined =>
+    random && choices[random.below(choices.length)];
   const usual = any(...ofClub);
   const inClub = () => ({ club: { is: any(usual, usual, any(...ofClub)) } });
   const onBoat = () => any(inClub(), inClub(), inClub(), or(inClub(), { skipperId: me }), not(inClub()));
-  const access = (...where) => random && { access: { read: [...where.map((one) => signedIn(one)), role('judge')] } };
-  const masked = (...where) => string({ read: any(undefined, role('judge'), ...where.map((one) => anyone(one))) });
+  const access = (...where: (object | undefined)[]) =>
+    random && { access: { read: [...where.map((one) => signedIn(there(one, 'condition'))), role('judge')] } };
+  const masked = (...where: object[]) =>
+    string({ read: any(undefined, role('judge'), ...where.map((one) => anyone(one))) });
   return checkDefinitions(
     defineCollections(
       {
@@ -85,12 +89,13 @@ export function clubs(random?: Random) {
               resolve: (boat, _, { principal }) => boat.skipper === principal.subject,
             }),
             ...Object.fromEntries(
-              Object.entries({ seen: (context) => context, told: asAdmin }).map(([name, as]) => [
+              Object.entries({ seen: false, told: true }).map(([name, isAdmin]) => [
                 name,
                 t.string({
                   nullable: true,
                   extensions: { shared: true },
-                  resolve: (boat, _, context) => reader(as(context)).get('sailors', boat.skipper ?? 'none')?.secret,
+                  resolve: (boat, _, context) =>
+                    reader(isAdmin ? asAdmin(context) : context).get('sailors', boat.skipper ?? 'none')?.secret,
                 }),
               ]),
             ),
@@ -169,7 +174,7 @@ export type Write = readonly [collection: string, id: string, fields?: object];
 const counts = { clubs: 3, sailors: 4, seats: 8, boats: 5, trips: 6 };
 
 function writeBy(random: Random, name: (typeof names)[number], number: number, isWhole: boolean): Write {
-  const id = name === 'sailors' ? sailors[number] : `${name[0]}${number}`;
+  const id = name === 'sailors' ? there(sailors[number], 'sailor') : `${name[0]}${number}`;
   if (!isWhole && random.chance(0.15)) return [name, id];
   const [club, sailor] = [random.pick(['c0', 'c0', 'c0', 'c1', 'c2']), random.pick(sailors)];
   const own = {

@@ -69,8 +69,8 @@ it('A33: a selected mask parts its owner from the others, and only for the event
   const parted = await executionsOf(() => put('songs', { _id: 'hymn', soloist: 's7' }), all);
   const united = await executionsOf(() => put('songs', { _id: 'hymn', soloist: null }), all);
 
-  expect(parted.events.map(({ live }) => live.nodes[0].soloist.phone)).toEqual(
-    singers.map((one) => (one === 's7' ? 'phone of s7' : null)),
+  expect(parted.events).toEqual(
+    singers.map((one) => ({ live: { nodes: [{ soloist: { phone: one === 's7' ? 'phone of s7' : null } }] } })),
   );
   expect([parted.executions, united.executions]).toEqual([2, 1]);
 });
@@ -90,7 +90,9 @@ it('A30, A32, A35: a new colleague enters all copies with one execution', async 
 
   const { events, executions } = await executionsOf(() => put('voices', { singer: 'new', choir: 'big' }), all);
 
-  expect(events.map(({ live }) => live.inserted)).toEqual(singers.map(() => [{ node: { name: 'new', phone: null } }]));
+  expect(events).toEqual(
+    singers.map(() => ({ live: { initial: false, inserted: [{ node: { name: 'new', phone: null } }], removed: [] } })),
+  );
   expect(executions).toBe(1);
 });
 
@@ -139,7 +141,7 @@ it.each([0, liveLimits.grantDocuments])(
     await put('voices', { _id: 's0', choir: 'other' });
     await put('notes', { _id: 'unseen', song: 'hymn' }, { _id: 'seen', song: 'round' });
 
-    expect([await own.next(), await own.next()]).toMatchObject([
+    expect([await own?.next(), await own?.next()]).toMatchObject([
       { live: { inserted: [{ node: { _id: 'louder' } }], removed: [{ _id: 'slower', reason: 'ACCESS_LOST' }] } },
       { live: { inserted: [{ node: { _id: 'seen' } }], removed: [] } },
     ]);

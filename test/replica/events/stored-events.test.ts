@@ -25,11 +25,14 @@ const day = eventLimits.keptMilliseconds;
 function site(keptBytes?: number) {
   const documents = new DocumentMap<DocumentState>();
   const counts = { reads: 0, damaged: 0 };
+  const set = (collection: string, id: string, state: DocumentState | undefined) =>
+    state ? documents.set(collection, id, state) : documents.delete(collection, id);
   const stored = new StoredEvents(
     {
       implied: nothingImplied,
       ids: (collection) => [...documents.idsOf(collection)],
-      set: (collection, id, state) => (state ? documents.set(collection, id, state) : documents.delete(collection, id)),
+      set,
+      put: set,
       peek: (collection, id) => {
         counts.reads += 1;
         if (Number.parseInt(id.slice(-12), 16) === counts.damaged) throw new MalformedBytesError('damaged');

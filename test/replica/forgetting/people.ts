@@ -42,7 +42,10 @@ async function inBatches(
     const transaction = replica.begin();
     // The last batches are small, so they share the nodes of a stream with later entries.
     for (const number of all.splice(0, Math.ceil(all.length / 3)))
-      transaction.request((writer) => Boolean(write(writer, number)));
+      transaction.request((writer) => {
+        write(writer, number);
+        return [];
+      });
     await replica.commit(transaction).finally(() => transaction.close());
   }
 }

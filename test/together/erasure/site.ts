@@ -13,7 +13,12 @@ export const environment = {
 };
 export const system = { timing: { heartbeatMilliseconds: 100, retryMilliseconds: [20, 50] } } as const;
 
-export async function run(at: TestServer, query: string, variables = {}, headers = admin) {
+export async function run(
+  at: TestServer,
+  query: string,
+  variables = {},
+  headers: Readonly<Record<string, string>> = admin,
+) {
   const { data, errors } = await at.ask(query, variables, headers);
   expect(errors).toEqual([]);
   return JSON.parse(JSON.stringify(data));

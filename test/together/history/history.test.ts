@@ -273,9 +273,10 @@ it('pages through a collection for the admin, past the rest of a large transacti
   await site.run(`mutation { upsertMany(collection: "parts", documents: [${documents}]) { __typename } }`);
   await site.run('mutation { remove(collection: "parts", id: "2") { ids } }');
 
+  type Page = { nodes: [object]; pageInfo: { hasNextPage: boolean; endCursor: string } };
   const seen = [];
   for (let after: string | null | false = null; after !== false; ) {
-    const { history } = Object(
+    const { history }: { history: Page } = Object(
       await site.run(`{ history(collection: "parts", first: 1, perTransaction: 2, after: ${JSON.stringify(after)}) {
       nodes { kind documentId transactionSize } pageInfo { hasNextPage endCursor } } }`),
     );

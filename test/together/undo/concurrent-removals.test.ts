@@ -122,7 +122,7 @@ describe.each(Object.entries(layouts))('H35: a removal at %s', (at, open) => {
     async function expectTwins() {
       await completions({ near, far, link });
       for (const { admin } of [near, far]) {
-        const shown = async (id: string) => {
+        const shown = async (id: string): Promise<Record<string, unknown>> => {
           // An unseen increment and its opposite leave a counter of 0, like two other increments.
           const { store, cents, tags, tip = 0 } = (await admin.read('orders', id)) ?? {};
           return { store, cents, tags, tip };

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { remove, upsert } from '../earlier/site.ts';
 import { undoOf, update } from './site.ts';
-import { completions, openReplicas, reach } from './two-sides.ts';
+import { completions, openReplicas, reach, type Write } from './two-sides.ts';
 
 it.each([
   { collection: 'tasks', type: 'Task', text: 'text', set: 'labels', count: 'votes', more: 'team: "red", title: "t"' },
@@ -15,12 +15,17 @@ it.each([
   const unset = (path: string) => (id: string) => update(collection, id, `{ remove: { path: "${path}" } }`);
   const discard = (member: string) => change(`discard: { ${set}: ["${member}"] }`);
   const mistakes = [`set: { ${text}: "x" }`, `set: { ${set}: ["x"] }`, `increment: { ${count}: 100 }`].map(change);
-  const removals = [...[text, set, count].map(unset), change(`set: { ${set}: ["o"] }`), (id) => remove(collection, id)];
-  const pairs = [...mistakes.flatMap((one) => removals.map((late) => [one, late])), [unset(set), discard('z')]];
-  const cases = [];
-  for (const [index, [mistake, late]] of pairs.entries()) {
-    const ids = [`${index}`, `${index} twin`];
-    const both = (write) => `a: ${write(ids[0])} b: ${write(ids[1])}`;
+  const removals = [
+    ...[text, set, count].map(unset),
+    change(`set: { ${set}: ["o"] }`),
+    (id: string) => remove(collection, id),
+  ];
+  const pairs = mistakes.flatMap((mistake) => removals.map((late) => ({ mistake, late })));
+  pairs.push({ mistake: unset(set), late: discard('z') });
+  const cases: { ids: readonly string[]; removal: string; name: string }[] = [];
+  for (const [index, { mistake, late }] of pairs.entries()) {
+    const ids = [`${index}`, `${index} twin`] as const;
+    const both = (write: Write) => `a: ${write(ids[0])} b: ${write(ids[1])}`;
     await near.bob.did(both((id) => upsert(collection, `_id: "${id}", ${text}: "7", ${set}: ["a", "b"], ${more}`)));
     const basedOn = await near.bob.write(both(change(`increment: { ${count}: 5 }`)));
     const made = await near.ann.did(mistake(ids[0]));

@@ -11,9 +11,11 @@ import {
   openReplicas,
   reach,
   removal,
+  type Side,
   sale,
   tip,
   unset,
+  type Write,
 } from './two-sides.ts';
 
 describe.each(Object.entries(layouts))('H36: a removal at %s', (at, open) => {
@@ -124,7 +126,8 @@ describe.each(['a spoke', 'the hub'] as const)(
       const sides = await layouts[at]();
       const { near, far, link } = sides;
       const cases = mistakes.flatMap((mistake, a) => removals.map((late, b) => ({ id: `${a}${b}`, mistake, late })));
-      const all = (write) => cases.map(({ id }) => `a${id}: ${write(id)} b${id}: ${write(`${id} twin`)}`).join(' ');
+      const all = (write: Write) =>
+        cases.map(({ id }) => `a${id}: ${write(id)} b${id}: ${write(`${id} twin`)}`).join(' ');
       await near.bob.did(all(sale));
       await near.bob.did(all(tip(3)));
       if (past === 'an undo') await near.ann.undo(await near.ann.did(all(removal)));
@@ -192,9 +195,9 @@ it.each(['discard: { labels: ["a", "b"] }', 'remove: [labels]'])(
 
 it("H36: a member's second removal holds up the undo of the first, and shows in no page of history", async () => {
   const { near, far, link } = await openReplicas();
-  const kinds = async ({ post }, id = 'id: "t"') => {
+  const kinds = async ({ post }: Side['ann'], id = 'id: "t"') => {
     const { data } = await post('graphql', { query: `{ history(collection: "tasks", ${id}) { nodes { kind } } }` });
-    return data.history.nodes.map(({ kind }) => kind.toLowerCase());
+    return data.history.nodes.map(({ kind }: { kind: string }) => kind.toLowerCase());
   };
   await near.bob.did(upsert('comments', '_id: "c", task: "t", user: "bob"'));
   await reach(near, far);

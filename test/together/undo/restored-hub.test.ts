@@ -4,7 +4,7 @@ import { temporaryFolder } from '../../replica/replicas.ts';
 import { freePort } from '../../servers/free-port.ts';
 import { restoredCopyOf } from '../sites/restored-copy.ts';
 import { openEmpty, system, withPeople } from './site.ts';
-import { change, completions, reach, removal, sale, unset } from './two-sides.ts';
+import { change, completions, reach, removal, type Side, sale, unset } from './two-sides.ts';
 
 it("H35: a hub keeps what a spoke's undo has restored if it had only lost the original", async () => {
   await using folder = await temporaryFolder();
@@ -16,7 +16,7 @@ it("H35: a hub keeps what a spoke's undo has restored if it had only lost the or
   const DATA_DIR = await restoredCopyOf(first, folder.path);
   await first.bob.did(`${sale('new')} ${change('set: { cents: 5 }')('old')}`);
   await reach(first, far);
-  const shown = ({ admin }) => Promise.all(['old', 'new'].map((id) => admin.read('orders', id)));
+  const shown = ({ admin }: Side) => Promise.all(['old', 'new'].map((id) => admin.read('orders', id)));
   const before = await shown(far);
   await first[Symbol.asyncDispose]();
   await far.ann.undo(await far.ann.did(`${removal('new')} ${change('set: { cents: 9 }')('old')}`));

@@ -44,8 +44,14 @@ export const layouts = {
   'the hub': () => openLinked().then(({ near, far, link }) => ({ near: far, far: near, link })),
 };
 
+interface Sides {
+  readonly near: Side;
+  readonly far: Side;
+  readonly link: { cut(): void; heal(): void };
+}
+
 /** Waits until both sides have all completions that are due: the job takes them in the order of the log. */
-export async function completions({ near, far, link }: Awaited<ReturnType<(typeof layouts)[keyof typeof layouts]>>) {
+export async function completions({ near, far, link }: Sides) {
   const id = `signal${signals++}`;
   await near.ann.did(sale(id));
   await reach(near, far);
