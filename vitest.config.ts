@@ -3,6 +3,8 @@ import { randomInt, randomUUID } from 'node:crypto';
 import { createRequire } from 'node:module';
 import { availableParallelism } from 'node:os';
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
+import { plainExports } from './test/suites/plain-exports.ts';
+import { Sequencer } from './test/suites/sequencer.ts';
 import { type Suite, sortIntoSuites } from './test/suites/suites.ts';
 import { projectFiles } from './test/tidy/source-files.ts';
 
@@ -28,6 +30,7 @@ function project(suite: Suite, isolate: boolean): TestProjectInlineConfiguration
   return {
     // Pothos and the tests would otherwise load two copies of graphql, one ESM and one CommonJS.
     resolve: { alias: { graphql: createRequire(import.meta.url).resolve('graphql') } },
+    plugins: [plainExports],
     test: {
       name: isolate ? `${suite}-isolated` : suite,
       include: files.filter(([, needs]) => needs.suite === suite && needs.isIsolated === isolate).map(([path]) => path),
@@ -45,12 +48,16 @@ function project(suite: Suite, isolate: boolean): TestProjectInlineConfiguration
   };
 }
 
+/** A sequencer of the configuration would override this flag. */
+const isShuffled = process.argv.some((argument) => argument.startsWith('--sequence.shuffle'));
+
 const suites: readonly Suite[] = ['quick', 'slow', 'redis', 'programs'];
 
 export default defineConfig({
   test: {
     // Tests start servers, so each worker gets two processors where it can. Of three workers, one is often waiting.
     maxWorkers: Math.min(8, Math.max(3, Math.floor(availableParallelism() / 2))),
+    sequence: isShuffled ? {} : { sequencer: Sequencer },
     projects: suites.flatMap((suite) => [project(suite, false), project(suite, true)]),
   },
 });

@@ -4,9 +4,9 @@ import { root } from '../tidy/source-files.ts';
 import { onPath } from './child.ts';
 
 export interface Program {
-  /** Its package in Debian, in conda-forge and in Homebrew. */
+  /** Its package in Debian, in conda-forge with its exact version, and in Homebrew. */
   readonly debian?: string;
-  readonly conda?: string;
+  readonly conda?: `${string}=${string}`;
   readonly brew?: string;
   /** Its name in conda-forge's package, if that is another. */
   readonly condaFile?: string;
@@ -21,7 +21,7 @@ export interface Program {
 export const programs = {
   'redis-server': {
     debian: 'redis-server',
-    conda: 'redis-server',
+    conda: 'redis-server=8.8.0',
     brew: 'redis',
     variable: 'TEST_REDIS_SERVER',
     others: ['valkey-server'],
@@ -40,13 +40,14 @@ export const programs = {
     ],
   },
   // On Debian, only root has /usr/sbin on PATH.
-  nginx: { debian: 'nginx', conda: 'nginx', brew: 'nginx', others: ['/usr/sbin/nginx'] },
-  caddy: { debian: 'caddy', conda: 'caddy', brew: 'caddy' },
+  nginx: { debian: 'nginx', conda: 'nginx=1.31.1', brew: 'nginx', others: ['/usr/sbin/nginx'] },
+  caddy: { debian: 'caddy', conda: 'caddy=2.11.2', brew: 'caddy' },
   weed: { conda: 'seaweedfs=4.18', brew: 'seaweedfs' },
-  node20: { conda: 'nodejs=20', condaFile: 'node', variable: 'TEST_NODE_20' },
-  node22: { conda: 'nodejs=22', condaFile: 'node', variable: 'TEST_NODE_22' },
-  node24: { conda: 'nodejs=24', condaFile: 'node', variable: 'TEST_NODE_24' },
+  node20: { conda: 'nodejs=20.20.2', condaFile: 'node', variable: 'TEST_NODE_20' },
+  node22: { conda: 'nodejs=22.22.3', condaFile: 'node', variable: 'TEST_NODE_22' },
+  node24: { conda: 'nodejs=24.16.0', condaFile: 'node', variable: 'TEST_NODE_24' },
   promtool: { debian: 'prometheus', brew: 'prometheus' },
+  actionlint: { conda: 'actionlint=1.7.12', brew: 'actionlint' },
   openssl: { debian: 'openssl', brew: 'openssl' },
   curl: { debian: 'curl', brew: 'curl' },
   git: { debian: 'git', brew: 'git' },

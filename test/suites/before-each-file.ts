@@ -33,6 +33,7 @@ const changes = inject('isIsolated') ? () => [] : watchProcess();
 afterAll(() => {
   vi.restoreAllMocks();
   vi.unstubAllEnvs();
+  vi.unstubAllGlobals();
   const changed = changes().join(', ');
   if (changed !== '')
     throw new Error(

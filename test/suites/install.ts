@@ -1,6 +1,7 @@
 /**
  * `npm run setup`: installs the programs and packages that tests need and this machine lacks, after saying which and
- * how. It ends by listing all programs that it could not install. Arguments limit it to the programs that they name.
+ * how. It ends by listing all programs that it could not install. Arguments limit it to the programs and folders
+ * that they name.
  */
 import { spawn } from 'node:child_process';
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
@@ -42,7 +43,8 @@ async function installWithApt(packages: readonly string[]): Promise<void> {
 
 async function installWithConda(conda: string): Promise<void> {
   const channel = ['--override-channels', '--channel', 'conda-forge'];
-  await run('micromamba', 'create', '--quiet', '--yes', '--prefix', condaFolder(conda), ...channel, conda);
+  const exact = conda.replace('=', '==');
+  await run('micromamba', 'create', '--quiet', '--yes', '--prefix', condaFolder(conda), ...channel, exact);
 }
 
 function remedyFor(name: ProgramName): string {
@@ -56,16 +58,18 @@ function remedyFor(name: ProgramName): string {
   return `  ${name}: ${ways.filter(Boolean).join(', or ')}`;
 }
 
-const asked = process.argv.slice(2);
-if (!asked.every(isProgram)) throw new Error(`name some of these, or nothing: ${Object.keys(programs).join(', ')}`);
-const missing = (asked.length > 0 ? asked : Object.keys(programs).filter(isProgram)).filter(isMissing);
+const examples = ['examples/todo', 'examples/tracker', 'examples/inspections'];
+const known = [...Object.keys(programs), 'test/clients', 'test/clients/react-native', ...examples, 'console'];
+const asked = process.argv.length > 2 ? process.argv.slice(2) : known;
+if (!asked.every((name) => known.includes(name)))
+  throw new Error(`name some of these, or nothing: ${known.join(', ')}`);
+const missing = asked.filter(isProgram).filter(isMissing);
 
 const fromApt = missing.map(sourcesOf).flatMap(({ debian }) => (mayUseApt && debian ? [debian] : []));
 const fromConda = missing
   .map(sourcesOf)
   .flatMap(({ debian, conda }) => (hasConda && conda && !(mayUseApt && debian) ? [conda] : []));
-const examples = ['examples/todo', 'examples/tracker', 'examples/inspections'];
-const folders = asked.length > 0 ? [] : ['test/clients', 'test/clients/react-native', ...examples, 'console'];
+const folders = asked.filter((name) => !isProgram(name));
 
 if (fromApt.length > 0) console.log(`To install with apt-get, for the whole system: ${fromApt.join(', ')}`);
 if (fromConda.length > 0) console.log(`To install from conda-forge, below node_modules: ${fromConda.join(', ')}`);

@@ -1,17 +1,19 @@
+import { readFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { describe, expect, it } from 'vitest';
 import packageFile from '../../package.json' with { type: 'json' };
 import configuration from '../../vitest.config.ts';
 import { importsOf, isCode, projectFiles, withoutComments } from '../tidy/source-files.ts';
 import { watchProcess } from './process-state.ts';
-import { slowFiles } from './slow-files.ts';
-import { reachedFrom, sortIntoSuites } from './suites.ts';
+import { alwaysQuick, reachedFrom, sortIntoSuites } from './suites.ts';
+import { longestFirst, timesIn } from './times.ts';
 
 describe('a test file', () => {
   const helpers = [
     { path: 'test/servers/redis.ts', text: "import './programs.ts';" },
     { path: 'test/servers/bucket.ts', text: "import './programs.ts';" },
     { path: 'test/site.ts', text: "import './servers/redis.ts';" },
+    { path: 'test/world/time.ts', text: `${'vi'}.useFakeTimers();` },
     { path: 'test/clock.ts', text: `${'vi'}.useFakeTimers();` },
   ];
 
@@ -31,6 +33,8 @@ describe('a test file', () => {
     ["import './site.ts';\nimport './clock.ts';", true],
     [`${'vi'}.spyOn(Date, 'now');`, true],
     [`${'vi'}.spyOn(Plan.prototype, 'execute');`, false],
+    ["import './world/time.ts';", false],
+    ["vi.stubGlobal('fetch', counted);", false],
     ['globalThis.fetch = counted;', true],
     ["import 'fake-indexeddb/auto';", true],
     [`${'vi'}.spyOn(store, 'get');`, false],
@@ -38,6 +42,28 @@ describe('a test file', () => {
   ])('with %j needs a process of its own: %s', (text, isIsolated) => {
     const path = 'test/a.test.ts';
     expect(sortIntoSuites([...helpers, { path, text }]).get(path)).toMatchObject({ isIsolated });
+  });
+});
+
+describe('recorded times', () => {
+  it('come from the files of a log that passed whole', () => {
+    const log = [
+      ' ✓ |quick| test/a.test.ts (3 tests) 2600ms',
+      ' \u001b[32m✓\u001b[39m  redis  test/b.test.ts \u001b[2m(1 test)\u001b[22m 40ms',
+      ' ✓ |quick| test/c.test.ts (3 tests | 2 skipped) 9000ms',
+      ' ❯ |quick| test/d.test.ts (3 tests | 1 failed) 9000ms',
+    ];
+    expect(timesIn(log.join('\n'))).toEqual({ 'test/a.test.ts': 2, 'test/b.test.ts': 0 });
+  });
+
+  it('put the longest files first, and keep the files of a project together', () => {
+    const files = [
+      { project: 'a', seconds: 5 },
+      { project: 'b', seconds: 1 },
+      { project: 'a', seconds: 7 },
+      { project: 'b', seconds: 9 },
+    ];
+    expect(longestFirst(files).map(({ seconds }) => seconds)).toEqual([9, 1, 7, 5]);
   });
 });
 
@@ -68,9 +94,15 @@ describe('the suites of this repository', () => {
     expect(included.toSorted()).toEqual(all.toSorted());
   });
 
-  it('list only existing files as slow, and none that needs more than Node', () => {
-    const faults = slowFiles.filter((path) => suites.get(path)?.suite !== 'slow');
-    expect(faults.map((path) => `take ${path} out of test/suites/slow-files.ts`)).toEqual([]);
+  it('list only files as always quick that exist and need only Node', () => {
+    expect(alwaysQuick.filter((path) => suites.get(path)?.suite !== 'quick')).toEqual([]);
+  });
+
+  it('have a file for each filter of the core tier', () => {
+    const script = readFileSync(new URL('../../.ci/run', import.meta.url), 'utf8');
+    const filters = /^core_tests=\(([^)]*)\)/m.exec(script)?.[1]?.match(/test\/\S+/g);
+    const paths = [...suites.keys()];
+    expect(filters?.filter((filter) => !paths.some((path) => path.startsWith(filter)))).toEqual([]);
   });
 
   describe('that need only Node', () => {

@@ -1,6 +1,6 @@
 /** Sorts the test files into suites by what they need. vitest.config.ts makes projects of the suites. */
 import { importsOf, type SourceFile } from '../tidy/source-files.ts';
-import { slowFiles } from './slow-files.ts';
+import { secondsOf } from './times.ts';
 
 /** What a file needs. `npm test` runs `quick`. */
 export type Suite = 'programs' | 'redis' | 'slow' | 'quick';
@@ -11,17 +11,39 @@ export interface Needs {
   readonly isIsolated: boolean;
 }
 
+/** A file that took so long is too slow for `npm test`. */
+const slowSeconds = 5;
+
+/** `npm test` runs these files whatever they take, so that it reaches each part of the product. */
+export const alwaysQuick: readonly string[] = [
+  'test/access/memberships.test.ts',
+  'test/cli/csv.test.ts',
+  'test/device/engine.test.ts',
+  'test/documents.test.ts',
+  'test/first-steps.test.ts',
+  'test/replica/crdt/specified.test.ts',
+  'test/server/sinks/handlers.test.ts',
+  'test/server/sites/scopes.test.ts',
+  'test/simulation/healing.test.ts',
+  'test/tidy.test.ts',
+  'test/together/earlier/requests.test.ts',
+  'test/together/erasure/feed.test.ts',
+  'test/uploads/http.test.ts',
+];
+
 /** Their tests need the packages of test/clients, or install packages. */
 const foldersWithPackages = /^test\/(clients|guide|package)\//;
+/** The World fakes timers and globals, but restores them after each test. */
+const world = 'test/world/';
 const programs = 'test/servers/programs.ts';
 const redis = 'test/servers/redis.ts';
 /**
- * What changes or measures a whole process. before-each-file.ts undoes other spies and stubs of the environment, and
- * fails a file that has none of these signs but leaves its process changed.
+ * What changes or measures a whole process. before-each-file.ts undoes other spies and stubs, and fails a file that
+ * has none of these signs but leaves its process changed.
  */
 const signsOfIsolation = [
-  /\bvi\.(?!(?:fn|waitFor|spyOn|restoreAllMocks|stubEnv|unstubAllEnvs)\b)/,
-  /\bvi\.spyOn\((?:globalThis|Date)\b/,
+  /\bvi\.(?!(?:fn|waitFor|spyOn|restoreAllMocks|stubEnv|unstubAllEnvs|stubGlobal|unstubAllGlobals|mocked)\b)/,
+  /\bvi\.spyOn\(Date\b/,
   /\bprocess\.(?:chdir|seteuid|memoryUsage|cpuUsage)\b/,
   /^\s*(?:globalThis\.|addRxPlugin\(|import '[^']+\/auto')/m,
 ];
@@ -32,7 +54,9 @@ export function sortIntoSuites(files: readonly SourceFile[]): ReadonlyMap<string
   const imports = new Map(ofTests.map((file) => [file.path, importsOf(file).files]));
   // Redis is a program too, but has its own suite.
   imports.delete(redis);
-  const isolated = ofTests.filter(({ text }) => signsOfIsolation.some((sign) => sign.test(text)));
+  const isolated = ofTests.filter(
+    ({ path, text }) => !path.startsWith(world) && signsOfIsolation.some((sign) => sign.test(text)),
+  );
 
   function needsOf(path: string): Needs {
     const reached = reachedFrom(path, imports);
@@ -45,7 +69,7 @@ export function sortIntoSuites(files: readonly SourceFile[]): ReadonlyMap<string
 function suiteOf(path: string, reached: ReadonlySet<string>): Suite {
   if (foldersWithPackages.test(path) || reached.has(programs)) return 'programs';
   if (reached.has(redis)) return 'redis';
-  return slowFiles.includes(path) ? 'slow' : 'quick';
+  return secondsOf(path) >= slowSeconds && !alwaysQuick.includes(path) ? 'slow' : 'quick';
 }
 
 /** @returns the file, and all that it imports directly or through others */
