@@ -1,11 +1,10 @@
 /**
  * Decides what an undo writes to one document.
- * H20. A node gets its former content only if nobody has written it since.
+ * H20. A node gets its former content unless somebody who had seen the transaction has written it since.
  * H22. The history tells of logged writes. Staged and journaled writes show as a difference from the logged document.
  */
 
 import { millisecondsOf } from '../crdt/clock.ts';
-import type { Intent } from '../crdt/delta.ts';
 import { listedConflicts, stampsInNode } from '../crdt/document.ts';
 import { impliedMapAt, nodeToStore } from '../crdt/implied-sets.ts';
 import { isLive, nodeAt, sameNode } from '../crdt/node.ts';
@@ -13,16 +12,20 @@ import { distinctDots, isAmong } from '../crdt/observed.ts';
 import { isRestored } from '../crdt/originals.ts';
 import { shownValue } from '../crdt/shown.ts';
 import { hasSiblings, isRemnant, mayHaveConflicts } from '../crdt/unsettled.ts';
+import { DraftWriter } from '../crdt/writers.ts';
+import { DocumentDraft } from '../crdt/writes.ts';
 import type { Write } from '../crdt/written-paths.ts';
 import type { Steps } from '../environment/turns.ts';
 import { asStored, type StoredDocument, storedRoot } from '../query/stored-document.ts';
 import { isWithin, type Path } from '../values/keypath.ts';
 import { equalValues } from '../values/value.ts';
 import { type DocumentVersion, emptyUndoKey } from '../versions.ts';
-import { LaterWrites, reaches, wholeDocument } from './later-writes.ts';
+import { LaterWrites, Overwrites, reaches, wholeDocument } from './later-writes.ts';
 import type { Lineages } from './lineage.ts';
+import { type Merge, MergedUndo } from './merged-undo.ts';
 import type { ReorderedVersion } from './reordered-removal.ts';
 import {
+  type Change,
   countedBetween,
   formerPresence,
   isUnreset,
@@ -32,6 +35,7 @@ import {
   typeOf,
   withdrawal,
 } from './restoration.ts';
+import type { Nodes } from './rivals.ts';
 
 export type SkipReason =
   | 'WRITTEN_SINCE'
@@ -41,14 +45,6 @@ export type SkipReason =
   | 'EXPIRED'
   | 'REQUIRED'
   | 'CONFLICT';
-
-export interface Change {
-  readonly path: Path;
-  readonly wanted: MaybeNode;
-  /** Set if the change takes back increments. */
-  readonly by?: number | undefined;
-  readonly intents: readonly Intent[];
-}
 
 /** H21. Puts the undo of a write that changed no value into the history. That write would hold up other undos. */
 const emptyChange: Change = {
@@ -73,11 +69,16 @@ export class DocumentUndo {
   readonly present: StoredDocument | undefined;
   /** What the undo does to the document: `created` brings it back. */
   readonly kind: DocumentVersion['kind'];
+  /** The document with all changes, if they merge with later writes. Otherwise they lead to the values of `before`. */
+  merged: StoredDocument | undefined;
   changes: Change[] = [];
   skipped: { readonly path: Path; readonly reason: SkipReason }[] = [];
   #later: LaterWrites | undefined;
   /** Where only the later versions can tell what was written since. */
   readonly #doubts: Write[] = [];
+  readonly #overwrites = new Overwrites();
+  #merges: MergedUndo;
+  #hasMerged = false;
   readonly #isStamp: (path: Path) => boolean;
 
   /** @param isStamp whether each write sets a keypath, so that its later value is nothing to report */
@@ -87,6 +88,7 @@ export class DocumentUndo {
     this.before = version.before();
     this.after = version.after();
     this.present = present;
+    this.#merges = new MergedUndo(storedRoot(present), undefined);
     const rise = rankOf(this.before) - rankOf(this.after);
     this.kind = rise > 0 ? 'created' : rise < 0 ? 'removed' : 'updated';
   }
@@ -97,18 +99,37 @@ export class DocumentUndo {
     const isUpdate = this.kind === 'updated';
     if (isUpdate) {
       this.#decide();
-      if (this.version.isIdle || this.changes.length + this.skipped.length === 0) {
+      if (this.version.isIdle || (this.#isEmpty && !this.#hasMerged)) {
         const [undo] = lineages.versions.undosOf(this.version.transaction);
         if (undo === undefined) this.changes.push(emptyChange);
         return;
       }
+      for (const path of yield* this.#overwrites.inDoubt(this.version, lineages))
+        this.#doubts.push({ kind: 'assign', path });
       if (isAlone && this.#doubts.length === 0) return;
     }
     if (!isAlone && (yield* this.#isWhollyUndone(lineages))) return;
     const asked = isUpdate ? this.#doubts : wholeDocument;
     const mayPass = isAlone && !this.#hasNewRival();
     this.#later = yield* LaterWrites.since(this.version, lineages, mayPass ? asked : undefined);
+    this.#merges = new MergedUndo(storedRoot(this.present), this.#later);
     this.#decide();
+    if (!this.#hasMerged) return;
+    if (isAlone && this.#isEmpty) this.changes.push(emptyChange);
+    if (isUpdate) this.merged = this.#withChanges();
+  }
+
+  get #isEmpty(): boolean {
+    return this.changes.length + this.skipped.length === 0;
+  }
+
+  #withChanges(): StoredDocument | undefined {
+    // No restored entry gets a later time than its writer's.
+    const time = Number.MAX_SAFE_INTEGER;
+    const writer = new DraftWriter('', 0, time, { time, client: undefined });
+    const draft = new DocumentDraft(this.present && asStored(this.present).state, writer);
+    for (const { intents } of this.changes) for (const intent of intents) draft.redo(intent);
+    return this.version.documentOf(draft.state);
   }
 
   /** H34. Whether a conflict may be of a later write to the keypaths in doubt, which an earlier undo had not seen. */
@@ -179,6 +200,8 @@ export class DocumentUndo {
   #revert(path: Path, before: MaybeNode, after: MaybeNode, present: MaybeNode): void {
     if (sameNode(before, after) || !(isLive(before) || isLive(after))) return;
     if (this.#revertImplied(path, before, after, present)) return;
+    const nodes = { before, after, present };
+    if (this.#merge(path, nodes, this.#merges.inConflict(path, nodes))) return;
     const isMap = typeOf(after) === 'MAP' && typeOf(present) === 'MAP';
     if (isMap && typeOf(before) === 'MAP' && before?.registers.length === after?.registers.length) {
       const { length } = this.changes;
@@ -210,7 +233,27 @@ export class DocumentUndo {
       });
     // Others have added to a map that the transaction made, such as a set.
     else if (isMap && (valueIn(before) ?? null) === null) this.#revertMembers(path, undefined, after, present);
+    else if (by === undefined) this.#revertWritten(path, nodes);
     else this.#leave(path);
+  }
+
+  /** Only the later versions tell whether the undo must yield to what was written since. */
+  #revertWritten(path: Path, nodes: Nodes): void {
+    if (this.#isStamp(path)) return;
+    if (!this.#later) this.#overwrites.add(path);
+    const merge = this.#overwrites.isCertain(path) ? undefined : this.#merges.overWrites(path, nodes);
+    if (!this.#merge(path, nodes, merge)) this.#leave(path);
+  }
+
+  /** @returns false if there is no merge */
+  #merge(path: Path, { before, present }: Nodes, merge: Merge | undefined): boolean {
+    if (merge === undefined) return false;
+    this.#hasMerged = true;
+    this.#doubts.push({ kind: 'assign', path });
+    if (merge.kind === 'replace') this.#replace(path, merge.node);
+    else this.changes.push(...merge.changes.filter(({ intents }) => intents.length > 0));
+    if (merge.kind === 'members') this.#revertMembers(path, before, undefined, present);
+    return true;
   }
 
   /**
@@ -279,7 +322,7 @@ export class DocumentUndo {
         by,
         intents: [{ kind: 'makeCounter', path, base: by + (present?.counter?.bases[0]?.value ?? 0), isDefault: false }],
       });
-    } else if (!equalValues(valueIn(before), valueIn(present))) this.#leave(path);
+    } else if (!equalValues(valueIn(before), valueIn(present))) this.#revertWritten(path, { before, after, present });
   }
 
   #replace(path: Path, former: MaybeNode, by?: number): void {

@@ -1,4 +1,6 @@
 /** What the log has written to a document since one of its versions, by keypath. */
+
+import { StoreUnavailableError } from '../../common/errors.ts';
 import { stampsInNode } from '../crdt/document.ts';
 import type { DocumentNode } from '../crdt/document-node.ts';
 import { nodeAt } from '../crdt/node.ts';
@@ -7,10 +9,12 @@ import type { Write } from '../crdt/written-paths.ts';
 import type { Steps } from '../environment/turns.ts';
 import { isWhole } from '../erasure/tombstones.ts';
 import type { Path } from '../values/keypath.ts';
-import { completionAuthor, type DocumentVersion } from '../versions.ts';
+import { completionAuthor, type DocumentVersion, type Versions } from '../versions.ts';
 import { type Descent, type Lineages, rootsInEffect } from './lineage.ts';
 import type { ReorderedVersion } from './reordered-removal.ts';
-import { countedBetween } from './restoration.ts';
+import { countedBetween, type MaybeNode } from './restoration.ts';
+import { stampsIn } from './rivals.ts';
+import { WriterSight } from './writer-sight.ts';
 
 interface LaterWrite extends Descent, Write {
   readonly number: number;
@@ -21,6 +25,11 @@ const versionsAtOnce = 32;
 
 export class LaterWrites {
   readonly #own: Descent;
+  readonly #version: DocumentVersion;
+  readonly #versions: Versions;
+  #ownSight: WriterSight | undefined;
+  /** By number, the versions that were decoded last: the fields of a document mostly ask for the same. */
+  readonly #sights = new Map<number, WriterSight>();
   /** By keypath: the writes that replace its whole node, and all writes at it or below. */
   readonly #replacing = new Map<string, LaterWrite[]>();
   readonly #within = new Map<string, LaterWrite[]>();
@@ -29,7 +38,9 @@ export class LaterWrites {
   logged: DocumentNode | undefined;
   hasRefreshes = false;
 
-  private constructor(own: Descent) {
+  private constructor(version: DocumentVersion, own: Descent, versions: Versions) {
+    this.#version = version;
+    this.#versions = versions;
     this.#own = own;
   }
 
@@ -38,7 +49,7 @@ export class LaterWrites {
    * @param asked if only these keypaths matter, the versions between such a pair are not read
    */
   static *since(version: ReorderedVersion, lineages: Lineages, asked?: readonly Write[]): Steps<LaterWrites> {
-    const writes = new LaterWrites(yield* lineages.descentOf(version));
+    const writes = new LaterWrites(version, yield* lineages.descentOf(version), lineages.versions);
     const members: Descent[] = [];
     let last = version;
     for (let [next] = lineages.versions.laterThan(last); next; [next] = lineages.versions.laterThan(last)) {
@@ -68,15 +79,59 @@ export class LaterWrites {
 
   /** Whether a node was set or removed as a whole. Only an undo that reached this keypath cancels that. */
   isReplaced(path: Path): boolean {
-    const others = this.#at(path).filter(({ root }) => root !== this.#own.root);
-    const roots = rootsInEffect(others);
-    const replaces = (write: Write) => isReplacing(write) && write.path.length <= path.length;
-    return others.some((write) => roots.has(write.root) && replaces(write));
+    return this.#inEffectAt(path).some((write) => replaces(write, path));
+  }
+
+  /** H39. Whether a keypath was written, but by nobody who had seen the version. */
+  isOnlyCrossed(path: Path): boolean {
+    const writes = this.#inEffectAt(path);
+    return writes.length > 0 && writes.every((write) => this.#hadMissed(write));
+  }
+
+  /** The writers at this site who have set or removed a node as a whole, oldest first. */
+  replacers(path: Path): readonly WriterSight[] {
+    return this.#inEffectAt(path)
+      .filter((write) => !write.isInverse && replaces(write, path))
+      .map(({ number }) => this.#sightOf(number))
+      .filter(({ version }) => !version.isFromHub);
+  }
+
+  /** H39. What a node held before the version's older rivals, if these have been undone since. */
+  beforeUndoneRivals(path: Path): MaybeNode {
+    let oldest = this.#version;
+    for (const { root, isInverse } of this.#inEffectAt(path)) {
+      const [first] = (isInverse && this.#versions.ofTransaction(root)) || [];
+      const [rival] = first ? this.#versions.ofDocument(oldest, first.firstNumber + first.documents) : [];
+      if (rival?.transaction === root && rival.number < oldest.number) oldest = rival;
+    }
+    return oldest === this.#version ? undefined : nodeAt(oldest.stateBefore()?.root, path);
   }
 
   /** Whether the document was removed. */
   get isRemoved(): boolean {
     return (this.#replacing.get('[]') ?? []).some(({ kind, root }) => kind === 'remove' && this.#inEffect.has(root));
+  }
+
+  #hadMissed(write: LaterWrite): boolean {
+    this.#ownSight ??= new WriterSight(this.#version);
+    return this.#sightOf(write.number).hadMissed(this.#ownSight, write);
+  }
+
+  #sightOf(number: number): WriterSight {
+    const known = this.#sights.get(number);
+    if (known) return known;
+    const [version] = this.#versions.ofDocument(this.#version, number + 1);
+    if (version === undefined) throw new StoreUnavailableError('the history has lost a version while it was read');
+    if (this.#sights.size === versionsAtOnce) this.#sights.clear();
+    const sight = new WriterSight(version);
+    this.#sights.set(number, sight);
+    return sight;
+  }
+
+  #inEffectAt(path: Path): readonly LaterWrite[] {
+    const others = this.#at(path).filter(({ root }) => root !== this.#own.root);
+    const roots = rootsInEffect(others);
+    return others.filter(({ root }) => roots.has(root));
   }
 
   #at(path: Path): readonly LaterWrite[] {
@@ -92,8 +147,53 @@ export class LaterWrites {
   }
 }
 
+/** H34. The keypaths whose values have changed since a version. The next write of each mostly settles that it stays. */
+export class Overwrites {
+  readonly #paths = new Map<string, Path>();
+  readonly #certain = new Set<string>();
+
+  add(path: Path): void {
+    this.#paths.set(keyOf(path), path);
+  }
+
+  /** Whether somebody who had seen the version has replaced the node, and no undo has taken that back. */
+  isCertain(path: Path): boolean {
+    return this.#certain.has(keyOf(path));
+  }
+
+  /** Reads the history up to the next write of each keypath. @returns the keypaths that this leaves open */
+  *inDoubt(version: DocumentVersion, lineages: Lineages): Steps<readonly Path[]> {
+    if (this.#paths.size === 0) return [];
+    const own = new WriterSight(version);
+    const waiting = new Set(this.#paths.keys());
+    for (const next of lineages.versions.laterThan(version)) {
+      yield;
+      const writes = next.writes.filter((write) => isReplacing(write) && waiting.has(keyOf(write.path)));
+      if (writes.length === 0) continue;
+      const sight = new WriterSight(next);
+      const stays = yield* stayingWrites(next, lineages);
+      for (const write of writes) {
+        waiting.delete(keyOf(write.path));
+        if (stays(write) && !sight.hadMissed(own, write)) this.#certain.add(keyOf(write.path));
+      }
+      if (waiting.size === 0) break;
+    }
+    return [...this.#paths.values()].filter((path) => !this.isCertain(path));
+  }
+}
+
+/** Tests whether a write of a version is plainly in effect: no undo has touched its field. */
+function* stayingWrites(version: DocumentVersion, lineages: Lineages): Steps<(write: Write) => boolean> {
+  const [anyUndo] = lineages.versions.undosOf(version.transaction);
+  if (anyUndo === undefined) return () => version.undoes === undefined && version.author !== completionAuthor;
+  const undo = yield* lineages.onlyUndoOf(version);
+  const fields = new Set(undo?.writes.map(({ path }) => path[0]));
+  return ({ path }) => undo !== undefined && !fields.has(path[0]);
+}
+
 const keyOf = (path: Path, depth = path.length): string => JSON.stringify(path.slice(0, depth));
 const isReplacing = ({ kind }: Write): boolean => kind === 'assign' || kind === 'remove';
+const replaces = (write: Write, path: Path): boolean => isReplacing(write) && write.path.length <= path.length;
 
 /** The undo of a version, if both wrote the keypaths, or the whole document. */
 function* passingUndo(
@@ -103,7 +203,15 @@ function* passingUndo(
 ): Steps<DocumentVersion | undefined> {
   const isUpdate = version.kind === 'updated';
   const undo = !isUpdate || reaches(version, asked) ? yield* lineages.onlyUndoOf(version) : undefined;
-  return undo && (isUpdate ? reaches(undo, asked) : undo.kind !== 'updated') ? undo : undefined;
+  if (!undo || !(isUpdate ? reaches(undo, asked) : undo.kind !== 'updated')) return undefined;
+  return isUpdate && hasLeftRival(undo, asked) ? undefined : undo;
+}
+
+/** H39. Whether an undo has left entries of other transactions in the keypaths. */
+function hasLeftRival(undo: DocumentVersion, asked: readonly Write[]): boolean {
+  const sight = new WriterSight(undo);
+  const hasRival = (path: Path) => stampsIn(nodeAt(sight.after, path)).some((stamp) => !sight.wrote(stamp));
+  return asked.some(({ kind, path }) => kind !== 'increment' && hasRival(path));
 }
 
 /** Whether an update replaced each keypath or, where an increment is asked for, at least counted there. */

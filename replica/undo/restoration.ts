@@ -18,6 +18,16 @@ import { originalOf } from './restored-stamps.ts';
 
 export type MaybeNode = DocumentNode | undefined;
 
+export interface Change {
+  readonly path: Path;
+  readonly wanted: MaybeNode;
+  /** Set if the change takes back increments. */
+  readonly by?: number | undefined;
+  readonly intents: readonly Intent[];
+}
+
+export const registerStamps = (node: MaybeNode): readonly Stamp[] => node?.registers.map(({ stamp }) => stamp) ?? [];
+
 export const typeOf = (node: MaybeNode): FieldType | undefined => node && shownType(node);
 
 const none: readonly never[] = [];

@@ -110,17 +110,20 @@ export class UndoPlan {
   }
 
   #holdToDefinition(undo: PlannedUndo): void {
-    const { before, present, version } = undo;
+    const { present, version } = undo;
+    const restored = undo.merged ?? undo.before;
     const definition = this.#definitions.get(version.collection);
-    if (definition === undefined || before === undefined) return;
+    if (definition === undefined || restored === undefined) return;
     for (const path of expiringPaths(definition))
-      if (expiryAt(before, path) <= millisecondsOf(this.#writer.time)) undo.skip(path, 'EXPIRED');
+      if (expiryAt(restored, path) <= millisecondsOf(this.#writer.time)) undo.skip(path, 'EXPIRED');
     for (const path of undo.kind === 'updated' ? (definition.required ?? []) : [])
-      if (fieldLost([path], present, before)) undo.skip(path, 'REQUIRED');
+      if (fieldLost([path], present, restored)) undo.skip(path, 'REQUIRED');
   }
 
   #link(undo: PlannedUndo): void {
-    undo.gained = linksIn(this.#definitions, undo.before, undo.after);
+    undo.gained = undo.merged
+      ? linksIn(this.#definitions, undo.merged, undo.present)
+      : linksIn(this.#definitions, undo.before, undo.after);
     undo.lost = linksIn(this.#definitions, undo.after, undo.before);
     const onRemove = undo.kind === 'updated' ? 'clear' : 'removeDependents';
     for (const kind of ['created', 'removed'])

@@ -23,7 +23,7 @@ import { DocumentDraft, type UpdateOperation } from '../../replica/crdt/writes.t
 import { withoutHidden } from '../../replica/query/hidden-fields.ts';
 import { asStored, type StoredDocument } from '../../replica/query/stored-document.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
-import type { Change } from '../../replica/undo/document-undo.ts';
+import type { Change } from '../../replica/undo/restoration.ts';
 import { isWithin, overlaps, type Path } from '../../replica/values/keypath.ts';
 import { equalValues } from '../../replica/values/value.ts';
 import { type Asker, isOpenTo } from '../open-collections.ts';
@@ -175,9 +175,10 @@ function refusing<Result>(check: () => Result): Result {
 }
 
 /** None for a value that stays the same, as in an upsert. */
-function operationOf({ path, by }: Change, { before, present }: PlannedUndo): readonly UpdateOperation[] {
+function operationOf({ path, by }: Change, { before, merged, present }: PlannedUndo): readonly UpdateOperation[] {
   if (by !== undefined) return [{ kind: 'increment', path, by }];
-  const value = before && valueAt(before.state, path);
+  const restored = merged ?? before;
+  const value = restored && valueAt(restored.state, path);
   if (equalValues(value, present && valueAt(present.state, path))) return [];
   return [value === undefined ? { kind: 'remove', path } : { kind: 'set', path, value, as: undefined }];
 }

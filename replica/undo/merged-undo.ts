@@ -1,0 +1,92 @@
+/** Undoes a transaction at the nodes that others have written without having seen it (H39). */
+import { isLive, mapIsLive, nodeAt, sameNode } from '../crdt/node.ts';
+import type { Stamp } from '../crdt/stamp.ts';
+import type { Path } from '../values/keypath.ts';
+import type { LaterWrites } from './later-writes.ts';
+import { type Change, type MaybeNode, mapPresence, registerStamps, typeOf } from './restoration.ts';
+import {
+  exchange,
+  hasThinned,
+  isDisputed,
+  isEntryOf,
+  type Nodes,
+  recount,
+  replacedValues,
+  stampsIn,
+  survivors,
+} from './rivals.ts';
+import { isSeenByAll } from './writer-sight.ts';
+
+/** What an undo does at a node. */
+export type Merge =
+  | { readonly kind: 'replace'; readonly node: MaybeNode }
+  /** With `members`, those of the former map come back one by one after the changes. */
+  | { readonly kind: 'changes' | 'members'; readonly changes: readonly Change[] };
+
+export class MergedUndo {
+  readonly #root: MaybeNode;
+  readonly #later: LaterWrites | undefined;
+
+  /** @param root the document as it is stored now @param later undefined for a first look, without the history */
+  constructor(root: MaybeNode, later: LaterWrites | undefined) {
+    this.#root = root;
+    this.#later = later;
+  }
+
+  /** For a node in which the transaction has a part in a conflict. Undefined for any other. */
+  inConflict(path: Path, nodes: Nodes): Merge | undefined {
+    const { before, after, present } = nodes;
+    const hasRivalAbove = path.some((_, depth) => nodeAt(this.#root, path.slice(0, depth))?.registers.length);
+    if (!hasRivalAbove && !isDisputed(before) && !isDisputed(after) && !isDisputed(present)) return undefined;
+    if (this.#later?.isUndone(path) || !sameNode(present, nodeAt(this.#root, path))) return undefined;
+    const going = survivors(nodes);
+    if (going.length === 0 && !hasThinned(nodes)) return undefined;
+    const returning = this.#unseenValues(path, nodes);
+    const isEmptied = returning.length === 0 && going.length === stampsIn(present).length;
+    if (isEmptied && isDisputed(after)) return { kind: 'replace', node: this.#later?.beforeUndoneRivals(path) };
+    const changes = [exchange(path, present, going, returning)];
+    const hasNewMembers = mapIsLive(present?.map) && !mapIsLive(after?.map);
+    return (hasNewMembers && this.#members(path, nodes, changes)) || { kind: 'changes', changes };
+  }
+
+  /** For a node that was written since. Undefined if the undo must yield. */
+  overWrites(path: Path, nodes: Nodes): Merge | undefined {
+    const later = this.#later;
+    if (!later || !sameNode(nodeAt(this.#root, path), nodeAt(later.logged, path))) return undefined;
+    if (!later.isOnlyCrossed(path)) return undefined;
+    const { before, after, present } = nodes;
+    if (!later.isReplaced(path)) {
+      const counted = recount(path, nodes);
+      if (counted) return { kind: 'changes', changes: [counted] };
+      if (typeOf(present) === 'MAP' && !mapIsLive(after?.map)) return this.#members(path, nodes, []);
+    }
+    // H37. A value that somebody else has removed too stays away, and the undo says so.
+    if (!isLive(present) || stampsIn(present).some(isEntryOf(after))) return undefined;
+    if (typeOf(before) !== 'REGISTER' && !stampsIn(before).every(this.#isSeen(path, nodes))) return undefined;
+    return { kind: 'changes', changes: [exchange(path, present, [], this.#unseenValues(path, nodes))] };
+  }
+
+  #members(path: Path, { before }: Nodes, changes: readonly Change[]): Merge | undefined {
+    if (!before || typeOf(before) !== 'MAP' || this.#later?.isReplaced(path)) return undefined;
+    return {
+      kind: 'members',
+      changes: [...changes, { path, wanted: undefined, intents: [mapPresence(path, before)] }],
+    };
+  }
+
+  /** The values that only the transaction has replaced. Without it, they would be in the conflict. */
+  #unseenValues(path: Path, nodes: Nodes) {
+    const isSeen = this.#isSeen(path, nodes);
+    return replacedValues(nodes).filter(({ stamp }) => !isSeen(stamp));
+  }
+
+  /** Tests whether a later write would have dropped an entry, if the transaction had not done so first. */
+  #isSeen(path: Path, { after, present }: Nodes): (stamp: Stamp) => boolean {
+    const writers = this.#later?.replacers(path) ?? [];
+    if (writers.length > 0) return (stamp) => writers.some((writer) => writer.hadSeen(stamp));
+    // A rival that is not in the log yet, or came from the hub, has only its time to show.
+    const isLeft = isEntryOf(after);
+    const rivals = registerStamps(present).filter((stamp) => !isLeft(stamp));
+    return (stamp) => rivals.some(({ time }) => time >= stamp.time || isSeenByAll(stamp, this.#root));
+  }
+}

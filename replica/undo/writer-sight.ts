@@ -1,0 +1,71 @@
+/**
+ * H39. What the writer of a later version had seen. Few versions keep their causal context, so the entries that a write
+ * has left or dropped decide next, and times decide last.
+ */
+import { millisecondsOf } from '../crdt/clock.ts';
+import { nodeAt } from '../crdt/node.ts';
+import { compareDots } from '../crdt/observed.ts';
+import { isRestored } from '../crdt/originals.ts';
+import type { Stamp } from '../crdt/stamp.ts';
+import type { Write } from '../crdt/written-paths.ts';
+import type { DocumentVersion } from '../versions.ts';
+import { type MaybeNode, registerStamps } from './restoration.ts';
+
+const hasDot = (stamps: readonly Stamp[], dot: Stamp): boolean => stamps.some((one) => compareDots(one, dot) === 0);
+
+/** Whoever edits a document has seen its creation. M38. Default data counts as seen. */
+export const isSeenByAll = (stamp: Stamp, root: MaybeNode): boolean =>
+  stamp.isDefault || (!isRestored(stamp) && hasDot(root?.map?.presence ?? [], stamp));
+
+/** Decodes the states of a version once, for any number of questions. */
+export class WriterSight {
+  readonly version: DocumentVersion;
+  readonly before: MaybeNode;
+  readonly after: MaybeNode;
+  /** The dot of the version's transaction. Undefined if it removed the document. */
+  readonly dot: Stamp | undefined;
+
+  constructor(version: DocumentVersion) {
+    const state = version.stateAfter();
+    this.version = version;
+    this.before = version.stateBefore()?.root;
+    this.after = state?.root;
+    this.dot = state?.lastStamp;
+  }
+
+  wrote(stamp: Stamp): boolean {
+    return this.dot !== undefined && compareDots(stamp, this.dot) === 0;
+  }
+
+  /** Whether the writer had seen an entry that was gone when its write arrived. */
+  hadSeen(stamp: Stamp): boolean {
+    if (isSeenByAll(stamp, this.before)) return true;
+    return this.#recorded(stamp) ?? millisecondsOf(stamp.time) <= this.version.writtenAt;
+  }
+
+  /** Whether the writer made a write without knowing of an earlier version. */
+  hadMissed(earlier: WriterSight, { kind, path }: Write): boolean {
+    if (this.version.undoes !== undefined) return false;
+    const found = kind === 'increment' ? [] : registerStamps(nodeAt(this.before, path));
+    const left = registerStamps(nodeAt(this.after, path));
+    const mistaken = found.find((stamp) => earlier.wrote(stamp));
+    if (mistaken) return hasDot(left, mistaken);
+    const isOwn = ({ client }: Stamp) => client !== undefined && client === this.dot?.client;
+    if (found.some((stamp) => !stamp.isDefault && !isOwn(stamp) && !hasDot(left, stamp))) return false;
+    // M17. A writer who knew that the map was gone would have made it again.
+    const parent = path.slice(0, -1);
+    const isBare = nodeAt(this.after, parent)?.map?.hasPresence === false;
+    if (isBare && nodeAt(earlier.before, parent)?.map?.hasPresence) return true;
+    const hasSeen = earlier.dot && this.#recorded(earlier.dot);
+    if (hasSeen !== undefined) return !hasSeen;
+    // A device knows its own writes before a server does.
+    const { author, writtenAt, time } = earlier.version;
+    return this.version.writtenAt < (author === this.version.author ? writtenAt : time);
+  }
+
+  /** Undefined unless the version has a causal context that can tell. */
+  #recorded(stamp: Stamp): boolean | undefined {
+    const writer = this.version.sight()?.writer;
+    return writer && !writer.earlier && writer.covers(stamp) ? true : undefined;
+  }
+}
