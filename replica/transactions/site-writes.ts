@@ -1,13 +1,18 @@
 /** From the operations of a run to those of its delta: what erasures take away, and what links between sites add. */
-import type { Delta } from '../crdt/delta.ts';
+
+import { millisecondsOf } from '../crdt/clock.ts';
+import type { Delta, DocumentOperations, Numbers } from '../crdt/delta.ts';
 import type { Steps } from '../environment/turns.ts';
 import type { OwnersOf } from '../erasure/tombstones.ts';
 import type { HubCollections } from '../sites.ts';
 import type { ReplicaState } from '../state/state.ts';
 import type { EarlierWrite } from '../transaction.ts';
+import { recordOfToken } from '../undo/recorded-token.ts';
+import { isSystemCollection } from '../values/collections.ts';
 import { ClientSight, type TokenPlacer } from './client-sight.ts';
 import { ErasedWrites } from './erased-writes.ts';
 import { withDepartures } from './hub-writes.ts';
+import { LoggedState } from './logged-state.ts';
 import type { PrivateView } from './private-view.ts';
 import { observedAtSpoke } from './spoke-writes.ts';
 
@@ -32,5 +37,24 @@ export function* writesOf(
   const shared = hubCollections();
   const operations = shared ? yield* withDepartures(shared, prefix, view, written) : written;
   const observed = yield* observedAtSpoke(prefix, view, operations);
+  if (!observed && earlier) return { operations, observed: tokenForUndos({ state, standing }, view, earlier, written) };
   return { operations, observed: erased && observed ? yield* erased.withSeenTombstones(written, observed) : observed };
+}
+
+/** H43. Undefined if the client had seen all its documents and its time says so, or if no position tells what it saw. */
+function tokenForUndos(
+  { state, standing }: Pick<WritingSite, 'state' | 'standing'>,
+  view: PrivateView,
+  { basedOn: token, collections }: EarlierWrite,
+  written: readonly DocumentOperations[],
+): Numbers | undefined {
+  if (!token || !view.isEarlier || !new LoggedState(state).keepsHistory) return undefined;
+  if (token.progress?.place || token.journaled.size > 0 || !standing.places(token)) return undefined;
+  const writtenAt = millisecondsOf(view.earlier?.time ?? view.time);
+  const crossed = written.filter(({ collection, id }) => {
+    const last = isSystemCollection(collection) ? undefined : view.formerOf(collection, id)?.lastStamp;
+    return last && (last.log !== token.log || last.position > token.position || millisecondsOf(last.time) > writtenAt);
+  });
+  const isBased = crossed.every(({ collection }) => collections?.includes(collection) ?? true);
+  return crossed.length > 0 && isBased ? recordOfToken(token) : undefined;
 }

@@ -104,11 +104,11 @@ export class DocumentUndo {
         if (undo === undefined) this.changes.push(emptyChange);
         return;
       }
-      for (const path of yield* this.#overwrites.inDoubt(this.version, lineages))
-        this.#doubts.push({ kind: 'assign', path });
-      if (isAlone && this.#doubts.length === 0) return;
     }
     if (!isAlone && (yield* this.#isWhollyUndone(lineages))) return;
+    for (const path of yield* this.#overwrites.inDoubt(this.version, lineages))
+      this.#doubts.push({ kind: 'assign', path });
+    if (isUpdate && isAlone && this.#doubts.length === 0) return;
     const asked = isUpdate ? this.#doubts : wholeDocument;
     const mayPass = isAlone && !this.#hasNewRival();
     this.#later = yield* LaterWrites.since(this.version, lineages, mayPass ? asked : undefined);

@@ -7,9 +7,12 @@ import { nodeAt } from '../crdt/node.ts';
 import { compareDots } from '../crdt/observed.ts';
 import { isRestored } from '../crdt/originals.ts';
 import type { Stamp } from '../crdt/stamp.ts';
+import type { Writer } from '../crdt/version.ts';
 import type { Write } from '../crdt/written-paths.ts';
 import type { DocumentVersion } from '../versions.ts';
+import { isShownByToken } from './recorded-token.ts';
 import { type MaybeNode, registerStamps } from './restoration.ts';
+import { isOfClient } from './restored-stamps.ts';
 
 const hasDot = (stamps: readonly Stamp[], dot: Stamp): boolean => stamps.some((one) => compareDots(one, dot) === 0);
 
@@ -24,10 +27,12 @@ export class WriterSight {
   readonly after: MaybeNode;
   /** The dot of the version's transaction. Undefined if it removed the document. */
   readonly dot: Stamp | undefined;
+  readonly #writer: Writer | undefined;
 
   constructor(version: DocumentVersion) {
     const state = version.stateAfter();
     this.version = version;
+    this.#writer = version.sight()?.writer;
     this.before = version.stateBefore()?.root;
     this.after = state?.root;
     this.dot = state?.lastStamp;
@@ -40,6 +45,8 @@ export class WriterSight {
   /** Whether the writer had seen an entry that was gone when its write arrived. */
   hadSeen(stamp: Stamp): boolean {
     if (isSeenByAll(stamp, this.before)) return true;
+    // S3. A spoke's write covers each entry that it has dropped there.
+    if (this.#writer && !this.#writer.earlier && !isRestored(stamp)) return this.#writer.covers(stamp);
     return this.#recorded(stamp) ?? millisecondsOf(stamp.time) <= this.version.writtenAt;
   }
 
@@ -53,7 +60,7 @@ export class WriterSight {
     const isOwn = ({ client }: Stamp) => client !== undefined && client === this.dot?.client;
     if (found.some((stamp) => !stamp.isDefault && !isOwn(stamp) && !hasDot(left, stamp))) return false;
     // M17. A writer who knew that the map was gone would have made it again.
-    const parent = path.slice(0, -1);
+    const parent = kind === 'makeMap' ? path : path.slice(0, -1);
     const isBare = nodeAt(this.after, parent)?.map?.hasPresence === false;
     if (isBare && nodeAt(earlier.before, parent)?.map?.hasPresence) return true;
     const hasSeen = earlier.dot && this.#recorded(earlier.dot);
@@ -65,7 +72,10 @@ export class WriterSight {
 
   /** Undefined unless the version has a causal context that can tell. */
   #recorded(stamp: Stamp): boolean | undefined {
-    const writer = this.version.sight()?.writer;
-    return writer && !writer.earlier && writer.covers(stamp) ? true : undefined;
+    const writer = this.#writer;
+    if (writer?.earlier === undefined) return writer?.covers(stamp) ? true : undefined;
+    const { client } = writer.earlier;
+    // W1. A client has seen its own former writes.
+    return (client !== undefined && isOfClient(stamp, client)) || isShownByToken(writer, stamp);
   }
 }

@@ -1,7 +1,9 @@
 /** A clinic whose members edit charts on their devices, make mistakes, and undo them. */
 import { expect, onTestFinished } from 'vitest';
 import * as t from '../../../definitions/language.ts';
-import { createTestSite } from '../../../testing/testing.ts';
+import { adminSecret, bearer, jwtSecret, tokenOf } from '../../server/identity/tokens.ts';
+import type { WorldServer } from '../../world/server.ts';
+import { World } from '../../world/world.ts';
 
 export const all = <Rule>(rule: Rule) => ({ read: rule, create: rule, update: rule, remove: rule });
 export const mine = { user: { eq: t.claim('sub') } };
@@ -29,19 +31,23 @@ export const collections = {
   charts: t.collection('Chart', chartFields, { access: all(member) }),
 };
 
+export const options = {
+  history: { days: 30 },
+  spokes: { branch: { wards: { read: true }, seats: { read: true }, charts: { write: true } } },
+};
+
 export const edit = (changes: string, id = 'c') => `updateChart(id: "${id}", ${changes}) { __typename }`;
 export const create = (id: string) =>
   `upsertChart(chart: { _id: "${id}", ward: "w", title: "first", tags: ["a", "b"], place: { room: "1", bed: "1" } }) { __typename }`;
 export const undoOf = (transaction: string, more = '') =>
   `undo(transaction: "${transaction}" ${more}) { restored skipped { id path reason } }`;
 
-type Site = Awaited<ReturnType<typeof createTestSite>>;
-
-function personOf(site: Site, user: Site['admin']) {
+export async function personAt(server: WorldServer, name: string) {
+  const token = name === 'admin' ? adminSecret : await tokenOf({ sub: name });
+  const headers = { 'content-type': 'application/json', ...bearer(token) };
   async function post(query: string) {
-    await site.clock.advance({ seconds: 1 });
-    const headers = { 'content-type': 'application/json' };
-    const response = await user.fetch('/graphql', { method: 'POST', headers, body: JSON.stringify({ query }) });
+    const response = await fetch(`${server.url}/graphql`, { method: 'POST', headers, body: JSON.stringify({ query }) });
+    if (query.startsWith('mutation')) await World.present.settled(1_000);
     return JSON.parse(await response.text());
   }
   return {
@@ -63,29 +69,37 @@ function personOf(site: Site, user: Site['admin']) {
 }
 
 /** Ann and Bob are in the ward `w`, which has the chart `c`. The site ends with the test. */
-export async function openClinic(definitions: Parameters<Site['deploy']>[0] = t.defineCollections(collections)) {
-  const site = await createTestSite({ collections: definitions, history: { days: 30 } });
-  onTestFinished(() => site.close());
-  const admin = personOf(site, site.admin);
+export async function openClinic(definitions: unknown = t.defineCollections(collections, options), replicas = 1) {
+  const world = await World.open();
+  onTestFinished(() => world[Symbol.asyncDispose]());
+  const settings = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
+  const site = await world.openSite({ collections: definitions, settings, replicas });
+  const server = site.at(0);
+  const admin = await personAt(server, 'admin');
   await admin.did(`upsertWards(documents: [{ _id: "w" }, { _id: "other" }]) { __typename }
     upsertSeats(documents: [{ ward: "w", user: "ann" }, { ward: "w", user: "bob" }]) { __typename } ${create('c')}`);
   return {
+    world,
     site,
     admin,
-    ann: personOf(site, site.user('ann')),
-    bob: personOf(site, site.user('bob')),
+    ann: await personAt(server, 'ann'),
+    bob: await personAt(server, 'bob'),
     /** Ann's device, which has the charts and is offline. */
     async offline() {
-      const device = await site.user('ann').device({ sync: [{ collection: 'charts' }] });
-      await device.goOffline();
+      const device = await world.openDevice({ name: 'phone', server, token: await tokenOf({ sub: 'ann' }) });
+      const { client } = device.openTab({ sync: [{ collection: 'charts' }] });
+      await client.synced();
+      device.goOffline();
       return {
         async did(fields: string) {
-          await site.clock.advance({ seconds: 1 });
-          expect((await device.execute(`mutation { ${fields} }`)).errors).toBeUndefined();
+          expect((await client.execute(`mutation { ${fields} }`)).errors).toBeUndefined();
+          await world.pass(1_000);
         },
         async returns() {
-          await device.goOnline();
-          expect(device.client.status.get().refused).toEqual([]);
+          device.goOnline();
+          await client.synced();
+          await world.settled();
+          expect(client.status.get().refused).toEqual([]);
         },
       };
     },

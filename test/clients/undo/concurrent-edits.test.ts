@@ -1,6 +1,6 @@
 /** An edit that had not seen a mistake arrives before the mistake's undo. */
 import { describe, expect, it } from 'vitest';
-import { create, edit, openClinic, undoOf } from './clinic.ts';
+import { create, edit, openClinic, personAt, undoOf } from './clinic.ts';
 
 const title = (text: string) => `set: { title: "${text}" }`;
 
@@ -66,7 +66,7 @@ describe.each(['before', 'after'])('H39: an offline edit that was made %s the mi
       expect.soft(await read(`a${index}`), pair.join(' beside ')).toEqual(await read(`b${index}`));
   });
 
-  it("meets a colleague's value that only the mistake had replaced", async () => {
+  it("H43: meets a colleague's value that only the mistake had replaced", async () => {
     const { bob, admin, offline, read } = await openClinic();
     const phone = await offline();
     if (order === 'before') await phone.did(edit(title('off')));
@@ -93,6 +93,54 @@ describe.each(['before', 'after'])('H39: an offline edit that was made %s the mi
       expect(await admin.undo(transaction)).toEqual([1]);
 
     expect(await read()).toMatchObject({ title: 'first', lost: [] });
+  });
+});
+
+describe.each(['a replica that is cut off', 'a spoke', 'the hub'])('H39: an edit at %s', (place) => {
+  async function openSides() {
+    const isReplica = place.includes('replica');
+    const clinic = await openClinic(undefined, isReplica ? 2 : 1);
+    const { site, world } = clinic;
+    const spoke = isReplica ? undefined : await site.openSpoke('branch-1', { kind: 'branch' });
+    const other = spoke?.at(0) ?? site.at(1);
+    await clinic.bob.did(edit('set: { note: "second" }'));
+    await world.settled();
+    if (spoke) spoke.line.cut();
+    else other.cutFromRedis();
+    async function heal() {
+      if (spoke) spoke.line.heal();
+      else other.healRedis();
+      await world.settled(30_000);
+    }
+    const ann = await personAt(place === 'the hub' ? site.at(0) : other, 'ann');
+    const bob = await personAt(place === 'the hub' ? other : site.at(0), 'bob');
+    return { ann, bob, heal, read: clinic.read };
+  }
+
+  it.each(['before', 'after'])('that was made %s the mistake is alone after the undo', async (order) => {
+    const { ann, bob, heal, read } = await openSides();
+    const former = await read();
+    const edited = edit('set: { title: "off", note: "off" }, add: { tags: ["off"] }');
+    if (order === 'before') await ann.did(edited);
+    const mistake = await bob.did(edit('set: { title: "x", note: "x" }, remove: [tags]'));
+    if (order === 'after') await ann.did(edited);
+    await heal();
+
+    expect.soft(await bob.undo(mistake)).toEqual([1]);
+
+    expect(await read()).toEqual({ ...former, title: 'off', note: 'off', tags: { ...former.tags, ':off': true } });
+  });
+
+  it('stays when a concurrent removal of its document is undone', async () => {
+    const { ann, bob, heal, read } = await openSides();
+    const former = await read();
+    const mistake = await bob.did('removeChart(id: "c") { __typename }');
+    await ann.did(edit(title('off')));
+    await heal();
+
+    expect.soft(await bob.undo(mistake)).toEqual([1]);
+
+    expect(await read()).toEqual({ ...former, title: 'off' });
   });
 });
 
