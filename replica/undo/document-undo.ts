@@ -36,6 +36,7 @@ import {
   withdrawal,
 } from './restoration.ts';
 import type { Nodes } from './rivals.ts';
+import type { ServerWrites } from './server-writes.ts';
 
 export type SkipReason =
   | 'WRITTEN_SINCE'
@@ -79,11 +80,10 @@ export class DocumentUndo {
   readonly #overwrites = new Overwrites();
   #merges: MergedUndo;
   #hasMerged = false;
-  readonly #isStamp: (path: Path) => boolean;
+  readonly #server: ServerWrites;
 
-  /** @param isStamp whether each write sets a keypath, so that its later value is nothing to report */
-  constructor(version: ReorderedVersion, present: StoredDocument | undefined, isStamp: (path: Path) => boolean) {
-    this.#isStamp = isStamp;
+  constructor(version: ReorderedVersion, present: StoredDocument | undefined, server: ServerWrites) {
+    this.#server = server;
     this.version = version;
     this.before = version.before();
     this.after = version.after();
@@ -106,12 +106,12 @@ export class DocumentUndo {
       }
     }
     if (!isAlone && (yield* this.#isWhollyUndone(lineages))) return;
-    for (const path of yield* this.#overwrites.inDoubt(this.version, lineages))
+    for (const path of yield* this.#overwrites.inDoubt(this.version, lineages, this.#server))
       this.#doubts.push({ kind: 'assign', path });
     if (isUpdate && isAlone && this.#doubts.length === 0) return;
     const asked = isUpdate ? this.#doubts : wholeDocument;
     const mayPass = isAlone && !this.#hasNewRival();
-    this.#later = yield* LaterWrites.since(this.version, lineages, mayPass ? asked : undefined);
+    this.#later = yield* LaterWrites.since(this.version, lineages, this.#server, mayPass ? asked : undefined);
     this.#merges = new MergedUndo(storedRoot(this.present), this.#later);
     this.#decide();
     if (!this.#hasMerged) return;
@@ -177,7 +177,7 @@ export class DocumentUndo {
       if (this.#later?.isRemoved || rankOf(this.present) === 2) this.#leave([]);
       else this.#fill([], before, after, present);
     } else if (present) {
-      if (this.#later?.isWritten([]) || !sameNode(present, this.#later?.logged)) this.#leave([]);
+      if (this.#later?.isEdited || !sameNode(present, this.#later?.logged)) this.#leave([]);
       else this.#replace([], before);
     }
     this.#noteLostConflicts();
@@ -239,7 +239,7 @@ export class DocumentUndo {
 
   /** Only the later versions tell whether the undo must yield to what was written since. */
   #revertWritten(path: Path, nodes: Nodes): void {
-    if (this.#isStamp(path)) return;
+    if (this.#server.isStamp(path)) return;
     if (!this.#later) this.#overwrites.add(path);
     const merge = this.#overwrites.isCertain(path) ? undefined : this.#merges.overWrites(path, nodes);
     if (!this.#merge(path, nodes, merge)) this.#leave(path);
@@ -334,7 +334,7 @@ export class DocumentUndo {
   }
 
   #leave(path: Path, reason: SkipReason = 'WRITTEN_SINCE'): void {
-    if (!this.#isStamp(path)) this.skipped.push({ path, reason });
+    if (!this.#server.isStamp(path)) this.skipped.push({ path, reason });
   }
 
   /** One transaction cannot write siblings, so only the value that was shown comes back. */

@@ -14,10 +14,20 @@ import { type Descent, type Lineages, rootsInEffect } from './lineage.ts';
 import type { ReorderedVersion } from './reordered-removal.ts';
 import { countedBetween, type MaybeNode } from './restoration.ts';
 import { stampsIn } from './rivals.ts';
+import type { ServerWrites } from './server-writes.ts';
 import { WriterSight } from './writer-sight.ts';
 
 interface LaterWrite extends Descent, Write {
   readonly number: number;
+  readonly isOfSink: boolean;
+}
+
+/** The later writes of a keypath to which an undo does not yield. */
+export interface Crossing {
+  /** H39. By people who had not seen the version. */
+  readonly hasEdits: boolean;
+  /** H40. By the server. */
+  readonly hasReactions: boolean;
 }
 
 export const wholeDocument: readonly Write[] = [{ kind: 'assign', path: [] }];
@@ -48,7 +58,12 @@ export class LaterWrites {
    * H34. An undo that restored a keypath had found no write to it in effect since its transaction.
    * @param asked if only these keypaths matter, the versions between such a pair are not read
    */
-  static *since(version: ReorderedVersion, lineages: Lineages, asked?: readonly Write[]): Steps<LaterWrites> {
+  static *since(
+    version: ReorderedVersion,
+    lineages: Lineages,
+    server: ServerWrites,
+    asked?: readonly Write[],
+  ): Steps<LaterWrites> {
     const writes = new LaterWrites(version, yield* lineages.descentOf(version), lineages.versions);
     const members: Descent[] = [];
     let last = version;
@@ -59,7 +74,7 @@ export class LaterWrites {
       if (last === undo || last.author === completionAuthor || version.includedUndos?.has(last.number)) continue;
       const descent = yield* lineages.descentOf(last);
       for (const { kind, path } of last.isOutlived ? withoutMissed(last, version) : writesOf(last))
-        writes.#add({ kind, path, number: last.number, ...descent });
+        writes.#add({ kind, path, number: last.number, isOfSink: server.isOfSink(last), ...descent });
       writes.hasRefreshes ||= last.isFromHub;
       if (members.push(descent) % versionsAtOnce === 0) yield;
     }
@@ -82,16 +97,26 @@ export class LaterWrites {
     return this.#inEffectAt(path).some((write) => replaces(write, path));
   }
 
-  /** H39. Whether a keypath was written, but by nobody who had seen the version. */
-  isOnlyCrossed(path: Path): boolean {
-    const writes = this.#inEffectAt(path);
-    return writes.length > 0 && writes.every((write) => this.#hadMissed(write));
+  /** H40. Whether a person has written to the document. */
+  get isEdited(): boolean {
+    return this.#at([]).some((write) => this.#inEffect.has(write.root) && !this.#isReaction(write));
   }
 
-  /** The writers at this site who have set or removed a node as a whole, oldest first. */
+  /** Undefined if nobody has written a keypath, or a person who had seen the version. */
+  crossing(path: Path): Crossing | undefined {
+    const writes = this.#inEffectAt(path);
+    if (writes.length === 0 || !writes.every((write) => this.#isReaction(write) || this.#hadMissed(write)))
+      return undefined;
+    return {
+      hasEdits: writes.some((write) => !this.#isReaction(write)),
+      hasReactions: writes.some((write) => this.#isReaction(write)),
+    };
+  }
+
+  /** The people at this site who have set or removed a node as a whole, oldest first. */
   replacers(path: Path): readonly WriterSight[] {
     return this.#inEffectAt(path)
-      .filter((write) => !write.isInverse && replaces(write, path))
+      .filter((write) => !write.isInverse && replaces(write, path) && !this.#isReaction(write))
       .map(({ number }) => this.#sightOf(number))
       .filter(({ version }) => !version.isFromHub);
   }
@@ -110,6 +135,10 @@ export class LaterWrites {
   /** Whether the document was removed. */
   get isRemoved(): boolean {
     return (this.#replacing.get('[]') ?? []).some(({ kind, root }) => kind === 'remove' && this.#inEffect.has(root));
+  }
+
+  #isReaction(write: LaterWrite): boolean {
+    return write.isOfSink;
   }
 
   #hadMissed(write: LaterWrite): boolean {
@@ -162,12 +191,13 @@ export class Overwrites {
   }
 
   /** Reads the history up to the next write of each keypath. @returns the keypaths that this leaves open */
-  *inDoubt(version: DocumentVersion, lineages: Lineages): Steps<readonly Path[]> {
+  *inDoubt(version: DocumentVersion, lineages: Lineages, server: ServerWrites): Steps<readonly Path[]> {
     if (this.#paths.size === 0) return [];
     const own = new WriterSight(version);
     const waiting = new Set(this.#paths.keys());
     for (const next of lineages.versions.laterThan(version)) {
       yield;
+      if (server.isOfSink(next)) continue;
       const writes = next.writes.filter((write) => isReplacing(write) && waiting.has(keyOf(write.path)));
       if (writes.length === 0) continue;
       const sight = new WriterSight(next);

@@ -1,4 +1,4 @@
-/** Undoes a transaction at the nodes that others have written without having seen it (H39). */
+/** Undoes a transaction at the nodes that others have written without having seen it (H39), or the server has (H40). */
 import { isLive, mapIsLive, nodeAt, sameNode } from '../crdt/node.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import type { Path } from '../values/keypath.ts';
@@ -15,7 +15,7 @@ import {
   stampsIn,
   survivors,
 } from './rivals.ts';
-import { isSeenByAll } from './writer-sight.ts';
+import { isSeenByAll, type WriterSight } from './writer-sight.ts';
 
 /** What an undo does at a node. */
 export type Merge =
@@ -53,17 +53,36 @@ export class MergedUndo {
   overWrites(path: Path, nodes: Nodes): Merge | undefined {
     const later = this.#later;
     if (!later || !sameNode(nodeAt(this.#root, path), nodeAt(later.logged, path))) return undefined;
-    if (!later.isOnlyCrossed(path)) return undefined;
+    const crossing = later.crossing(path);
+    if (crossing === undefined) return undefined;
     const { before, after, present } = nodes;
     if (!later.isReplaced(path)) {
       const counted = recount(path, nodes);
       if (counted) return { kind: 'changes', changes: [counted] };
-      if (typeOf(present) === 'MAP' && !mapIsLive(after?.map)) return this.#members(path, nodes, []);
+      const members = typeOf(present) === 'MAP' && !mapIsLive(after?.map) && this.#members(path, nodes, []);
+      if (members) return members;
     }
+    if (!crossing.hasEdits) return { kind: 'replace', node: before };
+    if (crossing.hasReactions) return this.#overReactions(path, nodes, later.replacers(path));
     // H37. A value that somebody else has removed too stays away, and the undo says so.
     if (!isLive(present) || stampsIn(present).some(isEntryOf(after))) return undefined;
     if (typeOf(before) !== 'REGISTER' && !stampsIn(before).every(this.#isSeen(path, nodes))) return undefined;
     return { kind: 'changes', changes: [exchange(path, present, [], this.#unseenValues(path, nodes))] };
+  }
+
+  /** The concurrent edits take the place of what the server has made of them, or of the transaction. */
+  #overReactions(path: Path, nodes: Nodes, writers: readonly WriterSight[]): Merge | undefined {
+    const { before, present } = nodes;
+    const isFormer = isEntryOf(before);
+    const isEdit = (stamp: Stamp) => isFormer(stamp) || writers.some((writer) => writer.wrote(stamp));
+    const edits = nodeAt(writers.at(-1)?.after, path)?.registers.filter(({ stamp }) => isEdit(stamp)) ?? [];
+    if (edits.length === 0 || typeOf(present) !== 'REGISTER') return undefined;
+    const isThere = isEntryOf(present);
+    const returning = [...edits.filter(({ stamp }) => !isThere(stamp)), ...this.#unseenValues(path, nodes)];
+    // One transaction cannot write siblings.
+    if (returning.length > 1) return undefined;
+    const going = registerStamps(present).filter((stamp) => !isEdit(stamp));
+    return { kind: 'changes', changes: [exchange(path, present, going, returning)] };
   }
 
   #members(path: Path, { before }: Nodes, changes: readonly Change[]): Merge | undefined {

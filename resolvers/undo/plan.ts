@@ -6,7 +6,6 @@ import type { Definitions } from '../../definitions/definitions.ts';
 import { expiringPaths, expiryAt } from '../../definitions/expiry.ts';
 import { refersTo } from '../../definitions/reference-paths.ts';
 import { fieldLost } from '../../definitions/required.ts';
-import { serverFieldAt } from '../../definitions/server-fields.ts';
 import { millisecondsOf } from '../../replica/crdt/clock.ts';
 import { type DocumentName, keyOf } from '../../replica/crdt/delta.ts';
 import { stampsInNode, valueAt } from '../../replica/crdt/document.ts';
@@ -30,6 +29,7 @@ import { Lineages } from '../../replica/undo/lineage.ts';
 import { overlaps, type Path } from '../../replica/values/keypath.ts';
 import type { DocumentVersion, Versions } from '../../replica/versions.ts';
 import { type Link, linksIn, parentsFirst, referencesOf } from './links.ts';
+import { serverWritesSince } from './server-writes.ts';
 
 /** Documents in one step: a millisecond or two. */
 export const undoneAtOnce = 32;
@@ -90,9 +90,7 @@ export class UndoPlan {
     for (const logged of versions) {
       const present = this.#writer.stored(logged.collection, logged.id);
       const version = yield* concurrent.completed(logged, present);
-      const definition = this.#definitions.get(version.collection);
-      const isStamp = (path: Path) => (definition && serverFieldAt(definition, path))?.on === 'write';
-      const undo = new PlannedUndo(version, present, isStamp);
+      const undo = new PlannedUndo(version, present, serverWritesSince(version, this.#definitions));
       // X14. The history has a document until its tombstone is in the log.
       if (this.#isErasedSince(version, undo)) continue;
       yield* undo.plan(lineages, undone === undefined);

@@ -3,6 +3,7 @@
  * O32. A sink does not get the writes of its own handler. The author of a handler's write tells how many such writes
  *      have led to it, and such a chain has a limit: so handlers cannot feed each other for ever.
  */
+import { authorOfSink, chains } from '../../access/sink-authors.ts';
 import { sinkLimits } from '../../common/limits/sinks.ts';
 import type { HandlerTarget, SinkDefinition } from '../../definitions/sinks.ts';
 import { type Actor, actorOf, type JobAccess } from '../jobs/tools.ts';
@@ -15,12 +16,10 @@ export interface Cause {
   readonly chain: number;
 }
 
-const chains = Array.from({ length: sinkLimits.chain }, (_, index) => index + 1);
-
 /** @param chain 0 for the sink's own records */
 export const actorOfSink = ({ name, role }: SinkDefinition, chain = 0): Actor => ({
   ...actorOf(`sink:${name}`, role),
-  author: actorOf(`sink:${name}:${chain}`).author,
+  author: authorOfSink(name, chain),
 });
 
 export const causesByAuthor = (sinks: readonly SinkDefinition[]): ReadonlyMap<string | undefined, Cause> =>

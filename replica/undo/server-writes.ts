@@ -1,0 +1,10 @@
+/** What an undo must know of a collection's definition to tell the server's writes from people's. */
+import type { Path } from '../values/keypath.ts';
+import type { DocumentVersion } from '../versions.ts';
+
+export interface ServerWrites {
+  /** Whether each write sets a keypath, so that its later value is nothing to report. */
+  isStamp(path: Path): boolean;
+  /** H40. Whether the handler of a sink has made a later version. */
+  isOfSink(version: DocumentVersion): boolean;
+}

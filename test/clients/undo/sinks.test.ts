@@ -1,0 +1,76 @@
+/** A sink reacts to a mistake before its undo. */
+import { expect, it } from 'vitest';
+import * as t from '../../../definitions/language.ts';
+import { all, collections, create, edit, mine, openClinic, options, undoOf } from './clinic.ts';
+
+const parent = { onRemove: 'removeDependents' } as const;
+const access = all(t.signedIn(mine));
+
+const definitions = t.defineCollections(
+  {
+    ...collections,
+    notices: t.collection('Notice', { chart: t.reference('charts', parent), user: t.string() }, { access }),
+    receipts: t.collection('Receipt', { notice: t.reference('notices', parent), user: t.string() }, { access }),
+    logs: t.collection('Log', { chart: t.reference('charts') }),
+  },
+  {
+    ...options,
+    sinks: {
+      react: t.sink({
+        collections: ['charts'],
+        async handle({ changes, undoes }, { transaction }) {
+          if (undoes) return;
+          await transaction(({ update, upsert }) => {
+            for (const { id, kind, after, paths } of changes) {
+              if (paths.includes('title') && after?.title?.endsWith('!'))
+                update('charts', id, { set: { title: after.title.toUpperCase() }, increment: { visits: 1 } });
+              if (kind !== 'created') continue;
+              if (id === 'billed') update('charts', id, { set: { billed: true } });
+              if (id === 'adopting') update('notices', 'old', { set: { chart: id } });
+              if (id !== 'noticed') continue;
+              upsert('notices', { _id: 'n', chart: id, user: 'ann' });
+              upsert('receipts', { _id: 'r', notice: 'n' });
+              upsert('logs', { _id: 'l', chart: id });
+              update('charts', 'c', { set: { follows: id } });
+            }
+          });
+        },
+      }),
+    },
+  },
+);
+
+it("H40: a creation goes with a sink's hidden field, and a redo brings back both", async () => {
+  const { bob, read } = await openClinic(definitions);
+  const before = await read();
+  const mistake = await bob.did(`${create('billed')} ${edit('increment: { visits: 1 }')}`);
+
+  const undo = await bob.did(undoOf(mistake));
+
+  expect([await read('billed'), await read()]).toEqual([undefined, before]);
+  expect(await bob.undo(undo)).toEqual([2]);
+  expect(await read('billed')).toMatchObject({ billed: true });
+});
+
+it("H40: a sink's value gives way, its increments stay, and a person's edit still counts", async () => {
+  const { ann, bob, read } = await openClinic(definitions);
+  const first = await bob.did(edit('set: { title: "one!" }, increment: { visits: 10 }'));
+  const second = await bob.did(edit('set: { title: "two!" }'));
+  const third = await ann.did(edit('set: { title: "three!" }'));
+
+  expect(await bob.undo(second)).toEqual([0, 'c title WRITTEN_SINCE']);
+  expect([await ann.undo(third), await bob.undo(second), await bob.undo(first)]).toEqual([[1], [1], [1]]);
+  expect(await read()).toMatchObject({ title: 'first', visits: 3, lost: [] });
+});
+
+it('H39, H40: an offline edit stays, also if the sink has overwritten its conflict', async () => {
+  const { bob, offline, read } = await openClinic(definitions);
+  const phone = await offline();
+  await phone.did(edit('set: { title: "off" }'));
+  const mistake = await bob.did(edit('set: { title: "mistake!" }'));
+  expect(await read()).toMatchObject({ title: 'MISTAKE!' });
+  await phone.returns();
+
+  expect(await bob.undo(mistake)).toEqual([1]);
+  expect(await read()).toMatchObject({ title: 'off', lost: [] });
+});
