@@ -102,6 +102,11 @@ export class LaterWrites {
     return this.#at([]).some((write) => this.#inEffect.has(write.root) && !this.#isReaction(write));
   }
 
+  isOnlyOfSinks(path: Path): boolean {
+    const writes = this.#inEffectAt(path);
+    return writes.length > 0 && writes.every(({ isOfSink }) => isOfSink);
+  }
+
   /** Undefined if nobody has written a keypath, or a person who had seen the version. */
   crossing(path: Path): Crossing | undefined {
     const writes = this.#inEffectAt(path);

@@ -30,6 +30,7 @@ import { overlaps, type Path } from '../../replica/values/keypath.ts';
 import type { DocumentVersion, Versions } from '../../replica/versions.ts';
 import { type Link, linksIn, parentsFirst, referencesOf } from './links.ts';
 import { serverWritesSince } from './server-writes.ts';
+import { SinkReferences } from './sink-references.ts';
 
 /** Documents in one step: a millisecond or two. */
 export const undoneAtOnce = 32;
@@ -42,6 +43,8 @@ export class PlannedUndo extends DocumentUndo {
   readonly causes = new Map<Link, PlannedUndo>();
   /** The links without which the document comes back. */
   readonly cleared = new Set<Link>();
+  /** H41. The links of sinks whose `onRemove` runs if the document goes. */
+  readonly followers: { readonly referrer: DocumentName; readonly link: Link }[] = [];
   /** What follows if the document is skipped. */
   readonly ifSkipped: (() => void)[] = [];
 
@@ -49,6 +52,9 @@ export class PlannedUndo extends DocumentUndo {
     return this.changes.some((change) => overlaps(change.path, path));
   }
 }
+
+/** By key, documents that an undo would remove, each with the planned removals that take it. */
+type Going = Map<string, { readonly name: DocumentName; readonly causes: PlannedUndo[] }>;
 
 export class UndoPlan {
   readonly #writer: DocumentWriter;
@@ -101,7 +107,7 @@ export class UndoPlan {
     const chosen = this.#chosen(collection);
     yield* each(chosen, (undo) => this.#needTargets(undo), undoneAtOnce);
     const removals = chosen.filter((undo) => undo.kind === 'removed' && undo.writes());
-    yield* this.#keepReferred(removals);
+    yield* this.#keepReferred(removals, new SinkReferences(first, lineages, this.#definitions));
     yield* this.#keepTextEdits(removals);
     for (const undo of this.#left) yield* each(undo.ifSkipped, (follow) => follow(), undoneAtOnce);
     return chosen;
@@ -190,11 +196,35 @@ export class UndoPlan {
     return log === undefined || (log === touch.log ? position > touch.position : erased.time > touch.time);
   }
 
-  /** H27. An undo runs no cascade, so a document stays if a reference to it was written since. */
-  *#keepReferred(removals: readonly PlannedUndo[]): Steps<void> {
+  /** H27, H41. A document stays if a person has referred to it since, or to a sink's dependent of it. */
+  *#keepReferred(removals: readonly PlannedUndo[], ofSinks: SinkReferences): Steps<void> {
+    const met = new Set<string>();
+    let going: Going = new Map(removals.map((undo) => [keyOf(undo.version), { name: undo.version, causes: [undo] }]));
+    while (going.size > 0) {
+      const next: Going = new Map();
+      for (const found of this.#referrersOf([...going.values()].map(({ name }) => name))) {
+        for (const { referrer, link } of found)
+          for (const cause of going.get(keyOf(link))?.causes ?? []) {
+            const key = keyOf(referrer);
+            const pair = JSON.stringify([cause.version.number, key]);
+            if (met.has(pair) || !(yield* this.#follows(referrer, link, cause, ofSinks))) continue;
+            cause.followers.push({ referrer, link });
+            if (link.reference.onRemove === 'clear') continue;
+            met.add(pair);
+            if (!next.has(key)) next.set(key, { name: referrer, causes: [] });
+            next.get(key)?.causes.push(cause);
+          }
+        yield;
+      }
+      going = next;
+    }
+  }
+
+  /** In batches, the links that may lead to some documents. */
+  *#referrersOf(targets: readonly DocumentName[]): Generator<readonly { referrer: StoredDocument; link: Link }[]> {
     for (const definition of this.#definitions.collections)
       for (const reference of referencesOf(definition)) {
-        const ids = removals.flatMap(({ version }) => (version.collection === reference.to ? version.id : []));
+        const ids = targets.flatMap(({ collection, id }) => (collection === reference.to ? id : []));
         // A reference with `onRemove` or `reverse` has an index. For any other, one scan serves all ids.
         const filters =
           reference.onRemove || reference.reverse || ids.length <= 1
@@ -202,24 +232,25 @@ export class UndoPlan {
             : [undefined];
         const met = new Set<string>();
         const look = (referrer: StoredDocument) => {
-          for (const link of met.has(referrer.id) ? [] : linksIn(this.#definitions, referrer))
-            if (link.reference === reference) this.#keepTarget(referrer, link);
+          const links = met.has(referrer.id) ? [] : linksIn(this.#definitions, referrer);
           if (filters.length > 1) met.add(referrer.id);
+          return links.filter((link) => link.reference === reference).map((link) => ({ referrer, link }));
         };
         for (const filter of filters)
-          for (const documents of matching(this.#writer, definition.name, filter)) {
-            documents.forEach(look);
-            yield;
-          }
+          for (const documents of matching(this.#writer, definition.name, filter)) yield documents.flatMap(look);
       }
   }
 
-  #keepTarget(referrer: StoredDocument, link: Link): void {
-    const [target, own] = [this.#byKey.get(keyOf(link)), this.#byKey.get(keyOf(referrer))];
-    if (target?.kind !== 'removed' || !isSince(referenceAt(referrer, link.reference.queried, link.id), target)) return;
-    const keep = () => this.#skip(target, [], 'REFERRED_TO');
+  /** Keeps a removal from happening if a link is in its way. @returns whether the link's `onRemove` must run instead */
+  *#follows(referrer: StoredDocument, link: Link, removal: PlannedUndo, ofSinks: SinkReferences): Steps<boolean> {
+    const { onRemove, queried } = link.reference;
+    if (!removal.writes() || !isSince(referenceAt(referrer, queried, link.id), removal)) return false;
+    const own = this.#byKey.get(keyOf(referrer));
+    const keep = () => this.#skip(removal, [], 'REFERRED_TO');
     if (own?.writes(link.path)) own.ifSkipped.push(keep);
-    else if (!(link.reference.onRemove && this.#cascades(link.collection) && this.#isBackFromCascade(referrer))) keep();
+    else if (yield* ofSinks.has(referrer, link)) return Boolean(onRemove);
+    else if (!(onRemove && this.#cascades(link.collection) && this.#isBackFromCascade(referrer))) keep();
+    return false;
   }
 
   /** H32. Whether the last write to a document was the undo of a cascade. */

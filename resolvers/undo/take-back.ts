@@ -1,5 +1,6 @@
 /** One run of an undo: it finds the transaction, and plans, judges and makes the writes. docs/internals/undo.md */
 import { authorOf } from '../../access/author.ts';
+import { detach } from '../../access/dependents.ts';
 import { putRecord } from '../../access/erasure.ts';
 import type { Touched } from '../../access/guarded-writer.ts';
 import { MigratedWrites } from '../../access/migrated-writes.ts';
@@ -89,6 +90,19 @@ export function* takeBack(
       putRecord(writer, cascadesCollection, cascadeId(undo.version), { collection, id, time: writer.time });
   };
   yield* each(written, write, undoneAtOnce);
+  const follow = ({ referrer: { collection, id }, link }: PlannedUndo['followers'][number]) => {
+    const { queried: path, onRemove } = link.reference;
+    const document = writer.stored(collection, id);
+    if (!document || !onRemove) return;
+    touched?.add(collection, id);
+    if (onRemove !== 'clear') writer.require(collection, id);
+    detach(writer, definitions, document, { collection, path, onRemove }, link.id);
+  };
+  yield* each(
+    written.flatMap(({ followers }) => followers),
+    follow,
+    undoneAtOnce,
+  );
   if (rules) yield* each(written, (undo) => rules.confirm(undo), undoneAtOnce);
   end();
   const note = (collection: string, id: string) => putRecord(writer, collection, id, { undoes });

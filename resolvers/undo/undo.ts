@@ -3,6 +3,7 @@
 import { authorOfJob } from '../../access/author.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import { undoLimits } from '../../common/limits/history.ts';
+import { keyOf } from '../../replica/crdt/delta.ts';
 import { converted, type MaybePromise, type Steps } from '../../replica/environment/turns.ts';
 import { cascadesJob } from '../../replica/hub-records/pending-cascades.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
@@ -66,6 +67,12 @@ const resultOf = ({ written, skipped }: Undone) => ({
 function reportOf(undone: Undone, cascades: readonly string[], writer: DocumentWriter, context: Context) {
   const counts: UndoCount[] = [];
   for (const { version, kind } of undone.written) count(counts, version.collection, kind);
+  const counted = new Set(undone.written.map(({ version }) => keyOf(version)));
+  for (const { referrer } of undone.written.flatMap(({ followers }) => followers)) {
+    const { collection, id } = referrer;
+    if (!counted.has(keyOf(referrer))) count(counts, collection, writer.stored(collection, id) ? 'updated' : 'removed');
+    counted.add(keyOf(referrer));
+  }
   const shown = (document: StoredDocument | undefined) => (document ? value(document, {}, context) : null);
   // The log records the result of a request with an idempotency key, where no erasure would find the values.
   const sampled = context.isDryRun ? undone.written.slice(0, undoLimits.samples) : [];

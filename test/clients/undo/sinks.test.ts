@@ -74,3 +74,44 @@ it('H39, H40: an offline edit stays, also if the sink has overwritten its confli
   expect(await bob.undo(mistake)).toEqual([1]);
   expect(await read()).toMatchObject({ title: 'off', lost: [] });
 });
+
+it("H41: a sink's references follow onRemove, unseen by the user, and come back with a redo", async () => {
+  const { bob, read } = await openClinic(definitions);
+  const shown = async () => [
+    await read('noticed'),
+    await read('n', 'notices'),
+    await read('r', 'receipts'),
+    await read(),
+  ];
+  const before = await shown();
+  const mistake = await bob.did(create('noticed'));
+  const after = await shown();
+
+  const undo = await bob.did(undoOf(mistake));
+
+  expect(await shown()).toEqual(before);
+  expect(await read('l', 'logs')).toMatchObject({ chart: 'noticed' });
+  await bob.did(undoOf(undo));
+  expect(await shown()).toEqual(after);
+  expect(await bob.undo(mistake)).toEqual([1]);
+  expect(await shown()).toEqual(before);
+});
+
+it.each([
+  'updateNotice(id: "n", set: { user: "ann" }) { __typename }',
+  'upsertReceipt(receipt: { notice: "n", user: "ann" }) { __typename }',
+])("H41: a sink's dependent keeps its parent after a person's %s", async (fields) => {
+  const { ann, bob, read } = await openClinic(definitions);
+  const mistake = await bob.did(create('noticed'));
+  await ann.did(fields);
+
+  expect(await bob.undo(mistake)).toEqual([0, 'noticed WRITTEN_SINCE']);
+  expect([await read('r', 'receipts'), await read()]).toMatchObject([{ notice: 'n' }, { follows: 'noticed' }]);
+});
+
+it("H41: removes no person's document that a sink has made a dependent", async () => {
+  const { ann, bob } = await openClinic(definitions);
+  await ann.did('upsertNotice(notice: { _id: "old", user: "ann" }) { __typename }');
+
+  expect(await bob.undo(await bob.did(create('adopting')))).toEqual([0, 'adopting WRITTEN_SINCE']);
+});
