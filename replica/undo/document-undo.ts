@@ -23,6 +23,7 @@ import { type DocumentVersion, emptyUndoKey } from '../versions.ts';
 import { LaterWrites, Overwrites, reaches, wholeDocument } from './later-writes.ts';
 import type { Lineages } from './lineage.ts';
 import { type Merge, MergedUndo } from './merged-undo.ts';
+import { backfilledFields, derivedPaths } from './migrations.ts';
 import type { ReorderedVersion } from './reordered-removal.ts';
 import {
   type Change,
@@ -80,6 +81,7 @@ export class DocumentUndo {
   readonly #overwrites = new Overwrites();
   #merges: MergedUndo;
   #hasMerged = false;
+  #backfilled: ReadonlySet<string | undefined> | undefined;
   readonly #server: ServerWrites;
 
   constructor(version: ReorderedVersion, present: StoredDocument | undefined, server: ServerWrites) {
@@ -88,7 +90,7 @@ export class DocumentUndo {
     this.before = version.before();
     this.after = version.after();
     this.present = present;
-    this.#merges = new MergedUndo(storedRoot(present), undefined);
+    this.#merges = new MergedUndo(storedRoot(present));
     const rise = rankOf(this.before) - rankOf(this.after);
     this.kind = rise > 0 ? 'created' : rise < 0 ? 'removed' : 'updated';
   }
@@ -112,7 +114,7 @@ export class DocumentUndo {
     const asked = isUpdate ? this.#doubts : wholeDocument;
     const mayPass = isAlone && !this.#hasNewRival();
     this.#later = yield* LaterWrites.since(this.version, lineages, this.#server, mayPass ? asked : undefined);
-    this.#merges = new MergedUndo(storedRoot(this.present), this.#later);
+    this.#merges = new MergedUndo(storedRoot(this.present), this.#later, this.#server.migrated(this.before));
     this.#decide();
     if (!this.#hasMerged) return;
     if (isAlone && this.#isEmpty) this.changes.push(emptyChange);
@@ -154,6 +156,12 @@ export class DocumentUndo {
     return true;
   }
 
+  /** D31. Whether the transaction wrote a field only to bring it up to date. */
+  isBackfilled([key]: Path): boolean {
+    this.#backfilled ??= backfilledFields(this.version, this.#server);
+    return this.#backfilled.has(key);
+  }
+
   /** Gives up the changes that concern a keypath. */
   skip(path: Path, reason: SkipReason): void {
     const concerns = (change: Change) => isWithin(change.path, path) || isWithin(path, change.path);
@@ -172,6 +180,7 @@ export class DocumentUndo {
     if (this.kind === 'updated') {
       if (present) this.#revertMembers([], before, after, present);
       else this.#leave([], 'REMOVED_SINCE');
+      if (present && !sameNode(after, present)) this.#revertDerived({ before, after, present });
     } else if (this.kind === 'created') {
       if (this.#isBackFromHub()) return;
       if (this.#later?.isRemoved || rankOf(this.present) === 2) this.#leave([]);
@@ -233,13 +242,24 @@ export class DocumentUndo {
       });
     // Others have added to a map that the transaction made, such as a set.
     else if (isMap && (valueIn(before) ?? null) === null) this.#revertMembers(path, undefined, after, present);
-    else if (by === undefined) this.#revertWritten(path, nodes);
-    else this.#leave(path);
+    else this.#revertWritten(path, nodes);
+  }
+
+  /** H42. What a migration has computed from the transaction's values goes with them. */
+  #revertDerived(roots: Nodes): void {
+    const migrated = { before: this.#server.migrated(this.before), after: this.#server.migrated(this.after) };
+    if (migrated.before === roots.before && migrated.after === roots.after) return;
+    for (const path of derivedPaths(roots, migrated)) {
+      const after = nodeAt(roots.after, path);
+      const present = nodeAt(roots.present, path);
+      if (!sameNode(after, present) && !this.#later?.isUndone(path))
+        this.#revertWritten(path, { before: after, after, present });
+    }
   }
 
   /** Only the later versions tell whether the undo must yield to what was written since. */
   #revertWritten(path: Path, nodes: Nodes): void {
-    if (this.#server.isStamp(path)) return;
+    if (this.#server.isStamp(path) || this.isBackfilled(path)) return;
     if (!this.#later) this.#overwrites.add(path);
     const merge = this.#overwrites.isCertain(path) ? undefined : this.#merges.overWrites(path, nodes);
     if (!this.#merge(path, nodes, merge)) this.#leave(path);

@@ -1,6 +1,7 @@
 /** What the log has written to a document since one of its versions, by keypath. */
 
 import { StoreUnavailableError } from '../../common/errors.ts';
+import { memoized } from '../../common/memoized.ts';
 import { stampsInNode } from '../crdt/document.ts';
 import type { DocumentNode } from '../crdt/document-node.ts';
 import { nodeAt } from '../crdt/node.ts';
@@ -11,6 +12,7 @@ import { isWhole } from '../erasure/tombstones.ts';
 import type { Path } from '../values/keypath.ts';
 import { completionAuthor, type DocumentVersion, type Versions } from '../versions.ts';
 import { type Descent, type Lineages, rootsInEffect } from './lineage.ts';
+import { Backfills } from './migrations.ts';
 import type { ReorderedVersion } from './reordered-removal.ts';
 import { countedBetween, type MaybeNode } from './restoration.ts';
 import { stampsIn } from './rivals.ts';
@@ -24,7 +26,7 @@ interface LaterWrite extends Descent, Write {
 
 /** The later writes of a keypath to which an undo does not yield. */
 export interface Crossing {
-  /** H39. By people who had not seen the version. */
+  /** H39. By people who had not seen the version. A sink's increments stay like these. */
   readonly hasEdits: boolean;
   /** H40. By the server. */
   readonly hasReactions: boolean;
@@ -37,6 +39,7 @@ export class LaterWrites {
   readonly #own: Descent;
   readonly #version: DocumentVersion;
   readonly #versions: Versions;
+  readonly #backfillsOf: (sight: WriterSight) => Backfills;
   #ownSight: WriterSight | undefined;
   /** By number, the versions that were decoded last: the fields of a document mostly ask for the same. */
   readonly #sights = new Map<number, WriterSight>();
@@ -48,7 +51,8 @@ export class LaterWrites {
   logged: DocumentNode | undefined;
   hasRefreshes = false;
 
-  private constructor(version: DocumentVersion, own: Descent, versions: Versions) {
+  private constructor(version: DocumentVersion, own: Descent, versions: Versions, server: ServerWrites) {
+    this.#backfillsOf = memoized((sight: WriterSight) => new Backfills(sight, server));
     this.#version = version;
     this.#versions = versions;
     this.#own = own;
@@ -64,7 +68,7 @@ export class LaterWrites {
     server: ServerWrites,
     asked?: readonly Write[],
   ): Steps<LaterWrites> {
-    const writes = new LaterWrites(version, yield* lineages.descentOf(version), lineages.versions);
+    const writes = new LaterWrites(version, yield* lineages.descentOf(version), lineages.versions, server);
     const members: Descent[] = [];
     let last = version;
     for (let [next] = lineages.versions.laterThan(last); next; [next] = lineages.versions.laterThan(last)) {
@@ -102,6 +106,11 @@ export class LaterWrites {
     return this.#at([]).some((write) => this.#inEffect.has(write.root) && !this.#isReaction(write));
   }
 
+  /** H42. Whether a migration has written a keypath. */
+  isMigrated(path: Path): boolean {
+    return this.#inEffectAt(path).some((write) => this.#isBackfill(write));
+  }
+
   isOnlyOfSinks(path: Path): boolean {
     const writes = this.#inEffectAt(path);
     return writes.length > 0 && writes.every(({ isOfSink }) => isOfSink);
@@ -113,7 +122,7 @@ export class LaterWrites {
     if (writes.length === 0 || !writes.every((write) => this.#isReaction(write) || this.#hadMissed(write)))
       return undefined;
     return {
-      hasEdits: writes.some((write) => !this.#isReaction(write)),
+      hasEdits: writes.some((write) => write.kind === 'increment' || !this.#isReaction(write)),
       hasReactions: writes.some((write) => this.#isReaction(write)),
     };
   }
@@ -143,7 +152,13 @@ export class LaterWrites {
   }
 
   #isReaction(write: LaterWrite): boolean {
-    return write.isOfSink;
+    return write.isOfSink || this.#isBackfill(write);
+  }
+
+  #isBackfill(write: LaterWrite): boolean {
+    if (write.kind === 'increment') return false;
+    this.#ownSight ??= new WriterSight(this.#version);
+    return this.#backfillsOf(this.#sightOf(write.number)).has(write, this.#ownSight);
   }
 
   #hadMissed(write: LaterWrite): boolean {
@@ -207,7 +222,9 @@ export class Overwrites {
       if (writes.length === 0) continue;
       const sight = new WriterSight(next);
       const stays = yield* stayingWrites(next, lineages);
+      const backfills = new Backfills(sight, server);
       for (const write of writes) {
+        if (backfills.has(write, own)) continue;
         waiting.delete(keyOf(write.path));
         if (stays(write) && !sight.hadMissed(own, write)) this.#certain.add(keyOf(write.path));
       }

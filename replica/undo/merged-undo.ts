@@ -1,9 +1,9 @@
-/** Undoes a transaction at the nodes that others have written without having seen it (H39), or the server has (H40). */
+/** Undoes a transaction at the nodes that others have written without having seen it (H39), or the server has (H40, H42). */
 import { isLive, mapIsLive, nodeAt, sameNode } from '../crdt/node.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import type { Path } from '../values/keypath.ts';
 import type { LaterWrites } from './later-writes.ts';
-import { type Change, type MaybeNode, mapPresence, registerStamps, typeOf } from './restoration.ts';
+import { type Change, countedBetween, type MaybeNode, mapPresence, registerStamps, typeOf } from './restoration.ts';
 import {
   exchange,
   hasThinned,
@@ -25,10 +25,16 @@ export type Merge =
 
 export class MergedUndo {
   readonly #root: MaybeNode;
+  readonly #migrated: MaybeNode;
   readonly #later: LaterWrites | undefined;
 
-  /** @param root the document as it is stored now @param later undefined for a first look, without the history */
-  constructor(root: MaybeNode, later: LaterWrites | undefined) {
+  /**
+   * @param root the document as it is stored now
+   * @param later undefined for a first look, without the history
+   * @param migrated the document before the transaction, as `migrate` would leave it
+   */
+  constructor(root: MaybeNode, later?: LaterWrites, migrated?: MaybeNode) {
+    this.#migrated = migrated;
     this.#root = root;
     this.#later = later;
   }
@@ -56,6 +62,9 @@ export class MergedUndo {
     const crossing = later.crossing(path);
     if (crossing === undefined) return undefined;
     const { before, after, present } = nodes;
+    if (!crossing.hasEdits && later.isMigrated(path)) return { kind: 'replace', node: nodeAt(this.#migrated, path) };
+    // H23. A reset has taken the increments away already.
+    if (countedBetween(before, after)) return undefined;
     if (!later.isReplaced(path)) {
       const counted = recount(path, nodes);
       if (counted) return { kind: 'changes', changes: [counted] };
@@ -96,7 +105,10 @@ export class MergedUndo {
   /** The values that only the transaction has replaced. Without it, they would be in the conflict. */
   #unseenValues(path: Path, nodes: Nodes) {
     const isSeen = this.#isSeen(path, nodes);
-    return replacedValues(nodes).filter(({ stamp }) => !isSeen(stamp));
+    const unseen = replacedValues(nodes).filter(({ stamp }) => !isSeen(stamp));
+    if (unseen.length === 0 || isDisputed(nodes.before) || !this.#later?.isMigrated(path)) return unseen;
+    const migrated = nodeAt(this.#migrated, path)?.registers[0];
+    return migrated ? unseen.map(({ stamp }) => ({ stamp, value: migrated.value })) : unseen;
   }
 
   /** Tests whether a later write would have dropped an entry, if the transaction had not done so first. */

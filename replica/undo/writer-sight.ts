@@ -9,6 +9,7 @@ import { isRestored } from '../crdt/originals.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import type { Writer } from '../crdt/version.ts';
 import type { Write } from '../crdt/written-paths.ts';
+import type { StoredDocument } from '../query/stored-document.ts';
 import type { DocumentVersion } from '../versions.ts';
 import { isShownByToken } from './recorded-token.ts';
 import { type MaybeNode, registerStamps } from './restoration.ts';
@@ -23,6 +24,7 @@ export const isSeenByAll = (stamp: Stamp, root: MaybeNode): boolean =>
 /** Decodes the states of a version once, for any number of questions. */
 export class WriterSight {
   readonly version: DocumentVersion;
+  readonly document: StoredDocument | undefined;
   readonly before: MaybeNode;
   readonly after: MaybeNode;
   /** The dot of the version's transaction. Undefined if it removed the document. */
@@ -33,6 +35,7 @@ export class WriterSight {
     const state = version.stateAfter();
     this.version = version;
     this.#writer = version.sight()?.writer;
+    this.document = version.documentOf(state);
     this.before = version.stateBefore()?.root;
     this.after = state?.root;
     this.dot = state?.lastStamp;

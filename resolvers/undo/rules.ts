@@ -9,15 +9,12 @@ import { Verdicts } from '../../access/verdicts.ts';
 import { BadUserInputError, ForbiddenError } from '../../common/errors.ts';
 import type { CollectionDefinition, Definitions } from '../../definitions/definitions.ts';
 import { migrated } from '../../definitions/migrate.ts';
-import { isDefaultAt } from '../../definitions/migrated-fields.ts';
 import { membershipsIn } from '../../definitions/rule-reach.ts';
 import { ClaimReference, type Condition } from '../../definitions/rules.ts';
 import { serverFieldAt } from '../../definitions/server-fields.ts';
 import { uniqueKeysOf } from '../../definitions/unique-keys.ts';
-import { setPaths } from '../../definitions/values.ts';
 import { keyOf } from '../../replica/crdt/delta.ts';
 import { valueAt } from '../../replica/crdt/document.ts';
-import { isImpliedSet } from '../../replica/crdt/implied-sets.ts';
 import { DraftWriter } from '../../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation } from '../../replica/crdt/writes.ts';
 import { withoutHidden } from '../../replica/query/hidden-fields.ts';
@@ -152,11 +149,11 @@ export class UndoRules {
 }
 
 /** Whether a field holds only what `migrate` makes of the other fields, before and after the transaction. */
-function isMigrated(definition: CollectionDefinition, { before, after, version }: PlannedUndo, [key]: Path): boolean {
+function isMigrated(definition: CollectionDefinition, undo: PlannedUndo, [key]: Path): boolean {
+  const { before, after } = undo;
   if (key === undefined || before === undefined || after === undefined) return false;
-  // D19. A user's discard of a default's member is default data too.
-  const mayBeDiscard = setPaths(definition).some((set) => set[0] === key && isImpliedSet(after.state, set));
-  if (!version.undoes && !mayBeDiscard && isDefaultAt(asStored(after), key)) return true;
+  // A user's removal may look like a backfill.
+  if (valueAt(asStored(after).state, [key]) !== undefined && undo.isBackfilled([key])) return true;
   return [before, after].map(asStored).every((document) => {
     const [value, derived] = [
       valueAt(document.state, [key]),
