@@ -28,6 +28,12 @@ export type Counts = z.infer<typeof counts>;
 /** `isWhole` is false if another part follows. */
 export type Report = z.infer<typeof reportType> & { readonly isWhole: boolean };
 
+export interface Asked {
+  readonly transaction: string;
+  readonly collection?: string | undefined;
+  readonly whole?: boolean | undefined;
+}
+
 export interface Search {
   readonly since: string;
   readonly until?: string;
@@ -37,8 +43,9 @@ export interface Search {
 
 const fieldsOf = memoized(builtInFields);
 
-const undoing = (field: string) => `mutation ($transaction: ID!, $collection: String, $first: Int) {
-  ${field}(transaction: $transaction, collection: $collection, first: $first) {
+/** Names `whole` only if it is asked for, as an older server lacks the argument. */
+const undoing = (field: string, { whole }: Asked) => `mutation ($transaction: ID!, $collection: String, $first: Int) {
+  ${field}(transaction: $transaction, collection: $collection, first: $first${whole ? ', whole: true' : ''}) {
     restored skipped { collection id path reason } skippedCount cascades
     counts { collection created updated removed } samples { collection id before after }
   }
@@ -52,20 +59,23 @@ const listing = (field: string) => `query ($since: DateTime!, $subject: String, 
 }`;
 
 /** A removal is small, but its documents may be too large for one transaction. */
-export async function* undoInParts(server: Server, asked: object, dryRun: boolean): AsyncGenerator<Report, undefined> {
-  const mutation = undoing((await fieldsOf(server))('mutation', 'undoDocuments'));
+export async function* undoInParts(server: Server, asked: Asked, dryRun: boolean): AsyncGenerator<Report, undefined> {
+  const mutation = undoing((await fieldsOf(server))('mutation', 'undoDocuments'), asked);
+  const { transaction, collection, whole } = asked;
   let first: number | undefined;
   for (let isWhole = false; !isWhole; ) {
     try {
       // Without a key, a repetition after a lost answer would report nothing restored.
       const extensions = dryRun ? { dryRun } : { idempotencyKey: randomUUID() };
-      const report = reportType.parse((await server.ask(mutation, { ...asked, first }, extensions)).undoDocuments);
+      const report = reportType.parse(
+        (await server.ask(mutation, { transaction, collection, first }, extensions)).undoDocuments,
+      );
       isWhole = report.restored !== first;
       yield { ...report, isWhole };
     } catch (error) {
       const code = error instanceof RefusedError ? error.code : undefined;
       if (code === 'RESULT_NOT_KEPT') console.error('A part is undone, but its answer was lost: the counts lack it.');
-      else if (code === 'PAYLOAD_TOO_LARGE' && first !== 1)
+      else if (code === 'PAYLOAD_TOO_LARGE' && first !== 1 && !whole)
         first = Math.ceil((first ?? documentLimits.transactionDocuments) / 4);
       else throw error;
     }

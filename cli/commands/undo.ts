@@ -6,10 +6,18 @@ import { isConfirmed } from '../client/confirmation.ts';
 import { printTable } from '../client/print-table.ts';
 import { count } from '../client/progress.ts';
 import { messageOf, RefusedError, Server } from '../client/server.ts';
-import { type Counts, type Report, type Search, transactionsOf, undoInParts } from '../client/undo-requests.ts';
+import {
+  type Asked,
+  type Counts,
+  type Report,
+  type Search,
+  transactionsOf,
+  undoInParts,
+} from '../client/undo-requests.ts';
 
 interface Options extends Partial<Search> {
   readonly url: string;
+  readonly whole?: true;
   readonly dryRun?: true;
   readonly yes?: true;
 }
@@ -26,6 +34,7 @@ export const command = new Command('undo')
   .option('--until <time>', 'with --since: only the transactions up to this time', instant)
   .option('--subject <subject>', 'with --since: only the transactions of this user')
   .option('--collection <name>', 'only the documents of this collection, and their dependents')
+  .option('--whole', 'leaves a transaction as it is if any part of it would be skipped')
   .option('--dry-run', 'shows what it would do, and writes nothing')
   .option('--yes', 'does not ask')
   .addOption(urlOption())
@@ -42,7 +51,7 @@ function instant(text: string): string {
 }
 
 async function undo(transaction: string | undefined, options: Options): Promise<void> {
-  const { url, since, collection } = options;
+  const { url, since, collection, whole } = options;
   if ((transaction === undefined) === (since === undefined))
     command.error(
       'error: give either a transaction or --since. To find a transaction: npx tideline undo --since 1h --dry-run',
@@ -50,23 +59,27 @@ async function undo(transaction: string | undefined, options: Options): Promise<
   if (since === undefined && (options.subject ?? options.until) !== undefined)
     command.error('error: --subject and --until need --since');
   if (since && options.until && options.until < since) command.error('error: --until is before --since: swap them');
+  if (whole && collection !== undefined)
+    command.error('error: --whole takes back all collections: leave out --collection');
   const server = new Server({ url, bearer: adminSecretIn(process.env) });
   const search = since === undefined ? undefined : { ...options, since };
   const listed = search && (await listTransactions(server, search));
-  const transactions = listed?.map((one) => one.transaction) ?? [String(transaction)];
+  const ids = listed?.map((one) => one.transaction) ?? [String(transaction)];
+  const transactions = ids.map((id): Asked => ({ transaction: id, collection, whole }));
   const [only, second] = transactions;
   const previewed = new Set<string>();
   // With several transactions, each outcome depends on the undos before it.
-  if (only === undefined || (second === undefined && !(await preview(server, only, collection, previewed))))
-    return console.log('There is nothing to undo.');
+  if (only === undefined || (second === undefined && !(await preview(server, only, previewed))))
+    return console.log(whole && previewed.size > 0 ? 'Nothing is undone.' : 'There is nothing to undo.');
   const question = second ? `Undo these ${count(transactions.length)} transactions?` : 'Undo it?';
   if (options.dryRun || !(options.yes || (await isConfirmed(question)))) return;
   const filters = Object.entries({ subject: options.subject, collection })
     .map(([name, value]) => (value === undefined ? '' : ` --${name} ${printable(JSON.stringify(value))}`))
+    .concat(whole ? ' --whole' : '')
     .join('');
   if (search)
     console.log(`If this run ends early, repeat it with --since ${since} --until ${newestOf(listed ?? [])}${filters}`);
-  await undoAll(server, transactions, collection, previewed);
+  await undoAll(server, transactions, previewed);
 }
 
 const newestOf = (listed: readonly { readonly time: string }[]): string =>
@@ -98,13 +111,8 @@ async function listTransactions(server: Server, search: Search) {
 }
 
 /** @param previewed takes the skips that it prints @returns whether the undo has anything to write */
-async function preview(
-  server: Server,
-  transaction: string,
-  collection: string | undefined,
-  previewed: Set<string>,
-): Promise<boolean> {
-  const { value: report } = await undoInParts(server, { transaction, collection }, true).next();
+async function preview(server: Server, asked: Asked, previewed: Set<string>): Promise<boolean> {
+  const { value: report } = await undoInParts(server, asked, true).next();
   if (report === undefined) return false;
   const { restored, counts, samples, cascades, isWhole } = report;
   if (restored > 0)
@@ -114,9 +122,18 @@ async function preview(
   printTable(samples.flatMap(rowsOf));
   if (restored > samples.length) console.log(`  and ${count(restored - samples.length)} more`);
   for (const printed of printSkips(report, previewed)) previewed.add(printed);
+  if (failsAsWhole(asked, report)) return false;
   if (cascades.length > 0)
     console.log(`It also undoes what the hub did for onRemove, in ${count(cascades.length)} of its transactions.`);
   return restored + cascades.length > 0;
+}
+
+/** Tells the user if `--whole` leaves a transaction as it is. */
+function failsAsWhole({ transaction, whole }: Asked, { skippedCount }: Report): boolean {
+  if (!whole || skippedCount === 0) return false;
+  console.error(`${transaction} cannot be undone as a whole: undo the later writes first, or leave out --whole`);
+  process.exitCode = 1;
+  return true;
 }
 
 function rowsOf({ collection, id, before, after }: Report['samples'][number]): readonly (readonly string[])[] {
@@ -152,15 +169,10 @@ function printSkips({ skipped, skippedCount }: Report, previewed: ReadonlySet<st
 }
 
 /** A refused transaction stays in effect, so the undos after it skip its fields. */
-async function undoAll(
-  server: Server,
-  transactions: readonly string[],
-  collection: string | undefined,
-  previewed: ReadonlySet<string>,
-): Promise<void> {
+async function undoAll(server: Server, transactions: readonly Asked[], previewed: ReadonlySet<string>): Promise<void> {
   const stopped = stopOnInterrupt();
   let [restored, skipped] = [0, 0];
-  const left = transactions.map((transaction) => ({ transaction, collection })).reverse();
+  const left = transactions.toReversed();
   for (let asked = left.pop(); asked !== undefined && !stopped.aborted; asked = left.pop()) {
     try {
       for await (const report of undoInParts(server, asked, false)) {
@@ -168,7 +180,8 @@ async function undoAll(
         if (!report.isWhole) continue;
         skipped += report.skippedCount;
         printSkips(report, previewed);
-        left.push(...report.cascades.map((transaction) => ({ transaction, collection: undefined })).reverse());
+        if (failsAsWhole(asked, report)) continue;
+        left.push(...report.cascades.map((transaction) => ({ transaction })).reverse());
       }
     } catch (error) {
       if (!(error instanceof RefusedError)) throw error;

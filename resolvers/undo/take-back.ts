@@ -28,6 +28,8 @@ export interface UndoArguments {
   readonly collection?: string | null | undefined;
   /** At most so many documents are written. */
   readonly first?: number | null | undefined;
+  /** H44. Nothing is written if anything would be skipped. */
+  readonly whole?: boolean | null | undefined;
 }
 
 /** H30. Has only what the principal sees. */
@@ -72,7 +74,9 @@ export function* takeBack(
 
   const ofKind = (kind: PlannedUndo['kind']) => planned.filter((undo) => undo.kind === kind && undo.writes());
   const all = [...ofKind('created'), ...ofKind('updated'), ...ofKind('removed').reverse()];
-  const written = all.slice(0, asked.first ?? undefined);
+  const isHeldUp = asked.whole && planned.some(({ skipped }) => skipped.length > 0);
+  const written = isHeldUp ? [] : all.slice(0, asked.first ?? undefined);
+  if (asked.whole && !isHeldUp) checkWhole(first, planned, writer, context);
   const earlier = { time: writer.time, client: undefined };
   const backdate = ({ before }: PlannedUndo) => {
     for (const { time } of before ? stampsInNode(before.state.root) : [])
@@ -125,6 +129,8 @@ export function* takeBack(
     }
   };
   yield* each(planned, report, undoneAtOnce);
+  // H30. An empty answer would say that all is undone already.
+  if (isHeldUp && skipped.length === 0) throw undoRefused();
   return { written: written.filter((undo) => shown.has(undo)), skipped };
 }
 
@@ -144,6 +150,27 @@ function firstVersion(versions: Versions, transaction: string, { principal, repl
     throw new UndoUnavailableError('this change came from the hub: find its transaction there, and undo it there');
   if (first.asAdmin && !isUnlimited) throw undoRefused();
   return first;
+}
+
+/** H44. @throws {UndoUnavailableError} @throws {ForbiddenError} a part may stay that no skip would list */
+function checkWhole(
+  first: DocumentVersion,
+  planned: readonly PlannedUndo[],
+  writer: DocumentWriter,
+  { replica }: Context,
+): void {
+  if (planned.length < first.documents) {
+    // H30. The erased document may have been hidden.
+    if (!replica.rights.isUnlimited) throw undoRefused();
+    throw new UndoUnavailableError('a document of this transaction was erased: undo the rest without whole');
+  }
+  // H31. A site decides about all documents but those that it shares with its hub.
+  const isHubsToRemove = (undo: PlannedUndo) =>
+    undo.kind === 'removed' && undo.writes() && undo.present && !writer.decides(undo.present, []);
+  if (planned.length > 1 && planned.some(isHubsToRemove))
+    throw new UndoUnavailableError(
+      'the hub may keep a document that this undo removes, if somebody has edited it there: undo it at the hub, or without whole',
+    );
 }
 
 /** H25. Increments merge with anything. A large undo would never count while others write to any of its documents. */

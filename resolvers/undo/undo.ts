@@ -39,9 +39,9 @@ export interface UndoableTransactions {
 const parsed = <Result>(context: Context, texts: Steps<readonly string[]>): MaybePromise<Result> =>
   context.turns.run(converted(texts, ([text = '']): Result => JSON.parse(text)));
 
-export function undo(_: unknown, { transaction }: UndoArguments, context: Context): MaybePromise<UndoResult> {
+export function undo(_: unknown, { transaction, whole }: UndoArguments, context: Context): MaybePromise<UndoResult> {
   const texts = transactionOf(context).requestUnjudged(function* (writer, touched) {
-    return [JSON.stringify(resultOf(yield* takeBack(writer, { transaction }, context, touched)))];
+    return [JSON.stringify(resultOf(yield* takeBack(writer, { transaction, whole }, context, touched)))];
   });
   return parsed(context, texts);
 }
@@ -49,6 +49,8 @@ export function undo(_: unknown, { transaction }: UndoArguments, context: Contex
 export function undoDocuments(_: unknown, asked: UndoArguments, context: Context): MaybePromise<UndoReport> {
   checkAdmin(context, 'undoDocuments');
   if ((asked.first ?? 1) < 1) throw new BadUserInputError('first', 'must be at least 1');
+  if (asked.whole && (asked.collection ?? asked.first) != null)
+    throw new BadUserInputError('whole', 'takes back all of a transaction: leave out collection and first');
   const texts = transactionOf(context).requestUnjudged(function* (writer, touched) {
     if (asked.collection && context.isDryRun) yield* checkSpelling(asked.collection, context);
     const undone = yield* takeBack(writer, asked, context, touched);

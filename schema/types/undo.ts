@@ -85,11 +85,12 @@ export function addUndo(builder: Builder): void {
     required: true,
     description: 'From `history`, or `extensions.causality.transaction`.',
   } as const;
+  const whole = { description: 'If anything would be skipped, nothing is undone.' };
   builder.mutationFields((t) => ({
     undo: t.field({
       type: result,
       description: 'Takes back a transaction of yours, and keeps later writes.',
-      args: { transaction: t.arg.id(transaction) },
+      args: { transaction: t.arg.id(transaction), whole: t.arg.boolean(whole) },
       resolve: undo,
     }),
     undoDocuments: t.field({
@@ -100,6 +101,7 @@ export function addUndo(builder: Builder): void {
         transaction: t.arg.id(transaction),
         collection: t.arg.string({ description: 'Only its documents, and their dependents.' }),
         first: t.arg.int({ description: 'At most so many documents. The next call takes the next ones.' }),
+        whole: t.arg.boolean(whole),
       },
       resolve: undoDocuments,
     }),
