@@ -31,7 +31,7 @@ describe('a test file', () => {
   it.each([
     ["import './clock.ts';", true],
     ["import './site.ts';\nimport './clock.ts';", true],
-    [`${'vi'}.spyOn(Date, 'now');`, true],
+    [`${'vi'}.spyOn(Date, 'now');`, false],
     [`${'vi'}.spyOn(Plan.prototype, 'execute');`, false],
     ["import './world/time.ts';", false],
     ["vi.stubGlobal('fetch', counted);", false],

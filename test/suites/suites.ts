@@ -43,9 +43,8 @@ const redis = 'test/servers/redis.ts';
  */
 const signsOfIsolation = [
   /\bvi\.(?!(?:fn|waitFor|spyOn|restoreAllMocks|stubEnv|unstubAllEnvs|stubGlobal|unstubAllGlobals|mocked)\b)/,
-  /\bvi\.spyOn\(Date\b/,
   /\bprocess\.(?:chdir|seteuid|memoryUsage|cpuUsage)\b/,
-  /^\s*(?:globalThis\.|addRxPlugin\(|import '[^']+\/auto')/m,
+  /^\s*(?:globalThis\.|addRxPlugin\(RxDBDevMode|import '[^']+\/auto')/m,
 ];
 
 /** @returns the needs of each test file, by its path */
