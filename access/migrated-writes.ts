@@ -110,7 +110,9 @@ export class MigratedWrites {
     const { sets, operations, conflicts } = storingOf(document.state);
     if (conflicts[0]) return { problem: `${formatKeypath(conflicts[0])} has a conflict: set its value first` };
     if (sets.length + operations.length === 0) return undefined;
-    for (const path of sets) writer.redo(collection, id, { kind: 'makeMap', path, isDefault: true });
+    writer.requireBackfills();
+    for (const path of sets)
+      writer.redo(collection, id, { kind: 'makeMap', path, isDefault: true, backfill: { kind: 'fill', path } });
     return { after: this.#asOfNow(definition, document, operations) };
   }
 

@@ -56,7 +56,9 @@ export function impliedBeforeWrite(
     if (field.kind !== 'json' || valueAt(stored.state, path) != null) return [];
     const value = valueAt(document.state, path);
     if (!isValueObject(value) || !changesPart(path, value)) return [];
-    return [{ kind: 'set', path, value, as: undefined, isDefault: true }];
+    // A fill is written as of now, so it would drop a null that an earlier write had not seen.
+    const backfill = valueAt(stored.state, path) === null ? undefined : ({ kind: 'fill', path } as const);
+    return [{ kind: 'set', path, value, as: undefined, isDefault: true, backfill }];
   });
 }
 

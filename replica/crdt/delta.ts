@@ -5,7 +5,7 @@
 
 import type { Path } from '../values/keypath.ts';
 import type { Value, ValueObject } from '../values/value.ts';
-import type { Backfill } from './backfill.ts';
+import type { Backfill, Backfilling } from './backfill.ts';
 import type { DocumentState } from './document-node.ts';
 import type { Original } from './originals.ts';
 import type { Totals } from './totals.ts';
@@ -70,7 +70,7 @@ export type Intent =
       readonly observed: WireOperation['observed'];
       readonly original?: Original;
     })
-  | Extract<Effect, { kind: 'makeMap' | 'makeCounter' }>
+  | (Extract<Effect, { kind: 'makeMap' | 'makeCounter' }> & Backfilling)
   | { readonly kind: 'assign'; readonly path: Path; readonly value: Value; readonly isDefault: boolean }
   | { readonly kind: 'increment'; readonly path: Path; readonly by: number }
   | { readonly kind: 'remove'; readonly path: Path };

@@ -1,7 +1,9 @@
 /** D17. The writes that make a document store the implied values that it reads. docs/internals/defaults.md */
+
 import type { Path } from '../values/keypath.ts';
 import { equalValues } from '../values/value.ts';
-import type { DocumentState } from './document-node.ts';
+import type { Backfill } from './backfill.ts';
+import type { DocumentNode, DocumentState } from './document-node.ts';
 import { hasValue, type ImpliedField, impliedFieldsIn, keyIn, storedState } from './implied.ts';
 import type { MapNode } from './map-node.ts';
 import { isLive, shownType } from './node.ts';
@@ -47,8 +49,16 @@ function addFields(
     if (value === undefined || equalValues(value, node && shownValue(node))) continue;
     const as = hasValue(node) ? 'REGISTER' : undefined;
     if (node && hasSiblings(node)) storing.conflicts.push(path);
-    else storing.operations.push({ kind: 'set', path, value, as, isDefault: true });
+    else storing.operations.push({ kind: 'set', path, value, as, isDefault: true, backfill: backfillAt(path, node) });
   }
+}
+
+/** A null, or an object that is stored whole, keeps its stamp. */
+function backfillAt(path: Path, node: DocumentNode | undefined): Backfill {
+  const [entry] = node?.registers ?? [];
+  if (entry === undefined) return { kind: 'fill', path };
+  const { origin, number } = entry.stamp;
+  return { kind: 'rewrite', path, source: { path, origin, number }, former: entry.value };
 }
 
 /** The set's own members keep their entries, so a concurrent discard still finds them. */
@@ -59,7 +69,9 @@ function addMembers({ sets, operations }: Storing, set: Path, stored: MapNode, s
     const isShown = isLive(shown.get(key));
     if (isShown === isLive(stored.get(key))) continue;
     operations.push(
-      isShown ? { kind: 'set', path, value: true, as: undefined, isDefault: true } : { kind: 'remove', path },
+      isShown
+        ? { kind: 'set', path, value: true, as: undefined, isDefault: true, backfill: { kind: 'fill', path } }
+        : { kind: 'remove', path },
     );
   }
 }

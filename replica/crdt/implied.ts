@@ -8,8 +8,7 @@ import { emptyObject, isValueObject, type Value, type ValueObject } from '../val
 import type { DocumentNode, DocumentState } from './document-node.ts';
 import { MapNode } from './map-node.ts';
 import { isLive, livenessOf, mapIsLive, nodeOf, shownType } from './node.ts';
-import { isRestored } from './originals.ts';
-import { makeStamp, type Stamp } from './stamp.ts';
+import { makeStamp } from './stamp.ts';
 import { RegisterNode } from './tree.ts';
 
 export interface ImpliedField {
@@ -79,7 +78,7 @@ function mapWithImplied(map: MapNode, fields: readonly ImpliedField[]): MapNode 
     if (slot !== undefined && typeof slot !== 'object') continue;
     const key = field.aliases.length === 0 ? field.key : keyIn(map, field);
     const stored = map.get(key);
-    const shown = nodeWithImplied(stored, field, map);
+    const shown = nodeWithImplied(stored, field);
     if (shown === undefined || shown === stored) continue;
     copy ??= map.copy();
     copy.setChild(key, shown, livenessOf(stored), livenessOf(shown));
@@ -98,26 +97,20 @@ export const keyIn = (map: MapNode, field: ImpliedField): string =>
   keyOf(field, (name) => hasValue(map.get(name)), isLive(map.get(field.key)));
 
 /** A null keeps its stamp, so it wins, loses and conflicts as it did. */
-function nodeWithImplied(
-  node: DocumentNode | undefined,
-  field: ImpliedField,
-  parent: MapNode,
-): DocumentNode | undefined {
+function nodeWithImplied(node: DocumentNode | undefined, field: ImpliedField): DocumentNode | undefined {
   if (node === undefined || !isLive(node)) return field.value === undefined ? node : impliedNode(field);
   const { registers, map, counter } = node;
   let shownMap = map;
-  if (mapIsLive(map)) shownMap = field.isSet ? setWithImplied(map, field, parent) : mapWithImplied(map, field.members);
+  if (mapIsLive(map)) shownMap = field.isSet ? setWithImplied(map, field) : mapWithImplied(map, field.members);
   if (shownMap === map && registers.every(({ value }) => valueWithImplied(value, field) === value)) return node;
   const entries = registers.map(({ stamp, value }) => ({ stamp, value: valueWithImplied(value, field) }));
   return nodeOf(entries, shownMap, counter);
 }
 
 /** D19. A set without presence has the default's members too. A member that is stored as `false` was discarded. */
-function setWithImplied(set: MapNode, field: ImpliedField, parent: MapNode): MapNode {
+function setWithImplied(set: MapNode, field: ImpliedField): MapNode {
   const implied = impliedNode(field).map ?? [];
-  const discarded = [...(set.hasPresence ? implied : set)]
-    .map(([key]) => key)
-    .filter((key) => isDiscard(set.get(key)) || isReplacedCopy(set, key, parent));
+  const discarded = [...(set.hasPresence ? implied : set)].map(([key]) => key).filter((key) => isDiscard(set.get(key)));
   if (set.hasPresence && discarded.length === 0) return set;
   const shown = set.copy();
   for (const key of discarded) shown.deleteChild(key, livenessOf(set.get(key)));
@@ -131,22 +124,6 @@ function setWithImplied(set: MapNode, field: ImpliedField, parent: MapNode): Map
 function isDiscard(member: DocumentNode | undefined): boolean {
   const entries = member?.registers ?? [];
   return entries[0]?.stamp.isDefault ? entries.some(({ value }) => value === false) : entries[0]?.value === false;
-}
-
-/**
- * Whether only `tideline migrate --defaults` has stored a member, and somebody has replaced the set concurrently. The
- * set then has the presence of both writes. An undo or a creation of the set's parent stores default data too.
- */
-function isReplacedCopy(set: MapNode, key: string, parent: MapNode): boolean {
-  if (set.isUsual || set.presence.every(({ isDefault }) => isDefault)) return false;
-  const presenceBy = ({ origin, number }: Stamp, map: MapNode) =>
-    map.presence.filter((stamp) => stamp.origin === origin && stamp.number === number);
-  const isCopy = (stamp: Stamp) => {
-    const own = presenceBy(stamp, set);
-    if (!stamp.isDefault || isRestored(stamp) || presenceBy(stamp, parent).length > 0) return false;
-    return own.length > 0 && own.every(({ isDefault }) => isDefault);
-  };
-  return set.get(key)?.registers.every(({ stamp }) => isCopy(stamp)) ?? false;
 }
 
 export const discardedMember: DocumentNode = /* @__PURE__ */ new RegisterNode(impliedStamp, false);

@@ -1,16 +1,12 @@
 /** An app before and after the deploy of its `migrate`. */
-import {
-  collection,
-  counter,
-  defineCollections,
-  json,
-  map,
-  setOf,
-  signedIn,
-  string,
-} from '../../../definitions/language.ts';
+import { expect } from 'vitest';
+import { collection, counter, defineCollections, map, setOf, signedIn, string } from '../../../definitions/language.ts';
+import { adminSecret, bearer, jwtSecret } from '../../server/identity/tokens.ts';
+import type { WorldServer } from '../../world/server.ts';
 
 const access = { read: signedIn, create: signedIn, update: signedIn, remove: signedIn };
+
+const place = { room: string(), shelf: string() };
 
 const fields = {
   team: string({ required: true }),
@@ -21,9 +17,9 @@ const fields = {
   name: string(),
   phone: string({ deprecated: 'Use number.' }),
   number: string(),
-  address: json({ deprecated: 'Use location.' }),
-  location: json(),
-  place: map({ room: string(), shelf: string() }),
+  address: map(place, { deprecated: 'Use location.' }),
+  location: map(place),
+  place: map(place),
   tags: setOf(string()),
   hours: counter(),
 };
@@ -55,3 +51,11 @@ export const release = (hasMigrate: boolean) =>
   );
 
 export const migrating = 'mutation ($ids: [ID!]!) { migrateDocuments(collection: "jobs", ids: $ids) { _id problem } }';
+
+export const settings = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
+
+export async function asAdmin(server: WorldServer, query: string, variables = {}): Promise<unknown> {
+  const { data, errors } = await server.ask(query, variables, bearer(adminSecret));
+  expect(errors).toEqual([]);
+  return data;
+}

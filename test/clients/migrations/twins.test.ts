@@ -4,13 +4,12 @@
  */
 import { expect, it } from 'vitest';
 import { scaled, seed } from '../../seed.ts';
-import { adminSecret, bearer, jwtSecret, tokenOf } from '../../server/identity/tokens.ts';
+import { adminSecret, bearer, tokenOf } from '../../server/identity/tokens.ts';
 import type { Random } from '../../simulation/random.ts';
 import type { WorldServer } from '../../world/server.ts';
 import { World } from '../../world/world.ts';
-import { migrating, release } from './releases.ts';
+import { asAdmin, migrating, release, settings } from './releases.ts';
 
-const settings = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
 const ids = Array.from({ length: 12 }, (_, index) => `d${index}`);
 const types = ['Job', 'Twin'];
 
@@ -33,12 +32,6 @@ function randomWrite(random: Random, id: string, text: string): (type: string) =
     'increment: { hours: 1 }',
   ]);
   return (type) => `mutation { update${type}(id: "${id}", ${edit}) { __typename } }`;
-}
-
-async function asAdmin(server: WorldServer, query: string, variables = {}): Promise<unknown> {
-  const { data, errors } = await server.ask(query, variables, bearer(adminSecret));
-  expect(errors).toEqual([]);
-  return data;
 }
 
 /** Without the spelling, the constant and the field that only jobs get. */
