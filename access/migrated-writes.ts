@@ -2,6 +2,7 @@
  * Writes what the `migrate` of a collection returns. These are the server's writes: they are made beneath the rules,
  * and see hidden fields. docs/internals/migrations.md
  */
+
 import { BadUserInputError } from '../common/errors.ts';
 import { memoized } from '../common/memoized.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
@@ -17,6 +18,7 @@ import {
   type Plan,
   sequelOf,
 } from '../definitions/migrated-fields.ts';
+import { renamedDiscards } from '../definitions/migrated-inputs.ts';
 import { fieldLost } from '../definitions/required.ts';
 import { uniqueKeysOf } from '../definitions/unique-keys.ts';
 import { failureOf } from '../definitions/value-checks.ts';
@@ -134,8 +136,9 @@ export class MigratedWrites {
    * D33. Adds the fields that follow from a write.
    * @returns the refusal too, which must wait for the rules: otherwise it would tell whether the id is taken
    */
-  complete(write: MigratedWrite, before: StoredDocument | undefined, written: StoredDocument) {
+  complete(write: MigratedWrite, before: StoredDocument | undefined, made: StoredDocument) {
     const { definition, given } = write;
+    const written = before ? this.#update(definition, made, discardsOf(write, asStored(before))) : made;
     const keys = [...new Set(given.flatMap(({ path }) => path.slice(0, 1)))];
     const change = { before: before && asStored(before), after: asStored(written) };
     const { operations, problem } = sequelOf(definition, change, keys);
@@ -180,6 +183,15 @@ export class MigratedWrites {
     this.#changed();
     return after;
   }
+}
+
+/** A member that the write itself adds stays. */
+function discardsOf({ definition, given }: MigratedWrite, before: StoredDocument): readonly UpdateOperation[] {
+  const removed = given.flatMap(({ path, value }) => (value === undefined ? [path] : []));
+  const discards = renamedDiscards(definition, before, removed);
+  if (discards.length === 0) return discards;
+  const named = new Set(given.map(({ path }) => formatKeypath(path)));
+  return discards.filter(({ path }) => !named.has(formatKeypath(path)) && !named.has(formatKeypath(path.slice(0, -1))));
 }
 
 function problemAt(definition: CollectionDefinition, path: Path, value: Value | undefined) {

@@ -115,8 +115,22 @@ function renamedMembers({ definition, document }: Migration, removed: readonly P
   return { renamed, lastByMap };
 }
 
+/** D40. Discards what the function has made of the members that a write discards in their former spelling. */
+export function renamedDiscards(
+  definition: CollectionDefinition,
+  before: StoredDocument,
+  removed: readonly Path[],
+): readonly UpdateOperation[] {
+  const isStored = (path: Path) => valueAt(before.state, path) !== undefined;
+  return removed
+    .filter((path) => fieldBelow(rootOf(definition), path.slice(0, -1))?.kind === 'setOf' && !isStored(path))
+    .flatMap((path) => successorsOf(definition, before, path, true))
+    .filter(isStored)
+    .map((path) => ({ kind: 'remove', path }));
+}
+
 /** The keypaths that the function makes of a member, if its map has no other. */
-export function successorsOf(
+function successorsOf(
   definition: CollectionDefinition,
   document: StoredDocument,
   member: Path,

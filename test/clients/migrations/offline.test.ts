@@ -12,6 +12,8 @@ interface Story {
   readonly queued?: string;
   /** Bob's later edit. */
   readonly unseen?: string;
+  /** The fields of Bob's later upsert, which leaves the other members of a map. */
+  readonly merged?: string;
   readonly job: object | null;
 }
 
@@ -46,7 +48,7 @@ const stories: Readonly<Record<string, Story>> = {
   'each member of a map keeps its own stamp': {
     seen: 'set: { place: { room: "r ", shelf: "s " } }',
     queued: 'set: { place: { room: "offline", shelf: "offline" } }',
-    unseen: 'set: { place: { room: "colleague " } }',
+    merged: 'place: { room: "colleague " }',
     job: { place: { room: 'colleague', shelf: 'offline' }, conflicts: conflict('place.room', 'offline') },
   },
   'the replacement of a set takes only the members that it had seen': {
@@ -54,6 +56,18 @@ const stories: Readonly<Record<string, Story>> = {
     queued: 'set: { tags: ["offline"] }',
     unseen: 'add: { tags: ["unseen "] }',
     job: { tags: ['offline', 'unseen'], conflicts: [] },
+  },
+  'D40: a discard in the former spelling takes the member, unless somebody has added it again': {
+    seen: 'add: { tags: ["gone ", "again ", "kept "] }',
+    queued: 'discard: { tags: ["gone ", "again "] }',
+    unseen: 'add: { tags: ["again "] }',
+    job: { tags: ['again', 'kept'], conflicts: [] },
+  },
+  'each member of a moved map keeps its own stamp': {
+    seen: 'set: { address: { room: "r", shelf: "s" } }',
+    queued: 'set: { location: { room: "offline", shelf: "offline" } }',
+    merged: 'address: { room: "colleague" }',
+    job: { location: { room: 'colleague', shelf: 'offline' }, conflicts: conflict('location.room', 'offline') },
   },
   'a constant loses without a conflict': {
     queued: 'set: { state: "done" }',
@@ -69,9 +83,10 @@ const removals: Readonly<Record<string, Story>> = {
 };
 
 const update = (edit: string) => `mutation ($id: ID!) { updateJob(id: $id, ${edit}) { __typename } }`;
+const upsert = (fields: string) => `mutation ($id: ID!) { upsertJob(job: { _id: $id, ${fields} }) { __typename } }`;
 const removal = 'mutation ($id: ID!) { removeJob(id: $id) { ids } }';
 const reading = `query ($id: ID!) { job(id: $id) {
-  team title state name number tags place { room shelf } conflicts { path retained { value } } } }`;
+  team title state name number tags place { room shelf } location { room shelf } conflicts { path retained { value } } } }`;
 
 describe.each([
   { way: 'the command', told: Object.entries({ ...stories, ...removals }), refusals: 2 },
@@ -85,16 +100,15 @@ describe.each([
     const bob = site.user('bob');
     const ids = told.map(([id]) => id);
     for (const [id, { seen }] of told) {
-      await dataOf(
-        bob.execute('mutation ($id: ID!) { upsertJob(job: { _id: $id, team: "a" }) { __typename } }', { id }),
-      );
+      await dataOf(bob.execute(upsert('team: "a"'), { id }));
       if (seen) await dataOf(bob.execute(update(seen), { id }));
     }
     const device = await site.user('ann').device({ sync: [{ collection: 'jobs' }] });
     await device.goOffline();
-    for (const [id, { queued, unseen }] of told) {
+    for (const [id, { queued, unseen, merged }] of told) {
       await dataOf(device.execute(queued ? update(queued) : removal, { id }));
       if (unseen) await dataOf(bob.execute(update(unseen), { id }));
+      if (merged) await dataOf(bob.execute(upsert(merged), { id }));
     }
 
     await site.deploy(release(true));
