@@ -77,16 +77,21 @@ export class MigratedWrites {
   /** D36. The work of `tideline migrate`. Unlike an undo, the command can wait until all replicas are upgraded. */
   migrateByCommand(definition: CollectionDefinition, id: string): Outcome {
     this.#writer.requireBackfills();
-    return this.migrate(definition, id);
+    const found = this.#writer.get(definition.name, id);
+    // A spoke decides nothing in a shared collection, and its hub may skip backfills.
+    return found && this.migrate(definition, id, this.#writer.decides(found, []));
   }
 
   /** D36. Brings a document up to date, under a condition. Undefined if the document stays as it is. */
-  migrate(definition: CollectionDefinition, id: string): Outcome {
+  migrate(definition: CollectionDefinition, id: string, keepsConflicts = false): Outcome {
     const [writer, collection] = [this.#writer, definition.name];
     const found = writer.get(collection, id);
     if (found === undefined) return undefined;
     const planOf = (one: StoredDocument) =>
-      checkedBackfill(definition, asStored(one), { outdated: outdatedFields(definition, asStored(one)) });
+      checkedBackfill(definition, asStored(one), {
+        outdated: outdatedFields(definition, asStored(one)),
+        keepsConflicts,
+      });
     const first = planOf(found);
     if (first.problem !== undefined) return { problem: first.problem };
     if (first.operations.length === 0 && !isVoid(found)) return undefined;

@@ -1,4 +1,5 @@
 /** Decides which results of `migrate` are written, and by which operations. docs/internals/migrations.md */
+
 import { isEdit } from '../replica/crdt/backfill.ts';
 import { listedConflicts, valueAt } from '../replica/crdt/document.ts';
 import { liveEntries } from '../replica/crdt/live-entries.ts';
@@ -9,6 +10,7 @@ import { formatKeypath, overlaps, type Path } from '../replica/values/keypath.ts
 import { equalValues, isValueObject, type Value } from '../replica/values/value.ts';
 import type { CollectionDefinition } from './definitions.ts';
 import { type Fields, isOld, type Migrated, migrated, without } from './migrate.ts';
+import { rewrittenLosers } from './migrated-conflicts.ts';
 import { withBackfills } from './migrated-inputs.ts';
 import { fieldAt, fieldBelow, rootOf } from './values.ts';
 
@@ -39,13 +41,15 @@ export interface BackfillOptions {
   readonly replaced?: readonly string[];
   /** @see outdatedFields */
   readonly outdated?: Fields;
+  /** D39. Whether the operations are sure to keep their backfills. As default data, they would settle conflicts. */
+  readonly keepsConflicts?: boolean;
 }
 
 /** D31. Brings a stored document up to date. */
 export function backfillOf(
   definition: CollectionDefinition,
   document: StoredDocument,
-  { replaced = [], outdated = new Map() }: BackfillOptions = {},
+  { replaced = [], outdated = new Map(), keepsConflicts = false }: BackfillOptions = {},
 ): Plan {
   const result = migrated(definition, document, outdated);
   if (result.problem !== undefined) return { operations: [], problem: result.problem };
@@ -54,11 +58,17 @@ export function backfillOf(
     return some.length > 0 && isEdited(definition, document, result, key) ? [] : some;
   });
   if (operations.length === 0) return { operations };
-  const conflicts = listedConflicts(document.state);
-  const disputed = conflicts.find(({ path }) => operations.some((operation) => overlaps(operation.path, path)));
   const migration = { definition, document, outdated: [...outdated.keys()] };
-  if (disputed === undefined) return { operations: withBackfills(migration, operations) };
-  return { operations: [], problem: `${formatKeypath(disputed.path)} has a conflict: settle it, and migrate again` };
+  const backfills = withBackfills(migration, operations);
+  const losers: UpdateOperation[] = [];
+  for (const { path } of listedConflicts(document.state)) {
+    if (!operations.some((operation) => overlaps(operation.path, path))) continue;
+    const rewritten = keepsConflicts ? rewrittenLosers(migration, backfills, path) : undefined;
+    if (rewritten === undefined)
+      return { operations: [], problem: `${formatKeypath(path)} has a conflict: settle it, and migrate again` };
+    losers.push(...rewritten);
+  }
+  return { operations: [...losers, ...backfills] };
 }
 
 /**

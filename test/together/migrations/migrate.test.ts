@@ -179,15 +179,15 @@ describe('migrateDocuments', () => {
     expect(await site.read('unguarded', 'second')).toEqual({ contact: 'Bea New', first: 'Bea', last: 'New' });
   });
 
-  it('D31: leaves a conflict to the users', async () => {
-    const basedOn = await site.store('parts', { _id: 'disputed', name: 'a' });
-    await site.store('parts', { _id: 'disputed', name: ' b' });
-    await site.edit('parts', 'disputed', { name: 'c' }, { basedOn, writtenAt: 1e12, client: 'c' });
+  it('D31: leaves a conflict to the users if its values would merge', async () => {
+    const basedOn = await site.store('parts', { _id: 'disputed', tags: 'a' });
+    await site.store('parts', { _id: 'disputed', tags: 'b' });
+    await site.edit('parts', 'disputed', { tags: null }, { basedOn, writtenAt: 1e12, client: 'c' });
 
     expect(await site.migrate('parts', ['disputed'])).toEqual([
-      { _id: 'disputed', problem: 'name has a conflict: settle it, and migrate again' },
+      { _id: 'disputed', problem: 'tags has a conflict: settle it, and migrate again' },
     ]);
-    expect(await site.read('parts', 'disputed')).toEqual({ name: ' b', conflicts: ['name'] });
+    expect(await site.read('parts', 'disputed')).toEqual({ tags: 'b', conflicts: ['tags'] });
   });
 
   it('is for the admin', async () => {
@@ -196,7 +196,7 @@ describe('migrateDocuments', () => {
     expect(errors).toMatchObject([{ extensions: { code: 'FORBIDDEN' } }]);
   });
 
-  it('D36: loses to the writes of a replica that was cut off, and clears what a removal there has left', async () => {
+  it('D36: loses to the writes of a replica that was cut off, and a removal there leaves nothing', async () => {
     await site.store('parts', { _id: 'cut edit', name: ' a' }, { _id: 'cut removal', name: ' a' });
     site.link.cut();
     const mutation = `mutation { remove(collection: "parts", id: "cut removal") { ids }
@@ -205,8 +205,6 @@ describe('migrateDocuments', () => {
     await site.migrate('parts', ['cut edit', 'cut removal']);
     site.link.heal();
     await site.follow(site.old);
-
-    await site.migrate('parts', ['cut edit', 'cut removal']);
 
     expect([await site.read('parts', 'cut edit'), await site.read('parts', 'cut removal')]).toEqual([
       { name: 'b' },

@@ -1,0 +1,111 @@
+/** Migrations beside replicas and spokes that are cut off, or of an older release. */
+
+import { describe, expect, it } from 'vitest';
+import { isDefaultAt } from '../../../definitions/migrated-fields.ts';
+import { adminSecret, bearer } from '../../server/identity/tokens.ts';
+import type { WorldServer } from '../../world/server.ts';
+import { World } from '../../world/world.ts';
+import { asAdmin, migrating, release, settings } from './releases.ts';
+
+const create = 'mutation { upsertJob(job: { _id: "j", team: "a" }) { __typename } }';
+const set = (server: WorldServer, fields: string) =>
+  asAdmin(server, `mutation { updateJob(id: "j", set: { ${fields} }) { __typename } }`);
+const read = (server: WorldServer, field: string) =>
+  asAdmin(server, `{ job(id: "j") { ${field} conflicts { retained { value } } } }`);
+const migrate = (server: WorldServer) => asAdmin(server, migrating, { ids: ['j'] });
+const lost = (value: string) => [{ retained: [{ value }] }];
+
+/** `far` makes an edit while it is cut off, and `near` makes a later edit. */
+async function diverged(world: World, farEdit: string, nearEdit: string) {
+  const site = await world.openSite({ collections: release(false), settings, replicas: 2 });
+  const near = site.at(0);
+  const far = site.at(1);
+  await asAdmin(near, create);
+  await world.settled();
+  far.cutFromRedis();
+  await set(far, farEdit);
+  await world.pass(1_000);
+  await set(near, nearEdit);
+  await near.restart({ collections: release(true) });
+  async function reunite(): Promise<void> {
+    far.healRedis();
+    await world.settled(10_000);
+  }
+  return { near, reunite };
+}
+
+it('D38: a second run keeps a moved value beside the older edit of a replica without the function', async () => {
+  await using world = await World.open();
+  const { near, reunite } = await diverged(world, 'phone: "far"', 'phone: "near"');
+  await migrate(near);
+  await reunite();
+
+  await migrate(near);
+
+  expect(await read(near, 'number')).toEqual({ job: { number: 'near', conflicts: lost('far') } });
+});
+
+it('D39: the command migrates each value of a conflict', async () => {
+  await using world = await World.open();
+  const { near, reunite } = await diverged(world, 'place: { room: "far " }', 'place: { room: "near " }');
+  await reunite();
+
+  expect(await migrate(near)).toEqual({ migrateDocuments: [{ _id: 'j', problem: null }] });
+
+  expect(await read(near, 'place { room }')).toEqual({ job: { place: { room: 'near' }, conflicts: lost('far') } });
+  expect(await migrate(near)).toEqual({ migrateDocuments: [] });
+});
+
+describe('M42: a hub without the function', () => {
+  async function migratedAtSpoke(world: World, newestFormat: number) {
+    const hub = await world.openSite({ collections: release(false), settings, system: { reads: [1, newestFormat] } });
+    await asAdmin(hub.at(0), create);
+    await set(hub.at(0), 'title: "hub "');
+    const spoke = await hub.openSpoke('shop', { kind: 'shop', collections: release(true) });
+    await set(spoke.at(0), 'note: "n"');
+    await world.settled(10_000);
+    return { hub: hub.at(0), spoke: spoke.at(0) };
+  }
+
+  it.each([4, 5])("that reads format %i takes a spoke's backfill in that format", async (format) => {
+    await using world = await World.open();
+
+    const { hub, spoke } = await migratedAtSpoke(world, format);
+
+    for (const server of [hub, spoke]) {
+      expect(await read(server, 'title')).toEqual({ job: { title: 'hub', conflicts: [] } });
+      expect(isDefaultTitle(server)).toBe(format === 4);
+    }
+  });
+});
+
+function isDefaultTitle({ tideline }: WorldServer): boolean {
+  const view = tideline.replica.read();
+  const job = view.get('jobs', 'j');
+  view.close();
+  return job !== undefined && isDefaultAt(job, 'title');
+}
+
+it('M42: beside an older replica, writes migrate, and the command waits for the upgrade', async () => {
+  await using world = await World.open();
+  const site = await world.openSite({ collections: release(false), settings, replicas: 2, system: { reads: [1, 4] } });
+  const upgrade = { collections: release(true), system: { reads: [1, 5] } } as const;
+  const young = site.at(0);
+  const old = site.at(1);
+  await asAdmin(old, create);
+  await young.restart(upgrade);
+  await world.settled(10_000);
+
+  const { errors } = await young.ask(migrating, { ids: ['j'] }, bearer(adminSecret));
+  await set(old, 'title: "old "');
+  await world.settled();
+  await set(young, 'note: "n"');
+  await world.settled();
+
+  expect(errors).toMatchObject([{ message: expect.stringContaining('upgrade all replicas') }]);
+  expect(await read(old, 'title')).toEqual({ job: { title: 'old', conflicts: [] } });
+  await set(old, 'title: "again "');
+  await old.restart(upgrade);
+  await world.settled(10_000);
+  expect(await migrate(young)).toEqual({ migrateDocuments: [{ _id: 'j', problem: null }] });
+});
