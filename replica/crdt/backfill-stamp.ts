@@ -2,7 +2,6 @@
  * M40. Decides whether a backfill counts, and with which stamp. Like a condition, it is judged at its place in the log,
  * where concurrent writes may have changed its source or its node.
  */
-import { isWithin } from '../values/keypath.ts';
 import { equalValues } from '../values/value.ts';
 import { type Backfill, derivedFrom, isEdit } from './backfill.ts';
 import type { DocumentNode } from './document-node.ts';
@@ -26,7 +25,7 @@ export function backfillStamp(root: DocumentNode | undefined, backfill: Backfill
   const { kind, path, source } = backfill;
   const siblings = stampsAt(nodeAt(root, source.path));
   const stamp = siblings.find((sibling) => isSameDot(sibling, source))?.alone();
-  if (isWithin(source.path, path)) {
+  if (equalValues(source.path, path)) {
     // A concurrent increment replaces the presence of a counter, but not its number.
     return stamp ?? (counterIsLive(node?.counter) ? fillStamp(root, writer) : undefined);
   }

@@ -97,7 +97,7 @@ export const rightsOfRefused = ({ state }: StoredDocument): ReadonlyMap<string, 
   new Map(JSON.parse(String(valueAt(state, ['attachmentRights']) ?? '[]')));
 
 function intentOf(operation: WireOperation): Intent {
-  const { observed: _, original: __, ...effect } = operation;
+  const { observed: _, original: __, backfill: ___, ...effect } = operation;
   if (effect.kind !== 'increment') return effect;
   const { kind, path, before, after } = effect;
   return { kind, path, by: after.up - before.up - (after.down - before.down) };

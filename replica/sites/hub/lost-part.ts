@@ -2,10 +2,11 @@
  * S38. Merges a spoke's copy of a document into the hub's, as operations. Entries keep their times, so they win and
  * lose as they did, and a second copy adds nothing that the first one has brought.
  */
+import { isDerived } from '../../crdt/backfill.ts';
 import { type Cell, type Counter, raiseFloors } from '../../crdt/counter.ts';
 import type { DotName, WireOperation } from '../../crdt/delta.ts';
 import { stampsInNode } from '../../crdt/document.ts';
-import type { DocumentNode } from '../../crdt/document-node.ts';
+import type { DocumentNode, DocumentState } from '../../crdt/document-node.ts';
 import { floorsOf } from '../../crdt/floors.ts';
 import { counterIsLive, emptyNode, mapIsLive } from '../../crdt/node.ts';
 import { distinctDots, isAmong, naming } from '../../crdt/observed.ts';
@@ -15,6 +16,7 @@ import type { Origin, Time } from '../../crdt/version.ts';
 import { hasReached, sumOf } from '../../crdt/voided.ts';
 import { sha1 } from '../../log/sealed.ts';
 import type { Path } from '../../values/keypath.ts';
+import { hasDot, movedIn, rewrittenIn, surplusOf } from '../migrated-entries.ts';
 
 export interface Histories {
   /** Whether the state of the hub that the spoke shows had this write. */
@@ -31,11 +33,34 @@ export interface LostOperation {
   readonly time: Time | undefined;
 }
 
-/** @param held the hub's node */
-export function* lostPart(
+/** What tells a migration at one site from a removal at the other. */
+interface Comparison extends Histories {
+  /** Whether the copy has the newer spelling of the values that both sites have. */
+  readonly isCopyAhead: boolean;
+  /** Whether only a migration has given the copy an entry. */
+  isMigrated(stamp: Stamp): boolean;
+}
+
+/** @param held the hub's document */
+export function lostPart(
+  copy: DocumentState | undefined,
+  held: DocumentState | undefined,
+  histories: Histories,
+): Iterable<LostOperation> {
+  const isMovedAtHub = movedIn(held?.root, copy?.root);
+  const isUnchanged = held !== undefined && histories.isKnownToSpoke(held.lastWriter);
+  return lostAt(copy?.root, held?.root, {
+    ...histories,
+    isKnownToSpoke: (dot) => histories.isKnownToSpoke(dot) && (isUnchanged || !isMovedAtHub(dot)),
+    isCopyAhead: isUnchanged || surplusOf(copy?.root, held?.root).some(isDerived),
+    isMigrated: movedIn(copy?.root, held?.root),
+  });
+}
+
+function* lostAt(
   copy: DocumentNode = emptyNode,
   held: DocumentNode = emptyNode,
-  histories: Histories,
+  histories: Comparison,
   path: Path = [],
 ): Generator<LostOperation> {
   const heldEntries = entriesAt(held, path);
@@ -44,7 +69,12 @@ export function* lostPart(
   // Concurrent writes may have one time, so an entry that the copy has too stands for no other.
   const isBack = ({ stamp, part }: Entry) =>
     heldEntries.some((entry) => entry.part === part && entry.stamp.time === stamp.time && !isAmong(kept, entry.stamp));
-  const lost = entries.filter((entry) => histories.fateOf(entry.stamp) === 'lost' && !isBack(entry));
+  const rewritten = histories.isCopyAhead ? rewrittenIn(copy, held) : [];
+  const isLost = ({ stamp }: Entry) =>
+    histories.fateOf(stamp) === 'lost' ||
+    isAmong(rewritten, stamp) ||
+    (histories.isMigrated(stamp) && !hasDot(held, stamp));
+  const lost = entries.filter((entry) => isLost(entry) && !isBack(entry));
   const droppedOf = (stamps: readonly Stamp[]) =>
     distinctDots(stamps.filter((stamp) => histories.isKnownToSpoke(stamp) && !isAmong(kept, stamp)));
   if (!mapIsLive(copy.map) && !kept.some((dot) => histories.fateOf(dot) === 'awaited')) {
@@ -61,7 +91,8 @@ export function* lostPart(
   }
   for (const { stamp, operation, part } of lost) {
     const dropped = part === 'map' || part === 'counter' ? droppedOf(heldEntries.map((entry) => entry.stamp)) : [];
-    yield { operation: naming(dropped, operation), time: stamp.time };
+    const former = isAmong(rewritten, stamp) ? [stamp] : [];
+    yield { operation: naming(distinctDots([...dropped, ...former]), operation), time: stamp.time };
   }
   if (counterIsLive(copy.counter)) yield* lostIncrements(copy.counter, held.counter, histories, path);
   if (!mapIsLive(copy.map)) return;
@@ -69,8 +100,13 @@ export function* lostPart(
   const creations = copy.map.hasPresence ? [] : droppedOf(held.map?.presence ?? []);
   if (creations.length > 0)
     yield { operation: naming(creations, { kind: 'remove', path, floors: [] }), time: undefined };
+  // The members of a register that has become a map have its dot.
+  const below = {
+    ...histories,
+    isMigrated: (stamp: Stamp) => isAmong(rewritten, stamp) || histories.isMigrated(stamp),
+  };
   for (const key of new Set([...copy.map, ...(held.map ?? [])].map(([name]) => name)))
-    yield* lostPart(copy.map.get(key), held.map?.get(key), histories, [...path, key]);
+    yield* lostAt(copy.map.get(key), held.map?.get(key), below, [...path, key]);
 }
 
 interface Entry {

@@ -97,12 +97,11 @@ export class Recall {
     const { collection, id, listed } = document;
     if (!isMissedIfLost(collection) || id === '' || Buffer.byteLength(id) > documentLimits.idBytes) return [];
     const held = prefix.state(collection, id);
-    if (typeof listed === 'string')
-      return scope.has(document, held) ? [...lostPart(undefined, held?.root, histories)] : [];
+    if (typeof listed === 'string') return scope.has(document, held) ? [...lostPart(undefined, held, histories)] : [];
     const isWanted =
       !documentExists(held) || scope.has(document, held) || isRemnant(held) || haveOneCreator(held, listed);
     if (!isWanted || !scope.has(document, listed)) return [];
-    const lost = [...lostPart(listed.root, held?.root, histories)];
+    const lost = [...lostPart(listed, held, histories)];
     const isWhole = documentExists(held) && !isRemnant(held);
     return lost.length === 0 || isWhole ? lost : [...this.#withheldCreation(document, listed, histories), ...lost];
   }

@@ -109,3 +109,29 @@ it('M42: beside an older replica, writes migrate, and the command waits for the 
   await world.settled(10_000);
   expect(await migrate(young)).toEqual({ migrateDocuments: [{ _id: 'j', problem: null }] });
 });
+
+it.each(['before', 'after'])('S38: a recall keeps what the hub has migrated %s its restore', async (when) => {
+  await using world = await World.open();
+  const site = await world.openSite({ collections: release(false), settings });
+  const hub = site.at(0);
+  await asAdmin(hub, create);
+  await set(hub, 'title: "t ", phone: "1", tags: ["a "]');
+  const spoke = await site.openSpoke('shop', { kind: 'shop' });
+  await world.settled(10_000);
+  const backup = await site.backup();
+  await set(hub, 'note: "lost"');
+  await site.deploy({ collections: release(true) });
+  if (when === 'before') await migrate(hub);
+  await world.settled(35_000);
+  spoke.line.cut();
+  await site.restore(backup);
+  await world.settled(10_000);
+  if (when === 'after') await migrate(hub);
+
+  await asAdmin(hub, 'mutation { takeBackCopies(spoke: "shop") }');
+  spoke.line.heal();
+  await world.settled(60_000);
+
+  const job = { title: 't', note: 'lost', phone: null, number: '1', tags: ['a'], conflicts: [] };
+  for (const server of [hub, spoke.at(0)]) expect(await read(server, 'title note phone number tags')).toEqual({ job });
+});
