@@ -8,7 +8,8 @@ import { command as importCommand } from '../../cli/commands/import.ts';
 import { renamedKeypath, renamedRow } from '../../clients/connection/renamed.ts';
 import { runCommand } from '../cli/start-script.ts';
 import { asAdmin, closedSite, type Member, upsert } from '../clients/adapters/members.ts';
-import { Device, newMember, openSite, replicated, type Site } from '../clients/device/site.ts';
+import { openSite, type Site } from '../clients/device/real-site.ts';
+import { Device, newMember, replicated } from '../clients/device/site.ts';
 import { temporaryFolder } from '../replica/replicas.ts';
 import { adminSecret, bearer } from '../server/identity/tokens.ts';
 

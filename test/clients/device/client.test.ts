@@ -6,16 +6,19 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import type { Client, ClientOptions } from '../../../clients/client/types.ts';
 import { syncLimits } from '../../../common/limits/devices.ts';
 import { tokenOf } from '../../server/identity/tokens.ts';
-import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
+import type { WorldServer } from '../../world/server.ts';
+import { World } from '../../world/world.ts';
 import { asAdmin, closedSite, upsert } from '../adapters/members.ts';
 import { addLine, addOrder, app, codeOf, oneOrder, openDevice, orderOn, refusals, setNote, shop } from './shop.ts';
-import { Device, newMember, soon } from './site.ts';
+import { Device, newMember } from './site.ts';
 
-let server: EmbeddedServer;
+let world: World;
+let server: WorldServer;
 beforeAll(async () => {
-  server = await openServer(shop);
+  world = await World.open();
+  server = await world.openServer(shop);
 });
-afterAll(() => server[Symbol.asyncDispose]());
+afterAll(() => world[Symbol.asyncDispose]());
 
 const open = (options: Partial<ClientOptions> = {}, at = server) => openDevice(at, options);
 
@@ -49,7 +52,8 @@ it('follows the claims of a new token of the same user', async () => {
     await client.synced();
 
     expect((await client.execute(margin)).data).toEqual({ deal: { margin: value } });
-    await soon(() => watched).toEqual({ deal: { margin: value } });
+    await world.settled();
+    expect(watched).toEqual({ deal: { margin: value } });
   }
 });
 
@@ -161,23 +165,26 @@ describe('a scope that cannot be synced', () => {
   });
 
   it.for(['declared', 'added'])('comes back if it is %s, and one deploy has lacked its collection', async (kind) => {
-    await using lacking = await openServer({ ...closedSite });
+    await using lacking = await world.openServer({ ...closedSite });
     await using device = await Device.open(await newMember('ann'), server, lacking);
     const options = { optimistic: {}, sync: kind === 'declared' ? [{ collection: 'syncs' }] : [] };
     let client = device.tab(options);
     if (kind === 'added') client.sync({ collection: 'syncs' });
     await client.synced();
     device.goOnline(1);
-    await soon(() => client.status.get().error?.code).toBe('BAD_USER_INPUT');
+    await world.settled();
+    expect(client.status.get().error?.code).toBe('BAD_USER_INPUT');
     if (kind === 'added') {
       await client.close();
       client = device.tab(options);
-      await soon(() => client.status.get().error?.errors[0]?.extensions?.scope).toEqual({ collection: 'syncs' });
+      await world.settled();
+      expect(client.status.get().error?.errors[0]?.extensions?.scope).toEqual({ collection: 'syncs' });
     }
 
     device.goOnline(0);
 
-    await soon(() => client.status.get().error).toBeUndefined();
+    await world.settled();
+    expect(client.status.get().error).toBeUndefined();
     await client.synced();
     expect((await client.execute('{ syncs { totalCount } }')).extensions.source).toBe('device');
   });
@@ -207,7 +214,7 @@ describe('a scope that cannot be synced', () => {
     const TRUSTED_DOCUMENTS = join(folder, 'manifest.json');
     writeFileSync(TRUSTED_DOCUMENTS, JSON.stringify({ any: addOrder.replaceAll(' ', '\n') }));
     const settings = { ...shop, TRUSTED_DOCUMENTS, TRUSTED_DOCUMENTS_ONLY: 'true', TRUSTED_COLLECTIONS: 'lines' };
-    const strict = await openServer(settings);
+    const strict = await world.openServer(settings);
     onTestFinished(() => strict[Symbol.asyncDispose]());
     const { client } = await open({ sync: [{ collection: 'lines' }] }, strict);
 
@@ -255,7 +262,8 @@ it('sends a mutation although every second request fails', async () => {
 
   await client.execute(addOrder);
 
-  await soon(() => client.status.get()).toMatchObject({ waiting: 0, refused: [] });
+  await world.settled();
+  expect(client.status.get()).toMatchObject({ waiting: 0, refused: [] });
 });
 
 it('takes the rows out of its own watches when it is cleared', async () => {
@@ -313,7 +321,8 @@ it('W9: keeps a value as a conflict that arrived beneath an unsent edit, but not
   device.http.cut();
   await client.execute(setNote, { id: 'typed', note: 'mi' });
   await upsert(server, 'orders', { _id: 'typed', note: 'unseen', code: 'seen' });
-  await soon(() => orderOn(client, 'typed')).toMatchObject({ note: 'mi', code: 'seen' });
+  await world.settled();
+  expect(await orderOn(client, 'typed')).toMatchObject({ note: 'mi', code: 'seen' });
 
   await client.execute(setNote, { id: 'typed', note: 'mine' });
   await client.execute('mutation { updateOrder(id: "typed", remove: [code]) { __typename } }');
@@ -335,7 +344,8 @@ it.each([[[]], [[{ collection: 'orders', where: { note: { eq: 'other' } } }]]])(
     const { client } = await open({ sync: scopes });
     const codes = new Set<unknown>();
     client.watch(oneOrder, { id }, ({ data }) => codes.add(Object(data).order.code));
-    await soon(() => codes.size).toBe(1);
+    await world.settled();
+    expect(codes.size).toBe(1);
 
     const { data } = await client.execute(
       `mutation { upsertOrder(order: { _id: "${id}", note: "new" }) { order { code } } }`,

@@ -1,25 +1,24 @@
 /** Devices at servers that are cut off from the rest. */
-import { afterAll, afterEach, expect, it, vi } from 'vitest';
-import { openHub } from '../../servers/sites.ts';
+import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
+import type { WorldServer } from '../../world/server.ts';
+import type { Site } from '../../world/site.ts';
+import { World } from '../../world/world.ts';
 import { asAdmin } from '../adapters/members.ts';
-import {
-  addBoard,
-  boardsSite,
-  Device,
-  expel,
-  newMember,
-  openSite,
-  replicated,
-  soon,
-  votesAt,
-  votesOn,
-} from './site.ts';
+import { addBoard, boardsSite, Device, expel, newMember, replicated, votesAt, votesOn } from './site.ts';
 import { allVotes, customVote, vote, votesIn } from './site-app.ts';
 
-const site = await openSite();
-afterAll(() => site[Symbol.asyncDispose]());
-afterEach(() => site.links.map((link) => link.heal()));
-const [a, b] = site.replicas;
+let world: World;
+let site: Site;
+let a: WorldServer;
+let b: WorldServer;
+beforeAll(async () => {
+  world = await World.open();
+  site = await world.openSite({ settings: boardsSite, replicas: 2 });
+  a = site.at(0);
+  b = site.at(1);
+});
+afterAll(() => world[Symbol.asyncDispose]());
+afterEach(() => site.replicas.map((server) => server.healRedis()));
 
 it('resumes, loads and writes at a replica that is cut off from Redis', async () => {
   const ann = await newMember('ann');
@@ -29,7 +28,7 @@ it('resumes, loads and writes at a replica that is cut off from Redis', async ()
   await using fresh = await Device.open(ann, b);
   const [resumed, apart] = [await moving.syncedTab(), await staying.syncedTab()];
   await replicated(site);
-  site.links[1].cut();
+  site.at(1).cutFromRedis();
 
   moving.goOnline(1);
   await resumed.execute(vote, { card, weight: 1 });
@@ -37,10 +36,12 @@ it('resumes, loads and writes at a replica that is cut off from Redis', async ()
   const loaded = await fresh.syncedTab();
   await loaded.execute(customVote, { card, weight: 2 });
   await apart.execute(vote, { card, weight: 4 });
-  await soon(() => votesOn(resumed)).toEqual({ [card]: 3 });
-  site.links[1].heal();
+  await world.settled();
+  expect(await votesOn(resumed)).toEqual({ [card]: 3 });
+  site.at(1).healRedis();
 
-  for (const client of [resumed, loaded, apart]) await soon(() => votesOn(client)).toEqual({ [card]: 7 });
+  await world.settled();
+  for (const client of [resumed, loaded, apart]) expect(await votesOn(client)).toEqual({ [card]: 7 });
 });
 
 it('shows a write once that a cut-off replica and another one both took', async () => {
@@ -52,17 +53,19 @@ it('shows a write once that a cut-off replica and another one both took', async 
   await client.synced();
   const shown: unknown[] = [];
   client.watch(allVotes, {}, ({ data }) => shown.push(votesIn(data)?.[card]));
-  await soon(() => shown).toEqual([1]);
+  await world.settled();
+  expect(shown).toEqual([1]);
   await replicated(site);
-  site.links[0].cut();
+  site.at(0).cutFromRedis();
 
   device.webSocket.loseAnswers();
   device.http.loseAnswers();
   await client.execute(vote, { card });
-  await soon(() => votesAt(a, card)).toBe(2);
+  await world.settled();
+  expect(await votesAt(a, card)).toBe(2);
   device.goOnline(1);
   await client.synced();
-  site.links[0].heal();
+  site.at(0).healRedis();
   await replicated(site);
   device.goOnline(0);
   await client.synced();
@@ -75,7 +78,7 @@ it('V9: holds a write back at a replica that lacks what the device had seen', as
   const { card } = await addBoard(a, ann);
   await using device = await Device.open(ann, a, b);
   await replicated(site);
-  site.links[1].cut();
+  site.at(1).cutFromRedis();
   await asAdmin(a, vote, { card, weight: 1 });
   const client = await device.syncedTab();
   const { calls } = vi.spyOn(globalThis, 'fetch').mock;
@@ -83,9 +86,9 @@ it('V9: holds a write back at a replica that lacks what the device had seen', as
 
   device.http.leadTo(1);
   await client.execute(vote, { card, weight: 2 });
-  await soon(() => isRepeated() || client.status.get().waiting === 0).toBe(true);
+  await world.until(() => isRepeated() || client.status.get().waiting === 0);
   expect(await votesAt(b, card)).toBe(0);
-  site.links[1].heal();
+  site.at(1).healRedis();
   await client.synced();
 
   expect(await votesAt(b, card)).toBe(3);
@@ -96,24 +99,24 @@ it('takes the older version of a replica that stays behind, and sends its write 
   const { card } = await addBoard(a, ann);
   await using device = await Device.open(ann, a, b);
   await replicated(site);
-  site.links[1].cut();
+  site.at(1).cutFromRedis();
   await asAdmin(a, vote, { card, weight: 1 });
   const client = await device.syncedTab();
-  const { replica } = b.tideline;
-  const waitFor = replica.waitFor.bind(replica);
 
   device.goOnline(1);
   await client.execute(vote, { card, weight: 2 });
-  await expect.poll(() => client.status.get().error?.code, { timeout: 90_000 }).toBe('REPLICA_BEHIND');
+  await world.until(() => client.status.get().error?.code === 'REPLICA_BEHIND');
   expect([await votesOn(client), await votesAt(b, card)]).toEqual([{ [card]: 3 }, 0]);
-  using _impatient = vi.spyOn(replica, 'waitFor').mockImplementation((token, _, ...rest) => waitFor(token, 1, ...rest));
-  await soon(() => votesAt(b, card)).toBe(2);
-  await soon(() => votesOn(client)).toEqual({ [card]: 2 });
-  site.links[1].heal();
+  await world.pass(180_000);
+  await world.settled();
+  expect(await votesAt(b, card)).toBe(2);
+  expect(await votesOn(client)).toEqual({ [card]: 2 });
+  site.at(1).healRedis();
 
-  await soon(() => votesOn(client)).toEqual({ [card]: 3 });
-  await soon(() => votesAt(a, card)).toBe(3);
-  await soon(client.status.get).toMatchObject({ error: undefined, waiting: 0, refused: [] });
+  await world.settled();
+  expect(await votesOn(client)).toEqual({ [card]: 3 });
+  expect(await votesAt(a, card)).toBe(3);
+  expect(client.status.get()).toMatchObject({ error: undefined, waiting: 0, refused: [] });
 });
 
 it('does not hand back a write whose answer was lost before its user lost access', async () => {
@@ -126,38 +129,47 @@ it('does not hand back a write whose answer was lost before its user lost access
   device.webSocket.loseAnswers();
   device.http.loseAnswers();
   await client.execute(customVote, { card });
-  await soon(() => votesAt(a, card)).toBe(2);
+  await world.settled();
+  expect(await votesAt(a, card)).toBe(2);
 
   await expel(a, board, ann);
   device.http.leadTo(0);
 
-  await soon(client.status.get).toMatchObject({ waiting: 0, refused: [] });
+  await world.settled();
+  expect(client.status.get()).toMatchObject({ waiting: 0, refused: [] });
 });
 
 it('syncs and writes at a spoke without its hub, and goes on at the hub', async () => {
-  await using hub = await openHub({ environment: boardsSite });
+  await using office = await world.openSite({ settings: boardsSite });
+  const hub = office.at(0);
   const ann = await newMember('ann');
   const { card } = await addBoard(hub, ann);
-  await using spoke = await hub.openSpoke('shop', { system: { linkLimits: { longestRetryMilliseconds: 100 } } });
+  await using shop = await office.openSpoke('shop', { kind: 'shop' });
+  const spoke = shop.at(0);
   await using moving = await Device.open(ann, spoke, hub);
   await using inShop = await Device.open(ann, spoke);
   await using inOffice = await Device.open(ann, hub);
-  spoke.link.cut();
+  shop.line.cut();
   const [writer, reader, atHub] = [await moving.syncedTab(), await inShop.syncedTab(), await inOffice.syncedTab()];
   const shown: unknown[] = [];
   writer.watch(allVotes, {}, ({ data }) => shown.push(votesIn(data)?.[card]));
-  await soon(() => shown).toEqual([0]);
+  await world.settled();
+  expect(shown).toEqual([0]);
 
   await writer.execute(customVote, { card, weight: 1 });
   await atHub.execute(vote, { card, weight: 2 });
   await writer.synced();
-  await soon(() => votesOn(reader)).toEqual({ [card]: 1 });
-  spoke.link.heal();
-  for (const client of [writer, reader, atHub]) await soon(() => votesOn(client)).toEqual({ [card]: 3 });
+  await world.settled();
+  expect(await votesOn(reader)).toEqual({ [card]: 1 });
+  shop.line.heal();
+  await world.pass(10_000);
+  await world.settled();
+  for (const client of [writer, reader, atHub]) expect(await votesOn(client)).toEqual({ [card]: 3 });
   moving.goOnline(1);
   await writer.execute(vote, { card, weight: 4 });
   await writer.synced();
 
-  await soon(() => votesOn(reader)).toEqual({ [card]: 7 });
+  await world.settled();
+  expect(await votesOn(reader)).toEqual({ [card]: 7 });
   expect(shown).toEqual([0, 1, 3, 7]);
 });

@@ -1,18 +1,21 @@
 /** A device whose token, storage and tabs answer late, or at a bad moment. */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { DeviceStorage } from '../../../clients/storage/storage.ts';
-import { openServer, type TestServer } from '../../servers/tideline.ts';
-import { addBoard, boardsSite, Device, newMember, soon, votesOn } from './site.ts';
+import type { WorldServer } from '../../world/server.ts';
+import { World } from '../../world/world.ts';
+import { addBoard, boardsSite, Device, newMember, votesOn } from './site.ts';
 import { allVotes, customVote, vote, votesIn } from './site-app.ts';
 
-let server: TestServer;
+let world: World;
+let server: WorldServer;
 let device: Device;
 let card: string;
 
 beforeAll(async () => {
-  server = await openServer(boardsSite);
+  world = await World.open();
+  server = await world.openServer(boardsSite);
 });
-afterAll(() => server[Symbol.asyncDispose]());
+afterAll(() => world[Symbol.asyncDispose]());
 
 beforeEach(async () => {
   const ann = await newMember('ann');
@@ -32,9 +35,7 @@ describe('a device', () => {
     const bob = await newMember('bob');
     const requests = vi.spyOn(globalThis, 'fetch');
     // The client asks whether the server answers once it has stopped waiting for the token.
-    const late = soon(() => requests.mock.settledResults[0]?.type)
-      .toBe('fulfilled')
-      .then(() => bob.token);
+    const late = world.until(() => requests.mock.settledResults[0]?.type === 'fulfilled').then(() => bob.token);
 
     const client = device.tab({ accessToken: () => late });
 
@@ -85,11 +86,13 @@ describe('a device', () => {
     const [watching, clearing] = [await device.syncedTab(), await device.syncedTab()];
     const seen: unknown[] = [];
     watching.watch(allVotes, {}, ({ data, errors }) => seen.push(errors?.[0]?.extensions?.code ?? votesIn(data)));
-    await soon(() => seen.length).toBe(1);
+    await world.settled();
+    expect(seen.length).toBe(1);
 
     await clearing.clear();
 
-    await soon(() => seen).toEqual([{ [card]: 0 }, 'NOT_SYNCED']);
+    await world.settled();
+    expect(seen).toEqual([{ [card]: 0 }, 'NOT_SYNCED']);
     expect(await storedKeys()).toEqual([]);
   });
 

@@ -1,16 +1,18 @@
 /** The mutations that the server refuses, and their retries. */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { Client, ClientOptions } from '../../../clients/client/types.ts';
-import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
+import type { WorldServer } from '../../world/server.ts';
+import { World } from '../../world/world.ts';
 import { asAdmin, upsert } from '../adapters/members.ts';
 import { addLine, addOrder, app, codeOf, openDevice, orderOn, refusals, shop } from './shop.ts';
-import { soon } from './site.ts';
 
-let server: EmbeddedServer;
+let world: World;
+let server: WorldServer;
 beforeAll(async () => {
-  server = await openServer(shop);
+  world = await World.open();
+  server = await world.openServer(shop);
 });
-afterAll(() => server[Symbol.asyncDispose]());
+afterAll(() => world[Symbol.asyncDispose]());
 
 const open = (options: Partial<ClientOptions> = {}, at = server) => openDevice(at, options);
 
@@ -46,7 +48,8 @@ describe('a refused mutation', () => {
     await client.execute('mutation { crash }');
     await client.execute(addOrder, { code: 'after the crash' });
 
-    await soon(() => client.status.get().waiting).toBe(0);
+    await world.settled();
+    expect(client.status.get().waiting).toBe(0);
     expect(refusals(client)).toEqual(['INTERNAL_SERVER_ERROR']);
   });
 
@@ -58,7 +61,8 @@ describe('a refused mutation', () => {
     device.http.loseAnswers();
     await client.execute(addOrder, { code: 'forgotten' });
     const count = '{ orders(where: { code: { eq: "forgotten" } }) { totalCount } }';
-    await soon(() => asAdmin(server, count)).toEqual({ orders: { totalCount: 1 } });
+    await world.settled();
+    expect(await asAdmin(server, count)).toEqual({ orders: { totalCount: 1 } });
     const { keys } = server.tideline.replica;
     using _found = vi.spyOn(keys, 'fingerprintOf').mockReturnValue(undefined);
     using _kept = vi.spyOn(keys, 'reachBackTo').mockReturnValue(false);
@@ -96,7 +100,8 @@ describe('A24: a removal that would take an unseen write is refused, and can be 
     await upsert(server, 'orders', { _id: id });
     const { device, client } = await open({ optimistic });
     device.goOffline();
-    await soon(() => client.status.get().isConnected).toBe(false);
+    await world.settled();
+    expect(client.status.get().isConnected).toBe(false);
     await asAdmin(server, addLine, { order: id });
 
     await client.execute(removal, { id });
@@ -122,8 +127,7 @@ describe('A24: a removal that would take an unseen write is refused, and can be 
     device.goOffline();
 
     await client.execute(byId, { id: 'overtaken' });
-    const removedAt = Date.now();
-    await expect.poll(Date.now).toBeGreaterThan(removedAt + 1);
+    await world.pass(2);
     await asAdmin(server, addLine, { order: 'overtaken' });
     device.goOnline();
 

@@ -1,11 +1,12 @@
 /** Random schedules of three devices with `tideline/client`. With TEST_SEED, the schedule of that number runs first. */
 import { afterAll, expect, it, vi } from 'vitest';
 import { scaled, seed } from '../../seed.ts';
+import { openSite } from './real-site.ts';
 import { runSchedule } from './schedules/schedule.ts';
-import { openSite } from './site.ts';
+import { boardsSite } from './site.ts';
 
 const runs = scaled(6);
-const site = await openSite();
+const site = await openSite(boardsSite);
 afterAll(() => site[Symbol.asyncDispose]());
 
 it(`V4: shows transactions whole, once and after their causes, in ${runs} schedules`, async ({ annotate }) => {

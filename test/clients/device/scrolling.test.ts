@@ -8,18 +8,20 @@ import { createApolloClient } from '../../../clients/apollo/apollo.ts';
 import type { Client } from '../../../clients/client/types.ts';
 import { createRelayEnvironment } from '../../../clients/relay/relay.ts';
 import { tidelineExchange } from '../../../clients/urql/urql.ts';
-import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
+import type { WorldServer } from '../../world/server.ts';
+import { World } from '../../world/world.ts';
 import { asAdmin, upsert } from '../adapters/members.ts';
 import { compileRelay } from '../relay-artefacts.ts';
 import { chatQuery, chatSite, latest, openChat, remove, timesIn, watched } from './chat.ts';
 import { schemaOf } from './libraries/schema.ts';
-import { soon } from './site.ts';
 
-let server: EmbeddedServer;
+let world: World;
+let server: WorldServer;
 beforeAll(async () => {
-  server = await openServer(chatSite);
+  world = await World.open();
+  server = await world.openServer(chatSite);
 });
-afterAll(() => server[Symbol.asyncDispose]());
+afterAll(() => world[Symbol.asyncDispose]());
 
 interface List {
   /** The result of all pages together. */
@@ -58,7 +60,8 @@ async function relayList(client: Client, job: string): Promise<List> {
   const text = `query ChatQuery($job: ID!, $after: String) {
     messages(where: { jobId: { eq: $job } }, orderBy: { sentAt: DESC }, first: 30, after: $after)
       @connection(key: "Chat_messages") { edges { node { sentAt text } } } }`;
-  await using artefacts = await compileRelay('Chat', await schemaOf(server), [text]);
+  const schema = await schemaOf(server);
+  await using artefacts = await world.outside(() => compileRelay('Chat', schema, [text]));
   const environment = createRelayEnvironment(client);
   const operationOf = (after?: string) =>
     relay.createOperationDescriptor(artefacts.request('ChatQuery'), { job, after });
@@ -73,15 +76,17 @@ const libraries = Object.entries({ Apollo: apollo, urql, Relay: relayList });
 it.for(libraries)('V19: transfers each row once, and leaves no gap, with %s', async ([, open]) => {
   const { job, message, device, options, received } = await openChat(200, server);
   const list = await open(await device.syncedTab(options), job);
-  const shown = () => soon(() => timesIn(list.data()));
-  await shown().toEqual(latest(200, 30));
+  await world.settled();
+  expect(timesIn(list.data())).toEqual(latest(200, 30));
 
   for (let page = 1; page <= 4; page += 1) {
     await Promise.all([list.more(), upsert(server, 'messages', message(200 + page))]);
-    await shown().toEqual(latest(200 + page, 30 + 30 * page));
+    await world.settled();
+    expect(timesIn(list.data())).toEqual(latest(200 + page, 30 + 30 * page));
   }
   await asAdmin(server, remove, { id: `${job}-100` });
-  await shown().toEqual(latest(204, 151).filter((time) => time !== 100));
+  await world.settled();
+  expect(timesIn(list.data())).toEqual(latest(204, 151).filter((time) => time !== 100));
 
   // The row that a new message pushes out comes again, as may a message that meets a growth. No page does.
   expect(received.length - new Set(received).size).toBeLessThan(15);
@@ -96,11 +101,13 @@ it('V19: keeps the rows before a fixed page live, without a gap', async () => {
   const before = Object(older).messages.edges[0].cursor;
   const live = watched(client, chatQuery.replaceAll('after', 'before'), { job, before, first: null });
 
-  await soon(() => timesIn(live.result?.data)).toEqual(latest(100, 30));
+  await world.settled();
+  expect(timesIn(live.result?.data)).toEqual(latest(100, 30));
 
   for (const time of [101, 102]) await upsert(server, 'messages', message(time));
 
   expect(timesIn(older)).toEqual(latest(70, 30));
-  await soon(() => [timesIn(live.result?.data), live.result?.extensions.source]).toEqual([latest(102, 32), 'device']);
+  await world.settled();
+  expect([timesIn(live.result?.data), live.result?.extensions.source]).toEqual([latest(102, 32), 'device']);
   expect(received.filter((time) => time > 72 && time <= 100)).toEqual(latest(100, 28));
 });

@@ -3,30 +3,24 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Client, Result } from '../../../clients/client/types.ts';
-import { answerOf, openServer, type TestServer } from '../../servers/tideline.ts';
+import { temporaryFolder } from '../../replica/replicas.ts';
+import { answerOf, type TestServer } from '../../servers/tideline.ts';
+import type { WorldServer } from '../../world/server.ts';
+import type { Site } from '../../world/site.ts';
+import { World } from '../../world/world.ts';
 import { upsert } from '../adapters/members.ts';
-import {
-  addBoard,
-  admit,
-  boardsSite,
-  Device,
-  expel,
-  newMember,
-  openSite,
-  replicated,
-  type Site,
-  soon,
-} from './site.ts';
+import { addBoard, admit, boardsSite, Device, expel, newMember, replicated } from './site.ts';
 import { allVotes, customVote, vote, votesIn } from './site-app.ts';
 
+let world: World;
 let site: Site;
-let server: Site['replicas'][0];
-
+let server: WorldServer;
 beforeAll(async () => {
-  site = await openSite();
-  [server] = site.replicas;
+  world = await World.open();
+  site = await world.openSite({ settings: boardsSite, replicas: 2 });
+  server = site.at(0);
 });
-afterAll(() => site[Symbol.asyncDispose]());
+afterAll(() => world[Symbol.asyncDispose]());
 
 const titles = '{ cards { nodes { _id title } } }';
 const retitle = (_id: string, title: string, at: TestServer = server) => upsert(at, 'cards', { _id, title });
@@ -48,7 +42,8 @@ async function watch(client: Client, document = titles) {
   const stop = client.watch(document, {}, (result) => results.push(result));
   const seen = () =>
     results.map(({ data, errors }) => errors?.[0]?.extensions?.code ?? Object(data).cards.nodes[0]?.title);
-  await soon(() => results.length).toBeGreaterThan(0);
+  await world.settled();
+  expect(results.length).toBeGreaterThan(0);
   return { results, seen, stop };
 }
 
@@ -71,7 +66,8 @@ describe('V8: a watch that no scope covers', () => {
 
     await retitle(ann.card, 'second');
 
-    await soon(seen).toEqual(['first', 'second']);
+    await world.settled();
+    expect(seen()).toEqual(['first', 'second']);
     const [before, after] = results.map(({ data }) => Object(data).cards.nodes[50]);
     expect(after).toBe(before);
     expect(results[1]?.extensions.source).toBe('server');
@@ -85,14 +81,17 @@ describe('V8: a watch that no scope covers', () => {
     const { seen } = await watch(ann.tab());
 
     ann.device.goOnline();
-    await soon(seen).toEqual(['NOT_SYNCED', 'first']);
+    await world.settled();
+    expect(seen()).toEqual(['NOT_SYNCED', 'first']);
     ann.device.goOffline();
     await retitle(ann.card, 'second');
     ann.device.goOnline();
-    await soon(seen).toContain('second');
+    await world.settled();
+    expect(seen()).toContain('second');
     await retitle(ann.card, 'third');
 
-    await soon(seen).toEqual(['NOT_SYNCED', 'first', 'second', 'third']);
+    await world.settled();
+    expect(seen()).toEqual(['NOT_SYNCED', 'first', 'second', 'third']);
   });
 
   it('repeats no result after a reconnect', async () => {
@@ -101,11 +100,13 @@ describe('V8: a watch that no scope covers', () => {
     const { seen } = await watch(client);
 
     ann.device.goOnline();
-    await soon(() => ann.device.sockets.length).toBe(2);
+    await world.settled();
+    expect(ann.device.sockets.length).toBe(2);
     await client.connection.shown(server.tideline.replica.token);
     await retitle(ann.card, 'second');
 
-    await soon(seen).toContain('second');
+    await world.settled();
+    expect(seen()).toContain('second');
     expect(seen()).toEqual(['first', 'second']);
   });
 
@@ -113,17 +114,20 @@ describe('V8: a watch that no scope covers', () => {
     await using ann = await open(...site.replicas);
     const { seen } = await watch(ann.tab());
     await replicated(site);
-    site.links[1].cut();
+    site.at(1).cutFromRedis();
     await retitle(ann.card, 'second');
-    await soon(seen).toContain('second');
+    await world.settled();
+    expect(seen()).toContain('second');
 
     ann.device.goOnline(1);
-    await soon(() => ann.device.sockets[1]?.readyState).toBe(1);
+    await world.settled();
+    expect(ann.device.sockets[1]?.readyState).toBe(1);
     await watch(ann.tab());
-    site.links[1].heal();
+    site.at(1).healRedis();
     await retitle(ann.card, 'third');
 
-    await soon(seen).toContain('third');
+    await world.settled();
+    expect(seen()).toContain('third');
     expect(seen()).toEqual(['first', 'second', 'third']);
   });
 
@@ -149,12 +153,14 @@ describe('V8: a watch that no scope covers', () => {
     const { seen } = await watch(ann.tab());
 
     await expel(server, ann.board, ann.member);
-    await soon(seen).toEqual(['first', undefined]);
+    await world.settled();
+    expect(seen()).toEqual(['first', undefined]);
     await retitle(ann.card, 'hidden');
     await retitle(ann.card, 'second');
     await admit(server, ann.board, ann.member);
 
-    await soon(seen).toEqual(['first', undefined, 'second']);
+    await world.settled();
+    expect(seen()).toEqual(['first', undefined, 'second']);
   });
 
   it("shows the next user's results, and no more of the former's", async () => {
@@ -164,11 +170,13 @@ describe('V8: a watch that no scope covers', () => {
     const { seen } = await watch(ann.tab());
 
     ann.device.token = bob.member.token;
-    await soon(seen).toContain('of bob');
+    await world.settled();
+    expect(seen()).toContain('of bob');
     await retitle(ann.card, 'of ann');
     await retitle(bob.card, 'still of bob');
 
-    await soon(seen).toEqual(['first', 'of bob', 'still of bob']);
+    await world.settled();
+    expect(seen()).toEqual(['first', 'of bob', 'still of bob']);
   });
 
   it('passes on the events of a subscription, also after a reconnect', async () => {
@@ -176,12 +184,14 @@ describe('V8: a watch that no scope covers', () => {
     const { seen } = await watch(ann.tab(), `subscription ${titles}`);
 
     await retitle(ann.card, 'second');
-    await soon(seen).toContain('second');
+    await world.settled();
+    expect(seen()).toContain('second');
     ann.device.goOffline();
     await retitle(ann.card, 'third');
     ann.device.goOnline();
 
-    await soon(seen).toEqual(['first', 'second', 'third']);
+    await world.settled();
+    expect(seen()).toEqual(['first', 'second', 'third']);
   });
 
   it('ends a subscription that the server refuses', async () => {
@@ -193,12 +203,13 @@ describe('V8: a watch that no scope covers', () => {
       .tab()
       .watch(refused, {}, ({ errors }) => told.push(errors?.[0]?.extensions?.code), { onEnd: () => told.push('end') });
 
-    await soon(() => told.length).toBeGreaterThan(1);
+    await world.settled();
+    expect(told.length).toBeGreaterThan(1);
     expect(told).toEqual(['BAD_USER_INPUT', 'end']);
   });
 
   it('ends a subscription that the server completes', async () => {
-    await using own = await openServer();
+    await using own = await world.openServer();
     const body = new FormData();
     const query = 'mutation ($file: File!) { uploadAttachment(file: $file) { id } }';
     body.set('operations', JSON.stringify({ query, variables: { file: null } }));
@@ -218,24 +229,27 @@ describe('V8: a watch that no scope covers', () => {
         onEnd: () => told.push('end'),
       });
 
-    await soon(() => told.length).toBeGreaterThan(1);
+    await world.settled();
+    expect(told.length).toBeGreaterThan(1);
     expect(told).toEqual([{ attachmentFetch: { status: 'COMPLETED' } }, 'end']);
   });
 
   it('goes on at a site that does not know its last version', async () => {
-    await using restored = await openServer(boardsSite);
+    await using restored = await world.openServer(boardsSite);
     await using ann = await open(server, restored);
     const { seen } = await watch(ann.tab());
 
     ann.device.goOnline(1);
 
-    await soon(seen).toEqual(['first', undefined]);
+    await world.settled();
+    expect(seen()).toEqual(['first', undefined]);
   });
 
   it('works with trusted documents only, and leaves nothing at the server when it stops', async () => {
-    const TRUSTED_DOCUMENTS = join(server.dataFolder, 'trusted.json');
+    await using folder = await temporaryFolder();
+    const TRUSTED_DOCUMENTS = join(folder.path, 'trusted.json');
     await writeFile(TRUSTED_DOCUMENTS, JSON.stringify({ titles }));
-    await using trusting = await openServer({ ...boardsSite, TRUSTED_DOCUMENTS, TRUSTED_DOCUMENTS_ONLY: 'true' });
+    await using trusting = await world.openServer({ ...boardsSite, TRUSTED_DOCUMENTS, TRUSTED_DOCUMENTS_ONLY: 'true' });
     await using ann = await open(trusting);
     const readers = () => trusting.tideline.replica.counters.liveReaders;
     const [idle, client] = [readers(), ann.tab()];
@@ -243,9 +257,11 @@ describe('V8: a watch that no scope covers', () => {
 
     await retitle(ann.card, 'second', trusting);
 
-    await soon(trusted.seen).toEqual(['first', 'second']);
+    await world.settled();
+    expect(trusted.seen()).toEqual(['first', 'second']);
     expect(other.seen()).toEqual(['UNTRUSTED_DOCUMENT']);
     trusted.stop();
-    await soon(readers).toBe(idle);
+    await world.settled();
+    expect(readers()).toBe(idle);
   });
 });

@@ -1,14 +1,20 @@
 /** Each operation arrives and shows once, whoever else uses the storage, and whatever the storage forgets. */
-import { afterAll, afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest';
 import type { Client } from '../../../clients/client/types.ts';
 import { type DeviceStorage, type StorageEnd, StorageError } from '../../../clients/storage/storage.ts';
-import { openServer } from '../../servers/tideline.ts';
+import type { WorldServer } from '../../world/server.ts';
+import { World } from '../../world/world.ts';
 import type { Member } from '../adapters/members.ts';
-import { addBoard, boardsSite, Device, newMember, soon, votesAt, votesOn } from './site.ts';
+import { addBoard, boardsSite, Device, newMember, votesAt, votesOn } from './site.ts';
 import { allVotes, vote, votesIn } from './site-app.ts';
 
-const server = await openServer(boardsSite);
-afterAll(() => server[Symbol.asyncDispose]());
+let world: World;
+let server: WorldServer;
+beforeAll(async () => {
+  world = await World.open();
+  server = await world.openServer(boardsSite);
+});
+afterAll(() => world[Symbol.asyncDispose]());
 
 let ann: Member;
 let card: string;
@@ -51,7 +57,8 @@ it("sends its operations although the storage has lost the device's name", async
   const counts = countsShownBy(client);
   device.goOnline();
 
-  await soon(() => votesAt(server, card)).toBe(1);
+  await world.settled();
+  expect(await votesAt(server, card)).toBe(1);
   await client.synced();
   expect([...counts]).toEqual([1]);
 });
@@ -59,7 +66,8 @@ it("sends its operations although the storage has lost the device's name", async
 it('V7: stores who the user is with the first change that a full storage takes', async () => {
   const full = fillStorage();
   const former = device.tab();
-  await soon(() => former.status.get().error?.code).toBe('STORAGE_FAILED');
+  await world.settled();
+  expect(former.status.get().error?.code).toBe('STORAGE_FAILED');
   full.mockRestore();
   await former.execute(vote, { card });
   await former.synced();
@@ -101,7 +109,8 @@ it('V3: shows an operation once that it sent while the storage was full', async 
   await former.execute(vote, { card });
   const full = fillStorage();
   device.goOnline();
-  await soon(() => votesAt(server, card)).toBe(1);
+  await world.settled();
+  expect(await votesAt(server, card)).toBe(1);
   await former.close();
   full.mockRestore();
   device.http.cut();
@@ -109,7 +118,8 @@ it('V3: shows an operation once that it sent while the storage was full', async 
   const client = device.tab();
   const counts = countsShownBy(client);
 
-  await soon(client.status.get).toMatchObject({ loading: undefined, waiting: 0 });
+  await world.settled();
+  expect(client.status.get()).toMatchObject({ loading: undefined, waiting: 0 });
   expect([...counts]).toEqual([1]);
 });
 
@@ -124,11 +134,13 @@ it.for(['the same name', 'another name'])(
     const voting = await other.syncedTab();
     other.webSocket.loseAnswers();
     const later = await addBoard(server, ann);
-    await soon(() => votesOn(watching)).toHaveProperty(later.card);
+    await world.settled();
+    expect(await votesOn(watching)).toHaveProperty(later.card);
     const counts = countsShownBy(watching);
 
     await voting.execute(vote, { card });
-    await soon(() => counts).toContain(1);
+    await world.settled();
+    expect(counts).toContain(1);
     await watching.synced();
     for (const client of [watching, voting]) await client.close();
     device.goOffline();

@@ -1,44 +1,31 @@
 /** Real servers with site-collections.ts, their members, and devices whose networks fail. */
 import { join } from 'node:path';
-import { expect } from 'vitest';
 import { WebSocket } from 'ws';
 import { createClient, memoryStorage } from '../../../clients/client/client.ts';
 import type { Client, ClientOptions } from '../../../clients/client/types.ts';
 import { tokenOf } from '../../server/identity/tokens.ts';
 import { type Proxy as Link, startProxy } from '../../servers/proxy.ts';
-import { startRedisWithLog } from '../../servers/redis-with-log.ts';
-import { type EmbeddedServer, type Environment, openServer, type TestServer } from '../../servers/tideline.ts';
+import type { EmbeddedServer, TestServer } from '../../servers/tideline.ts';
 import { root } from '../../tidy/source-files.ts';
+import { WorldServer } from '../../world/server.ts';
+import { World } from '../../world/world.ts';
 import { asAdmin, closedSite, type Member, upsert } from '../adapters/members.ts';
-import { announceOnline } from '../adapters/network.ts';
 import { allVotes, appOptions, votesIn } from './site-app.ts';
 
 /** For `openServer` and `openHub`. */
 export const boardsSite = { ...closedSite, COLLECTIONS: join(root, 'test/clients/device/site-collections.ts') };
 
-export const linkTo = ({ url }: { readonly url: string }) => startProxy({ port: Number(new URL(url).port) });
-
-export interface Site extends AsyncDisposable {
-  readonly replicas: readonly [EmbeddedServer, EmbeddedServer];
-  /** From each replica to Redis. */
-  readonly links: readonly [Link, Link];
+export async function linkTo(server: { readonly url: string }): Promise<Link> {
+  if (server instanceof WorldServer) return World.present.openLine(server);
+  return await startProxy({ port: Number(new URL(server.url).port) });
 }
 
-export async function openSite(settings: Environment = boardsSite): Promise<Site> {
-  const redis = await startRedisWithLog();
-  const links = [await linkTo(redis), await linkTo(redis)] as const;
-  const open = (at: 0 | 1) =>
-    openServer({ ...settings, REDIS_URL: `redis://127.0.0.1:${links[at].port}`, REPLICA_ID: `r${at}` });
-  const replicas = [await open(0), await open(1)] as const;
-  const close = async () => {
-    for (const link of links) link.heal();
-    for (const opened of [...replicas, ...links, redis]) await opened[Symbol.asyncDispose]();
-  };
-  return { replicas, links, [Symbol.asyncDispose]: close };
+export interface Replicas {
+  readonly replicas: readonly EmbeddedServer[];
 }
 
 /** Resolves once each replica has what the others show. */
-export async function replicated({ replicas }: Site): Promise<void> {
+export async function replicated({ replicas }: Replicas): Promise<void> {
   for (const from of replicas)
     for (const to of replicas) await to.tideline.replica.waitFor(from.tideline.replica.token, 60_000);
 }
@@ -65,13 +52,6 @@ export async function addBoard(server: TestServer, ...members: readonly Member[]
   for (const member of members) await admit(server, board, member);
   return { board, card };
 }
-
-/** Polls, and ends the pauses of connections meanwhile. */
-export const soon: typeof expect.poll = (read) =>
-  expect.poll(() => {
-    announceOnline();
-    return read();
-  });
 
 export const votesAt = async (server: TestServer, card: string): Promise<unknown> =>
   Object(await asAdmin(server, 'query ($card: ID!) { card(id: $card) { votes } }', { card })).card?.votes;
@@ -163,7 +143,7 @@ export class Device implements AsyncDisposable {
   goOnline(server = 0, serverOfSockets = server): void {
     this.http.leadTo(server);
     this.webSocket.leadTo(serverOfSockets);
-    announceOnline();
+    globalThis.dispatchEvent?.(new Event('online'));
   }
 
   async [Symbol.asyncDispose]() {

@@ -4,10 +4,11 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import type { Client } from '../../../clients/client/types.ts';
 import type { ConnectionOptions } from '../../../clients/connection/connection.ts';
 import { syncLimits } from '../../../common/limits/devices.ts';
-import { openServer, type TestServer } from '../../servers/tideline.ts';
 import { root } from '../../tidy/source-files.ts';
+import type { WorldServer } from '../../world/server.ts';
+import { World } from '../../world/world.ts';
 import { asAdmin, closedSite, type Member } from '../adapters/members.ts';
-import { Device, newMember, soon } from './site.ts';
+import { Device, newMember } from './site.ts';
 
 const addNote = 'mutation ($text: String) { upsertNote(note: { text: $text }) { note { _id } } }';
 const addTask = 'mutation ($text: String) { upsertTask(task: { text: $text }) { task { _id } } }';
@@ -18,7 +19,8 @@ const throws = () => Promise.reject(new Error('503'));
 const hangs = () => new Promise<never>(() => {});
 const givesNone = () => undefined;
 
-let server: TestServer;
+let world: World;
+let server: WorldServer;
 let device: Device;
 let client: Client;
 let ann: Member;
@@ -26,9 +28,13 @@ let bob: Member;
 let text: string;
 let endpoint: NonNullable<ConnectionOptions['accessToken']>;
 beforeAll(async () => {
-  server = await openServer({ ...closedSite, COLLECTIONS: join(root, 'test/clients/device/token-collections.ts') });
+  world = await World.open();
+  server = await world.openServer({
+    ...closedSite,
+    COLLECTIONS: join(root, 'test/clients/device/token-collections.ts'),
+  });
 });
-afterAll(() => server[Symbol.asyncDispose]());
+afterAll(() => world[Symbol.asyncDispose]());
 beforeEach(async () => {
   ann = await newMember('ann');
   bob = await newMember('bob');
@@ -68,7 +74,8 @@ describe('W38: a token function that fails', () => {
 
     await client.execute(addNote, { text });
 
-    await soon(() => committed('notes', 'owner')).toEqual(only({ owner: ann.name }));
+    await world.settled();
+    expect(await committed('notes', 'owner')).toEqual(only({ owner: ann.name }));
   });
 
   it('holds no write up once it answers again, although earlier calls never end', async () => {
@@ -79,11 +86,13 @@ describe('W38: a token function that fails', () => {
     };
     await client.execute(addNote, { text });
     // The mutation, the regular look and the sender.
-    await soon(() => calls).toBeGreaterThanOrEqual(3);
+    await world.settled();
+    expect(calls).toBeGreaterThanOrEqual(3);
 
     endpoint = () => ann.token;
 
-    await soon(() => committed('notes', 'owner')).toEqual(only({ owner: ann.name }));
+    await world.settled();
+    expect(await committed('notes', 'owner')).toEqual(only({ owner: ann.name }));
   });
 
   it("does not make the next user's write the former user's", async () => {

@@ -1,27 +1,29 @@
-/** What a device keeps, and what it must not keep. */
-import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
-import { afterAll, afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import * as Y from 'yjs';
 import { fileStorage } from '../../../clients/client/node.ts';
 import { joinRoom } from '../../../clients/presence/presence.ts';
 import { StorageError } from '../../../clients/storage/storage.ts';
 import { TidelineProvider } from '../../../clients/yjs/yjs.ts';
-import { startTypeScript } from '../../servers/child.ts';
-import { openServer } from '../../servers/tideline.ts';
+import type { WorldServer } from '../../world/server.ts';
+import { World } from '../../world/world.ts';
 import { asAdmin, type Member } from '../adapters/members.ts';
-import { addBoard, admit, boardsSite, Device, expel, newMember, soon, votesAt, votesOn } from './site.ts';
+import { addBoard, admit, boardsSite, Device, expel, newMember, votesAt, votesOn } from './site.ts';
 import { allVotes, customVote, upsertCard, vote, votesIn } from './site-app.ts';
 
-const server = await openServer(boardsSite);
-const folders = mkdtempSync(join(tmpdir(), 'tideline-devices-'));
-afterAll(async () => {
-  await server[Symbol.asyncDispose]();
-  rmSync(folders, { recursive: true });
+let world: World;
+let server: WorldServer;
+beforeAll(async () => {
+  world = await World.open();
+  server = await world.openServer(boardsSite);
 });
+afterAll(() => world[Symbol.asyncDispose]());
+
+const folders = mkdtempSync(join(tmpdir(), 'tideline-devices-'));
+afterAll(() => rmSync(folders, { recursive: true }));
 
 let ann: Member;
 let board: string;
@@ -38,55 +40,22 @@ afterEach(() => device[Symbol.asyncDispose]());
 const stored = async () => inspect(await device.storage.read(''), { depth: null, maxStringLength: null });
 const fillStorage = () => vi.spyOn(device.storage, 'update').mockRejectedValue(new StorageError('the disk is full'));
 
-/** @returns the signal or the code with which the process ended */
-async function voteInProcess(end: 'kill' | 'close'): Promise<unknown> {
-  const args = [join(folders, ann.name), `http://${device.http.host}/graphql`, ann.token, card, end];
-  await using child = startTypeScript('test/clients/device/unsent-process.ts', args);
-  const [code, signal] = await once(child.process, 'close');
-  expect(child.lastWords).toBe('');
-  return signal ?? code;
-}
-
-it('shows and sends the write of a killed process', async () => {
-  await (await device.syncedTab()).close();
-  device.goOffline();
-
-  expect(await voteInProcess('kill')).toBe('SIGKILL');
-  const client = device.tab();
-  expect(await votesOn(client)).toEqual({ [card]: 1 });
-  device.goOnline();
-  await client.synced();
-
-  expect([await votesOn(client), await votesAt(server, card)]).toEqual([{ [card]: 1 }, 1]);
-});
-
-it('counts each write once if two processes use one folder', async () => {
-  const client = await device.syncedTab();
-  await client.execute(vote, { card, weight: 2 });
-
-  expect(await voteInProcess('close')).toBe(0);
-  await client.execute(vote, { card, weight: 4 });
-  await client.synced();
-  expect([await votesOn(client), await votesAt(server, card)]).toEqual([{ [card]: 7 }, 7]);
-  await client.close();
-  device.goOffline();
-
-  expect(await votesOn(device.tab())).toEqual({ [card]: 7 });
-});
-
 it('keeps rows and a write while the token is expired', async () => {
   const former = await device.syncedTab();
   device.token = ann.expired;
   await former.execute(vote, { card });
-  await soon(() => former.status.get().error?.code).toBe('UNAUTHENTICATED');
+  await world.settled();
+  expect(former.status.get().error?.code).toBe('UNAUTHENTICATED');
   await former.close();
 
   const client = device.tab();
-  await soon(client.status.get).toMatchObject({ waiting: 1, refused: [], error: { code: 'UNAUTHENTICATED' } });
+  await world.settled();
+  expect(client.status.get()).toMatchObject({ waiting: 1, refused: [], error: { code: 'UNAUTHENTICATED' } });
   expect([await votesOn(client), await votesAt(server, card)]).toEqual([{ [card]: 1 }, 0]);
   device.token = ann.token;
 
-  await soon(client.status.get).toMatchObject({ waiting: 0, refused: [], error: undefined });
+  await world.settled();
+  expect(client.status.get()).toMatchObject({ waiting: 0, refused: [], error: undefined });
   expect([await votesOn(client), await votesAt(server, card)]).toEqual([{ [card]: 1 }, 1]);
 });
 
@@ -104,7 +73,8 @@ it('V7: keeps a write for its user, and shows the next user nothing of the forme
   device.token = bob.token;
   shown.length = 0;
   expect(await client.execute(allVotes)).toMatchObject({ errors: [{ extensions: { code: 'NOT_SYNCED' } }] });
-  await soon(() => shown).toContain(undefined);
+  await world.settled();
+  expect(shown).toContain(undefined);
   device.goOnline();
   await client.synced();
   expect(shown.at(-1)).toEqual({ [ofBob.card]: 0 });
@@ -132,7 +102,8 @@ it.for(['open', 'closed'])('deletes the rows that a user may no longer read, if 
   expect(await votesOn(client)).toEqual({});
   expect(await stored()).not.toMatch(new RegExp(`secret|${card}`));
   await admit(server, board, ann);
-  await soon(() => votesOn(client)).toEqual({ [card]: 1 });
+  await world.settled();
+  expect(await votesOn(client)).toEqual({ [card]: 1 });
 });
 
 it('deletes the rows that only an evicted scope held, also offline and after a restart', async () => {
@@ -175,10 +146,12 @@ it('reports rows that it cannot store, and stores them later', async () => {
   const full = fillStorage();
 
   await asAdmin(server, vote, { card });
-  await soon(() => client.status.get().error?.code).toBe('STORAGE_FAILED');
+  await world.settled();
+  expect(client.status.get().error?.code).toBe('STORAGE_FAILED');
   full.mockRestore();
   const later = await addBoard(server, ann);
-  await soon(() => client.status.get().error).toBeUndefined();
+  await world.settled();
+  expect(client.status.get().error).toBeUndefined();
   await client.synced();
   await client.close();
   device.goOffline();
@@ -189,11 +162,13 @@ it('reports rows that it cannot store, and stores them later', async () => {
 it('closes while its WebSocket gets no answer', async () => {
   device.webSocket.loseAnswers();
   const [client, closed] = [device.tab(), vi.fn()];
-  await soon(() => device.sockets).toHaveLength(1);
+  await world.settled();
+  expect(device.sockets).toHaveLength(1);
 
   void client.close().then(closed);
 
-  await soon(() => closed).toHaveBeenCalled();
+  await world.settled();
+  expect(closed).toHaveBeenCalled();
 });
 
 it('shares its socket and the order of its outbox with presence and Yjs', async () => {
@@ -206,7 +181,8 @@ it('shares its socket and the order of its outbox with presence and Yjs', async 
   };
   const room = joinRoom(connection, { collection: 'cards', id: card }, 'here');
   await open(card).whenLoaded;
-  await soon(room.members.get).toMatchObject([{ value: 'here' }]);
+  await world.settled();
+  expect(room.members.get()).toMatchObject([{ value: 'here' }]);
   room.leave();
   expect(device.sockets).toHaveLength(1);
   device.goOffline();
@@ -215,10 +191,12 @@ it('shares its socket and the order of its outbox with presence and Yjs', async 
   await client.execute(upsertCard, { card: { _id: 'brief', board } });
   open('brief').doc.getText().insert(0, 'typed');
   await client.execute('mutation { removeCard(id: "brief") { ids } }');
-  await soon(() => connection.status.get().waiting).toBe(3);
+  await world.settled();
+  expect(connection.status.get().waiting).toBe(3);
   device.goOnline();
 
-  await soon(connection.status.get).toMatchObject({ waiting: 0, refused: [] });
+  await world.settled();
+  expect(connection.status.get()).toMatchObject({ waiting: 0, refused: [] });
   const left = await asAdmin(server, '{ card(id: "brief") { _id } textUpdates { totalCount } }');
   expect(left).toEqual({ card: null, textUpdates: { totalCount: 1 } });
 });

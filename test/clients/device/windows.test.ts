@@ -1,24 +1,24 @@
 /** Scopes with `orderBy` and `first`, at two real replicas. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Client } from '../../../clients/client/types.ts';
-import { startRedisWithLog } from '../../servers/redis-with-log.ts';
-import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
+import type { WorldServer } from '../../world/server.ts';
+import type { Site } from '../../world/site.ts';
+import { World } from '../../world/world.ts';
 import { asAdmin, upsert } from '../adapters/members.ts';
 import { chatQuery, chatSite, latest, openChat, remove, send, timesIn, watched } from './chat.ts';
 import { codeOf } from './shop.ts';
-import { soon } from './site.ts';
 
-let redis: AsyncDisposable & { readonly url: string };
-let server: EmbeddedServer;
-let other: EmbeddedServer;
+let world: World;
+let site: Site;
+let server: WorldServer;
+let other: WorldServer;
 beforeAll(async () => {
-  redis = await startRedisWithLog();
-  const open = (REPLICA_ID: string) => openServer({ ...chatSite, REDIS_URL: redis.url, REPLICA_ID });
-  [server, other] = [await open('one'), await open('other')];
+  world = await World.open();
+  site = await world.openSite({ settings: chatSite, replicas: 2 });
+  server = site.at(0);
+  other = site.at(1);
 });
-afterAll(async () => {
-  for (const opened of [server, other, redis]) await opened[Symbol.asyncDispose]();
-});
+afterAll(() => world[Symbol.asyncDispose]());
 
 const timesOn = async (client: Client, job: string, first = 30) =>
   timesIn((await client.execute(chatQuery, { job, first })).data);
@@ -76,7 +76,8 @@ it('V17: gives a first page that unsent removals have made short, if it tells th
 
   for (const time of [100, 99]) await first.execute(remove, { id: `${job}-${time}` });
   await first.execute(send, { message: message(101) });
-  await soon(() => timesIn(list.result?.data)).toEqual([101, ...latest(98, 28)]);
+  await world.settled();
+  expect(timesIn(list.result?.data)).toEqual([101, ...latest(98, 28)]);
   await first.close();
   const client = device.tab(options);
   const { data, errors } = await client.execute(chatQuery, { job });
@@ -87,9 +88,11 @@ it('V17: gives a first page that unsent removals have made short, if it tells th
     true,
     undefined,
   ]);
-  await soon(() => timesIn(again.result?.data)).toEqual([101, ...latest(98, 28)]);
+  await world.settled();
+  expect(timesIn(again.result?.data)).toEqual([101, ...latest(98, 28)]);
   device.goOnline();
-  await soon(() => timesIn(again.result?.data)).toEqual([101, ...latest(98, 29)]);
+  await world.settled();
+  expect(timesIn(again.result?.data)).toEqual([101, ...latest(98, 29)]);
 });
 
 it('V17: answers everything from a window that has all matches, until it has not', async () => {
@@ -97,13 +100,16 @@ it('V17: answers everything from a window that has all matches, until it has not
   const client = await device.syncedTab(options);
   const count = watched(client, `{ messages(where: { jobId: { eq: "${job}" } }) { totalCount } }`, {});
   const shown = () => [Object(count.result?.data).messages?.totalCount, count.result?.extensions.source];
-  await soon(shown).toEqual([30, 'device']);
+  await world.settled();
+  expect(shown()).toEqual([30, 'device']);
 
   await upsert(server, 'messages', message(0));
-  await soon(shown).toEqual([31, 'server']);
+  await world.settled();
+  expect(shown()).toEqual([31, 'server']);
 
   await asAdmin(server, remove, { id: `${job}-0` });
-  await soon(shown).toEqual([30, 'device']);
+  await world.settled();
+  expect(shown()).toEqual([30, 'device']);
 });
 
 it('V16: lets the next row enter, shows whole transactions in all tabs, and follows the membership', async () => {
@@ -112,7 +118,8 @@ it('V16: lets the next row enter, shows whole transactions in all tabs, and foll
   const both = `{ job(id: "${job}") { last } messages(where: { jobId: { eq: "${job}" } }, orderBy: { sentAt: DESC }, first: 1) { nodes { sentAt } } }`;
   const seen: string[] = [];
   follower.watch(both, {}, ({ data }) => seen.push(String(JSON.stringify(data).match(/\d+/g))));
-  await soon(() => seen).toEqual(['100']);
+  await world.settled();
+  expect(seen).toEqual(['100']);
 
   const transaction = `mutation ($message: MessageInput!) {
     upsertMessage(message: $message) { __typename } updateJob(id: "${job}", set: { last: "101" }) { __typename } }`;
@@ -161,7 +168,8 @@ it('V18, V19: grows for a watch of any tab by the further rows, and has its own 
 
   for (const first of [60, 90]) {
     const list = watched(follower, chatQuery, { job, first });
-    await soon(() => timesIn(list.result?.data)).toEqual(latest(200, first));
+    await world.settled();
+    expect(timesIn(list.result?.data)).toEqual(latest(200, first));
   }
 
   expect(received).toEqual(latest(170, 70));
@@ -181,7 +189,8 @@ it('V19: does not grow for a watch that needs the server anyway', async () => {
   received.length = 0;
 
   const list = watched(client, chatQuery.replace('edges', 'totalCount edges'), { job, after });
-  await soon(() => timesIn(list.result?.data)).toEqual(latest(70, 30));
+  await world.settled();
+  expect(timesIn(list.result?.data)).toEqual(latest(70, 30));
   await client.synced();
 
   expect(received).toEqual(latest(70, 30));
@@ -193,10 +202,12 @@ it('V19: tells a watch offline that it lacks rows, and answers it once they have
   device.goOffline();
 
   const list = watched(client, chatQuery, { job, first: 40 });
-  await soon(() => list.result && codeOf(list.result)).toBe('NOT_SYNCED');
+  await world.settled();
+  expect(list.result && codeOf(list.result)).toBe('NOT_SYNCED');
   device.goOnline();
 
-  await soon(() => [timesIn(list.result?.data), list.result?.extensions.source]).toEqual([latest(100, 40), 'device']);
+  await world.settled();
+  expect([timesIn(list.result?.data), list.result?.extensions.source]).toEqual([latest(100, 40), 'device']);
 });
 
 it('loads no row again when a scope asks for its files, or stops asking', async () => {

@@ -14,7 +14,8 @@ import { adminSecret, bearer } from '../../server/identity/tokens.ts';
 import { eventReader } from '../../servers/event-reader.ts';
 import { clientOf } from '../../servers/tideline.ts';
 import { asAdmin, closedSite, type Member, upsert } from '../adapters/members.ts';
-import { Device, newMember, openSite, replicated, type Site } from '../device/site.ts';
+import { openSite, type Site } from '../device/real-site.ts';
+import { Device, newMember, replicated } from '../device/site.ts';
 import { blog } from './collections.ts';
 import { reviews, reviewsSdl } from './reviews.ts';
 

@@ -5,7 +5,8 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import type { ClientOptions } from '../../../clients/client/types.ts';
 import { asAdmin, closedSite, type Member, upsert } from '../../clients/adapters/members.ts';
-import { Device, newMember, openSite, replicated, type Site } from '../../clients/device/site.ts';
+import { openSite, type Site } from '../../clients/device/real-site.ts';
+import { Device, newMember, replicated } from '../../clients/device/site.ts';
 import { bearer } from '../../server/identity/tokens.ts';
 
 let site: Site;

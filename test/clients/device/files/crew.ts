@@ -3,10 +3,11 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import type { Client, ClientOptions } from '../../../../clients/client/types.ts';
+import { there } from '../../../servers/there.ts';
 import type { TestServer } from '../../../servers/tideline.ts';
 import { root } from '../../../tidy/source-files.ts';
 import { asAdmin, closedSite, upsert } from '../../adapters/members.ts';
-import { admit, Device, newMember, replicated, type Site } from '../site.ts';
+import { admit, Device, newMember, type Replicas, replicated } from '../site.ts';
 
 export const crewSite = { ...closedSite, COLLECTIONS: join(root, 'test/clients/device/files/collections.ts') };
 
@@ -30,8 +31,8 @@ export const photosOf = `query ($job: ID!) {
 let crews = 0;
 
 /** A board with two jobs, and a device for each of two members. */
-export async function newCrew(site: Site) {
-  const [server] = site.replicas;
+export async function newCrew(site: Replicas) {
+  const server = there(site.replicas[0], 'replica');
   const board = `crew${++crews}`;
   const [job, otherJob] = [`${board}-job`, `${board}-other`];
   await upsert(server, 'boards', { _id: board });

@@ -1,10 +1,13 @@
 /** `client.files`, as one of several members under a membership rule, on two replicas without a bucket. */
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { FileInfo } from '../../../../clients/files/file-types.ts';
 import { StorageError } from '../../../../clients/storage/storage.ts';
 import { bearer } from '../../../server/identity/tokens.ts';
+import type { WorldServer } from '../../../world/server.ts';
+import type { Site } from '../../../world/site.ts';
+import { World } from '../../../world/world.ts';
 import { asAdmin } from '../../adapters/members.ts';
-import { expel, openSite, replicated, soon } from '../site.ts';
+import { expel, replicated } from '../site.ts';
 import {
   addPhoto,
   app,
@@ -21,9 +24,15 @@ import {
   withFiles,
 } from './crew.ts';
 
-const site = await openSite(crewSite);
-const [server] = site.replicas;
-afterAll(() => site[Symbol.asyncDispose]());
+let world: World;
+let site: Site;
+let server: WorldServer;
+beforeAll(async () => {
+  world = await World.open();
+  site = await world.openSite({ settings: crewSite, replicas: 2 });
+  server = site.at(0);
+});
+afterAll(() => world[Symbol.asyncDispose]());
 
 describe('a file that is added offline', () => {
   it('fills a required field, outlasts a restart, and reaches a member at the other replica', async () => {
@@ -194,7 +203,8 @@ describe('a file that is added offline', () => {
     ann.goOffline();
 
     const id = await snap(follower, job, photoOf(600_000));
-    await soon(async () => imagesIn((await leader.execute(photosOf, { job })).data)).toMatchObject([{ id }]);
+    await world.settled();
+    expect(imagesIn((await leader.execute(photosOf, { job })).data)).toMatchObject([{ id }]);
     expect((await leader.files.get(id)).size).toBe(600_000);
     await follower.close();
     ann.goOnline();
@@ -244,16 +254,19 @@ describe('the files of others', () => {
     const client = await bob.syncedTab(app);
     const seen: FileInfo[] = [];
     client.files.watch(id, (info) => seen.push(info));
-    await soon(() => seen).toEqual([{ state: 'REMOTE' }]);
+    await world.settled();
+    expect(seen).toEqual([{ state: 'REMOTE' }]);
 
     client.sync({ collection: 'photos', files: true });
     await client.synced();
     const later = await snap(author, job, photoOf(30));
-    await soon(() => client.files.state(later)).toBe('SYNCED');
+    await world.settled();
+    expect(await client.files.state(later)).toBe('SYNCED');
     bob.goOffline();
 
     expect(await hashOf(await client.files.get(id))).toBe(await hashOf(blob));
-    await soon(() => seen.at(-1)).toEqual({ state: 'SYNCED' });
+    await world.settled();
+    expect(seen.at(-1)).toEqual({ state: 'SYNCED' });
     expect(seen.some(({ progress = 0 }) => progress > 0 && progress < 1)).toBe(true);
     expect(await client.files.state(cover.id)).toBe('REMOTE');
     await expect(client.files.get(cover.id)).rejects.toThrow('files: true');
@@ -340,7 +353,8 @@ describe('the cache', () => {
     ann.goOnline();
     await client.synced();
     expect(await imagesAt(server, job)).toHaveLength(5);
-    await soon(() => storedBytes(ann)).toBe(2_000);
+    await world.settled();
+    expect(await storedBytes(ann)).toBe(2_000);
 
     for (const id of ids) expect((await client.files.get(id)).size).toBe(1_000);
     expect(await storedBytes(ann)).toBe(2_000);

@@ -2,17 +2,24 @@
  * Random work with files, through cuts, restarts and changes of the replica. However the mutations pass each other, the
  * server must end as if it had got them in their order. With TEST_SEED, the schedule of that number runs first.
  */
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Client } from '../../../../clients/client/types.ts';
 import { scaled, seed } from '../../../seed.ts';
 import { Random } from '../../../simulation/random.ts';
+import type { Site } from '../../../world/site.ts';
+import { World } from '../../../world/world.ts';
 import { asAdmin } from '../../adapters/members.ts';
-import { openSite, replicated, soon } from '../site.ts';
+import { replicated } from '../site.ts';
 import { app, crewSite, hashOf, newCrew, photoOf, setJob, storedBytes, Uplink, withFiles } from './crew.ts';
 
 const runs = scaled(3);
-const site = await openSite(crewSite);
-afterAll(() => site[Symbol.asyncDispose]());
+let world: World;
+let site: Site;
+beforeAll(async () => {
+  world = await World.open();
+  site = await world.openSite({ settings: crewSite, replicas: 2 });
+});
+afterAll(() => world[Symbol.asyncDispose]());
 
 interface Job {
   title: string;
@@ -110,7 +117,7 @@ it(`V23: ends as the mutations would in their order, with all files, in ${runs} 
       await work(client, model, random, board, `${board}-${step}`);
       expect((await client.execute(everything, variables())).data, `seed ${run}, step ${step}`).toEqual(model.expected);
       // A round trip lets the outbox and the uploads go on.
-      if (random.chance(0.5)) await asAdmin(site.replicas[0], '{ __typename }');
+      if (random.chance(0.5)) await asAdmin(site.at(0), '{ __typename }');
       if (random.chance(0.1)) uplink.isSlow = !uplink.isSlow;
       if (random.chance(0.05)) ann.goOffline();
       if (random.chance(0.15)) ann.goOnline(random.pick([0, 1]), random.pick([0, 1]));
@@ -121,13 +128,14 @@ it(`V23: ends as the mutations would in their order, with all files, in ${runs} 
     }
     uplink.isSlow = false;
     ann.goOnline(random.pick([0, 1]));
-    await soon(() => client.status.get().waiting).toBe(0);
+    await world.settled();
+    expect(client.status.get().waiting).toBe(0);
     await client.synced();
     await replicated(site);
 
     const other = await bob.syncedTab(withFiles);
     expect(client.status.get().refused, `seed ${run}`).toEqual([]);
-    expect(await asAdmin(site.replicas[1], everything, variables()), `seed ${run}`).toEqual(model.expected);
+    expect(await asAdmin(site.at(1), everything, variables()), `seed ${run}`).toEqual(model.expected);
     for (const one of [client, other])
       expect((await one.execute(everything, variables())).data).toEqual(model.expected);
     const images = [...model.photos.values()].map(

@@ -2,9 +2,10 @@
 import { expect, it, vi } from 'vitest';
 import { deviceFileLimits } from '../../../../common/limits/devices.ts';
 import { startBucket } from '../../../servers/bucket.ts';
-import { openHub } from '../../../servers/sites.ts';
+import { World } from '../../../world/world.ts';
 import { upsert } from '../../adapters/members.ts';
-import { admit, Device, newMember, openSite, replicated, soon } from '../site.ts';
+import { openSite } from '../real-site.ts';
+import { admit, Device, newMember, replicated } from '../site.ts';
 import { app, crewSite, hashOf, imagesAt, newCrew, photoOf, snap, Uplink, withFiles } from './crew.ts';
 
 it('goes on with an upload at another replica that shares the bucket', async () => {
@@ -15,7 +16,7 @@ it('goes on with an upload at another replica that shares the bucket', async () 
   const client = await ann.syncedTab({ ...app, fetch: uplink.fetch });
   uplink.isSlow = true;
   const id = await snap(client, job, blob);
-  await soon(() => client.files.status.get().uploads).toMatchObject([{ loaded: deviceFileLimits.chunkBytes }]);
+  await expect.poll(() => client.files.status.get().uploads).toMatchObject([{ loaded: deviceFileLimits.chunkBytes }]);
 
   ann.goOnline(1);
   uplink.isSlow = false;
@@ -28,25 +29,29 @@ it('goes on with an upload at another replica that shares the bucket', async () 
 });
 
 it('V20: brings a file whose type was wrong from a spoke without its hub to a device there', async () => {
-  await using hub = await openHub({ environment: crewSite });
+  await using world = await World.open();
+  const office = await world.openSite({ settings: crewSite });
+  const hub = office.at(0);
   const [ann, blob] = [await newMember('ann'), new Blob(['MZ\0\0'], { type: 'image/png' })];
   await upsert(hub, 'boards', { _id: 'b' });
   await upsert(hub, 'jobs', { _id: 'j', board: 'b' });
   await admit(hub, 'b', ann);
-  await using spoke = await hub.openSpoke('shop', { system: { linkLimits: { longestRetryMilliseconds: 100 } } });
-  await using inShop = await Device.open(ann, spoke);
+  const shop = await office.openSpoke('shop', { kind: 'shop' });
+  await using inShop = await Device.open(ann, shop.at(0));
   await using inOffice = await Device.open(ann, hub);
-  spoke.link.cut();
+  shop.line.cut();
   const client = await inShop.syncedTab(app);
 
   const id = await snap(client, 'j', blob);
   await client.synced();
-  spoke.link.heal();
+  shop.line.heal();
 
-  await soon(() => imagesAt(hub, 'j')).toMatchObject([{ id, contentType: 'application/x-msdownload' }]);
+  await world.settled();
+  expect(await imagesAt(hub, 'j')).toMatchObject([{ id, contentType: 'application/x-msdownload' }]);
   const { files } = await inOffice.syncedTab(app);
-  await soon(() => files.get(id).then(hashOf, String)).toBe(await hashOf(blob));
+  await world.settled();
+  expect(await files.get(id).then(hashOf, String)).toBe(await hashOf(blob));
 
-  await using other = await hub.openSpoke('other');
-  expect(await imagesAt(other, 'j')).toMatchObject([{ id, contentType: 'application/x-msdownload' }]);
+  const other = await office.openSpoke('other', { kind: 'shop' });
+  expect(await imagesAt(other.at(0), 'j')).toMatchObject([{ id, contentType: 'application/x-msdownload' }]);
 });

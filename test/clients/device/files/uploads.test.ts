@@ -1,9 +1,11 @@
 /** How the files of a device reach the server, and what the mutations do meanwhile. */
-import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { deviceFileLimits } from '../../../../common/limits/devices.ts';
-import { openServer } from '../../../servers/tideline.ts';
+import type { WorldServer } from '../../../world/server.ts';
+import type { Site } from '../../../world/site.ts';
+import { World } from '../../../world/world.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
-import { admit, Device, expel, newMember, openSite, replicated, soon } from '../site.ts';
+import { admit, Device, expel, newMember, replicated } from '../site.ts';
 import {
   addPhoto,
   app,
@@ -20,9 +22,15 @@ import {
   withFiles,
 } from './crew.ts';
 
-const site = await openSite(crewSite);
-const [server] = site.replicas;
-afterAll(() => site[Symbol.asyncDispose]());
+let world: World;
+let site: Site;
+let server: WorldServer;
+beforeAll(async () => {
+  world = await World.open();
+  site = await world.openSite({ settings: crewSite, replicas: 2 });
+  server = site.at(0);
+});
+afterAll(() => world[Symbol.asyncDispose]());
 
 const { chunkBytes, uploadKeptMilliseconds } = deviceFileLimits;
 const film = () => photoOf(3 * chunkBytes);
@@ -35,7 +43,9 @@ async function slowCrew() {
   const client = await crew.ann.syncedTab(options);
   const finish = async () => {
     uplink.isSlow = false;
-    await soon(() => client.status.get().waiting).toBe(0);
+    world.browser.announce('online');
+    await world.settled();
+    expect(client.status.get().waiting).toBe(0);
     await client.synced();
   };
   return { ...crew, uplink, options, client, finish };
@@ -46,7 +56,8 @@ describe('an upload', () => {
     const { ann, job, uplink, options, client } = await slowCrew();
     const blob = film();
     const id = await snap(client, job, blob);
-    await soon(() => client.files.status.get().uploads).toEqual([{ id, loaded: chunkBytes, size: blob.size }]);
+    await world.settled();
+    expect(client.files.status.get().uploads).toEqual([{ id, loaded: chunkBytes, size: blob.size }]);
 
     await client.close();
     uplink.isSlow = false;
@@ -64,7 +75,8 @@ describe('an upload', () => {
 
     await frozen;
     ann.goOnline();
-    await soon(() => imagesAt(server, job)).toMatchObject([{ id, sha256: await hashOf(blob) }]);
+    await world.settled();
+    expect(await imagesAt(server, job)).toMatchObject([{ id, sha256: await hashOf(blob) }]);
 
     expect(link?.asked).toBeLessThan(blob.size + chunkBytes);
   });
@@ -72,12 +84,13 @@ describe('an upload', () => {
   it('begins anew at a replica that lacks it', async () => {
     const { ann, job, client, finish } = await slowCrew();
     const id = await snap(client, job, film());
-    await soon(() => client.files.status.get().uploads).toMatchObject([{ loaded: chunkBytes }]);
+    await world.settled();
+    expect(client.files.status.get().uploads).toMatchObject([{ loaded: chunkBytes }]);
 
     ann.goOnline(1);
     await finish();
 
-    expect(await imagesAt(site.replicas[1], job)).toMatchObject([{ id }]);
+    expect(await imagesAt(site.at(1), job)).toMatchObject([{ id }]);
   });
 
   it('ends behind a load balancer that takes the replicas in turn', async () => {
@@ -99,16 +112,18 @@ describe('an upload', () => {
   it('is waited for by a replica that has not heard of it', async () => {
     const { ann, job } = await newCrew(site);
     const client = await ann.syncedTab(app);
-    site.links[1].freeze();
-    onTestFinished(() => site.links[1].heal());
+    site.at(1).cutFromRedis('silently');
+    onTestFinished(() => site.at(1).healRedis());
     const { id } = await client.files.add(photoOf(10));
-    await soon(() => client.files.state(id)).toBe('SYNCED');
+    await world.settled();
+    expect(await client.files.state(id)).toBe('SYNCED');
 
     ann.goOnline(1, 0);
     const before = ann.http.links[1]?.asked ?? 0;
     await client.execute(addPhoto, { job, image: id });
-    await soon(() => ann.http.links[1]?.asked).toBeGreaterThan(before + 1_000);
-    site.links[1].heal();
+    await world.settled();
+    expect(ann.http.links[1]?.asked).toBeGreaterThan(before + 1_000);
+    site.at(1).healRedis();
     await client.synced();
     await replicated(site);
 
@@ -171,7 +186,8 @@ describe("a colleague's file that the device has", () => {
     expect(client.status.get().refused.flatMap(({ files }) => files)).toHaveLength(1);
     for (const { dismiss } of client.status.get().refused) await dismiss();
 
-    await soon(() => storedBytes(bob)).toBe(0);
+    await world.settled();
+    expect(await storedBytes(bob)).toBe(0);
   });
 });
 
@@ -183,7 +199,8 @@ describe('V23: while a large file is on its way', () => {
     await client.execute(setJob, { job: otherJob, set: { title: 'passed' } });
     const small = await snap(client, job, photoOf(100));
 
-    await soon(() => imagesAt(server, job)).toMatchObject([{ id: small }]);
+    await world.settled();
+    expect(await imagesAt(server, job)).toMatchObject([{ id: small }]);
     expect(await jobAt(server, otherJob)).toMatchObject({ title: 'passed' });
     await finish();
     expect((await imagesAt(server, job)).map(({ id }) => id).sort()).toEqual([large, small].sort());
@@ -200,8 +217,9 @@ describe('V23: while a large file is on its way', () => {
     await client.execute(setJob, { job, set: { status: 'DONE' } });
     await client.execute(setJob, { job: otherJob, set: { title: 'passed' } });
     await client.execute(`mutation { removeMembership(id: "${board} ${members.ann.name}") { __typename } }`);
-    await soon(() => jobAt(server, otherJob)).toMatchObject({ title: 'passed' });
-    await soon(() => client.status.get().waiting).toBe(4);
+    await world.settled();
+    expect(await jobAt(server, otherJob)).toMatchObject({ title: 'passed' });
+    expect(client.status.get().waiting).toBe(4);
     expect(await jobAt(server, job)).toMatchObject({ status: 'OPEN' });
     await finish();
 
@@ -225,8 +243,9 @@ describe('V23: while a large file is on its way', () => {
     await client.execute(setJob, { job, set: { status: 'DONE' } });
     ann.goOnline();
 
-    await soon(() => jobAt(server, otherJob)).toMatchObject({ title: 'passed' });
-    await soon(() => client.status.get().waiting).toBe(2);
+    await world.settled();
+    expect(await jobAt(server, otherJob)).toMatchObject({ title: 'passed' });
+    expect(client.status.get().waiting).toBe(2);
     expect(await jobAt(server, job)).toMatchObject({ status: 'OPEN' });
   });
 
@@ -238,7 +257,8 @@ describe('V23: while a large file is on its way', () => {
     await client.execute(
       `mutation { updateMembership(id: "${board} ${members.bob.name}", set: { user: "nobody" }) { __typename } }`,
     );
-    await soon(() => client.status.get().waiting).toBe(2);
+    await world.settled();
+    expect(client.status.get().waiting).toBe(2);
     const count = `{ memberships(where: { boardId: { eq: "${board}" }, user: { eq: "nobody" } }) { totalCount } }`;
     await client.execute(`{ board(id: "${board}") { _id } }`);
     expect(await asAdmin(server, count)).toEqual({ memberships: { totalCount: 0 } });
@@ -258,7 +278,8 @@ describe('V23: while a large file is on its way', () => {
 
     await client.execute(setJob, { job, set: { cover: id, code: `${job} before` } });
     await client.execute(setJob, { job: otherJob, set: { code: job } });
-    await soon(() => client.status.get().error?.message).toContain('until an older mutation is sent');
+    await world.settled();
+    expect(client.status.get().error?.message).toContain('until an older mutation is sent');
     await finish();
 
     expect([client.status.get().refused, await jobAt(server, otherJob)]).toMatchObject([[], { code: job }]);
@@ -318,7 +339,7 @@ describe('a refused mutation', () => {
   });
 
   it('is one whose file is too large, and later ones arrive', async () => {
-    await using strict = await openServer({ ...crewSite, MAX_UPLOAD_BYTES: '1000' });
+    await using strict = await world.openServer({ ...crewSite, MAX_UPLOAD_BYTES: '1000' });
     const member = await newMember('ann');
     await upsert(strict, 'boards', { _id: 'b' });
     await upsert(strict, 'jobs', { _id: 'j', board: 'b' });
@@ -335,7 +356,8 @@ describe('a refused mutation', () => {
     const error = { code: 'PAYLOAD_TOO_LARGE', message: expect.stringMatching(/valve.jpg.*MAX_UPLOAD_BYTES/) };
     expect(client.status.get().refused).toMatchObject([{ error, files: [id] }]);
     expect(await jobAt(strict, 'j')).toMatchObject({ title: 'later' });
-    await soon(() => watched.mock.lastCall).toMatchObject([{ state: 'LOCAL', error }]);
+    await world.settled();
+    expect(watched.mock.lastCall).toMatchObject([{ state: 'LOCAL', error }]);
     await client.status.get().refused[0]?.retry();
     await client.synced();
     expect(client.status.get().refused).toMatchObject([{ error }]);

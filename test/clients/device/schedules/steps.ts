@@ -2,7 +2,8 @@
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../../../simulation/random.ts';
 import { announceOnline } from '../../adapters/network.ts';
-import { admit, expel, type Site } from '../site.ts';
+import type { Site } from '../real-site.ts';
+import { admit, expel } from '../site.ts';
 import { customVote, upsertCard, vote } from '../site-app.ts';
 import { firstCardOf, type Judge, type Vote, weightsOf } from './judge.ts';
 import type { Seat } from './seat.ts';
