@@ -112,6 +112,8 @@ export class Uploader {
     for (let upload = this.#next(); upload !== undefined; upload = this.#next()) {
       try {
         await this.#step(upload).catch((error: unknown) => this.#failed(upload, error));
+        // The request for the offset may pass while each chunk fails.
+        if (this.#standsStill(upload)) continue;
         this.#faults.delete(upload.id);
         this.backoff.succeeded();
         status.set({ error: undefined });
@@ -123,6 +125,10 @@ export class Uploader {
     status.set({ error: undefined });
     this.#inStep.clear();
     this.#isRunning = false;
+  }
+
+  #standsStill({ id, own }: Upload): boolean {
+    return own.upload !== undefined && this.#options.store.entries.get(id)?.own?.upload?.sent === own.upload.sent;
   }
 
   /** @throws the error, unless it is final */

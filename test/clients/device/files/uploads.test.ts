@@ -67,6 +67,18 @@ describe('an upload', () => {
     expect(uplink.sent).toBe(blob.size);
   });
 
+  it('pauses for longer while its chunks fail and other requests pass', async () => {
+    const { job, client } = await slowCrew();
+    await snap(client, job, film());
+    await world.pass(20_000);
+    using requests = vi.spyOn(globalThis, 'fetch');
+
+    await world.pass(60_000);
+
+    expect(requests.mock.calls.length).toBeGreaterThan(5);
+    expect(requests.mock.calls.length).toBeLessThan(30);
+  });
+
   it('goes on within a chunk after a cut', async () => {
     const { ann, job } = await newCrew(site);
     const [client, blob, [link]] = [await ann.syncedTab(app), film(), ann.http.links];
