@@ -48,7 +48,7 @@ describe('a refused mutation', () => {
     await client.execute('mutation { crash }');
     await client.execute(addOrder, { code: 'after the crash' });
 
-    await world.settled();
+    await world.pass(60_000);
     expect(client.status.get().waiting).toBe(0);
     expect(refusals(client)).toEqual(['INTERNAL_SERVER_ERROR']);
   });

@@ -7,6 +7,7 @@ import { tokenOf } from '../../server/identity/tokens.ts';
 import { type Proxy as Link, startProxy } from '../../servers/proxy.ts';
 import type { EmbeddedServer, TestServer } from '../../servers/tideline.ts';
 import { root } from '../../tidy/source-files.ts';
+import { Line } from '../../world/network/line.ts';
 import { WorldServer } from '../../world/server.ts';
 import { World } from '../../world/world.ts';
 import { asAdmin, closedSite, type Member, upsert } from '../adapters/members.ts';
@@ -143,7 +144,7 @@ export class Device implements AsyncDisposable {
   goOnline(server = 0, serverOfSockets = server): void {
     this.http.leadTo(server);
     this.webSocket.leadTo(serverOfSockets);
-    globalThis.dispatchEvent?.(new Event('online'));
+    if (this.http.links[0] instanceof Line) World.present.browser.announce('online');
   }
 
   async [Symbol.asyncDispose]() {

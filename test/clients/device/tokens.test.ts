@@ -91,7 +91,7 @@ describe('W38: a token function that fails', () => {
 
     endpoint = () => ann.token;
 
-    await world.settled();
+    await world.pass(20_000);
     expect(await committed('notes', 'owner')).toEqual(only({ owner: ann.name }));
   });
 

@@ -16,7 +16,8 @@ export const fetchThrough =
     if (!headers.has('accept-encoding')) headers.set('accept-encoding', 'gzip');
     signal.throwIfAborted();
     try {
-      const sent = new Request(url, { method, headers, body, duplex: 'half' });
+      const parts = { method, headers, body, duplex: 'half' };
+      const sent = new Request(url, parts);
       const response = await fetchOver(connect(Number(new URL(url).port)), sent, signal);
       return Object.defineProperty(decoded(response, signal), 'url', { value: url });
     } catch (cause) {

@@ -1,6 +1,7 @@
 /** A page of a browser, and its globals. A page that has ended hears nothing, and reaches nobody. */
 import { setMaxListeners } from 'node:events';
-import { type ClientOptions, WebSocket } from 'ws';
+import type { ClientRequestArgs } from 'node:http';
+import { WebSocket } from 'ws';
 import { Process } from '../../simulation/process.ts';
 import type { Random } from '../../simulation/random.ts';
 import { fetchThrough } from '../network/fetch.ts';
@@ -108,7 +109,7 @@ function anySignal(signals: Iterable<AbortSignal>): AbortSignal {
 function webSocketClassOf(page: Page): new (url: string, protocols?: string | string[]) => WebSocket {
   return class extends WebSocket {
     constructor(url: string, protocols?: string | string[]) {
-      const options: ClientOptions = { createConnection: () => page.connect(Number(new URL(url).port)) };
+      const options: ClientRequestArgs = { createConnection: () => page.connect(Number(new URL(url).port)) };
       super(url, protocols, options);
       // A browser throws nothing if nobody listens.
       this.on('error', () => {});

@@ -1,8 +1,7 @@
 /** Replaces functions of this process for a while. */
 import { syncBuiltinESMExports } from 'node:module';
 
-// biome-ignore lint/complexity/noBannedTypes: any function or class can be replaced.
-type Callable = Function;
+type Callable = ((...values: never[]) => unknown) | (new (...values: never[]) => unknown);
 
 /** The replacements in force, by their originals. */
 const inForce = new Map<Callable, Callable>();
