@@ -11,6 +11,8 @@ export const memoryLimits = {
   recentDocumentShare: 0.5,
   /** Their limit in Node's default heap: some 200,000 small ones. They get their share of what an operator adds. */
   recentDocumentBytes: 256 * mebibyte,
+  /** Their limit in the smallest heaps. Without a cache, an index decodes its pages again for each entry. */
+  leastRecentDocumentBytes: 4 * mebibyte,
   largestDefaultHeapBytes: 4_144 * mebibyte,
   /**
    * The share of V8's heap limit that may be in use after a garbage collection. Above it, writes are refused: with less

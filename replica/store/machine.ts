@@ -33,8 +33,6 @@ export const random: Random = (bytes) => randomBytes(bytes);
 /** The share of a heap for documents that did not change since they were written to the table. */
 export function recentDocumentBytesIn(limitBytes: number): number {
   const shareAbove = (bytes: number) => memoryLimits.recentDocumentShare * Math.max(0, limitBytes - bytes);
-  return (
-    Math.min(memoryLimits.recentDocumentBytes, shareAbove(memoryLimits.fixedHeapBytes)) +
-    shareAbove(memoryLimits.largestDefaultHeapBytes)
-  );
+  const share = Math.max(memoryLimits.leastRecentDocumentBytes, shareAbove(memoryLimits.fixedHeapBytes));
+  return Math.min(memoryLimits.recentDocumentBytes, share) + shareAbove(memoryLimits.largestDefaultHeapBytes);
 }

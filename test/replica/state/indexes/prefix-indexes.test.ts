@@ -1,11 +1,13 @@
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { isUndecodable } from '../../../../common/errors.ts';
 import { applyOperations } from '../../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../../replica/crdt/document-node.ts';
 import { compareEntries, type IndexEntry } from '../../../../replica/query/indexes/sorted-index.ts';
+import { entriesAt } from '../../../../replica/query/plans/index-ranges.ts';
 import type { IndexDraft } from '../../../../replica/state/indexes/index-draft.ts';
 import { PrefixDocuments } from '../../../../replica/state/prefix/prefix-documents.ts';
+import { recentDocumentBytesIn } from '../../../../replica/store/machine.ts';
 import { memoryTables } from '../../../../replica/table/memory.ts';
 import type { DocumentTable, TableChange } from '../../../../replica/table/table.ts';
 import type { Path } from '../../../../replica/values/keypath.ts';
@@ -351,4 +353,21 @@ it('C25: builds the indexes that a write waits for before those of other collect
   while (indexes.hurry('cars', ['a'])) indexes.build(documents);
 
   expect(collections.map((collection) => indexes.get(collection, ['a'])?.length)).toEqual([undefined, 1]);
+});
+
+it('P85: reads no page twice in a walk through an index, however small the heap is', async () => {
+  const table = memoryTables.begin();
+  const options = { recentDocumentBytes: recentDocumentBytesIn(0), indexes: [{ collection: 'cars', path: ['a'] }] };
+  const cars = 1_000;
+  const before = new PrefixDocuments(table, options);
+  for (let car = 0; car < cars; car += 1) before.put('cars', `car ${car}`, stateOf([car, car]));
+  await table.write(giveAll(before));
+  const index = new PrefixDocuments(table, options).indexes.get('cars', ['a']) ?? expect.unreachable();
+  const read = vi.spyOn(table, 'indexRecord');
+
+  expect(entriesAt(index, 0, cars)).toHaveLength(cars);
+
+  const pages = new Set(read.mock.calls.flat());
+  expect(pages.size).toBeGreaterThan(1);
+  expect(read).toHaveBeenCalledTimes(pages.size);
 });
