@@ -1,5 +1,5 @@
 /** Random operations run on a device and on a real server. */
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { LocalAnswer } from '../../device/engine-types.ts';
 import { Subscription } from '../../server/subscriptions/subscription.ts';
 import { operator } from '../access/rights.ts';
@@ -16,24 +16,37 @@ interface Scene {
   readonly device: Device;
 }
 
-/** @param play says for each operation whether the device had data for it @returns the share of these */
-async function inWorlds(play: (scene: Scene) => AsyncIterable<boolean>, hasWindows = false): Promise<number> {
+const rounds = Array.from({ length: scaled(6) }, (_, round) => round);
+
+interface Series {
+  /** The device itself must answer more than this share of the operations of all rounds. */
+  readonly share: number;
+  readonly hasWindows?: boolean;
+}
+
+let shortPages = 0;
+
+/** Defines a test for each round. @param play says for each operation whether the device had data for it */
+function inWorlds({ share, hasWindows = false }: Series, play: (scene: Scene) => AsyncIterable<boolean>): void {
   const outcomes: boolean[] = [];
-  for (let round = 0; round < scaled(6); round++) {
+
+  it.each(rounds)('round %i', async (round) => {
     const random = new Random(seed * 1_000 + round);
     const world = new World(random, hasWindows);
     await using site = await world.open();
     const device = new Device(site, world.scopes);
     await device.sync();
     for await (const isLocal of play({ random, world, site, device })) outcomes.push(isLocal);
-  }
-  return outcomes.filter(Boolean).length / outcomes.length;
+  });
+
+  it('the device had data for enough operations of these rounds', () => {
+    expect(outcomes.filter(Boolean).length / outcomes.length).toBeGreaterThan(share);
+    if (hasWindows) expect(shortPages).toBeGreaterThan(0);
+  });
 }
 
 const about = ({ text, variables }: TestOperation, { scopes }: Device) =>
   `${text} ${JSON.stringify({ variables, scopes })}`;
-
-let shortPages = 0;
 
 /** V17. A short page begins as the server's does, and is right that more follows. */
 function expectShortPage(short: unknown, whole: unknown, { variables }: TestOperation): void {
@@ -53,8 +66,8 @@ async function compare(query: TestOperation, { site, device }: Scene): Promise<L
   return answer;
 }
 
-it('V10: answers a query as the server does, or not at all', async () => {
-  const share = await inWorlds(async function* (scene) {
+describe('V10: answers a query as the server does, or not at all', () => {
+  inWorlds({ share: 0.4 }, async function* (scene) {
     for (let count = 0; count < 40; count++) {
       const query = scene.world.query();
       const answer = await compare(query, scene);
@@ -63,12 +76,10 @@ it('V10: answers a query as the server does, or not at all', async () => {
       yield outcomeOf(answer) === 'answered';
     }
   });
-
-  expect(share).toBeGreaterThan(0.4);
 });
 
-it('V10: answers a mutation as the server does, and shows what the server then has', async () => {
-  const share = await inWorlds(async function* ({ world, site, device }) {
+describe('V10: answers a mutation as the server does, and shows what the server then has', () => {
+  inWorlds({ share: 0.3 }, async function* ({ world, site, device }) {
     for (let count = 0; count < 20; count++) {
       const mutation = world.mutation();
       const { _id = 'none' } = Object(mutation.variables.task);
@@ -95,12 +106,10 @@ it('V10: answers a mutation as the server does, and shows what the server then h
       yield outcomeOf(trial) === 'answered';
     }
   });
-
-  expect(share).toBeGreaterThan(0.3);
 });
 
-it('V17: answers a page within a window as the server does once it has the outbox, or not at all', async () => {
-  const share = await inWorlds(async function* ({ random, world, site, device }) {
+describe('V17: answers a page within a window as the server does once it has the outbox, or not at all', () => {
+  inWorlds({ share: 0.3, hasWindows: true }, async function* ({ random, world, site, device }) {
     for (let count = 0; count < 6; count++) {
       world.chooseScopes();
       [device.scopes, device.outbox] = [world.scopes, []];
@@ -128,14 +137,11 @@ it('V17: answers a page within a window as the server does once it has the outbo
         yield outcomeOf(answer) === 'answered';
       }
     }
-  }, true);
-
-  expect(share).toBeGreaterThan(0.3);
-  expect(shortPages).toBeGreaterThan(0);
+  });
 });
 
-it('V10: begins a subscription with the event that the server sends', async () => {
-  const share = await inWorlds(async function* ({ world, site, device }) {
+describe('V10: begins a subscription with the event that the server sends', () => {
+  inWorlds({ share: 0.4 }, async function* ({ world, site, device }) {
     for (let count = 0; count < 12; count++) {
       const subscription = world.subscription();
       const answer = device.engine.query(subscription);
@@ -150,8 +156,6 @@ it('V10: begins a subscription with the event that the server sends', async () =
       expect(answer.result, about(subscription, device)).toEqual({ data: first?.data, errors: first?.errors });
     }
   });
-
-  expect(share).toBeGreaterThan(0.4);
 });
 
 interface ListEvent {
@@ -178,8 +182,8 @@ const withoutEdits = (answer: unknown): unknown =>
     /^(initial|inserted|updated|removed|moved|changed)$/.test(key) ? undefined : value,
   );
 
-it('V12, V13: keeps each watch equal to the answer of a restarted engine, whatever happens to rows and outbox', async () => {
-  const share = await inWorlds(async function* ({ random, world, site, device }) {
+describe('V12, V13: keeps each watch equal to the answer of a restarted engine, whatever happens to rows and outbox', () => {
+  inWorlds({ share: 0.3 }, async function* ({ random, world, site, device }) {
     const watches = Array.from({ length: 12 }, (_, place) => {
       const [request, answers] = [place % 3 ? world.query() : world.subscription(), [] as LocalAnswer[]];
       device.engine.watch(request, (answer) => answers.push(answer));
@@ -217,6 +221,4 @@ it('V12, V13: keeps each watch equal to the answer of a restarted engine, whatev
       }
     }
   });
-
-  expect(share).toBeGreaterThan(0.3);
 });
