@@ -39,6 +39,17 @@ const hashOf = (content: string | Buffer) => createHash('sha256').update(content
 const store = join(tmpdir(), `tideline-package-${hashOf(root)}`);
 const tarballName = `${packageFile.name}-${packageFile.version}.tgz`;
 
+/**
+ * Users install the package and the templates without a lock file. In tests, npm resolves their ranges as on this day,
+ * so that another project's release cannot fail a run. Move the day forward when you pin a later release.
+ */
+const pinnedDay = '2027-01-01';
+
+/** With TEST_NEWEST, npm installs what users get today. */
+export const isPinned = !process.env.TEST_NEWEST;
+
+const versionFlags = isPinned ? [`--before=${pinnedDay}`] : ['--no-prefer-offline', '--prefer-online'];
+
 /** Time for the first test that needs the installation: `beforeAll(installed, installMilliseconds)`. */
 export const installMilliseconds = 600_000;
 
@@ -57,13 +68,14 @@ export async function installed(): Promise<Installation> {
   return { tarball: join(folder, tarballName), modules: join(folder, 'node_modules') };
 }
 
-/** @returns the folder of the installation, which is that of an earlier run if the tarball is the same */
+/** @returns the folder of the installation, which is that of an earlier run if tarball and versions are the same */
 async function install(): Promise<string> {
   await mkdir(store, { recursive: true });
   const fresh = await mkdtemp(join(store, 'new-'));
   try {
     await run('npm', ['pack', '--silent', '--pack-destination', fresh], { cwd: root });
-    const folder = join(store, hashOf(await readFile(join(fresh, tarballName))));
+    const content = hashOf(await readFile(join(fresh, tarballName)));
+    const folder = join(store, `${content}-${isPinned ? pinnedDay : inject('run')}`);
     if (!existsSync(folder)) {
       await writeFile(join(fresh, 'package.json'), '{ "private": true }');
       await npmInstall(fresh, join(fresh, tarballName));
@@ -85,7 +97,7 @@ export async function preferringCache(work: (variables: Record<string, string>) 
 
 /** @param packages names with versions, or paths of tarballs */
 export function npmInstall(folder: string, ...packages: readonly string[]): Promise<void> {
-  const args = ['install', '--no-audit', '--no-fund', ...packages];
+  const args = ['install', '--no-audit', '--no-fund', ...versionFlags, ...packages];
   return preferringCache((variables) => run('npm', args, { cwd: folder, env: { ...process.env, ...variables } }));
 }
 

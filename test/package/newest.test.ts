@@ -8,7 +8,7 @@ import { WebSocket } from 'ws';
 import { type Child, startChild } from '../servers/child.ts';
 import { program } from '../servers/programs.ts';
 import { eventually } from '../servers/wait.ts';
-import { type App, emptyFolder, installed, installMilliseconds, npmInstall, run } from './installed.ts';
+import { type App, emptyFolder, installed, installMilliseconds, isPinned, npmInstall, run } from './installed.ts';
 
 const definitions = `
 import { GraphQLError, versionInfo } from 'graphql';
@@ -33,7 +33,7 @@ let url: string;
 
 beforeAll(async () => {
   app = await emptyFolder();
-  const dependencies = { graphql: '17', vitest: '5' };
+  const dependencies = isPinned ? { graphql: '17.2.0', vitest: '5.1.2' } : { graphql: '17', vitest: '5' };
   await writeFile(join(app.path, 'package.json'), JSON.stringify({ type: 'module', dependencies }));
   await writeFile(join(app.path, 'collections.ts'), definitions);
   await npmInstall(app.path, (await installed()).tarball);
