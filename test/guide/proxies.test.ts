@@ -13,7 +13,7 @@ import { type Child, startChild } from '../servers/child.ts';
 import { eventReader } from '../servers/event-reader.ts';
 import { freePort } from '../servers/free-port.ts';
 import { program } from '../servers/programs.ts';
-import { startRedis } from '../servers/redis.ts';
+import { startRedisWithLog } from '../servers/redis-with-log.ts';
 import { clientOf, type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { root } from '../tidy/source-files.ts';
 import { forReplicas, forServer, startNginx } from './nginx.ts';
@@ -104,7 +104,7 @@ describe('behind a proxy from the guide', { timeout: 60_000 }, () => {
 });
 
 it('nginx fails no request while a replica drains and closes, and moves its sockets', { timeout: 60_000 }, async () => {
-  await using redis = await startRedis();
+  await using redis = await startRedisWithLog();
   const open = (REPLICA_ID: string) => openServer({ REDIS_URL: redis.url, REPLICA_ID, SHUTDOWN_DELAY_SECONDS: '1' });
   await using a = await open('a');
   await using b = await open('b');

@@ -9,7 +9,8 @@ import { WebSocket } from 'ws';
 import { Connection } from '../../clients/connection/connection.ts';
 import { shutdownLimits } from '../../common/limits/shutdown.ts';
 import { Dismissals } from '../../server/traffic/dismissals.ts';
-import { type RedisServer, startRedis } from '../servers/redis.ts';
+import type { RedisServer } from '../servers/redis.ts';
+import { startRedisWithLog } from '../servers/redis-with-log.ts';
 import { type Environment, openServer, startServer, type TestServer } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
 import { root } from '../tidy/source-files.ts';
@@ -17,7 +18,7 @@ import { bearer, jwtSecret, tokenOf } from './identity/tokens.ts';
 
 let redis: RedisServer;
 beforeAll(async () => {
-  redis = await startRedis();
+  redis = await startRedisWithLog();
 });
 afterAll(() => redis[Symbol.asyncDispose]());
 

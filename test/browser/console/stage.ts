@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Page } from 'playwright-core';
 import { adminSecret, bearer, jwtSecret } from '../../server/identity/tokens.ts';
-import { type RedisServer, startRedis } from '../../servers/redis.ts';
+import type { RedisServer } from '../../servers/redis.ts';
+import { startRedisWithLog } from '../../servers/redis-with-log.ts';
 import { type EmbeddedServer, type Environment, openServer, type TestServer } from '../../servers/tideline.ts';
 import { root } from '../../tidy/source-files.ts';
 import { type Browser, openBrowser } from '../browser.ts';
@@ -34,7 +35,7 @@ const upsert =
 /** @param settings of both replicas, such as COLLECTIONS for definitions that add to those of collections.ts */
 export async function openStage(settings: Environment = {}): Promise<Stage> {
   const building = promisify(execFile)(process.execPath, ['scripts/build.js', 'console'], { cwd: root });
-  const [redis, browser] = await Promise.all([startRedis({ appendOnly: false }), openBrowser()]);
+  const [redis, browser] = await Promise.all([startRedisWithLog({ appendOnly: false }), openBrowser()]);
   const opened: AsyncDisposable[] = [redis, browser];
   const close = async () => {
     for (const each of opened.reverse()) await each[Symbol.asyncDispose]();

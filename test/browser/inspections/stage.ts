@@ -8,7 +8,7 @@ import type { Page } from 'playwright-core';
 import { addSample } from '../../../examples/inspections/dev/sample.ts';
 import { adminSecret, bearer, jwtSecret } from '../../server/identity/tokens.ts';
 import { freePort } from '../../servers/free-port.ts';
-import { startRedis } from '../../servers/redis.ts';
+import { startRedisWithLog } from '../../servers/redis-with-log.ts';
 import { type ServerProcess, startServer } from '../../servers/tideline.ts';
 import { root } from '../../tidy/source-files.ts';
 import { openBrowser } from '../browser.ts';
@@ -49,7 +49,7 @@ export async function buildExample(): Promise<string> {
 }
 
 export async function openStage(built: string): Promise<Stage> {
-  const redis = await startRedis();
+  const redis = await startRedisWithLog();
   const opened: AsyncDisposable[] = [redis];
   const complaints: string[] = [];
 

@@ -1,7 +1,7 @@
 /** The tracker's backend as in production: two replicas that share a Redis, with default limits. */
 import { join } from 'node:path';
 import { jwtSecret } from '../../server/identity/tokens.ts';
-import { startRedis } from '../../servers/redis.ts';
+import { startRedisWithLog } from '../../servers/redis-with-log.ts';
 import { type ServerProcess, startServer } from '../../servers/tideline.ts';
 import { root } from '../../tidy/source-files.ts';
 
@@ -14,7 +14,7 @@ export interface Site extends AsyncDisposable {
 }
 
 export async function startSite(): Promise<Site> {
-  const redis = await startRedis();
+  const redis = await startRedisWithLog();
   const start = (REPLICA_ID: string) =>
     startServer({
       REPLICA_ID,

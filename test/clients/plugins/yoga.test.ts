@@ -5,7 +5,8 @@ import { adminSecret, jwtSecret } from '../../server/identity/tokens.ts';
 import { seed } from '../../server/plugins/collections.ts';
 import { headersOf, type User, userOf } from '../../server/plugins/site.ts';
 import { soon } from '../../server/watched-queries/watchers.ts';
-import { type RedisServer, startRedis } from '../../servers/redis.ts';
+import type { RedisServer } from '../../servers/redis.ts';
+import { startRedisWithLog } from '../../servers/redis-with-log.ts';
 import { type ServerProcess, startServer } from '../../servers/tideline.ts';
 
 let redis: RedisServer;
@@ -15,7 +16,7 @@ let ann: User;
 let bob: User;
 
 beforeAll(async () => {
-  redis = await startRedis();
+  redis = await startRedisWithLog();
   const settings = {
     COLLECTIONS: fileURLToPath(new URL('yoga-collections.ts', import.meta.url)),
     REDIS_URL: redis.url,

@@ -8,7 +8,8 @@ import { buildSchema } from '../../../schema/schema.ts';
 import { createTestSite } from '../../../testing/testing.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../../server/identity/tokens.ts';
 import { type Proxy as Line, startProxy } from '../../servers/proxy.ts';
-import { type RedisServer, startRedis } from '../../servers/redis.ts';
+import type { RedisServer } from '../../servers/redis.ts';
+import { startRedisWithLog } from '../../servers/redis-with-log.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 import collections from './crew.ts';
 
@@ -54,7 +55,7 @@ describe('two replicas', () => {
   let a: EmbeddedServer;
   let b: EmbeddedServer;
   beforeAll(async () => {
-    redis = await startRedis({ appendOnly: false });
+    redis = await startRedisWithLog({ appendOnly: false });
     line = await startProxy({ port: Number(new URL(redis.url).port) });
     const COLLECTIONS = fileURLToPath(new URL('./crew.ts', import.meta.url));
     const site = { COLLECTIONS, JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };

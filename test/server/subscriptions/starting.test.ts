@@ -5,12 +5,12 @@ import { expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { upsert } from '../../clients/adapters/members.ts';
 import { startProxy } from '../../servers/proxy.ts';
-import { startRedis } from '../../servers/redis.ts';
+import { startRedisWithLog } from '../../servers/redis-with-log.ts';
 import { listenServer, openServer } from '../../servers/tideline.ts';
 import { as, clubSite, foundClub } from '../compression/club.ts';
 
 it('L79: a stock client gets its subscription once the replica is ready', async () => {
-  await using redis = await startRedis();
+  await using redis = await startRedisWithLog();
   await using peer = await openServer({ ...clubSite, REDIS_URL: redis.url, REPLICA_ID: 'peer' });
   await foundClub(peer, 'ann');
   await upsert(peer, 'posts', { _id: 'opening', club: 'chess' });
