@@ -36,6 +36,7 @@ import {
   typeOf,
   withdrawal,
 } from './restoration.ts';
+import { type RivalCreation, rivalCreation } from './rival-creation.ts';
 import type { Nodes } from './rivals.ts';
 import type { ServerWrites } from './server-writes.ts';
 
@@ -79,6 +80,7 @@ export class DocumentUndo {
   /** Where only the later versions can tell what was written since. */
   readonly #doubts: Write[] = [];
   readonly #overwrites = new Overwrites();
+  readonly #rival: RivalCreation | undefined;
   #merges: MergedUndo;
   #hasMerged = false;
   #backfilled: ReadonlySet<string | undefined> | undefined;
@@ -91,8 +93,10 @@ export class DocumentUndo {
     this.after = version.after();
     this.present = present;
     this.#merges = new MergedUndo(storedRoot(present));
+    const isCreation = version.kind === 'created' && version.undoes === undefined && rankOf(this.after) === 2;
+    this.#rival = isCreation ? rivalCreation(storedRoot(this.after), storedRoot(present), server) : undefined;
     const rise = rankOf(this.before) - rankOf(this.after);
-    this.kind = rise > 0 ? 'created' : rise < 0 ? 'removed' : 'updated';
+    this.kind = rise > 0 ? 'created' : rise < 0 && !this.#rival ? 'removed' : 'updated';
   }
 
   /** @param isAlone whether the transaction is the only member of its lineage */
@@ -177,7 +181,10 @@ export class DocumentUndo {
     const after = storedRoot(this.after);
     const present = storedRoot(this.present);
     if ((this.kind !== 'updated' || present === undefined) && this.#later?.isUndone([])) return;
-    if (this.kind === 'updated') {
+    if (this.#rival) {
+      this.#merge([], { before, after, present }, { kind: 'changes', changes: this.#rival.changes });
+      for (const key of this.#rival.keys) this.#revert([key], undefined, after?.map?.get(key), present?.map?.get(key));
+    } else if (this.kind === 'updated') {
       if (present) this.#revertMembers([], before, after, present);
       else this.#leave([], 'REMOVED_SINCE');
       if (present && !sameNode(after, present)) this.#revertDerived({ before, after, present });

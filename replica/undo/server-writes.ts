@@ -7,6 +7,8 @@ import type { MaybeNode } from './restoration.ts';
 export interface ServerWrites {
   /** Whether each write sets a keypath, so that its later value is nothing to report. */
   isStamp(path: Path): boolean;
+  /** Whether the server gives a keypath its value, at the creation or at each write. */
+  isSetByServer(path: Path): boolean;
   /** H40. Whether the handler of a sink has made a later version. */
   isOfSink(version: DocumentVersion): boolean;
   /** H42. The stored tree of a document, as today's `migrate` would leave it. */

@@ -3,6 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { create, edit, openClinic, personAt, undoOf } from './clinic.ts';
 
 const title = (text: string) => `set: { title: "${text}" }`;
+const rivalCreation = 'upsertChart(chart: { _id: "d", ward: "w", title: "off", tags: ["off"] }) { __typename }';
+const ofRival = { ward: 'w', title: 'off', tags: { ':off': true }, lost: [] };
 
 describe.each(['before', 'after'])('H39: an offline edit that was made %s the mistake', (order) => {
   async function cross({ bob, offline }: Awaited<ReturnType<typeof openClinic>>, wrong: string, edited: string) {
@@ -83,6 +85,14 @@ describe.each(['before', 'after'])('H39: an offline edit that was made %s the mi
     expect(await read()).toMatchObject({ title: 'off', lost: [] });
   });
 
+  it('keeps a document that both have created', async () => {
+    const clinic = await openClinic();
+    const mistake = await cross(clinic, create('d'), rivalCreation);
+
+    expect([await clinic.bob.undo(mistake), await clinic.bob.undo(mistake)]).toEqual([[1], [0]]);
+    expect(await clinic.read('d')).toEqual(ofRival);
+  });
+
   it.each(['first', 'last'])('leaves the former value if it is undone too, %s', async (turn) => {
     const clinic = await openClinic();
     const { admin, read } = clinic;
@@ -129,6 +139,16 @@ describe.each(['a replica that is cut off', 'a spoke', 'the hub'])('H39: an edit
     expect.soft(await bob.undo(mistake)).toEqual([1]);
 
     expect(await read()).toEqual({ ...former, title: 'off', note: 'off', tags: { ...former.tags, ':off': true } });
+  });
+
+  it('keeps a document that both have created', async () => {
+    const { ann, bob, heal, read } = await openSides();
+    const mistake = await bob.did(create('d'));
+    await ann.did(rivalCreation);
+    await heal();
+
+    expect(await bob.undo(mistake)).toEqual([1]);
+    expect(await read('d')).toEqual(ofRival);
   });
 
   it('stays when a concurrent removal of its document is undone', async () => {
