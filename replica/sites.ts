@@ -5,8 +5,10 @@ import type { Head, Placed } from './crdt/version.ts';
 import type { Filter } from './query/filters/filter.ts';
 import type { SortedIndex } from './query/indexes/sorted-index.ts';
 import type { StoredDocument } from './query/stored-document.ts';
+import type { ServerWrites } from './undo/server-writes.ts';
 import type { Path } from './values/keypath.ts';
 import type { Value } from './values/value.ts';
+import type { DocumentVersion } from './versions.ts';
 
 /** An open connection between two sites. It delivers whole messages in order, until it ends. */
 export interface SiteSocket {
@@ -111,6 +113,8 @@ export interface HubCollections {
   readonly testedPaths: ReadonlyMap<string, readonly Path[]>;
   /** S35. The collections whose removals have consequences for other documents. */
   readonly withDependents: ReadonlySet<string>;
+  /** H31. Tells the hub's own writes after a version from people's. */
+  serverWritesSince?(version: DocumentVersion): ServerWrites;
 }
 
 /** The replica as a part of a hub. */

@@ -1,6 +1,6 @@
 /** The operations that give a node of a document its former content. */
 import { type Cell, type Counter, compareCells, counterValue, emptyCounter } from '../crdt/counter.ts';
-import type { DotName, Intent } from '../crdt/delta.ts';
+import type { DotName, Intent, WireOperation } from '../crdt/delta.ts';
 import type { DocumentNode, FieldType } from '../crdt/document-node.ts';
 import { floorsOf } from '../crdt/floors.ts';
 import { Edit } from '../crdt/map.ts';
@@ -84,10 +84,17 @@ export function withdrawal(path: Path, present: MaybeNode, wanted: MaybeNode): I
 /** H24. The operations name the dots that they drop, so their entries get the times of their originals (M29). */
 export function replacement(path: Path, present: MaybeNode, wanted: MaybeNode): readonly Intent[] {
   if (present === undefined) return built(path, wanted, []);
-  const observed = dotsIn(present);
-  if (present instanceof RegisterNode && typeOf(wanted) === 'REGISTER') return built(path, wanted, [], observed);
-  return built(path, wanted, [{ observed, kind: 'remove', path, floors: floorsOf(present, path, true) }]);
+  if (present instanceof RegisterNode && typeOf(wanted) === 'REGISTER') return built(path, wanted, [], dotsIn(present));
+  return built(path, wanted, [removalOf(path, present)]);
 }
+
+/** Drops exactly the entries and increments that a node has. */
+export const removalOf = (path: Path, node: DocumentNode): Intent & WireOperation => ({
+  observed: dotsIn(node),
+  kind: 'remove',
+  path,
+  floors: floorsOf(node, path, true),
+});
 
 /** The presence of the root is as of now, so a document that comes back is the newest by `updatedAt`. */
 export function mapPresence(path: Path, wanted: DocumentNode, isDefault = false): Intent {

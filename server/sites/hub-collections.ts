@@ -5,6 +5,7 @@ import { withoutForm } from '../../replica/query/filters/fields.ts';
 import { withoutMembers } from '../../replica/query/members.ts';
 import type { HubCollections } from '../../replica/sites.ts';
 import { isWithin, type Path } from '../../replica/values/keypath.ts';
+import { serverWritesSince } from '../../resolvers/undo/server-writes.ts';
 
 export function hubCollectionsOf(definitions: Definitions): HubCollections {
   const written = [...(definitions.spokes?.values() ?? [])].flat().filter(({ mayWrite }) => mayWrite);
@@ -12,7 +13,11 @@ export function hubCollectionsOf(definitions: Definitions): HubCollections {
   for (const { collection, where } of written)
     if (where) testedPaths.set(collection, outermost([...(testedPaths.get(collection) ?? []), ...storedPaths(where)]));
   const names = written.map(({ collection }) => collection);
-  return { testedPaths, withDependents: new Set(names.filter((name) => definitions.get(name)?.dependents?.length)) };
+  return {
+    testedPaths,
+    withDependents: new Set(names.filter((name) => definitions.get(name)?.dependents?.length)),
+    serverWritesSince: (version) => serverWritesSince(version, definitions),
+  };
 }
 
 /** A keypath with a claim stands for the whole map, as each spoke tests another key. */

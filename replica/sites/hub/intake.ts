@@ -91,7 +91,7 @@ class Judge {
     this.#intake = intake;
     this.#records = new Map(records.map((record) => [record.id, record]));
     this.#drafts = new IntakeDrafts(prefix);
-    this.#undos = new SpokeUndos(prefix, this.#drafts);
+    this.#undos = new SpokeUndos(prefix, this.#drafts, intake.collections);
     const logs = [...prefix.closedLogs, prefix.head].map(({ log }) => log);
     this.#rights = new WriteRights(spoke, scope, this.#drafts, logs, intake.collections);
   }

@@ -5,19 +5,24 @@ import type { Writer } from '../../crdt/version.ts';
 import type { Steps } from '../../environment/turns.ts';
 import { StoredVersions } from '../../events/stored-versions.ts';
 import { eventIdOf } from '../../names/event-id.ts';
+import type { HubCollections } from '../../sites.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
+import { LaterWrites } from '../../undo/later-writes.ts';
 import { Lineages, lastUndo, undoneRemovalsCollection } from '../../undo/lineage.ts';
+import { removalOf } from '../../undo/restoration.ts';
 import { assigning } from '../records.ts';
 import type { IntakeDrafts } from './intake-drafts.ts';
 
 export class SpokeUndos {
   readonly #lineages: Lineages;
   readonly #drafts: IntakeDrafts;
+  readonly #collections: HubCollections | undefined;
   /** By root and document: whether the message's last member of the lineage is an inverse. */
   readonly #taken = new Map<string, boolean>();
   readonly #roots = new Set<string>();
 
-  constructor(prefix: Prefix, drafts: IntakeDrafts) {
+  constructor(prefix: Prefix, drafts: IntakeDrafts, collections: HubCollections | undefined) {
+    this.#collections = collections;
     this.#lineages = new Lineages(new StoredVersions({ prefix }));
     this.#drafts = drafts;
   }
@@ -32,10 +37,11 @@ export class SpokeUndos {
     const claim = descent && (yield* this.#lineages.nextClaim({ transaction: descent.root, undoes: undefined }));
     const isRedo = descent && !descent.isInverse;
     const operations: DocumentOperations[] = [];
-    for (const touched of delta.operations) {
+    for (const sent of delta.operations) {
       yield;
-      const isRemoval = touched.operations.every(({ kind, path }) => kind === 'remove' && path.length === 0);
-      if (isRemoval && !isRedo && documentExists(this.#drafts.transitionBy(touched, writer).state)) continue;
+      const isRemoval = sent.operations.every(({ kind, path }) => kind === 'remove' && path.length === 0);
+      const touched = isRemoval && !isRedo ? yield* this.#wholeRemoval(sent, writer, undoes) : sent;
+      if (touched === undefined) continue;
       if (descent) {
         const key = `${descent.root} ${keyOf(touched)}`;
         const isInverse = this.#taken.get(key) ?? (yield* this.#isUndone(descent.root, touched));
@@ -62,6 +68,20 @@ export class SpokeUndos {
     if (this.#lineages.versions.status() === undefined) return [];
     const names = [lastUndo, ...(mayHaveCascaded ? [{ collection: undoneRemovalsCollection, id: undoes }] : [])];
     return names.map((name) => ({ ...name, operations: assigning([['undoes', undoes]]) }));
+  }
+
+  /** H40, H42. The undo of a creation takes what the hub's sinks and migrations have added. Undefined if a person has. */
+  *#wholeRemoval(removal: DocumentOperations, writer: Writer, undoes: string): Steps<DocumentOperations | undefined> {
+    const { former, state } = this.#drafts.transitionBy(removal, writer);
+    if (!documentExists(state)) return removal;
+    for (const version of this.#lineages.versions.ofDocument(removal)) {
+      yield;
+      if (version.transaction !== undoes) continue;
+      const server = version.kind === 'created' && this.#collections?.serverWritesSince?.(version);
+      if (!server || (yield* LaterWrites.since(version, this.#lineages, server)).isEdited) return undefined;
+      return former && { ...removal, operations: [removalOf([], former.root)] };
+    }
+    return undefined;
   }
 
   /** Undefined if the history of the document lacks the lineage. */

@@ -1,7 +1,8 @@
 /** A sink reacts to a mistake before its undo. */
 import { expect, it } from 'vitest';
 import * as t from '../../../definitions/language.ts';
-import { all, collections, create, edit, mine, openClinic, options, undoOf } from './clinic.ts';
+import { World } from '../../world/world.ts';
+import { all, collections, create, edit, mine, openClinic, options, personAt, undoOf } from './clinic.ts';
 
 const parent = { onRemove: 'removeDependents' } as const;
 const access = all(t.signedIn(mine));
@@ -20,12 +21,13 @@ const definitions = t.defineCollections(
         collections: ['charts'],
         async handle({ changes, undoes }, { transaction }) {
           if (undoes) return;
+          if (changes[0]?.id === 'late') await World.present.pass(10_000);
           await transaction(({ update, upsert }) => {
             for (const { id, kind, after, paths } of changes) {
               if (paths.includes('title') && after?.title?.endsWith('!'))
                 update('charts', id, { set: { title: after.title.toUpperCase() }, increment: { visits: 1 } });
               if (kind !== 'created') continue;
-              if (id === 'billed') update('charts', id, { set: { billed: true } });
+              if (id === 'billed' || id === 'late') update('charts', id, { set: { billed: true } });
               if (id === 'adopting') update('notices', 'old', { set: { chart: id } });
               if (id !== 'noticed') continue;
               upsert('notices', { _id: 'n', chart: id, user: 'ann' });
@@ -61,6 +63,24 @@ it("H40: a sink's value gives way, its increments stay, and a person's edit stil
   expect(await bob.undo(second)).toEqual([0, 'c title WRITTEN_SINCE']);
   expect([await ann.undo(third), await bob.undo(second), await bob.undo(first)]).toEqual([[1], [1], [1]]);
   expect(await read()).toMatchObject({ title: 'first', visits: 3, lost: [] });
+});
+
+it("H31, H40: a spoke's undo of a creation takes the field that the hub's sink has set meanwhile", async () => {
+  const { world, site, read } = await openClinic(definitions);
+  const spoke = await site.openSpoke('branch-1', { kind: 'branch' });
+  await world.settled();
+  const bob = await personAt(spoke.at(0), 'bob');
+  const mistake = await bob.did(create('late'));
+  spoke.line.cut();
+  await world.pass(20_000);
+  expect(await read('late')).toMatchObject({ billed: true });
+
+  expect(await bob.undo(mistake)).toEqual([1]);
+  spoke.line.heal();
+  await world.settled(30_000);
+
+  expect(await read('late')).toBeUndefined();
+  expect((await bob.post('{ chart(id: "late") { _id } }')).data).toEqual({ chart: null });
 });
 
 it('H39, H40: an offline edit stays, also if the sink has overwritten its conflict', async () => {
