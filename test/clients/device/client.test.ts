@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Client, ClientOptions } from '../../../clients/client/types.ts';
 import { syncLimits } from '../../../common/limits/devices.ts';
 import { tokenOf } from '../../server/identity/tokens.ts';
@@ -19,6 +19,7 @@ beforeAll(async () => {
   server = await world.openServer(shop);
 });
 afterAll(() => world[Symbol.asyncDispose]());
+afterEach(() => void vi.restoreAllMocks());
 
 const open = (options: Partial<ClientOptions> = {}, at = server) => openDevice(at, options);
 

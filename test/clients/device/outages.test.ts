@@ -18,6 +18,7 @@ beforeAll(async () => {
   b = site.at(1);
 });
 afterAll(() => world[Symbol.asyncDispose]());
+afterEach(() => void vi.restoreAllMocks());
 afterEach(() => site.replicas.map((server) => server.healRedis()));
 
 it('resumes, loads and writes at a replica that is cut off from Redis', async () => {

@@ -1,5 +1,5 @@
 /** How the files of a device reach the server, and what the mutations do meanwhile. */
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { deviceFileLimits } from '../../../../common/limits/devices.ts';
 import type { WorldServer } from '../../../world/server.ts';
 import type { Site } from '../../../world/site.ts';
@@ -31,6 +31,7 @@ beforeAll(async () => {
   server = site.at(0);
 });
 afterAll(() => world[Symbol.asyncDispose]());
+afterEach(() => void vi.restoreAllMocks());
 
 const { chunkBytes, uploadKeptMilliseconds } = deviceFileLimits;
 const film = () => photoOf(3 * chunkBytes);
