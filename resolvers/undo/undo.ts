@@ -16,6 +16,7 @@ import type { Context } from '../context.ts';
 import { value } from '../document.ts';
 import { checkSpelling } from '../misspelt-collection.ts';
 import { transactionOf } from '../write-requests.ts';
+import { transactionNamed } from './alias.ts';
 import { cascadesOf } from './cascades.ts';
 import { keptVersions, takeBack, type UndoArguments, type Undone } from './take-back.ts';
 
@@ -41,7 +42,8 @@ const parsed = <Result>(context: Context, texts: Steps<readonly string[]>): Mayb
 
 export function undo(_: unknown, { transaction, whole }: UndoArguments, context: Context): MaybePromise<UndoResult> {
   const texts = transactionOf(context).requestUnjudged(function* (writer, touched) {
-    return [JSON.stringify(resultOf(yield* takeBack(writer, { transaction, whole }, context, touched)))];
+    const asked = { transaction: transactionNamed(transaction, context), whole };
+    return [JSON.stringify(resultOf(yield* takeBack(writer, asked, context, touched)))];
   });
   return parsed(context, texts);
 }
