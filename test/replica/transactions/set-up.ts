@@ -66,7 +66,7 @@ export function setUp({ lastNumber = 0, appliedDocuments = 1_000 } = {}, stepsPe
     has: () => true,
     askFor: () => undefined,
     tryFor: () => undefined,
-    askFor: () => undefined,
+    askForEarlier: () => undefined,
   };
   const transactions = new Transactions({
     hubCollections: () => undefined,
