@@ -58,15 +58,15 @@ export function applyEffect(
 function changedBy(operation: WireOperation, node: DocumentNode, edit: Edit): DocumentNode | undefined {
   switch (operation.kind) {
     case 'assign':
-      return assign(node, operation, edit);
+      return withoutFills(assign(node, operation, edit), edit);
     case 'makeMap':
       return makeMap(withoutUnseenMap(node, edit), operation, edit);
     case 'makeCounter':
       return makeCounter(node, operation, edit);
     case 'increment':
       return increment(node, operation, edit);
-    case 'remove':
-      return remove(node, edit);
+    case 'remove': // M7
+      return withoutFills(edit.dropNode(node), edit);
   }
 }
 
@@ -76,18 +76,12 @@ type Of<Kind extends WireOperation['kind']> = Extract<WireOperation, { kind: Kin
 function assign(node: DocumentNode, { value, isDefault }: Of<'assign'>, edit: Edit): DocumentNode | undefined {
   const own = new RegisterNode(edit.stamp(isDefault), value);
   if (node === emptyNode || (node instanceof RegisterNode && edit.writer.covers(node.stamp))) return own;
-  const assigned = nodeOf(
-    replaceEntries(node.registers, edit.writer, own),
-    edit.dropMap(node.map),
-    hideCounter(node, edit),
-  );
-  return assigned && edit.dropFills(assigned);
+  return nodeOf(replaceEntries(node.registers, edit.writer, own), edit.dropMap(node.map), hideCounter(node, edit));
 }
 
-/** M7. Drops what the writer had seen at the node and below. */
-function remove(node: DocumentNode, edit: Edit): DocumentNode | undefined {
-  const unseen = edit.dropNode(node);
-  return unseen && edit.dropFills(unseen);
+/** M41. Nearly every write leaves nothing but its own register. */
+function withoutFills(left: DocumentNode | undefined, edit: Edit): DocumentNode | undefined {
+  return left === undefined || (left instanceof RegisterNode && !left.isDefault) ? left : edit.dropFills(left);
 }
 
 /** M41. A writer who saw no map sends no removal before its own map. */
