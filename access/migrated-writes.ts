@@ -146,8 +146,8 @@ export class MigratedWrites {
     const written = before ? this.#update(definition, made, discardsOf(write, asStored(before))) : made;
     const keys = [...new Set(given.flatMap(({ path }) => path.slice(0, 1)))];
     const change = { before: before && asStored(before), after: asStored(written) };
-    const { operations, problem } = sequelOf(definition, change, keys);
-    let after = this.#update(definition, written, operations);
+    const { operations, backfills = [], problem } = sequelOf(definition, change, keys);
+    let after = this.#update(definition, this.#asOfNow(definition, written, backfills), operations);
     for (const { path, value } of given) {
       const misfit = problemAt(definition, path, value);
       if (misfit === undefined) continue;

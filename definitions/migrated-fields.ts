@@ -12,6 +12,7 @@ import type { CollectionDefinition } from './definitions.ts';
 import { type Fields, isOld, type Migrated, migrated, without } from './migrate.ts';
 import { rewrittenLosers } from './migrated-conflicts.ts';
 import { withBackfills } from './migrated-inputs.ts';
+import { leftoversAmong } from './migrated-leftovers.ts';
 import { fieldAt, fieldBelow, rootOf } from './values.ts';
 
 export interface Plan {
@@ -102,6 +103,11 @@ function isDerived(definition: CollectionDefinition, document: StoredDocument, r
   return old.length > 0 && differs(result, migrated(definition, document, without(old)), key);
 }
 
+export interface Sequel extends Plan {
+  /** D41. These are no part of the write, and come first. */
+  readonly backfills?: readonly UpdateOperation[];
+}
+
 /**
  * D33. The results that follow from a write, which become a part of it.
  * @param written the keys of the fields that it names
@@ -110,7 +116,7 @@ export function sequelOf(
   definition: CollectionDefinition,
   { before, after }: { readonly before: StoredDocument | undefined; readonly after: StoredDocument },
   written: readonly string[],
-): Plan {
+): Sequel {
   const result = migrated(definition, after);
   const former = before && (result.fields.size > 0 || result.problem !== undefined) && migrated(definition, before);
   if (result.problem !== undefined)
@@ -125,6 +131,7 @@ export function sequelOf(
       ? set(key, value)
       : [setting([key], value, false)],
   );
+  const results: UpdateOperation[] = [];
   for (const [key, value] of result.fields) {
     if (derived.has(key)) continue;
     const isChanged = changed.includes(key);
@@ -133,9 +140,18 @@ export function sequelOf(
     // D32. Without a value, the next write would fill it again.
     if (isRemoved && isDerived(definition, after, result, key)) operations.push(setting([key], null, false));
     else if (follows && !((before || isChanged) && isEdited(definition, after, result, key)))
-      operations.push(...set(key, value));
+      results.push(...set(key, value));
   }
-  return { operations };
+  if (!before || !former || results.length === 0) return { operations: [...operations, ...results] };
+  const overdue = [...former.fields].flatMap(([key, value]) => operationsFor(definition, before, [key], value, false));
+  const leftovers = new Set(leftoversAmong({ before, after }, results, overdue));
+  // D39. Only the command migrates a conflict.
+  const conflicts = leftovers.size === 0 ? [] : listedConflicts(after.state);
+  const undisputed = [...leftovers].filter(({ path }) => !conflicts.some((conflict) => overlaps(conflict.path, path)));
+  return {
+    operations: [...operations, ...results.filter((operation) => !leftovers.has(operation))],
+    backfills: undisputed.length === 0 ? [] : withBackfills({ definition, document: after, outdated: [] }, undisputed),
+  };
 }
 
 /**

@@ -76,6 +76,25 @@ const stories: Readonly<Record<string, Story>> = {
   },
 };
 
+/** The device's write is the first to migrate the field. */
+const firsts: Readonly<Record<string, Story>> = {
+  'D41: an unseen member of a map gets no conflict with its own spelling': {
+    queued: 'set: { place: { shelf: "offline " } }',
+    merged: 'place: { room: "colleague " }',
+    job: { place: { room: 'colleague', shelf: 'offline' }, conflicts: [] },
+  },
+  'D41: an unseen member of a set stays once': {
+    queued: 'set: { tags: ["offline "] }',
+    unseen: 'add: { tags: ["unseen "] }',
+    job: { tags: ['offline', 'unseen'], conflicts: [] },
+  },
+  'a moved value wins over an older edit of the new field': {
+    queued: 'set: { number: "offline" }',
+    unseen: 'set: { phone: "colleague" }',
+    job: { number: 'colleague', conflicts: conflict('number', 'offline') },
+  },
+};
+
 const removals: Readonly<Record<string, Story>> = {
   'a removal that had seen all counts': { seen: 'set: { title: "t ", phone: "1", tags: ["a "] }', job: null },
   'a tidied edit holds up a removal': { unseen: 'set: { title: "t " }', job: { team: 'a', title: 't' } },
@@ -91,6 +110,7 @@ const reading = `query ($id: ID!) { job(id: $id) {
 describe.each([
   { way: 'the command', told: Object.entries({ ...stories, ...removals }), refusals: 2 },
   { way: 'a write of another field', told: Object.entries(stories), refusals: 0 },
+  { way: 'the queued write', told: Object.entries(firsts), refusals: 0 },
 ])('M39, D38: after a migration by $way', ({ way, told, refusals }) => {
   const results = new Map<string, unknown>();
   let refused: readonly unknown[];

@@ -135,3 +135,23 @@ it.each(['before', 'after'])('S38: a recall keeps what the hub has migrated %s i
   const job = { title: 't', note: 'lost', phone: null, number: '1', tags: ['a'], conflicts: [] };
   for (const server of [hub, spoke.at(0)]) expect(await read(server, 'title note phone number tags')).toEqual({ job });
 });
+
+it.each([
+  { field: 'title', shown: 'title' },
+  { field: 'contact', shown: 'name' },
+  { field: 'phone', shown: 'number' },
+])('an undo takes back a migrated write of $field', async ({ field, shown }) => {
+  await using world = await World.open();
+  const site = await world.openSite({ collections: release(false), settings });
+  const server = site.at(0);
+  await asAdmin(server, create);
+  await set(server, `${field}: "right"`);
+  await set(server, `${field}: "mistake "`);
+  const [mistake] = server.tideline.replica.versions.ofDocument({ collection: 'jobs', id: 'j' });
+  await site.deploy({ collections: release(true) });
+  await migrate(server);
+
+  await asAdmin(server, `mutation { undo(transaction: "${mistake?.transaction}") { __typename } }`);
+
+  expect(await read(server, shown)).toEqual({ job: { [shown]: 'right', conflicts: [] } });
+});
