@@ -1,0 +1,74 @@
+/** erasure.md and erased-data.md. */
+import type { Fault, Write } from './journal.ts';
+import type { Act, Fact, Past } from './past.ts';
+import type { State } from './state.ts';
+import { all, any, maybe, no, sureIf, type Truth, yes } from './truth.ts';
+
+/** How exactly a server knows the time of a device's write. */
+export const clockToleranceMilliseconds = 3_000;
+
+const erasuresOf = (past: Past, { document }: Act): readonly Act[] =>
+  past.endsOf(document).filter(({ kind, write }) => kind === 'erase' && write.arrivals.length > 0);
+
+const isAfter = (at: number, { sweptAt }: Write): boolean =>
+  sweptAt !== undefined && at > sweptAt + clockToleranceMilliseconds;
+
+function covers(past: Past, erasure: Act, fact: Fact): Truth {
+  const { write } = fact;
+  if (past.saw(erasure.write, write) === yes) return yes;
+  // "Whoever has seen the erasure may create a document with the same id."
+  const saw = past.saw(write, erasure.write);
+  if (saw === yes && isAfter(write.at, erasure.write) && fact.document === erasure.document) return no;
+  // "The site drops such a write to an erased document", unless the write "may mean a new document".
+  const isReused = past.actsOn(erasure.document).some((act) => past.saw(act.write, erasure.write) !== no);
+  return sureIf(saw === no && !isReused);
+}
+
+export function isErased({ past, moment }: State, fact: Fact): Truth {
+  const truths = erasuresOf(past, fact).map((erasure) => {
+    if (erasure.write.at > moment.at) return no;
+    // A job takes the dependents, and a restore may repeat an erasure whose receipt it has lost.
+    const isDone = moment.isSettled && moment.receipts.has(erasure.write.number);
+    return all(covers(past, erasure, fact), isDone ? yes : maybe);
+  });
+  return any(...truths);
+}
+
+/** A file stays if "another document or its history has" it at the erasure, or its upload begins later. */
+function isFileErased(end: State, fact: Fact): boolean {
+  const { past } = end;
+  const uses = past.facts.filter(({ value }) => value === fact.value);
+  return erasuresOf(past, fact).some(({ write: erasure, document }) => {
+    if (past.saw(erasure, fact.write) !== yes) return false;
+    const isLate = ({ write }: Fact) => !write.isAtSpoke && write.arrivals.every(({ at }) => isAfter(at, erasure));
+    return uses.every((use) => isLate(use) || past.lineOf(use.document).includes(document));
+  });
+}
+
+/** No storage has an erased value or file. */
+export function* keptAfterErasure(end: State): Generator<Fault> {
+  const { facts, journal } = end.past;
+  for (const fact of facts) {
+    if (isErased(end, fact) !== yes) continue;
+    const isGone =
+      fact.field === 'photo'
+        ? isFileErased(end, fact)
+        : facts.every((other) => other.value !== fact.value || isErased(end, other) === yes);
+    for (const { place, values } of isGone ? journal.holdings : [])
+      if (values.has(fact.value))
+        yield { kind: 'erased value', text: `${place} has ${fact.value} of the erased ${fact.document}` };
+  }
+}
+
+/** "An upsert that a device makes after the erasure, but before it hears of it" fails, and keeps its values. */
+export function* droppedAfterErasure({ past, moment }: State, stored: ReadonlySet<string>): Generator<Fault> {
+  for (const fact of past.facts) {
+    const { write, document } = fact;
+    if (!write.queued || write.form !== 'upsert' || write.isAtSpoke || !write.hasTrueTime) continue;
+    if (!moment.receipts.has(write.number) || stored.has(document)) continue;
+    const [erasure, ...others] = past.endsOf(document).map((end) => end.write);
+    if (!erasure || others.length > 0 || !isAfter(write.at, erasure)) continue;
+    if (past.saw(write, erasure) === no && past.met(write, erasure) === yes)
+      yield { kind: 'dropped write', text: `write ${write.number} of ${document} is neither stored nor listed` };
+  }
+}

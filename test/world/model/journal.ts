@@ -1,0 +1,127 @@
+/**
+ * What the people of a schedule did and saw. Times are true milliseconds, whatever a machine's clock says.
+ * Each write also creates a receipt with its number, which everybody may read. So the receipts in an answer tell exactly
+ * which writes that answer includes.
+ */
+
+export type Receipts = ReadonlySet<number>;
+
+/** A collection and an id: `charts/c1`. */
+export type Name = string;
+export const collectionOf = (document: Name): string => document.slice(0, document.indexOf('/'));
+export const idOf = (document: Name): string => document.slice(document.indexOf('/') + 1);
+
+/** `parent` has the name of the document whose removal also removes this document. */
+export const registers = ['parent', 'role', 'title', 'body', 'diagnosis', 'fee', 'photo'] as const;
+/** Each increment of `visits` is another power of two, so the counter reads as the set of its increments. */
+export const fields = [...registers, 'tags', 'visits'] as const;
+export type Field = (typeof fields)[number];
+export const isRegister = (field: Field): boolean => field !== 'tags' && field !== 'visits';
+
+export interface Change {
+  readonly kind: 'set' | 'add' | 'discard' | 'clear' | 'remove' | 'erase';
+  readonly document: Name;
+  /** Undefined for a change of the whole document. */
+  readonly field?: Field;
+  readonly value?: string;
+  /** Only the answer tells whether the write has reached this document, and the answer was lost. */
+  readonly isInDoubt?: boolean;
+}
+
+/** A server was about to commit a write. Retries can cause several arrivals. */
+export interface Arrival {
+  readonly at: number;
+  readonly receipts: Receipts;
+}
+
+export type Outcome = 'unknown' | 'accepted' | 'failed';
+
+export interface Undo {
+  readonly at: number;
+  readonly isAtSpoke: boolean;
+  outcome: Outcome;
+  refusal?: string | undefined;
+}
+
+export interface Write {
+  readonly number: number;
+  readonly user: string;
+  readonly device: string | undefined;
+  readonly isAtSpoke: boolean;
+  readonly at: number;
+  /** False if the device cannot know the true time of the write. */
+  hasTrueTime: boolean;
+  readonly form: 'upsert' | 'update' | 'filter' | 'custom' | 'removal' | 'erasure' | 'invalid';
+  changes: readonly Change[];
+  /** What the device showed just before and just after the write. Undefined if the write went straight to a server. */
+  queued: { readonly before: Screen; after: Receipts | undefined } | undefined;
+  readonly arrivals: Arrival[];
+  outcome: Outcome;
+  /** The code of the failure, or of the entry in `status.refused`. */
+  refusal?: string;
+  /** The undo, then the undo of that undo, and so on. */
+  readonly undos: Undo[];
+  /** When the admin saw that this erasure had left the state `REMOVING`. */
+  sweptAt?: number;
+}
+
+/** By field, the members or increments, or else the shown value and then the values of its conflict. */
+export type Row = Readonly<Record<Field, readonly string[]>>;
+
+/** One answer to a query. */
+export interface Screen {
+  readonly reader: string;
+  readonly user: string;
+  /** Set if a device answered, whose unsent writes show too. */
+  readonly device: string | undefined;
+  readonly at: number;
+  /** All lines work, and all jobs are done. */
+  readonly isSettled: boolean;
+  readonly receipts: Receipts;
+  /** The writes that this reader has made or shown before. */
+  readonly known: Receipts;
+  readonly rows: ReadonlyMap<Name, Row>;
+  /** Whether the query asks for the document. */
+  readonly asksFor: (document: Name) => boolean;
+  /** The documents with generated ids that custom mutations leave. Undefined if the query has none. */
+  readonly slips: readonly { readonly _id: string; readonly number: number }[] | undefined;
+}
+
+/** One answer to `history`. */
+export interface Versions {
+  readonly screen: Screen;
+  readonly document: Name;
+  readonly rows: readonly Row[];
+}
+
+/** The unique values and files that a storage has in the end. */
+export interface Holding {
+  readonly place: string;
+  /** Undefined for a server. */
+  readonly user: string | undefined;
+  readonly values: ReadonlySet<string>;
+}
+
+export interface Restore {
+  readonly at: number;
+  /** What the site had before its backup began. */
+  readonly kept: Receipts;
+}
+
+export class Journal {
+  readonly writes: Write[] = [];
+  readonly screens: Screen[] = [];
+  readonly versions: Versions[] = [];
+  readonly holdings: Holding[] = [];
+  readonly restores: Restore[] = [];
+  /** Until then, each server had its site's whole log. */
+  firstOutageAt = Number.POSITIVE_INFINITY;
+  /** The receipts that the sink has got. */
+  readonly delivered = new Set<number>();
+}
+
+export interface Fault {
+  /** The broken promise. A shorter story counts only if it breaks the same promise. */
+  readonly kind: string;
+  readonly text: string;
+}

@@ -1,0 +1,108 @@
+/** The judge accepts the right end of a small story, and notices each wrong one. */
+import { expect, it } from 'vitest';
+import { importsOf, projectFiles } from '../../tidy/source-files.ts';
+import { type Change, Journal, type Row, type Screen, type Write } from './journal.ts';
+import { judge } from './judge.ts';
+
+const document = 'topics/t';
+const empty: Row = {
+  parent: [],
+  role: [],
+  title: [],
+  body: [],
+  diagnosis: [],
+  fee: [],
+  photo: [],
+  tags: [],
+  visits: [],
+};
+const title = (value: string): Change => ({ kind: 'set', document, field: 'title', value });
+
+/** Writes are a minute apart. */
+const write = (number: number, seen: readonly number[], ...changes: Change[]): Write => ({
+  number,
+  user: 'admin',
+  device: undefined,
+  isAtSpoke: false,
+  at: number * 60_000,
+  hasTrueTime: true,
+  form: 'update',
+  changes,
+  queued: undefined,
+  arrivals: [{ at: number * 60_000, receipts: new Set(seen) }],
+  outcome: 'accepted',
+  undos: [],
+});
+
+const screen = (receipts: readonly number[], row: Partial<Row>, name = document): Screen => ({
+  reader: 'the reader',
+  user: 'admin',
+  device: undefined,
+  at: 3_600_000,
+  isSettled: true,
+  receipts: new Set(receipts),
+  known: new Set(),
+  rows: new Map([[name, { ...empty, ...row }]]),
+  asksFor: () => true,
+  slips: undefined,
+});
+
+function faultsOf(writes: readonly Write[], end: Screen, ...earlier: Screen[]): readonly string[] {
+  const journal = new Journal();
+  journal.writes.push(...writes);
+  journal.screens.push(...earlier);
+  for (const { number } of writes) journal.delivered.add(number);
+  return [...judge(journal, end)].map(({ kind }) => kind);
+}
+
+const first = write(0, [], title('first'));
+const older = write(1, [0], title('older'));
+const newer = write(2, [0], title('newer'));
+
+it.each([
+  [[0, 1, 2], ['newer', 'older'], []],
+  [[0, 1, 2], ['newer'], ['lost value']],
+  [[0, 1, 2], ['older', 'newer'], ['older value wins']],
+  [[0, 1, 2], ['newer', 'older', 'first'], ['stray value']],
+  [[0, 2], ['newer'], ['lost write']],
+])('judges concurrent edits with the receipts %j and the titles %j', (receipts, titles, faults) => {
+  expect(faultsOf([first, older, newer], screen(receipts, { title: titles }))).toEqual(faults);
+});
+
+it('lets no concurrent edit hold up an undo', () => {
+  const mistake: Write = { ...newer, undos: [{ at: 180_000, isAtSpoke: false, outcome: 'accepted' }] };
+
+  expect(faultsOf([first, older, mistake], screen([0, 1], { title: ['older'] }))).toEqual([]);
+  expect(faultsOf([first, older, mistake], screen([0, 1], { title: ['newer', 'older'] }))).toEqual(['stray value']);
+});
+
+it('notices half a transaction, a repeated one, an effect before its cause, and a write that goes back', () => {
+  const writes = [first, write(1, [0], { kind: 'add', document, field: 'visits', value: '1' })];
+  const end = screen([0, 1], { title: ['first'], visits: ['1'] });
+  const after = (earlier: Screen) => faultsOf(writes, end, earlier);
+
+  expect(after(screen([0], { title: ['first'] }))).toEqual([]);
+  expect(after(screen([0, 1], { title: ['first'] }))).toEqual(['lost value']);
+  expect(after(screen([0, 1], { title: ['first'], visits: ['2'] }))).toEqual(['stray value', 'lost value']);
+  expect(after(screen([1], { visits: ['1'] }))).toEqual(['effect before cause']);
+  expect(after({ ...screen([0], { title: ['first'] }), known: new Set([1]) })).toEqual(['write goes back']);
+});
+
+it('notices a ward that somebody reads without a post there', () => {
+  const end = screen([0], { title: ['East'] }, 'wards/w');
+  const writes = [write(0, [], { ...title('East'), document: 'wards/w' })];
+
+  expect(faultsOf(writes, end, { ...end, user: 'eve' })).toEqual(['leak']);
+});
+
+it('imports nothing from outside its folder', () => {
+  const isOfModel = (path: string) => path.startsWith('test/world/model/') && !path.endsWith('.test.ts');
+  const imports = projectFiles()
+    .filter(({ path }) => isOfModel(path))
+    .map(importsOf);
+
+  expect(imports).not.toEqual([]);
+  expect(imports.flatMap(({ files, packages }) => [...files, ...packages]).filter((path) => !isOfModel(path))).toEqual(
+    [],
+  );
+});

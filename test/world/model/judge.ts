@@ -1,0 +1,39 @@
+/** The verdict on a schedule. docs/internals/world.md says how the model works. */
+import { droppedAfterErasure, keptAfterErasure } from './erasures.ts';
+import type { Fault, Journal, Screen } from './journal.ts';
+import { judgeOutcome } from './outcomes.ts';
+import { Past } from './past.ts';
+import { mayRead } from './rights.ts';
+import { judgeScreen, judgeVersions } from './screens.ts';
+import { State } from './state.ts';
+import { all, no } from './truth.ts';
+
+/** erased-data.md: a device "deletes every row that leaves it, with the row's files". */
+function* keptOnDevices(end: State): Generator<Fault> {
+  for (const { place, user, values } of end.past.journal.holdings) {
+    if (user === undefined) continue;
+    for (const value of values) {
+      const facts = end.past.facts.filter((fact) => fact.value === value);
+      // files.md: an added file "stays for at least a day".
+      if (facts.some(({ field, write }) => field === 'photo' && write.user === user)) continue;
+      if (facts.every((fact) => all(end.holds(fact), mayRead(end, user, fact.document, fact.field)) === no))
+        yield { kind: 'leak', text: `${place} has ${value}, which ${user} cannot read` };
+    }
+  }
+}
+
+function* seenBy({ reader }: Screen, faults: Iterable<Fault>): Generator<Fault> {
+  for (const { kind, text } of faults) yield { kind, text: `${reader} ${text}` };
+}
+
+/** @param end what the admin reads at the hub once all has settled @returns the faults, causes before their effects */
+export function* judge(journal: Journal, end: Screen): Generator<Fault> {
+  const past = new Past(journal);
+  const state = new State(past, end);
+  for (const write of journal.writes) yield* judgeOutcome(past, write, end.receipts);
+  for (const screen of [end, ...journal.screens]) yield* seenBy(screen, judgeScreen(past, screen, end));
+  for (const versions of journal.versions) yield* seenBy(versions.screen, judgeVersions(past, versions));
+  yield* droppedAfterErasure(state, new Set(end.rows.keys()));
+  yield* keptAfterErasure(state);
+  yield* keptOnDevices(state);
+}

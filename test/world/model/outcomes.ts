@@ -1,0 +1,87 @@
+/** Judges what became of each write: it counts or its user hears of the refusal, and either has a reason. */
+import type { Fault, Receipts, Write } from './journal.ts';
+import { type Past, undosOf } from './past.ts';
+import { mayRead, postOf } from './rights.ts';
+import { State } from './state.ts';
+import { no, yes } from './truth.ts';
+
+/** False if the write is plainly in order: its documents and its user's rights were there, and nobody touched them. */
+function mayBeRefused(past: Past, write: Write): boolean {
+  const { form, queued, user, changes } = write;
+  if (form === 'invalid' || !queued || past.mayHaveLostToken(write)) return true;
+  const state = new State(past, queued.before);
+  const isUnsure = (other: Write) =>
+    other !== write && (past.saw(write, other) !== yes || other.refusal !== undefined || other.undos.length > 0);
+  return changes.some(({ document, field, kind, value }) => {
+    const line = past.lineOf(document);
+    const deciding = [...line, ...line.map((name) => postOf(name, user))].flatMap((name) => past.actsOn(name));
+    const decisions = deciding.filter((act) => !act.field || act.field === 'parent' || act.write.form === 'upsert');
+    if (decisions.some((act) => isUnsure(act.write))) return true;
+    if (past.endsOf(document).some((end) => end.write !== write)) return true;
+    if (form !== 'upsert' && !queued.before.rows.has(document)) return true;
+    if (mayRead(state, user, document, field) !== yes) return true;
+    if (field === 'parent') return mayRead(state, user, value ?? '') !== yes;
+    // The file may be erased, or hidden by now.
+    if (field === 'photo') return past.facts.some((fact) => fact.value === value && fact.write !== write);
+    if (kind !== 'remove') return false;
+    // The sink edits each new chart.
+    const below = past.acts.filter((act) => past.lineOf(act.document).includes(document));
+    return below.some((act) => isUnsure(act.write) || (act.write.form === 'upsert' && act.write.number > 0));
+  });
+}
+
+/** Why the server that had this state should have refused the write. */
+function objectionTo(write: Write, state: State): Fault | undefined {
+  const { past } = state;
+  for (const { document, field, kind, isInDoubt } of write.changes) {
+    if (isInDoubt || past.endsOf(document).some((end) => end.kind === 'erase')) continue;
+    const facts = past.factsOf(document);
+    const isGone = facts.every((fact) => state.holds(fact) === no);
+    const isThere = facts.some((fact) => state.holds(fact) === yes);
+    if (isThere && mayRead(state, write.user, document, field) === no)
+      return { kind: 'forbidden write', text: `${write.user} had no right to ${document}` };
+    if (!write.queued?.before.rows.has(document)) continue;
+    if (kind !== 'remove' && isGone && past.endsOf(document).some((end) => past.saw(write, end.write) === no))
+      return { kind: 'edit of a removed document', text: `it edits ${document}, which was removed` };
+    const unseen = facts.find((fact) => state.holds(fact) === yes && past.saw(write, fact.write) === no);
+    if (kind === 'remove' && unseen)
+      return { kind: 'partial removal', text: `its user had not seen ${unseen.value} in ${document}` };
+  }
+  return undefined;
+}
+
+/** undo.md: UNDO_UNAVAILABLE is for a transaction that "is not in the log yet, somebody else's, or too old". */
+function isMissingFromHistory({ journal }: Past, { undos: [undo], arrivals, isAtSpoke }: Write): boolean {
+  if (undo?.refusal !== 'UNDO_UNAVAILABLE' || undo.isAtSpoke !== isAtSpoke || journal.restores.length > 0) return false;
+  return undo.at + 1_000 < journal.firstOutageAt && arrivals.every(({ at }) => at + 1_000 < undo.at);
+}
+
+/** @param stored the receipts that the site has in the end */
+export function* judgeOutcome(past: Past, write: Write, stored: Receipts): Generator<Fault> {
+  const { number, outcome, refusal, arrivals } = write;
+  const counts = stored.has(number);
+  const undos = undosOf(write);
+  if (refusal !== undefined && !mayBeRefused(past, write))
+    yield { kind: 'needless refusal', text: `write ${number} is refused without a reason, with ${refusal}` };
+  if (past.mayBeLost(write)) return;
+  if (counts && refusal !== undefined)
+    yield { kind: 'refused write counts', text: `write ${number} counts, but was refused with ${refusal}` };
+  if (counts && !past.journal.delivered.has(number))
+    yield { kind: 'missed event', text: `the sink never got write ${number}` };
+
+  if (counts && isMissingFromHistory(past, write))
+    yield { kind: 'no undo', text: `the undo of write ${number} does not find its transaction` };
+
+  const isKnown = undos.every(
+    (undo) => undo.outcome === 'accepted' && past.journal.restores.every(({ at }) => at < undo.at),
+  );
+  const isUndone = undos.length % 2 === 1;
+  if (isKnown && isUndone && counts) yield { kind: 'lost undo', text: `write ${number} was undone, but counts` };
+  if (isKnown && !isUndone && !counts && outcome === 'accepted' && refusal === undefined)
+    yield { kind: 'lost write', text: `write ${number} is neither stored nor listed as refused` };
+
+  const objections = counts ? arrivals.map((arrival) => objectionTo(write, new State(past, arrival))) : [];
+  const [first] = objections;
+  if (first && !objections.includes(undefined))
+    yield { kind: first.kind, text: `write ${number} was accepted, but ${first.text}` };
+}

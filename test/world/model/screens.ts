@@ -1,0 +1,111 @@
+/** Judges each answer that anybody got, by the writes whose receipts the answer has. */
+import { clockToleranceMilliseconds } from './erasures.ts';
+import { type Fault, type Field, fields, isRegister, type Name, type Screen, type Versions } from './journal.ts';
+import { type Past, undosOf } from './past.ts';
+import { admin, isPublic, mayRead } from './rights.ts';
+import { State } from './state.ts';
+import { no, yes } from './truth.ts';
+
+function* judgeField(state: State, screen: Screen, document: Name, field: Field): Generator<Fault> {
+  const values = screen.rows.get(document)?.[field] ?? [];
+  const facts = state.past.factsOf(document, field);
+  if (values.length === 0 && facts.length === 0) return;
+  const place = `${field} of ${document}`;
+  const isReadable = mayRead(state, screen.user, document, field);
+  if (isReadable === no && values.length > 0) yield { kind: 'leak', text: `may not read ${values} in ${place}` };
+  // undo.md: until the site has completed a reset, readers see "the opposite increment".
+  const isUndone = facts.some(({ write }) => undosOf(write, screen.at).length > 0);
+  const isReset = state.past.actsOn(document).some((act) => act.kind === 'clear' && act.field === field);
+  if (field === 'visits' && !screen.isSettled && isUndone && (isReset || state.past.endsOf(document).length > 0))
+    return;
+
+  for (const value of values)
+    if (state.has(document, field, value) === no)
+      yield { kind: 'stray value', text: `has ${value} in ${place}, which should not be there` };
+  const due = facts.filter((fact) => isReadable === yes && state.holds(fact) === yes);
+  if (screen.rows.has(document) || screen.asksFor(document))
+    for (const { value } of due)
+      if (!values.includes(value))
+        yield { kind: 'lost value', text: `lacks ${value} in ${place}, and has [${values}]` };
+
+  // mutations.md: "The later value wins".
+  const shown = facts.filter(({ value }) => value === values[0]).map(({ write }) => write);
+  if (!screen.isSettled || !isRegister(field) || shown.length === 0) return;
+  for (const { write, value } of due.filter((fact) => fact.write.hasTrueTime)) {
+    const isLater = shown.every(({ at, hasTrueTime, queued, arrivals }) => {
+      const latest = queued ? at : Math.max(...arrivals.map((arrival) => arrival.at));
+      return hasTrueTime && write.at > latest + 2 * clockToleranceMilliseconds;
+    });
+    if (isLater) yield { kind: 'older value wins', text: `shows ${values[0]} in ${place}, but ${value} is later` };
+  }
+}
+
+/** No write leaves the screen again, and none shows before its causes. */
+function* judgeOrder(past: Past, screen: Screen, end: Screen): Generator<Fault> {
+  const { writes } = past.journal;
+  const missing = writes.filter(
+    (write) =>
+      end.receipts.has(write.number) &&
+      !screen.receipts.has(write.number) &&
+      undosOf(write).length === 0 &&
+      !past.mayBeLost(write),
+  );
+  for (const cause of missing) {
+    // An unsent write cannot be replayed while its row is away.
+    const hasRows = cause.changes.every(({ document }) => screen.rows.has(document));
+    if (screen.device !== undefined && cause.device === screen.device && !hasRows) continue;
+    if (screen.known.has(cause.number)) yield { kind: 'write goes back', text: `drops write ${cause.number}` };
+    // files.md: "A mutation waits for its files. A later one passes it".
+    const mayBePassed = (device: string | undefined) =>
+      device === cause.device &&
+      writes.some(
+        (write) =>
+          write.device === device && write.at <= cause.at && write.changes.some(({ field }) => field === 'photo'),
+      );
+    for (const write of writes)
+      if (screen.receipts.has(write.number) && past.saw(write, cause) === yes && !mayBePassed(write.device))
+        yield { kind: 'effect before cause', text: `shows write ${write.number} before its cause ${cause.number}` };
+  }
+}
+
+/** client.md: "A new document has the same `_id` at both ends", and the server gets each mutation once. */
+function* judgeSlips(past: Past, { slips, receipts }: Screen, end: Screen): Generator<Fault> {
+  if (!slips) return;
+  for (const { number } of past.journal.writes.filter(({ form }) => form === 'custom')) {
+    const own = slips.filter((slip) => slip.number === number);
+    const stored = end.slips?.find((slip) => slip.number === number);
+    if (own.length !== Number(receipts.has(number)))
+      yield { kind: 'torn write', text: `has ${own.length} slips of write ${number}` };
+    if (stored && own.some(({ _id }) => _id !== stored._id))
+      yield { kind: 'changed id', text: `has another id than the server for the slip of write ${number}` };
+  }
+}
+
+/** @param end what the admin reads in the end */
+export function* judgeScreen(past: Past, screen: Screen, end: Screen): Generator<Fault> {
+  const state = new State(past, screen);
+  for (const document of new Set([...past.documents.filter(screen.asksFor), ...screen.rows.keys()]))
+    for (const field of fields) yield* judgeField(state, screen, document, field);
+  yield* judgeOrder(past, screen, end);
+  yield* judgeSlips(past, screen, end);
+}
+
+/** history.md: the user must be able to read the document now, and "each version must pass the rules with its own values". */
+export function* judgeVersions(past: Past, { screen, document, rows }: Versions): Generator<Fault> {
+  const { user } = screen;
+  if (user === admin || isPublic(document)) return;
+  const state = new State(past, screen);
+  // "For a removed document, the rules judge its last values and the user's present memberships."
+  const mayBeRemoved = past.endsOf(document, screen.at).length > 0;
+  // Whoever has lost their post by their own removal still gets that one version.
+  const removals = past.endsOf(document, screen.at).filter(({ write }) => write.user === user && rows.length === 1);
+  const states = [state, ...removals.flatMap(({ write }) => write.arrivals).map((arrival) => new State(past, arrival))];
+  for (const row of rows) {
+    const wards = row.parent.flatMap((parent) => past.lineOf(parent)).filter((name) => name.startsWith('wards/'));
+    for (const field of fields.filter((name) => row[name].length > 0)) {
+      const wasHidden = wards.every((ward) => states.every((each) => mayRead(each, user, ward, field) === no));
+      if (wasHidden || (!mayBeRemoved && mayRead(state, user, document) === no))
+        yield { kind: 'leak', text: `may not read ${row[field]} in the history of ${document}` };
+    }
+  }
+}

@@ -1,0 +1,120 @@
+/** The end of each schedule: all faults are mended, and everybody must come to the same documents. */
+import { z } from 'zod';
+import type { Screen } from '../model/journal.ts';
+import { admin } from '../model/rights.ts';
+import { scopes } from './app-tab.ts';
+import { adminAtHub, type Operator } from './operator.ts';
+import { overview, replies } from './queries.ts';
+import type { Seat } from './seat.ts';
+import type { Stage } from './stage.ts';
+import { devices, homes, servers, uniqueValuesIn, users } from './steps.ts';
+
+const everything = `{ ${overview} ${replies()} }`;
+const jobsType = z.object({ erasures: z.array(z.object({ state: z.string() })) });
+const lettersType = z.object({ nodes: z.array(z.object({ event: z.string().nullable() })) });
+
+/** A device waits about three minutes for a version that a restore has lost. */
+const patienceMilliseconds = 6 * 60_000;
+/** Longer than a lease lasts, so that a job's next holder has begun. */
+const quietMilliseconds = 7_000;
+
+function difference(one: unknown, other: unknown): string | undefined {
+  const left = JSON.stringify(one ?? null);
+  const right = JSON.stringify(other ?? null);
+  if (left === right) return undefined;
+  const first = [...left].findIndex((character, index) => character !== right[index]);
+  const around = (text: string) => text.slice(Math.max(0, first - 100), first + 100);
+  return `…${around(left)}… instead of …${around(right)}…`;
+}
+
+async function* lagsOf(stage: Stage, seat: Seat): AsyncGenerator<string> {
+  const user = seat.device.name;
+  for (const { name, client, watches } of seat.tabs) {
+    const { waiting, loading, error } = client.status.get();
+    if (waiting > 0 || loading || error) yield `${name} has ${waiting} writes waiting, and the error ${error?.message}`;
+    for (const [list, { query, result }] of watches) {
+      const differs = difference(result?.data, await stage.data({ user, server: 'replica 0' }, query));
+      if (differs) yield `${name} (${list}) shows ${differs}`;
+      const isCovered = ['overview', ...seat.scopes].includes(list);
+      if (isCovered && result?.extensions.source !== 'device') yield `${name} (${list}) asks the server`;
+    }
+  }
+}
+
+/** What is not in sync yet. */
+async function* lags(stage: Stage, operator: Operator): AsyncGenerator<string> {
+  if (!(await operator.mendLink())) yield 'the spoke does not follow its hub';
+  const { erasures } = jobsType.parse(await stage.data(adminAtHub, '{ erasures { state } }'));
+  for (const { state } of erasures) if (state !== 'DONE') yield `an erasure is ${state}`;
+  const expected = await stage.data(adminAtHub, everything);
+  for (const server of servers.slice(1)) {
+    const differs = difference(await stage.data({ user: admin, server }, everything), expected);
+    if (differs) yield `${server} has ${differs}`;
+  }
+  for (const seat of stage.seats) yield* lagsOf(stage, seat);
+}
+
+async function converge(stage: Stage, operator: Operator): Promise<void> {
+  const { world, recorder } = stage;
+  const deadline = world.now + patienceMilliseconds;
+  for (let pause = 5_000; ; pause = Math.min(2 * pause, 60_000)) {
+    await world.pass(quietMilliseconds);
+    const { value: lag } = await lags(stage, operator).next();
+    if (!lag) return;
+    recorder.note('the end', () => `waits, as ${lag}`);
+    if (world.now > deadline) return recorder.fault('out of sync', lag);
+    await world.pass(pause);
+  }
+}
+
+/** All texts and bytes in a structure. */
+function textIn(value: unknown): string {
+  if (value instanceof Uint8Array) return Buffer.from(value).toString('latin1');
+  if (value instanceof Map) return textIn([...value]);
+  return typeof value === 'object' && value !== null ? Object.values(value).map(textIn).join('\n') : String(value);
+}
+
+async function searchStorages(stage: Stage): Promise<void> {
+  const search = (place: string, content: unknown, user?: string) =>
+    stage.recorder.journal.holdings.push({ place, user, values: new Set(uniqueValuesIn(textIn(content))) });
+  for (const { device } of stage.seats) search(`${device.name}'s device`, await device.storage.read(''), device.name);
+  if (!stage.recorder.journal.writes.some(({ form }) => form === 'erasure')) return;
+  const histories = ['charts', 'notes', 'topics', 'replies'].map(
+    (name) => `${name}: history(collection: "${name}") { nodes { before after } }`,
+  );
+  for (const server of servers) {
+    // The simulated disk does not drop its entries of the log, as LMDB's rewriting does.
+    const { contents } = stage.server(server).disk;
+    for (const [key, record] of contents.kept.documents)
+      search(`the record ${JSON.stringify(key)} of ${server}`, record);
+    search(`the journal or an index of ${server}`, [contents.transactions, contents.kept.indexRecords]);
+    search(`the file store of ${server}`, stage.server(server).blobs.contents);
+    search(`the history of ${server}`, await stage.data({ user: admin, server }, `{ ${histories} }`));
+  }
+}
+
+/** @returns what the admin reads at the hub */
+export async function end(stage: Stage, operator: Operator): Promise<Screen> {
+  const { world, recorder, seats } = stage;
+  recorder.when = 'in the end';
+  await operator.recover(servers);
+  for (const of of [...devices, 'the spoke'] as const) operator.changeLine(of, 'works');
+  // A kill may have come before a scope was stored.
+  for (const seat of seats) for (const name of seat.scopes) seat.front.client.sync(scopes[name]);
+  await converge(stage, operator);
+  if (recorder.faults.length === 0) await Promise.all(seats.map(({ front }) => front.client.synced()));
+  for (const seat of seats) await seat.dismiss();
+  await world.settled();
+
+  await searchStorages(stage);
+  const { letters } = await stage.data(adminAtHub, '{ letters { nodes { event } } }');
+  const events = lettersType.parse(letters).nodes.map(({ event }) => event);
+  if (new Set(events).size < events.length) recorder.fault('repeated reaction', 'the sink has written a letter twice');
+  const read = async (user: string) => {
+    const server = user === 'cy' ? homes.cy : 'replica 0';
+    const data = await stage.data({ user, server }, everything);
+    return recorder.screen(data, { reader: `${user} at ${server}`, user, isSettled: true });
+  };
+  for (const user of users) await read(user);
+  return await read(admin);
+}

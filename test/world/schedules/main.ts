@@ -1,0 +1,68 @@
+/** `npm run simulate:world` runs random schedules of the whole product. docs/internals/world.md has its options. */
+import { parseArgs } from 'node:util';
+import { drawSchedule } from './draw.ts';
+import { type Run, runSchedule } from './run.ts';
+import { report, shrink } from './shrink.ts';
+
+const { values: options } = parseArgs({
+  options: {
+    seed: { type: 'string', default: '1' },
+    steps: { type: 'string' },
+    twice: { type: 'boolean', default: false },
+    trace: { type: 'boolean', default: false },
+    'no-shrink': { type: 'boolean', default: false },
+  },
+});
+
+/** @throws {Error} the text is no list of numbers and ranges */
+function numbersIn(option: string, text: string): readonly number[] {
+  return text.split(',').flatMap((part) => {
+    const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(part) ?? [];
+    const length = Number(last) - Number(first) + 1;
+    if (!(length > 0)) throw new Error(`--${option} takes numbers and ranges, such as 3,7,10-20, and not "${part}"`);
+    return Array.from({ length }, (_, index) => Number(first) + index);
+  });
+}
+
+function divergence({ trace: first }: Run, { trace: second }: Run): string | undefined {
+  const longer = first.length > second.length ? first : second;
+  const line = longer.findIndex((_, index) => first[index] !== second[index]);
+  return line < 0 ? undefined : `its traces differ from line ${line + 1} on:\n  ${first[line]}\n  ${second[line]}`;
+}
+
+const seeds = numbersIn('seed', options.seed);
+const chosen = options.steps === undefined ? undefined : numbersIn('steps', options.steps);
+const countsByKind = new Map<string, number>();
+const failed: number[] = [];
+let screens = 0;
+
+for (const seed of seeds) {
+  const drawn = drawSchedule(seed);
+  const schedule = { ...drawn, steps: drawn.steps.filter(({ number }) => chosen?.includes(number) ?? true) };
+  const run = await runSchedule(schedule, options.trace || options.twice);
+  if (options.trace) console.log(run.trace.join('\n'));
+  screens += run.journal.screens.length;
+  for (const kind of run.effects) countsByKind.set(kind, (countsByKind.get(kind) ?? 0) + 1);
+
+  const [fault] = run.faults;
+  const differs = options.twice ? divergence(run, await runSchedule(schedule, true)) : undefined;
+  if (differs) console.log(`Seed ${seed} does not replay: ${differs}`);
+  if (fault) {
+    const failure = { schedule, fault };
+    console.log(report(chosen || options['no-shrink'] ? failure : await shrink(failure, runSchedule)));
+  }
+  if (fault || differs) failed.push(seed);
+}
+
+if (seeds.length > 1) {
+  console.log('Steps that took effect:');
+  for (const kind of [...countsByKind.keys()].sort())
+    console.log(`${String(countsByKind.get(kind)).padStart(7)} ${kind}`);
+}
+const { user, system } = process.cpuUsage();
+const cost = `${screens} answers judged, in ${Math.round((user + system) / 1e6)} s of CPU`;
+console.log(`${seeds.length - failed.length} of ${seeds.length} seeds pass${options.twice ? ' twice' : ''}; ${cost}`);
+if (failed.length > 0) {
+  console.log(`Failed: ${failed}`);
+  process.exitCode = 1;
+}

@@ -1,0 +1,109 @@
+/** Runs a schedule in a new world, and has the model judge it. */
+import { syncLimits } from '../../../common/limits/devices.ts';
+import type { Fault, Journal } from '../model/journal.ts';
+import { judge } from '../model/judge.ts';
+import { World } from '../world.ts';
+import { end } from './ending.ts';
+import { Operator } from './operator.ts';
+import { People } from './people.ts';
+import { Recorder } from './recorder.ts';
+import { Stage } from './stage.ts';
+import type { Schedule, Step } from './steps.ts';
+import { inWords, kindsOf } from './story.ts';
+
+export interface Run {
+  readonly faults: readonly Fault[];
+  /** The kinds of the steps that took effect, once for each step. */
+  readonly effects: readonly string[];
+  readonly journal: Journal;
+  readonly trace: readonly string[];
+}
+
+/** After this time, the next step begins while a person still waits for an answer. */
+const patienceMilliseconds = 4_000;
+const longestMilliseconds = 60 * 60_000;
+
+/** hub-and-spokes.md: "The log reports each cause once". These causes are the outages that the steps bring about. */
+const outageOfLink = /(?:cut off from its site|loaded its state anew|Redis: .*); this spoke keeps trying$/;
+
+function withTinyEvents(): Disposable {
+  const usual = { ...syncLimits };
+  Object.assign(syncLimits, { pageRows: 2, eventBytes: 1 });
+  return { [Symbol.dispose]: () => void Object.assign(syncLimits, usual) };
+}
+
+/** @returns false, or a promise of it, if the step had no effect */
+function take(step: Step, stage: Stage, people: People, operator: Operator): unknown {
+  switch (step.kind) {
+    case 'write':
+      return people.write(step.by, step.edit, step.number);
+    case 'undo':
+      return people.undo(step.by, step.write);
+    case 'read':
+      return people.read(step.by, step.document);
+    case 'line':
+      return operator.changeLine(step.of, step.state);
+    case 'server':
+      return operator.changeServer(step.server, step.event);
+    case 'tab':
+      return stage.seat(step.device).changeTabs(step.event);
+    case 'route':
+      return stage.seat(step.device).device.line.leadTo(...step.to.map((name) => stage.server(name)));
+    case 'clock':
+      return stage.seat(step.device).setClock(step.hoursAhead);
+    case 'scope':
+      return stage.seat(step.device).toggleScope(step.scope);
+    case 'scroll':
+      return stage.seat(step.device).front.watchList('scrolled');
+    case 'dismiss':
+      return stage.seat(step.device).dismiss();
+    case 'deploy':
+      return operator.deploy();
+    case 'migrate':
+      return operator.migrate();
+    case 'backup':
+      return operator.backUp();
+    case 'restore':
+      return operator.restore();
+  }
+}
+
+/** @param effects gets the kinds of the steps that take effect */
+async function play(world: World, recorder: Recorder, steps: readonly Step[], effects: string[]): Promise<void> {
+  const stage = await Stage.open(world, recorder);
+  const people = new People(stage);
+  const operator = new Operator(stage);
+  for (const step of steps) {
+    recorder.when = `at step ${step.number}`;
+    recorder.note('step', () => inWords(step));
+    const taken = Promise.resolve(take(step, stage, people, operator)).then(
+      (result) => result !== false && effects.push(...kindsOf(step)),
+      (error) => recorder.fault('failed step', `step ${step.number} throws ${error}`),
+    );
+    if (step.kind === 'write' && !step.by.server && step.killAfterMilliseconds !== undefined) {
+      await world.pass(step.killAfterMilliseconds);
+      await stage.seat(step.by.user).changeTabs('loses all tabs');
+    } else if ('by' in step || step.kind === 'migrate') await Promise.race([taken, world.pass(patienceMilliseconds)]);
+    else await taken;
+    await world.pass(step.pauseMilliseconds);
+  }
+  const last = await end(stage, operator);
+  recorder.faults.push(...judge(recorder.journal, last));
+  for (const { queued, outcome, refusal } of recorder.journal.writes)
+    if (queued && outcome === 'accepted' && refusal) effects.push('refusal of a queued write');
+}
+
+export async function runSchedule({ seed, hasTinyEvents, steps }: Schedule, isTraced = false): Promise<Run> {
+  using _ = hasTinyEvents ? withTinyEvents() : undefined;
+  await using world = await World.open({ seed, isTraced });
+  const recorder = new Recorder(world);
+  const effects: string[] = [];
+  await world
+    .within(longestMilliseconds, play(world, recorder, steps, effects))
+    .catch((error) => recorder.fault('failed step', String(error)));
+  const logged = world.errors
+    .filter((text) => !outageOfLink.test(text))
+    .map((text) => ({ kind: 'logged error', text }));
+  const faults = [...recorder.faults, ...logged];
+  return { faults, effects, journal: recorder.journal, trace: [...world.trace.lines] };
+}

@@ -1,0 +1,34 @@
+/** Finds the shortest story of a failing schedule, and says how to replay it. */
+import type { Fault } from '../model/journal.ts';
+import type { Schedule } from './steps.ts';
+import { inWords } from './story.ts';
+
+export interface Failure {
+  readonly schedule: Schedule;
+  readonly fault: Fault;
+}
+
+type Runner = (schedule: Schedule) => Promise<{ readonly faults: readonly Fault[] }>;
+
+/** Drops ever shorter runs of steps while the same kind of fault remains, until no single step can go. */
+export async function shrink(failure: Failure, run: Runner): Promise<Failure> {
+  let shortest = failure;
+  for (let size = Math.ceil(failure.schedule.steps.length / 3); ; size = Math.ceil(size / 2)) {
+    const before = shortest;
+    for (let end = shortest.schedule.steps.length; end > 0; end -= size) {
+      const steps = shortest.schedule.steps.filter((_, index) => index < end - size || index >= end);
+      const schedule = { ...failure.schedule, steps };
+      const fault = (await run(schedule)).faults.find(({ kind }) => kind === failure.fault.kind);
+      if (fault) shortest = { schedule, fault };
+    }
+    if (size <= 1 && shortest === before) return shortest;
+  }
+}
+
+export function report({ schedule: { seed, steps }, fault }: Failure): string {
+  return [
+    `Seed ${seed} fails (${fault.kind}): ${fault.text}`,
+    ...steps.map((step) => `  ${inWords(step)}`),
+    `Replay: npm run simulate:world -- --seed ${seed} --steps ${steps.map(({ number }) => number).join() || 0}`,
+  ].join('\n');
+}

@@ -1,0 +1,72 @@
+/** A schedule is plain data, so it still runs without some of its steps. */
+import type { Field, Name } from '../model/journal.ts';
+
+export const hubServers = ['replica 0', 'replica 1'] as const;
+export const servers = [...hubServers, 'the spoke'] as const;
+export type ServerName = (typeof servers)[number];
+
+/** Each device has the name of its user. */
+export const devices = ['ann', 'bob', 'cy'] as const;
+export type DeviceName = (typeof devices)[number];
+export const homes: Readonly<Record<DeviceName, ServerName>> = { ann: 'replica 0', bob: 'replica 1', cy: 'the spoke' };
+export const users = [...devices, 'dee', 'eve'] as const;
+
+/** Somebody at a device, or somebody who sends requests to a server. */
+export type Actor =
+  | { readonly user: DeviceName; readonly server?: undefined }
+  | { readonly user: string; readonly server: ServerName };
+
+/** The value of `photo` is the content of a file. */
+export type Values = Readonly<Partial<Record<Field, string>>>;
+
+export type Edit =
+  | { readonly kind: 'upsert' | 'update'; readonly document: Name; readonly values: Values }
+  | { readonly kind: 'add' | 'discard'; readonly document: Name; readonly tag: string }
+  | { readonly kind: 'increment' | 'visit' | 'invalid'; readonly document: Name; readonly amount: number }
+  | { readonly kind: 'clear'; readonly document: Name; readonly field: Field }
+  | { readonly kind: 'remove' | 'erase'; readonly document: Name }
+  | { readonly kind: 'update by filter'; readonly documents: readonly Name[]; readonly values: Values }
+  | { readonly kind: 'remove by filter'; readonly documents: readonly Name[] };
+
+export const lineStates = ['is cut', 'hangs', 'loses answers', 'is slow', 'is delayed', 'works'] as const;
+export const serverEvents = [
+  'is cut from Redis',
+  'hears nothing from Redis',
+  'is killed',
+  'freezes',
+  'recovers',
+] as const;
+export const tabEvents = ['opens a tab', 'changes tabs', 'reloads a tab', 'loses a tab', 'loses all tabs'] as const;
+/** Of replies. The devices always have the other collections. */
+export const scopeNames = ['all', 'filtered', 'by reference', 'window'] as const;
+export type ScopeName = (typeof scopeNames)[number];
+
+export type Action =
+  | { readonly kind: 'write'; readonly by: Actor; readonly edit: Edit; readonly killAfterMilliseconds?: number }
+  | { readonly kind: 'undo'; readonly by: Actor; readonly write: number }
+  | { readonly kind: 'read'; readonly by: Actor; readonly document: Name }
+  | { readonly kind: 'line'; readonly of: DeviceName | 'the spoke'; readonly state: (typeof lineStates)[number] }
+  | { readonly kind: 'server'; readonly server: ServerName; readonly event: (typeof serverEvents)[number] }
+  | { readonly kind: 'tab'; readonly device: DeviceName; readonly event: (typeof tabEvents)[number] }
+  | { readonly kind: 'route'; readonly device: DeviceName; readonly to: readonly ServerName[] }
+  | { readonly kind: 'clock'; readonly device: DeviceName; readonly hoursAhead: number }
+  | { readonly kind: 'scope'; readonly device: DeviceName; readonly scope: ScopeName }
+  | { readonly kind: 'scroll' | 'dismiss'; readonly device: DeviceName }
+  | { readonly kind: 'deploy' | 'migrate' | 'backup' | 'restore' };
+
+export type Step = Action & {
+  /** From 1. A write's receipt and values have this number too. */
+  readonly number: number;
+  readonly pauseMilliseconds: number;
+};
+
+export interface Schedule {
+  readonly seed: number;
+  /** Spreads each transaction and each catch-up over several events, as only large data would. */
+  readonly hasTinyEvents: boolean;
+  readonly steps: readonly Step[];
+}
+
+/** A value that no other write has, and that a search finds in any storage. */
+export const uniqueValue = (field: string, origin: number | string): string => `~${field}-${origin}~`;
+export const uniqueValuesIn = (text: string): readonly string[] => text.match(/~[a-z]+-[a-z0-9]+~/g) ?? [];

@@ -1,0 +1,91 @@
+/** Steps in plain words. */
+import { collectionOf } from '../model/journal.ts';
+import type { Action, Actor, Edit, Step, Values } from './steps.ts';
+
+const who = ({ user, server }: Actor): string => (server ? `${user} at ${server}` : `${user}'s device`);
+const listed = (values: Values): string =>
+  Object.entries(values)
+    .map(([field, value]) => `${field} "${value}"`)
+    .join(', ');
+
+function editInWords(edit: Edit): string {
+  switch (edit.kind) {
+    case 'upsert':
+    case 'update':
+      return `${edit.kind}s ${edit.document} with ${listed(edit.values)}`;
+    case 'add':
+    case 'discard':
+      return `${edit.kind}s the tag ${edit.tag} of ${edit.document}`;
+    case 'increment':
+      return `adds ${edit.amount} to the visits of ${edit.document}`;
+    case 'visit':
+      return `adds ${edit.amount} to the visits of ${edit.document}, by a custom mutation`;
+    case 'invalid':
+      return `adds ${edit.amount} to the visits of ${edit.document}, in a mutation that beforeCommit refuses`;
+    case 'clear':
+      return `removes the field ${edit.field} of ${edit.document}`;
+    case 'remove':
+    case 'erase':
+      return `${edit.kind}s ${edit.document}`;
+    case 'update by filter':
+      return `updates ${edit.documents.join(' and ')} by a filter, with ${listed(edit.values)}`;
+    case 'remove by filter':
+      return `removes ${edit.documents.join(' and ')} by a filter`;
+  }
+}
+
+function actionInWords(action: Action): string {
+  switch (action.kind) {
+    case 'write': {
+      const kill = action.killAfterMilliseconds;
+      return `${who(action.by)} ${editInWords(action.edit)}${kill === undefined ? '' : `, and dies after ${kill} ms`}`;
+    }
+    case 'undo':
+      return `${who(action.by)} undoes write ${action.write}, or its last undo`;
+    case 'read':
+      return `${who(action.by)} reads the history of ${action.document}`;
+    case 'line':
+      return `the line of ${action.of} ${action.state}`;
+    case 'server':
+      return `${action.server} ${action.event}`;
+    case 'tab':
+      return `${action.device} ${action.event}`;
+    case 'route':
+      return `${action.device}'s new connections lead to ${action.to.join(' and ')}`;
+    case 'clock':
+      return `${action.device}'s clock is set ${action.hoursAhead === 0 ? 'right' : `${action.hoursAhead} h ahead`}`;
+    case 'scope':
+      return `${action.device} adds or evicts the scope "${action.scope}" of replies`;
+    case 'scroll':
+      return `${action.device} scrolls past the window`;
+    case 'dismiss':
+      return `${action.device} dismisses the refused writes`;
+    case 'deploy':
+      return 'the servers restart in turn, with a migrate that trims titles';
+    case 'migrate':
+      return 'the admin migrates the stored documents';
+    case 'backup':
+      return 'the admin backs up the hub';
+    case 'restore':
+      return 'the admin restores the hub, and the spoke accepts the loss';
+  }
+}
+
+export const inWords = (step: Step): string =>
+  `${step.number}. ${actionInWords(step)}${step.pauseMilliseconds > 0 ? `; ${step.pauseMilliseconds} ms pass` : ''}`;
+
+/** Under these names, a run counts the steps that took effect. */
+export function kindsOf(action: Action): readonly string[] {
+  if (action.kind === 'line') return [`line ${action.state}`];
+  if (action.kind === 'server') return [`server ${action.event}`];
+  if (action.kind === 'tab') return [`device ${action.event}`];
+  if (action.kind === 'scope') return [`scope ${action.scope}`];
+  if (!('by' in action)) return [action.kind];
+  const way = action.by.server ? 'over HTTP' : 'on a device';
+  if (action.kind !== 'write') return [`${action.kind} ${way}`];
+  const { edit } = action;
+  const kinds = [`${edit.kind} ${way}`];
+  if ('values' in edit && edit.values.photo) kinds.push(`file ${way}`);
+  if ('document' in edit && collectionOf(edit.document) === 'posts') kinds.push('change of membership');
+  return kinds;
+}
