@@ -34,7 +34,7 @@ export const collections = {
 export const options = {
   history: { days: 30 },
   spokes: { branch: { wards: { read: true }, seats: { read: true }, charts: { write: true } } },
-};
+} as const;
 
 export const edit = (changes: string, id = 'c') => `updateChart(id: "${id}", ${changes}) { __typename }`;
 export const create = (id: string) =>

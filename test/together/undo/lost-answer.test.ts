@@ -20,7 +20,7 @@ it('the command counts the documents of an undo whose first answer was lost', as
   const [removal] = site.replica.versions.ofCollection('notes');
   const server = new RepeatingServer({ url: `${site.url}/graphql`, bearer: adminSecret });
 
-  const { value } = await undoInParts(server, { transaction: removal?.transaction }, false).next();
+  const { value } = await undoInParts(server, { transaction: String(removal?.transaction) }, false).next();
 
   expect(value).toMatchObject({ restored: 2, isWhole: true });
 });
