@@ -70,7 +70,7 @@ export interface Undoing {
 }
 
 /** Reads and writes the transaction's private view. Reads include its own writes. */
-export interface DocumentWriter extends WithAdded<WholeWriter, Exclude<keyof WholeWriter, FirstMember>> {}
+export interface DocumentWriter extends WithAdded<WholeWriter, Exclude<keyof WholeWriter, FirstMember | 'sight'>> {}
 
 /** The members of the type's first release. */
 type FirstMember = keyof DocumentReader | 'stored' | 'upsert' | 'update' | 'remove' | 'evict';
@@ -81,7 +81,7 @@ export interface WholeWriter extends DocumentReader {
   /** Whether the transaction was made earlier. */
   readonly isEarlier: boolean;
   /** Undefined for an ordinary transaction. */
-  readonly sight: MissedRemovals | undefined;
+  readonly sight?: MissedRemovals | undefined;
   /**
    * W4. Makes ordinary writes, even in a transaction that was made earlier: they cover all that is here, and get
    * `time`. Writes to system collections always do.
