@@ -12,7 +12,7 @@ import { isRestored } from '../crdt/originals.ts';
 import { forEachStamp, type Sight } from '../crdt/seen-part.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import { type Context, covers, type Dot, type Earlier, noOthers, type Position, type Time } from '../crdt/version.ts';
-import { anyTombstoneOf } from '../erasure/tombstones.ts';
+import { anyTombstoneOf, awaitsErasure } from '../erasure/tombstones.ts';
 import { newestSeenState } from '../events/seen-state.ts';
 import { StoredVersions } from '../events/stored-versions.ts';
 import type { Token } from '../names/causality-token.ts';
@@ -100,6 +100,8 @@ export class ClientSight implements MissedRemovals {
   }
 
   hasMissedErasure(name: DocumentName): boolean {
+    // X4. The commit of an upsert waits for the tombstone.
+    if (awaitsErasure(this.#prefix, name)) return true;
     const tombstone = anyTombstoneOf(this.#prefix, name);
     return tombstone !== undefined && !this.hasSeen(name.collection, tombstone.arrival, tombstone.time);
   }
