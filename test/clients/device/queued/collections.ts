@@ -17,7 +17,11 @@ const onRemove = 'removeDependents';
 
 export default defineCollections(
   {
-    wards: collection('Ward', { name: string() }, forAll(signedIn(member))),
+    wards: collection(
+      'Ward',
+      { name: string() },
+      { access: { read: signedIn(member), create: signedIn, remove: signedIn(member) } },
+    ),
     posts: collection(
       'Post',
       { ward: reference('wards', { reverse: 'posts', onRemove }), user: id(), role: string() },
