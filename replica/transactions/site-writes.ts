@@ -9,10 +9,10 @@ import type { ReplicaState } from '../state/state.ts';
 import type { EarlierWrite } from '../transaction.ts';
 import { recordOfToken } from '../undo/recorded-token.ts';
 import { isSystemCollection } from '../values/collections.ts';
+import { historySink } from '../versions.ts';
 import { ClientSight, type TokenPlacer } from './client-sight.ts';
 import { ErasedWrites } from './erased-writes.ts';
 import { withDepartures } from './hub-writes.ts';
-import { LoggedState } from './logged-state.ts';
 import type { PrivateView } from './private-view.ts';
 import { observedAtSpoke } from './spoke-writes.ts';
 
@@ -48,7 +48,7 @@ function tokenForUndos(
   { basedOn: token, collections }: EarlierWrite,
   written: readonly DocumentOperations[],
 ): Numbers | undefined {
-  if (!token || !view.isEarlier || !new LoggedState(state).keepsHistory) return undefined;
+  if (!token || !view.isEarlier || !state.prefix.events.sinks.has(historySink)) return undefined;
   if (token.progress?.place || token.journaled.size > 0 || !standing.places(token)) return undefined;
   const writtenAt = millisecondsOf(view.earlier?.time ?? view.time);
   const crossed = written.filter(({ collection, id }) => {
