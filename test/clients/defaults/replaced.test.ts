@@ -10,10 +10,13 @@ const defaulted = {
   tags: setOf(string(), { required: true, default: ['a'] }),
 };
 
-const release = (fields: Partial<typeof defaulted>) =>
+const plain = collection('Task', { title: string() });
+const withDefaults = collection('Task', { title: string(), ...defaulted });
+
+const release = (hasDefaults: boolean, history?: { days: number }) =>
   defineCollections(
-    { tasks: collection('Task', { title: string(), ...fields }) },
-    { api: { nonNull: true }, spokes: { shop: { tasks: { write: true } } } },
+    { tasks: hasDefaults ? withDefaults : plain },
+    { history, api: { nonNull: true }, spokes: { shop: { tasks: { write: true } } } },
   );
 
 const setting = (id: string, path: string, value: string) =>
@@ -21,11 +24,11 @@ const setting = (id: string, path: string, value: string) =>
 
 it.each(['replica', 'spoke'])('D17, M41: a stored default gives way to the writes of a cut-off %s', async (kind) => {
   await using world = await World.open();
-  const site = await world.openSite({ collections: release({}), settings, replicas: kind === 'replica' ? 2 : 1 });
+  const site = await world.openSite({ collections: release(false), settings, replicas: kind === 'replica' ? 2 : 1 });
   const near = site.at(0);
   for (const id of ['edited', 'removed', 'replaced'])
     await asAdmin(near, `mutation { upsertTask(task: { _id: "${id}" }) { __typename } }`);
-  await site.deploy({ collections: release(defaulted) });
+  await site.deploy({ collections: release(true) });
   const spoke = kind === 'spoke' ? await site.openSpoke('shop', { kind: 'shop' }) : undefined;
   const far = spoke?.at(0) ?? site.at(1);
   await world.settled();
@@ -52,4 +55,24 @@ it.each(['replica', 'spoke'])('D17, M41: a stored default gives way to the write
     expect(await asAdmin(server, '{ documents(collection: "tasks") { nodes { value } } }')).toEqual({
       documents: { nodes: values.map((value) => ({ value })) },
     });
+});
+
+it('D17: stored defaults hold up no undo of a creation or an addition', async () => {
+  await using world = await World.open();
+  const site = await world.openSite({ collections: release(false, { days: 1 }), settings });
+  const server = site.at(0);
+  const ids = ['added', 'created'];
+  for (const id of ids) await asAdmin(server, `mutation { upsertTask(task: { _id: "${id}" }) { __typename } }`);
+  await site.deploy({ collections: release(true, { days: 1 }) });
+  await asAdmin(server, 'mutation { updateTask(id: "added", add: { tags: ["x"] }) { __typename } }');
+  const mistakes = ids.map((id) => [...server.tideline.replica.versions.ofDocument({ collection: 'tasks', id })][0]);
+  const storing =
+    'mutation ($ids: [ID!]!) { migrateDocuments(collection: "tasks", ids: $ids, defaults: true) { _id } }';
+  await asAdmin(server, storing, { ids });
+
+  for (const mistake of mistakes)
+    await asAdmin(server, `mutation { undo(transaction: "${mistake?.transaction}") { __typename } }`);
+
+  const nodes = [{ _id: 'added', tags: ['a'] }];
+  expect(await asAdmin(server, '{ tasks { nodes { _id tags } } }')).toEqual({ tasks: { nodes } });
 });
