@@ -2,7 +2,7 @@
  * Holds a queued operation to the rows that its device showed. docs/internals/queued-operations.md has the rules.
  * A client can claim any row, so a hidden document gets the same refusal as one that never existed.
  */
-import { DocumentNotFoundError, PreconditionFailedError } from '../common/errors.ts';
+import { DocumentNotFoundError } from '../common/errors.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { DocumentWriter } from '../replica/transaction.ts';
@@ -26,13 +26,12 @@ export interface ShownRows {
   checkRemoval(row: DocumentKey, device: ShowingDevice): void;
   /**
    * For a row that a filter matched on the device, and does not match now.
-   * @throws {DocumentNotFoundError} @throws {PreconditionFailedError}
+   * @throws {DocumentNotFoundError}
    */
   checkUnmatched(row: DocumentKey, write: 'update' | 'remove'): void;
 }
 
 const goneMeanwhile = 'it was removed meanwhile, or you may not see it any more, so this mutation was not saved';
-const changedMeanwhile = 'has changed and does not match the filter any more, so this mutation was not saved';
 
 function refuse({ collection, id }: DocumentKey): never {
   throw new DocumentNotFoundError(collection, id, goneMeanwhile);
@@ -69,15 +68,9 @@ export class ShownRowChecks implements ShownRows {
     if (device.showed(row) && this.#isMissing(row) && !this.#isKnownAsRemoved(row)) refuse(row);
   }
 
-  /** V30. Nor does a write by filter. */
+  /** V30. Nor does a write by filter. For a row that is still in sight, the filter is the user's own condition. */
   checkUnmatched(row: DocumentKey, write: 'update' | 'remove'): void {
-    const { collection, id } = row;
-    const writer = this.#writer;
-    if (this.#isMissing(row)) {
-      if (write === 'update' || !this.#isKnownAsRemoved(row)) refuse(row);
-    } else if (writer.isEarlier && !writer.isRemoved(collection, id) && writer.stored(collection, id)) {
-      throw new PreconditionFailedError(collection, id, changedMeanwhile);
-    }
+    if (this.#isMissing(row) && (write === 'update' || !this.#isKnownAsRemoved(row))) refuse(row);
   }
 
   /** Whether the principal may know that a missing document is removed, and not just hidden. */

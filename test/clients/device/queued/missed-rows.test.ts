@@ -7,7 +7,6 @@ const where = 'where: { title: { eq: "first" } }';
 it.each([
   ['removePost(id: "w-ann")', 'DOCUMENT_NOT_FOUND'],
   ['updateChart(id: "c", set: { ward: "far" })', 'DOCUMENT_NOT_FOUND'],
-  ['updateChart(id: "c", set: { title: "other" })', 'PRECONDITION_FAILED'],
 ])('V30: after %s, writes by filter are listed with %s', async (change, code) => {
   await using clinic = await openClinic();
   await write(clinic.device, `updateCharts(${where}, set: { diagnosis: "cold" })`);
@@ -16,6 +15,16 @@ it.each([
 
   expect(await clinic.reconnect()).toEqual([code, code]);
   expect(await clinic.stored('charts', 'd')).toMatchObject({ diagnosis: 'flu' });
+});
+
+it('V30: a write by filter skips a row in sight that has stopped matching', async () => {
+  await using clinic = await openClinic();
+  await write(clinic.device, `updateCharts(${where}, set: { diagnosis: "cold" })`);
+  await write(clinic.site.admin, 'updateChart(id: "c", set: { title: "other" })');
+
+  expect(await clinic.reconnect()).toEqual([]);
+  expect(await clinic.stored('charts', 'c')).toMatchObject({ diagnosis: 'flu' });
+  expect(await clinic.stored('charts', 'd')).toMatchObject({ diagnosis: 'cold' });
 });
 
 it('V30: a removal by id of a row that has moved out of sight is listed', async () => {
