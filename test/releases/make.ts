@@ -163,12 +163,12 @@ async function linkedShops(): Promise<void> {
   const linking = { HUB_URL: `http://127.0.0.1:${link.port}`, HUB_TOKEN: hubToken };
   await using spoke = await start('spoke', { COLLECTIONS: shopSettings.COLLECTIONS, ...linking });
   const hasBacklog = (count: number) => says(spoke, '{ replica { hub { backlog } } }', `"backlog":${count}}`);
-  for (const id of ['moved', 'sent']) await shops.sell(spoke, '7', id);
-  await says(hub, shops.orders, 'sent');
 
+  // S7. The hub refuses the creation of an id that another store has.
   link.cut();
-  await scenario.upsert(hub, 'orders', { _id: 'moved', store: '8' });
-  await scenario.upsert(spoke, 'orders', { _id: 'moved', note: 'refused' });
+  await shops.sell(hub, '8', 'moved');
+  await scenario.upsert(spoke, 'orders', { _id: 'moved', store: '7', code: 'moved', note: 'refused' });
+  await shops.sell(spoke, '7', 'sent');
   link.heal();
   await says(spoke, shops.refusedWrites, 'moved');
   await hasBacklog(0);
