@@ -20,6 +20,8 @@ export interface OwnerOptions {
   readonly closed: AbortSignal;
   /** Runs work between two steps of the replication. */
   betweenSteps(work: () => Promise<void>): Promise<void>;
+  /** W40. Somebody has signed in, so the edits without a token wait for the former user. */
+  keepEdits(): void;
 }
 
 interface Stored {
@@ -103,8 +105,12 @@ export class Owner {
   }
 
   async #claim(user: User): Promise<void> {
-    const { copy, betweenSteps } = this.#options;
+    const { copy, betweenSteps, keepEdits } = this.#options;
+    // A push that awaits the network would go without a token, and its refusal would free the collection.
+    if (this.formerUser !== undefined) keepEdits();
     await this.load();
+    // Another tab may have made the edits.
+    if (this.formerUser !== undefined) keepEdits();
     if (this.#stored?.user === user) return;
     if (this.#stored?.user == null && mayInherit(user, this.formerUser)) return await this.#write(user);
     await betweenSteps(async () => {

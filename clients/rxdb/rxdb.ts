@@ -79,7 +79,8 @@ export function replicateTideline<Collection extends RxCollection>(
     turn = done.catch(() => undefined);
     return done;
   };
-  const owner = new Owner({ collection, connection, copy, closed, betweenSteps });
+  const keepEdits = (): void => placeholders.serveOwner();
+  const owner = new Owner({ collection, connection, copy, closed, betweenSteps, keepEdits });
   const user = () => owner.user;
   const place = `rxdb ${database.name} ${collection.name}`;
 
