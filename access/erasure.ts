@@ -5,6 +5,7 @@ import { namedAttachments } from '../replica/crdt/attachments.ts';
 import type { DocumentName } from '../replica/crdt/delta.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import {
+  awaitsErasure,
   erasedFilesCollection,
   erasuresCollection,
   isWhole,
@@ -46,6 +47,8 @@ export function queueFiles(writer: DocumentWriter, erasure: string, attachments:
 /** X5. Tells a device that its queued write is about an erased document. @throws {DocumentNotFoundError} */
 export function checkNotErased(writer: DocumentWriter, name: DocumentName): void {
   const remedy = 'it was erased, so dismiss this write';
-  if (writer.isEarlier && tombstoneAt(statesOf(writer), name, writer.time))
+  const states = statesOf(writer);
+  // The write may arrive between the request and the job's tombstone.
+  if (writer.isEarlier && (tombstoneAt(states, name, writer.time) || awaitsErasure(states, name)))
     throw new DocumentNotFoundError(name.collection, name.id, remedy, undefined, 'document');
 }
