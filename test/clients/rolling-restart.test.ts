@@ -1,49 +1,44 @@
 /** The clients of the guide go on at another replica when theirs drains, and closes their sockets with 1012. */
+
+import { createServer } from 'node:http';
 import { createClient } from 'graphql-ws';
-import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import { WebSocket } from 'ws';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import * as apollo from '../../examples/apollo.ts';
 import { type CountryList, listQuery } from '../../examples/countries.ts';
 import * as urql from '../../examples/urql.ts';
-import { startProxy } from '../servers/proxy.ts';
-import { type RedisServer, startRedis } from '../servers/redis.ts';
-import { clientOf, type Environment, openServer, type TestServer } from '../servers/tideline.ts';
+import { clientOf, type Environment } from '../servers/tideline.ts';
+import type { World } from '../world/world.ts';
 import { adapters } from './adapters/apps.ts';
 import { addMember, closedSite, notesOf, upsert } from './adapters/members.ts';
-import { connectBrowsers } from './adapters/rxdb-browser.ts';
+import { closeWorld, openWorld } from './adapters/world.ts';
 
-let redis: RedisServer;
+let world: World;
 beforeAll(async () => {
-  connectBrowsers();
-  // Apollo Client expects the global that browsers and newer versions of Node have.
-  vi.stubGlobal('WebSocket', WebSocket);
-  redis = await startRedis();
+  world = await openWorld();
 });
-afterAll(() => redis?.[Symbol.asyncDispose]());
-
-const portOf = ({ url }: TestServer) => Number(new URL(url).port);
+afterAll(closeWorld);
 
 /** Two replicas behind a load balancer, which sends all clients to the first until that drains. */
 async function openSite(settings: Environment) {
-  const open = async (REPLICA_ID: string) => {
-    const server = await openServer({ ...settings, REDIS_URL: redis.url, REPLICA_ID, SHUTDOWN_DELAY_SECONDS: '1' });
-    onTestFinished(async () => await server[Symbol.asyncDispose]());
-    return server;
-  };
-  const [leaving, staying] = [await open('a'), await open('b')];
-  const target = { port: portOf(leaving) };
-  const balancer = await startProxy(target);
-  onTestFinished(async () => await balancer[Symbol.asyncDispose]());
+  const site = await world.openSite({ settings: { ...settings, SHUTDOWN_DELAY_SECONDS: '1' }, replicas: 2 });
+  const leaving = site.at(0);
+  const staying = site.at(1);
+  let target = leaving;
+  const balancer = createServer((request, response) => {
+    // Node would write the real time.
+    response.sendDate = false;
+    target.tideline.handler(request, response);
+  });
+  balancer.on('upgrade', (request, socket, head) => target.tideline.upgrade(request, socket, head));
   async function drain(): Promise<void> {
-    target.port = portOf(staying);
-    await leaving.tideline.drain();
-    await leaving.tideline.close();
+    target = staying;
+    await leaving.stop();
   }
-  return { front: clientOf(`http://127.0.0.1:${balancer.port}`), leaving, staying, drain };
+  return { front: clientOf(world.listen(balancer).url), leaving, staying, drain };
 }
 
 it('Apollo Client and urql resume their lists without the whole result', async () => {
-  const { front, staying, drain } = await openSite({ NAMESPACE: 'lists' });
+  const { front, staying, drain } = await openSite({});
   const [closes, wholes]: [unknown[], unknown[]] = [[], []];
   const socket = () => {
     const client = createClient({
@@ -70,7 +65,8 @@ it('Apollo Client and urql resume their lists without the whole result', async (
       updateCountry(id: "${id}", increment: { visits: 1 }) { __typename }
     }`);
     const wanted = await staying.run(listQuery);
-    await expect.poll(lists).toEqual([wanted, wanted]);
+    await world.settled();
+    expect(lists()).toEqual([wanted, wanted]);
   };
   await bothShow('ISL');
 
@@ -82,7 +78,7 @@ it('Apollo Client and urql resume their lists without the whole result', async (
 });
 
 it('TanStack DB and RxDB go on reading and writing for a member, and report no error', async () => {
-  const { front, leaving, staying, drain } = await openSite({ ...closedSite, NAMESPACE: 'adapters' });
+  const { front, leaving, staying, drain } = await openSite(closedSite);
   const ann = await addMember(leaving, 'ann');
   const note = (_id: string) => ({ _id, project: ann.name });
   const ids = (notes: readonly { readonly _id: string }[]) => notes.map(({ _id }) => _id);
@@ -90,14 +86,16 @@ it('TanStack DB and RxDB go on reading and writing for a member, and report no e
   const apps = await Promise.all(adapters.map(([, open]) => open(front, { token: ann.token })));
   for (const app of apps) onTestFinished(async () => await app[Symbol.asyncDispose]());
   const shown = () => Promise.all(apps.map(async (app) => ids(await app.shown())));
-  await expect.poll(shown).toEqual([['before'], ['before']]);
+  await world.settled();
+  expect(await shown()).toEqual([['before'], ['before']]);
 
   await Promise.all([drain(), ...apps.map((app, index) => app.insert(note(`during ${index}`)))]);
   await Promise.all(apps.map((app, index) => app.insert(note(`later ${index}`))));
   await upsert(staying, 'notes', note('of another'));
 
   const all = ['before', 'during 0', 'during 1', 'later 0', 'later 1', 'of another'];
-  await expect.poll(shown).toEqual([all, all]);
+  await world.settled();
+  expect(await shown()).toEqual([all, all]);
   expect(ids(await notesOf(staying, ann))).toEqual(all);
   expect(apps.flatMap((app) => app.reports())).toEqual([]);
 });

@@ -13,7 +13,7 @@ import { loadDefinitions } from '../../definitions/load.ts';
 import { buildSchema } from '../../schema/schema.ts';
 import { examplesFor } from '../../server/graphiql/graphiql.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
-import { Device, Page } from './adapters/page.ts';
+import { Page } from './adapters/page.ts';
 
 const types = [
   'Order',
@@ -66,8 +66,7 @@ it('the routes without GraphQL, and those of RxDB, find documents', async () => 
 });
 
 it('the adapter for TanStack DB writes, copies, and watches in an order', async () => {
-  await using device = await Device.open([Number(new URL(server.url).port)]);
-  const page = new Page(device, { collection: 'documents' });
+  const page = new Page({ url: `${server.url}/graphql` }, { collection: 'documents' });
   await page.collection.preload();
   await page.collection.insert({ _id: 'a', n: 1 }).isPersisted.promise;
   await server.run('mutation { upsertDocument(document: { _id: "b", n: 2 }) { __typename } }');

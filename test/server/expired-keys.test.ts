@@ -39,7 +39,10 @@ describe('a write with a stamp', () => {
     await visit('oslo', 'lost answer', early);
     expect((await visit('oslo', 'lost answer', early)).extensions).toEqual({ idempotency: { replayed: true } });
 
-    await outliveKeys(server.url);
+    await outliveKeys(server.url, {}, (ahead) => {
+      const { now } = Date;
+      vi.spyOn(Date, 'now').mockImplementation(() => now() + ahead);
+    });
 
     const expired = { status: 422, errors: [{ extensions: { code: 'IDEMPOTENCY_EXPIRED', retry: 'never' } }] };
     expect(await visit('oslo', 'lost answer', early)).toMatchObject(expired);

@@ -1,8 +1,9 @@
 /** The same small app with TanStack DB and with RxDB, for stories that both adapters must pass. */
 import type { TestServer } from '../../servers/tideline.ts';
 import { Random } from '../../simulation/random.ts';
+import { Device } from './device.ts';
 import type { Account } from './members.ts';
-import { Device, Page } from './page.ts';
+import { Page } from './page.ts';
 import { TestBrowser } from './rxdb-browser.ts';
 
 interface Report {
@@ -34,7 +35,7 @@ const withoutVirtualFields = (row: { readonly _id: string }) => ({
 async function openTanStack(server: Pick<TestServer, 'url'>, account: Account): Promise<App> {
   apps += 1;
   const offline = `app ${apps}`;
-  const device = await Device.open([Number(new URL(server.url).port)]);
+  const device = Device.open(server);
   const reports: Report[] = [];
   const open = () =>
     new Page(
@@ -59,10 +60,7 @@ async function openTanStack(server: Pick<TestServer, 'url'>, account: Account): 
       page = open();
     },
     reports: () => reports,
-    async [Symbol.asyncDispose]() {
-      await page.close();
-      await device[Symbol.asyncDispose]();
-    },
+    [Symbol.asyncDispose]: () => page.close(),
   };
 }
 

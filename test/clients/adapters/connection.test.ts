@@ -1,8 +1,7 @@
 /** The connection of the adapters, with servers that stop, restart and refuse. */
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { buildSchema } from 'graphql';
 import { useServer } from 'graphql-ws/use/ws';
@@ -10,11 +9,10 @@ import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import { Connection } from '../../../clients/connection/connection.ts';
 import { RequestError } from '../../../clients/connection/request-error.ts';
+import { temporaryFolder } from '../../replica/replicas.ts';
 import { jwtSecret, tokenOf } from '../../server/identity/tokens.ts';
-import { freePort } from '../../servers/free-port.ts';
-import { startProxy } from '../../servers/proxy.ts';
-import { openServer } from '../../servers/tideline.ts';
-import { announceOffline } from './network.ts';
+import type { World } from '../../world/world.ts';
+import { closeWorld, openWorld, retryMilliseconds } from './world.ts';
 
 const visit = `mutation ($by: Float!) {
   update(collection: "places", id: "here", operations: [{ increment: { path: "visits", by: $by } }]) { document { value } }
@@ -31,29 +29,31 @@ interface Watched {
   };
 }
 
-let dataFolder: string;
+let world: World;
 beforeAll(async () => {
-  dataFolder = await mkdtemp(join(tmpdir(), 'tideline-connection-'));
+  world = await openWorld();
 });
-afterAll(() => rm(dataFolder, { recursive: true }));
+afterAll(closeWorld);
 
 it('sends a write until it is answered, and it counts once', async () => {
-  await using server = await openServer();
+  await using server = await world.openServer();
   await server.run('mutation { upsert(collection: "places", document: { _id: "here" }) { document { _id } } }');
-  await using proxy = await startProxy({ port: Number(new URL(server.url).port) });
-  const connection = new Connection({ url: `http://127.0.0.1:${proxy.port}/graphql`, webSocketImpl: WebSocket });
-  proxy.freeze('answers');
+  const line = world.openLine(server);
+  const connection = new Connection({ url: `${line.url}/graphql`, webSocketImpl: WebSocket });
+  line.freeze('answers');
   const written = connection.request(visit, { by: 2 });
-  await expect.poll(() => server.run(read)).toMatchObject({ document: { value: { visits: 2 } } });
-  proxy.cut();
-  proxy.heal();
+  await world.settled();
+  expect(await server.run(read)).toMatchObject({ document: { value: { visits: 2 } } });
+  line.cut();
+  line.heal();
   expect((await written).data).toMatchObject({ update: { document: { value: { visits: 2 } } } });
   await connection.dispose();
 });
 
 it('goes on with a live query after the server was away, with the variables of then', async () => {
-  const PORT = String(await freePort());
-  const connection = new Connection({ url: `http://127.0.0.1:${PORT}/graphql`, webSocketImpl: WebSocket });
+  await using server = await world.openServer();
+  await server.stop();
+  const connection = new Connection({ url: `${server.url}/graphql`, webSocketImpl: WebSocket });
   const events: Watched['document'][] = [];
   const ending = new AbortController();
   const following = connection.follow<Watched>(
@@ -63,12 +63,14 @@ it('goes on with a live query after the server was away, with the variables of t
     ending.signal,
   );
   for (const n of [1, 2]) {
-    await using server = await openServer({ DATA_DIR: dataFolder, PORT });
-    await expect.poll(() => events.length, { timeout: 20_000 }).toBe(2 * n - 1);
+    await server.restart();
+    await world.pass(retryMilliseconds);
+    expect(events.length).toBe(2 * n - 1);
     await server.run('mutation ($d: JSON!) { upsert(collection: "places", document: $d) { document { _id } } }', {
       d: { _id: 'here', n },
     });
-    await expect.poll(() => events.at(-1)?.document?.value).toEqual({ _id: 'here', n });
+    await world.settled();
+    expect(events.at(-1)?.document?.value).toEqual({ _id: 'here', n });
   }
   ending.abort();
   await following;
@@ -81,21 +83,21 @@ it.for([
   ['a global', 'goes offline'],
   ['a global', 'closes'],
 ])('throws nothing if ws is %s, and the device %s while a socket connects', async ([place, event]) => {
-  const port = await freePort();
-  await using silent = createServer().listen(port, '127.0.0.1');
+  const silent = createServer();
+  const { url } = world.listen(silent);
   if (place === 'a global') vi.stubGlobal('WebSocket', WebSocket);
   onTestFinished(() => void vi.unstubAllGlobals());
   const webSocketImpl = place === 'an option' ? WebSocket : undefined;
-  const connection = new Connection({ url: `http://127.0.0.1:${port}/graphql`, webSocketImpl });
+  const connection = new Connection({ url: `${url}/graphql`, webSocketImpl });
   const ending = new AbortController();
   const uncaught = vi.fn();
   process.on('uncaughtExceptionMonitor', uncaught);
   const following = connection.follow(watch, () => ({}), vi.fn(), ending.signal);
-  const [socket] = await once(silent, 'connection');
+  const [, socket] = await once(silent, 'upgrade');
 
-  const closed = once(socket.resume(), 'close');
+  const closed = once(socket.resume(), 'end');
   if (event === 'closes') await connection.dispose();
-  else announceOffline();
+  else world.browser.announce('offline');
   ending.abort();
   await closed;
 
@@ -106,7 +108,7 @@ it.for([
 });
 
 it('asks for the access token each time, and reports what the server refuses', async () => {
-  await using server = await openServer({ JWT_SECRET: jwtSecret });
+  await using server = await world.openServer({ JWT_SECRET: jwtSecret });
   let accessToken: string | undefined = 'none';
   const connection = new Connection({
     url: `${server.url}/graphql`,
@@ -134,14 +136,15 @@ it('asks for the access token each time, and reports what the server refuses', a
 });
 
 it('knows when live queries show a write, also for a user who may read nothing else', async () => {
-  const COLLECTIONS = join(dataFolder, 'collections.ts');
+  await using folder = await temporaryFolder();
+  const COLLECTIONS = join(folder.path, 'collections.ts');
   await writeFile(
     COLLECTIONS,
     `import { anyone, collection, defineCollections, int } from 'tideline';
     const access = { read: anyone, create: anyone, update: anyone, remove: anyone };
     export default defineCollections({ notes: collection('Note', { n: int() }, { access }) }, { otherCollections: { access: {} } });`,
   );
-  await using server = await openServer({ COLLECTIONS, JWT_SECRET: jwtSecret });
+  await using server = await world.openServer({ COLLECTIONS, JWT_SECRET: jwtSecret });
   const connection = new Connection({ url: `${server.url}/graphql`, webSocketImpl: WebSocket });
   const ending = new AbortController();
   let shown: unknown;
@@ -167,42 +170,43 @@ it('knows when live queries show a write, also for a user who may read nothing e
 });
 
 it('connects again if the server is silent for longer than between two pings', async () => {
-  await using server = await openServer();
-  await using proxy = await startProxy({ port: Number(new URL(server.url).port) });
-  const connection = new Connection({ url: `http://127.0.0.1:${proxy.port}/graphql`, webSocketImpl: WebSocket });
+  await using server = await world.openServer();
+  const line = world.openLine(server);
+  const connection = new Connection({ url: `${line.url}/graphql`, webSocketImpl: WebSocket });
   const ending = new AbortController();
   let events = 0;
-  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   const following = connection.follow(
     watch,
     () => ({}),
     () => (events += 1),
     ending.signal,
   );
-  await expect.poll(() => events).toBe(1);
-  proxy.freeze();
-  vi.advanceTimersByTime(29_000);
-  proxy.heal();
+  await world.until(() => events === 1);
+  line.freeze();
+  await world.pass(29_000);
+  line.heal();
   await server.run('mutation { upsert(collection: "places", document: { _id: "here" }) { document { _id } } }');
-  await expect.poll(() => events).toBe(2);
-  proxy.freeze();
-  vi.advanceTimersByTime(31_000);
-  proxy.heal();
-  await expect.poll(() => vi.advanceTimersByTime(100) && events).toBe(3);
-  vi.useRealTimers();
+  await world.settled();
+  expect(events).toBe(2);
+  line.freeze();
+  await world.pass(31_000);
+  line.heal();
+  await world.settled();
+  expect(events).toBe(3);
   ending.abort();
   await following;
   await connection.dispose();
 });
 
 it('subscribes again if a server ends a live query, as one may do that stops', async () => {
-  const sockets = new WebSocketServer({ port: await freePort() });
+  const http = createServer();
+  const sockets = new WebSocketServer({ server: http });
   const schema = buildSchema('type Query { n: Int } type Subscription { n: Int }');
   async function* oneEvent() {
     yield { data: { n: 1 } };
   }
   const server = useServer({ schema, subscribe: oneEvent }, sockets);
-  const connection = new Connection({ url: `http://127.0.0.1:${sockets.options.port}`, webSocketImpl: WebSocket });
+  const connection = new Connection({ url: world.listen(http).url, webSocketImpl: WebSocket });
   const ending = new AbortController();
   let events = 0;
   const following = connection.follow(
@@ -211,7 +215,8 @@ it('subscribes again if a server ends a live query, as one may do that stops', a
     () => (events += 1),
     ending.signal,
   );
-  await expect.poll(() => events).toBeGreaterThan(2);
+  await world.pass(2_000);
+  expect(events).toBeGreaterThan(2);
   ending.abort();
   await following;
   await connection.dispose();
@@ -219,7 +224,7 @@ it('subscribes again if a server ends a live query, as one may do that stops', a
 });
 
 it('finds the replica that answers, for requests and live queries alike', async () => {
-  await using server = await openServer();
+  await using server = await world.openServer();
   // Nothing listens on port 1.
   const replicas = [server.url, 'http://127.0.0.1:1'];
   let attempts = 0;

@@ -1,11 +1,18 @@
 import { openDB } from 'idb';
 import { getChangedDocumentsSince } from 'rxdb';
-import { expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { databaseNames, fullNameOf } from '../../../clients/storage/database.ts';
-import { openServer } from '../../servers/tideline.ts';
+import type { World } from '../../world/world.ts';
 import { type App, adapters } from './apps.ts';
 import { addMember, asAdmin, closedSite, upsert } from './members.ts';
-import { connectBrowsers, type TestBrowser } from './rxdb-browser.ts';
+import type { TestBrowser } from './rxdb-browser.ts';
+import { closeWorld, openWorld } from './world.ts';
+
+let world: World;
+beforeAll(async () => {
+  world = await openWorld();
+});
+afterAll(closeWorld);
 
 async function storedBy({ browser }: App & { readonly browser?: TestBrowser }): Promise<string> {
   const records: unknown[] = [];
@@ -20,21 +27,29 @@ async function storedBy({ browser }: App & { readonly browser?: TestBrowser }): 
   return JSON.stringify(records);
 }
 
-it.each(adapters)('X45: %s keeps nothing of an erased row that was edited offline', async (_, open) => {
-  await using server = await openServer(closedSite);
-  connectBrowsers();
-  const ann = await addMember(server, 'ann');
-  await upsert(server, 'notes', { _id: 'n', project: ann.name, text: 'secret' });
-  await using app = await open(server, ann);
-  await expect.poll(app.shown).toHaveLength(1);
-  app.setOnline(false);
-  await app.change('n', { text: 'late secret' });
-  await expect.poll(() => storedBy(app)).toContain('late secret');
+const cases = adapters.flatMap(([name, open]) => ['before', 'after'].map((when) => [name, when, open] as const));
 
-  await asAdmin(server, 'mutation { erase(collection: "notes", id: "n") { state } }');
-  app.setOnline(true);
+it.each(cases)(
+  'X45: %s keeps nothing of an erased row whose offline edit arrives %s the job',
+  async (_, when, open) => {
+    await using server = await world.openServer(closedSite);
+    const ann = await addMember(server, 'ann');
+    await upsert(server, 'notes', { _id: 'n', project: ann.name, text: 'secret' });
+    await using app = await open(server, ann);
+    await world.settled();
+    expect(await app.shown()).toHaveLength(1);
+    app.setOnline(false);
+    await app.change('n', { text: 'late secret' });
+    await world.settled();
+    expect(await storedBy(app)).toContain('late secret');
 
-  await expect.poll(app.shown).toEqual([]);
-  await expect.poll(() => app.reports().map(({ code }) => code)).toContain('DOCUMENT_NOT_FOUND');
-  await expect.poll(() => storedBy(app)).not.toContain('secret');
-});
+    await asAdmin(server, 'mutation { erase(collection: "notes", id: "n") { state } }');
+    if (when === 'after') await world.settled();
+    app.setOnline(true);
+
+    await world.settled();
+    expect(await app.shown()).toEqual([]);
+    expect(app.reports().map(({ code }) => code)).toContain('DOCUMENT_NOT_FOUND');
+    expect(await storedBy(app)).not.toContain('secret');
+  },
+);

@@ -3,35 +3,35 @@ import { openDB } from 'idb';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest';
 import { databaseNames } from '../../../clients/storage/database.ts';
 import { clearStored } from '../../../clients/tanstack-db/tanstack-db.ts';
-import { openServer, type TestServer } from '../../servers/tideline.ts';
+import type { TestServer } from '../../servers/tideline.ts';
 import { Random } from '../../simulation/random.ts';
+import type { World } from '../../world/world.ts';
+import { Device } from './device.ts';
 import { addMember, asAdmin, closedSite, type Member, notesOf, upsert } from './members.ts';
-import { Device, Page } from './page.ts';
-import { connectBrowsers, TestBrowser } from './rxdb-browser.ts';
+import { Page } from './page.ts';
+import { TestBrowser } from './rxdb-browser.ts';
+import { closeWorld, openWorld } from './world.ts';
 
+let world: World;
 let server: TestServer;
 let ann: Member;
 let device: Device;
 const pages: Page[] = [];
 beforeAll(async () => {
-  server = await openServer(closedSite);
-  connectBrowsers();
+  world = await openWorld();
+  server = await world.openServer(closedSite);
 });
 beforeEach(async () => {
-  const locks = new Map<string, Promise<unknown>>();
-  const request = (name: string, work: () => unknown) =>
-    locks.set(name, Promise.resolve(locks.get(name)).then(work, work)).get(name);
-  vi.stubGlobal('navigator', { locks: { request } });
+  vi.stubGlobal('navigator', world.page.globals.navigator);
   ann = await addMember(server, 'ann');
-  device = await Device.open([Number(new URL(server.url).port)]);
+  device = Device.open(server);
   for (const text of ['a', 'b']) await upsert(server, 'notes', note(text));
 });
 afterEach(async () => {
   await closeAll();
-  await device[Symbol.asyncDispose]();
   vi.unstubAllGlobals();
 });
-afterAll(() => server[Symbol.asyncDispose]());
+afterAll(closeWorld);
 
 const note = (text: string) => ({ _id: `${ann.name} ${text}`, project: ann.name, text });
 const whereOf = (startsWith: string) => ({ path: 'text', startsWith });
@@ -46,7 +46,8 @@ async function shows(start: string | undefined, texts: readonly string[]): Promi
   );
   pages.push(page);
   await page.collection.preload();
-  await expect.poll(() => page.rows.map(({ text }) => text)).toEqual(texts);
+  await world.settled();
+  expect(page.rows.map(({ text }) => text)).toEqual(texts);
   return page;
 }
 
@@ -98,8 +99,9 @@ it.each(['b', undefined])('shows the rows of a released adapter until those of %
   const page = await shows(start, ['a']);
   device.goOnline(0);
 
-  await expect.poll(() => page.rows.map(({ text }) => text)).toEqual(start ? ['b'] : ['a', 'b']);
-  await expect.poll(() => database.count('rows')).toBe(start ? 0 : 2);
+  await world.settled();
+  expect(page.rows.map(({ text }) => text)).toEqual(start ? ['b'] : ['a', 'b']);
+  expect(await database.count('rows')).toBe(start ? 0 : 2);
 });
 
 it('sends the writes that were made under another filter', async () => {
@@ -110,7 +112,8 @@ it('sends the writes that were made under another filter', async () => {
 
   device.goOnline(0);
   await shows('b', ['b']);
-  await expect.poll(() => notesOf(server, ann)).toHaveLength(3);
+  await world.settled();
+  expect(await notesOf(server, ann)).toHaveLength(3);
 });
 
 function rxdb() {
@@ -142,7 +145,8 @@ it('RxDB counts a push once whose answer was lost under another filter', async (
     return path.endsWith('push') ? Promise.reject(new TypeError('the answer is lost')) : response;
   };
   await (await browser.notes.findOne().exec(true)).incrementalPatch({ visits: 1 });
-  await expect.poll(visits).toBe(1);
+  await world.settled();
+  expect(await visits()).toBe(1);
 
   browser.crash();
   browser.send = send;
@@ -153,7 +157,8 @@ it('X43: a removed row also leaves the stored filters that are not open', async 
   for (const start of ['a', undefined]) await shows(start, start ? ['a'] : ['a', 'b']);
   const database = await stored();
   const records = async () => JSON.stringify([await database.getAll('state'), await database.getAll('rows')]);
-  await expect.poll(async () => (await records()).match(/"text":"a"/g)).toHaveLength(2);
+  await world.settled();
+  expect((await records()).match(/"text":"a"/g)).toHaveLength(2);
   await closeAll();
   // The removal comes last, so each state without its row has the new row.
   await upsert(server, 'notes', note('ab'));
@@ -161,7 +166,8 @@ it('X43: a removed row also leaves the stored filters that are not open', async 
 
   await shows('b', ['b']);
 
-  await expect.poll(records).not.toContain('"text":"a"');
+  await world.settled();
+  expect(await records()).not.toContain('"text":"a"');
   database.close();
   await closeAll();
   device.goOffline();

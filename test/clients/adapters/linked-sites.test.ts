@@ -1,30 +1,29 @@
 /** The offline adapters at a spoke, and on the way from there to its hub. */
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { type HubSite, openHub, type SpokeSite } from '../../servers/sites.ts';
+import type { Line } from '../../world/network/line.ts';
+import type { WorldServer } from '../../world/server.ts';
+import type { World } from '../../world/world.ts';
 import { adapters } from './apps.ts';
+import { Device } from './device.ts';
 import { addMember, asAdmin, closedSite, notesOf, upsert } from './members.ts';
-import { announceOnline } from './network.ts';
-import { Device, Page } from './page.ts';
-import { connectBrowsers } from './rxdb-browser.ts';
+import { Page } from './page.ts';
+import { closeWorld, openWorld } from './world.ts';
 
-let hub: HubSite;
-let spoke: SpokeSite;
+let world: World;
+let hub: WorldServer;
+let spoke: WorldServer;
+let link: Line;
 beforeAll(async () => {
-  connectBrowsers();
+  world = await openWorld();
   const COLLECTIONS = fileURLToPath(new URL('./linked-collections.ts', import.meta.url));
-  hub = await openHub({ environment: { ...closedSite, COLLECTIONS } });
-  spoke = await hub.openSpoke('shop', { system: { linkLimits: { longestRetryMilliseconds: 100 } } });
+  const site = await world.openSite({ settings: { ...closedSite, COLLECTIONS } });
+  const shop = await site.openSpoke('shop', { kind: 'shop' });
+  hub = site.at(0);
+  spoke = shop.at(0);
+  link = shop.line;
 });
-afterAll(async () => {
-  for (const site of [spoke, hub]) await site?.[Symbol.asyncDispose]();
-});
-
-const soon = <Value>(read: () => Value | Promise<Value>) =>
-  expect.poll(() => {
-    announceOnline();
-    return read();
-  });
+afterAll(closeWorld);
 
 /** A member with three notes, which the spoke has. */
 async function withNotes() {
@@ -41,27 +40,32 @@ const hit = (id: string) =>
 it.each(adapters)('S17: %s syncs with a spoke that is cut off, and follows its scope', async (_, open) => {
   const { member, a, b, c } = await withNotes();
   await using app = await open(spoke, member);
-  await soon(app.shown).toHaveLength(3);
-  spoke.link.cut();
+  await world.settled();
+  expect(await app.shown()).toHaveLength(3);
+  link.cut();
 
   await app.change(a, { text: 'mine', hits: 1 });
   await app.remove(c);
   await app.insert({ _id: `${c}2`, project: member.name, n: 2, text: 'outside' });
-  await soon(app.reports).toMatchObject([{ code: 'FORBIDDEN', written: { text: 'outside' } }]);
-  await soon(() => notesOf(spoke, member)).toMatchObject([{ text: 'mine' }, { _id: b }]);
+  await world.settled();
+  expect(app.reports()).toMatchObject([{ code: 'FORBIDDEN', written: { text: 'outside' } }]);
+  expect(await notesOf(spoke, member)).toMatchObject([{ text: 'mine' }, { _id: b }]);
   await hit(a);
   await upsert(hub, 'notes', { _id: b, n: 2 });
-  spoke.link.heal();
+  link.heal();
+  await world.pass(30_000);
 
-  await soon(app.shown).toMatchObject([{ _id: a, text: 'mine', hits: 11 }]);
-  await soon(() => notesOf(hub, member)).toMatchObject([{ _id: a, text: 'mine', hits: 11 }, { _id: b }]);
+  await world.settled();
+  expect(await app.shown()).toMatchObject([{ _id: a, text: 'mine', hits: 11 }]);
+  expect(await notesOf(hub, member)).toMatchObject([{ _id: a, text: 'mine', hits: 11 }, { _id: b }]);
 });
 
 it('S19: a page that went offline at a spoke comes back at the hub, and neither loses an edit nor overwrites one', async () => {
   const { member, a, b } = await withNotes();
-  await using device = await Device.open([spoke, hub].map(({ url }) => Number(new URL(url).port)));
+  const device = Device.open(spoke, hub);
   const page = new Page(device, { collection: 'notes', offline: member.name }, member);
-  await soon(() => page.collection.size).toBe(3);
+  await world.settled();
+  expect(page.collection.size).toBe(3);
   device.goOffline();
 
   await upsert(hub, 'notes', { _id: a, text: 'unseen' });
@@ -70,9 +74,10 @@ it('S19: a page that went offline at a spoke comes back at the hub, and neither 
   page.collection.update(a, (draft) => void Object.assign(draft, { text: 'mine', hits: 1 }));
   device.goOnline(1);
 
-  await soon(() => [page.collection.size, page.collection.get(a)]).toMatchObject([4, { text: 'mine', hits: 11 }]);
-  await soon(() =>
-    asAdmin(hub, `{ document(collection: "notes", id: "${a}") { conflicts { retained { value } } } }`),
+  await world.settled();
+  expect([page.collection.size, page.collection.get(a)]).toMatchObject([4, { text: 'mine', hits: 11 }]);
+  expect(
+    await asAdmin(hub, `{ document(collection: "notes", id: "${a}") { conflicts { retained { value } } } }`),
   ).toEqual({
     document: { conflicts: [{ retained: [{ value: 'unseen' }] }] },
   });

@@ -13,33 +13,33 @@ import { probes } from '../../../clients/connection/documents.ts';
 import { joinRoom } from '../../../clients/presence/presence.ts';
 import { connect, liveQueryOptions, writeOptions } from '../../../clients/react-query/react-query.ts';
 import { tokenOf } from '../../server/identity/tokens.ts';
-import { openServer, type TestServer } from '../../servers/tideline.ts';
+import type { TestServer } from '../../servers/tideline.ts';
+import type { World } from '../../world/world.ts';
+import { Device } from './device.ts';
 import { addMember, asAdmin, closedSite, type Member, upsert } from './members.ts';
-import { announceOffline } from './network.ts';
-import { Device, Page } from './page.ts';
+import { Page } from './page.ts';
+import { closeWorld, openWorld, retryMilliseconds } from './world.ts';
 
 vi.mock(import('../../../common/limits/live-queries.ts'), async (original) => {
   const module = await original();
   return { ...module, liveLimits: Object.assign({}, module.liveLimits, { liveDocuments: 400 }) };
 });
 
+let world: World;
 let server: TestServer;
 let ada: Member;
 let device: Device;
 beforeAll(async () => {
-  server = await openServer(closedSite);
+  world = await openWorld();
+  server = await world.openServer(closedSite);
   ada = await addMember(server, 'ada');
-  device = await Device.open([Number(new URL(server.url).port)]);
+  device = Device.open(server);
 });
 afterEach(() => {
-  vi.useRealTimers();
   vi.unstubAllGlobals();
   device.goOnline(0);
 });
-afterAll(async () => {
-  await device[Symbol.asyncDispose]();
-  await server[Symbol.asyncDispose]();
-});
+afterAll(closeWorld);
 
 const stateOf = ({ collection, connection }: Page) => [collection.status, connection.status.get().error?.code];
 
@@ -47,7 +47,8 @@ it('W23: reports a filter that the server refuses', async () => {
   const onError = vi.fn();
   const page = new Page(device, { collection: 'notes', where: { eq: 1 }, onError }, ada);
 
-  await expect.poll(() => stateOf(page)).toEqual(['error', 'BAD_USER_INPUT']);
+  await world.settled();
+  expect(stateOf(page)).toEqual(['error', 'BAD_USER_INPUT']);
   expect(onError).toHaveBeenCalledWith(expect.objectContaining({ message: expect.stringContaining('where') }));
   expect(page.connection.status.get().loading).toBeUndefined();
   await page.close();
@@ -78,20 +79,24 @@ it('W22: has the total of a first load while pages are missing', async () => {
   const page = new Page(device, { collection: 'notes' }, member);
   const loading = () => page.connection.status.get().loading;
 
-  await expect.poll(loading).toEqual({ loaded: 250, total: 300 });
+  await world.settled();
+  expect(loading()).toEqual({ loaded: 250, total: 300 });
   release();
-  await expect.poll(() => [loading(), page.collection.size]).toEqual([undefined, 300]);
+  await world.settled();
+  expect([loading(), page.collection.size]).toEqual([undefined, 300]);
   await page.close();
 });
 
 it('A35: follows more matches than a live result may have', async () => {
   const [onError, member] = [vi.fn(), await memberWith(401)];
   const page = new Page(device, { collection: 'notes', onError }, member);
-  await expect.poll(() => stateOf(page)).toEqual(['ready', undefined]);
+  await world.settled();
+  expect(stateOf(page)).toEqual(['ready', undefined]);
 
   await upsert(server, 'notes', { project: member.name });
 
-  await expect.poll(() => page.collection.size).toBe(402);
+  await world.settled();
+  expect(page.collection.size).toBe(402);
   expect(onError).not.toHaveBeenCalled();
   expect(page.connection.status.get().loading).toBeUndefined();
   await page.close();
@@ -126,10 +131,12 @@ it('W28: reports a token that stays expired, on demand and in a room, and goes o
   const room = joinRoom(page.connection, { collection: 'projects', id: member.name });
   const codes = () => [page.connection.status.get().error?.code, room.error.get()?.code];
 
-  await expect.poll(codes).toEqual(['UNAUTHENTICATED', 'UNAUTHENTICATED']);
+  await world.pass(retryMilliseconds);
+  expect(codes()).toEqual(['UNAUTHENTICATED', 'UNAUTHENTICATED']);
   account.token = member.token;
   await loaded;
-  await expect.poll(codes).toEqual([undefined, undefined]);
+  await world.pass(retryMilliseconds);
+  expect(codes()).toEqual([undefined, undefined]);
   expect(query.size).toBe(1);
   room.leave();
   await query.cleanup();
@@ -137,7 +144,7 @@ it('W28: reports a token that stays expired, on demand and in a room, and goes o
 });
 
 it('W28: reports nothing if a token expires and the app has a new one', async () => {
-  await using strict = await openServer({ ...closedSite, JWT_CLOCK_TOLERANCE: '0' });
+  await using strict = await world.openServer({ ...closedSite, JWT_CLOCK_TOLERANCE: '0' });
   let token = await tokenOf({ sub: 'ada', exp: Math.ceil(Date.now() / 1_000) + 2 });
   const renewed = await tokenOf({ sub: 'ada' });
   const url = `${strict.url}/graphql`;
@@ -156,7 +163,6 @@ it('W28: reports nothing if a token expires and the app has a new one', async ()
 });
 
 it('W24, W25: sends nothing before Retry-After is over, and reports a long one', async () => {
-  vi.useFakeTimers();
   const fetched = vi.fn(async () => Response.json({ data: {} }));
   fetched.mockResolvedValueOnce(new Response('', { status: 429, headers: { 'retry-after': '30' } }));
   vi.stubGlobal('fetch', fetched);
@@ -164,20 +170,20 @@ it('W24, W25: sends nothing before Retry-After is over, and reports a long one',
   const waiting = vi.fn();
 
   const read = connection.request(probes.typename, {}, { waiting });
-  await vi.advanceTimersByTimeAsync(1_000);
+  await world.pass(1_000);
   expect(waiting.mock.calls).toMatchObject([[{ code: 'RATE_LIMITED' }, 1]]);
   const written = connection.post('api/v1/replication/notes/push', { rows: [] });
-  await vi.advanceTimersByTimeAsync(28_000);
+  await world.pass(28_000);
   expect(fetched).toHaveBeenCalledTimes(1);
 
-  await vi.advanceTimersByTimeAsync(3_000);
+  await world.pass(3_000);
   await Promise.all([read, written]);
   expect(fetched).toHaveBeenCalledTimes(3);
   await connection.dispose();
 });
 
 it('W24: does not subscribe again before a real rate limit is over', async () => {
-  await using limited = await openServer({ ...closedSite, CLIENT_COST_PER_MINUTE: '100' });
+  await using limited = await world.openServer({ ...closedSite, CLIENT_COST_PER_MINUTE: '100' });
   const url = `${limited.url}/graphql`;
   const connection = new Connection({ url, accessToken: () => ada.token, webSocketImpl: WebSocket });
   const ending = new AbortController();
@@ -188,7 +194,8 @@ it('W24: does not subscribe again before a real rate limit is over', async () =>
   await new Promise<void>((resolve) => void follow(resolve));
 
   const refused = follow(() => undefined);
-  await expect.poll(() => waiting.mock.calls).toMatchObject([[{ code: 'RATE_LIMITED' }, 1]]);
+  await world.settled();
+  expect(waiting.mock.calls).toMatchObject([[{ code: 'RATE_LIMITED' }, 1]]);
   expect(variables).toHaveBeenCalledTimes(2);
   ending.abort();
   await refused;
@@ -197,14 +204,13 @@ it('W24: does not subscribe again before a real rate limit is over', async () =>
 
 it('W25: reports a first load that gets no answer, and loads once there is one', async () => {
   device.goOffline();
-  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   const page = new Page(device, { collection: 'notes', onError: () => undefined }, ada);
-  await vi.advanceTimersByTimeAsync(11_000);
+  await world.pass(11_000);
   expect(stateOf(page)).toEqual(['error', 'NO_ANSWER']);
 
-  vi.useRealTimers();
   device.goOnline(0);
-  await expect.poll(() => stateOf(page)).toEqual(['ready', undefined]);
+  await world.settled();
+  expect(stateOf(page)).toEqual(['ready', undefined]);
   await page.close();
 });
 
@@ -212,15 +218,19 @@ it('W26: is connected only while the server answers', async () => {
   const page = new Page(device, { collection: 'notes' }, ada);
   const isConnected = () => page.connection.status.get().isConnected;
   expect(isConnected()).toBe(false);
-  await expect.poll(isConnected).toBe(true);
+  await world.settled();
+  expect(isConnected()).toBe(true);
 
-  announceOffline();
+  world.browser.announce('offline');
   expect(isConnected()).toBe(false);
-  await expect.poll(isConnected).toBe(true);
+  await world.settled();
+  expect(isConnected()).toBe(true);
   device.goOffline();
-  await expect.poll(isConnected).toBe(false);
+  await world.settled();
+  expect(isConnected()).toBe(false);
   device.goOnline(0);
-  await expect.poll(isConnected).toBe(true);
+  await world.settled();
+  expect(isConnected()).toBe(true);
   await page.close();
 });
 
@@ -231,7 +241,7 @@ it('W27: TanStack Query sends the ids of trusted documents', async () => {
   };
   const folder = await mkdtemp(join(tmpdir(), 'tideline-trusted-'));
   await writeFile(join(folder, 'manifest.json'), JSON.stringify(texts));
-  await using trusting = await openServer({
+  await using trusting = await world.openServer({
     TRUSTED_DOCUMENTS: join(folder, 'manifest.json'),
     TRUSTED_DOCUMENTS_ONLY: 'true',
   });

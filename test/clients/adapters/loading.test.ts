@@ -1,51 +1,43 @@
 /** What a load and a reload cost a member on default limits, at two replicas, and how they go on after a cut. */
 import { createLiveQueryCollection } from '@tanstack/db';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { rateLimits } from '../../../common/limits/rates.ts';
-import { startProxy } from '../../servers/proxy.ts';
-import { type RedisServer, startRedis } from '../../servers/redis.ts';
-import { openServer, type TestServer } from '../../servers/tideline.ts';
+import type { TestServer } from '../../servers/tideline.ts';
+import type { World } from '../../world/world.ts';
+import { Device } from './device.ts';
 import { addMember, asAdmin, closedSite, type Member, upsert } from './members.ts';
-import { Device, Page } from './page.ts';
+import { Page } from './page.ts';
+import { closeWorld, openWorld } from './world.ts';
 
 const rows = 1_000;
-const patiently = { timeout: 20_000 };
 const upsertMany = 'mutation ($d: [JSON!]!) { upsertMany(collection: "notes", documents: $d) { __typename } }';
 const notes = (project: string, count: number, text: string) =>
   Array.from({ length: count }, (_, n) => ({ _id: `${project} ${n}`, project, text, tags: { a: 'x'.repeat(300) } }));
 
-let redis: RedisServer;
+let world: World;
 let first: TestServer;
 let second: TestServer;
 let ada: Member;
 beforeAll(async () => {
-  redis = await startRedis();
+  world = await openWorld();
   // Plain answers, so that their bytes tell how many rows have travelled.
-  const settings = {
-    ...closedSite,
-    REDIS_URL: redis.url,
-    COMPRESSION: 'off',
-    CLIENT_COST_PER_MINUTE: `${rateLimits.clientCostPerMinute}`,
-  };
-  first = await openServer({ ...settings, REPLICA_ID: 'a' });
-  second = await openServer({ ...settings, REPLICA_ID: 'b' });
+  const site = await world.openSite({ settings: { ...closedSite, COMPRESSION: 'off' }, replicas: 2 });
+  first = site.at(0);
+  second = site.at(1);
   ada = await addMember(first, 'ada');
   await asAdmin(first, upsertMany, { d: [...notes(ada.name, rows, 'old'), ...notes('others', 2 * rows, 'old')] });
 });
-afterAll(async () => {
-  for (const opened of [first, second, redis]) await opened?.[Symbol.asyncDispose]();
-});
+afterAll(closeWorld);
 
 /** Opens a page until it has shown and stored all that is expected, and a live event. @returns the bytes of that */
 async function visit(server: TestServer, offline: string, isShown: (page: Page) => boolean) {
-  await using proxy = await startProxy({ port: Number(new URL(server.url).port) });
-  await using device = await Device.open([proxy.port]);
+  const line = world.openLine(server);
+  const device = new Device([line]);
   const page = new Page(device, { collection: 'notes', offline }, ada);
-  await expect.poll(() => isShown(page) && !page.connection.status.get().loading, patiently).toBe(true);
+  await world.settled();
+  expect(isShown(page) && !page.connection.status.get().loading).toBe(true);
   // The handshake and its acknowledgement are shorter.
-  await expect.poll(() => proxy.answered.webSocket, patiently).toBeGreaterThan(400);
-  const { answered } = proxy;
-  await page.kept();
+  expect(line.answered.webSocket).toBeGreaterThan(400);
+  const { answered } = line;
   await page.close();
   return { ...answered, all: answered.http + answered.webSocket };
 }
@@ -72,16 +64,14 @@ it('W20: loads each row once, and after a reload only what has changed, at any r
 });
 
 it('W21, W22: shows the first page with its progress, and goes on from it after a cut and a reload', async () => {
-  await using proxy = await startProxy({ port: Number(new URL(first.url).port) });
-  await using device = await Device.open([proxy.port]);
+  const line = world.openLine(first);
+  const device = new Device([line]);
   const cut = new Page(device, { collection: 'notes', offline: 'cut' }, ada);
   const query = createLiveQueryCollection((builder) => builder.from({ notes: cut.collection }));
   query.subscribeChanges(() => device.goOffline());
-  await expect
-    .poll(() => cut.connection.status.get(), patiently)
-    .toMatchObject({ isConnected: false, loading: { loaded: 250 } });
+  await world.settled();
+  expect(cut.connection.status.get()).toMatchObject({ isConnected: false, loading: { loaded: 250 } });
   expect([query.size, cut.collection.status]).toEqual([250, 'loading']);
-  await cut.kept();
   await query.cleanup();
   await cut.close();
 

@@ -12,24 +12,25 @@ import {
 } from '../../../clients/react-query/react-query.ts';
 import { tidelineCollectionOptions } from '../../../clients/tanstack-db/tanstack-db.ts';
 import { bearer } from '../../server/identity/tokens.ts';
-import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
+import type { EmbeddedServer } from '../../servers/tideline.ts';
+import type { World } from '../../world/world.ts';
+import { Device } from './device.ts';
 import { type Account, addMember, closedSite, type Member, notesOf, upsert } from './members.ts';
-import { announceOnline } from './network.ts';
-import { Device, Page, type Row, resultOf } from './page.ts';
+import { Page, type Row, resultOf } from './page.ts';
+import { closeWorld, openWorld, retryMilliseconds } from './world.ts';
 
+let world: World;
 let server: EmbeddedServer;
 let device: Device;
 let ann: Member;
 let bob: Member;
 let account: Account;
 beforeAll(async () => {
-  server = await openServer(closedSite);
-  device = await Device.open([Number(new URL(server.url).port)]);
+  world = await openWorld();
+  server = await world.openServer(closedSite);
+  device = Device.open(server);
 });
-afterAll(async () => {
-  await device?.[Symbol.asyncDispose]();
-  await server?.[Symbol.asyncDispose]();
-});
+afterAll(closeWorld);
 beforeEach(async () => {
   [ann, bob] = [await addMember(server, 'ann'), await addMember(server, 'bob')];
   await upsert(server, 'notes', noteOf(ann, 'of ann'));
@@ -41,17 +42,14 @@ beforeEach(async () => {
 const noteOf = ({ name }: Member, text: string) => ({ _id: `${name} ${text}`, project: name, text });
 const texts = (rows: Iterable<{ readonly _id: string; readonly text?: unknown }>) =>
   Array.from(rows, ({ text }) => text).sort();
-const stored = (member: Member) =>
-  expect.poll(async () => {
-    announceOnline();
-    return texts(await notesOf(server, member));
-  });
+const stored = async (member: Member) => texts(await notesOf(server, member));
 const quiet = { collection: 'notes', onError: () => undefined };
 
 describe('TanStack DB', () => {
   it('gives the collection of the next user its own rows, while that of the former one is open', async () => {
     const page = new Page(device, { ...quiet, offline: ann.name }, account);
-    await expect.poll(() => texts(page.rows)).toEqual(['of ann']);
+    await world.settled();
+    expect(texts(page.rows)).toEqual(['of ann']);
     account.token = bob.token;
     const { connection } = page;
     const next = createCollection(tidelineCollectionOptions<Row>({ ...quiet, connection, offline: bob.name }));
@@ -63,7 +61,8 @@ describe('TanStack DB', () => {
     await upsert(server, 'notes', noteOf(ann, 'secret'));
     await upsert(server, 'notes', noteOf(bob, 'later'));
     for (const { collection } of [page, { collection: next }]) {
-      await expect.poll(() => texts(collection.values())).toEqual(['later', 'of bob']);
+      await world.settled();
+      expect(texts(collection.values())).toEqual(['later', 'of bob']);
     }
     expect(seen).toEqual(new Set(['of bob', 'later']));
     await next.cleanup();
@@ -89,30 +88,37 @@ describe('TanStack DB', () => {
     const page = new Page(device, { ...quiet, ...options }, account);
     const query = createLiveQueryCollection((q) => q.from({ note: page.collection }));
     query.subscribeChanges(() => undefined);
-    const shown = expect.poll(() => texts(query.values()));
-    await shown.toEqual(['of ann']);
+    const shown = () => texts(query.values());
+    await world.settled();
+    expect(shown()).toEqual(['of ann']);
     device.goOffline();
     const written = page.collection.insert(noteOf(ann, 'unsent'));
     account.token = bob.token;
     page.collection.insert(noteOf(bob, 'by bob'));
-    await shown.toEqual(['by bob']);
+    await world.settled();
+    expect(shown()).toEqual(['by bob']);
     device.goOnline(0);
-    await stored(bob).toEqual(['by bob', 'of bob']);
-    await shown.toEqual(['by bob', 'of bob']);
+    await world.pass(retryMilliseconds);
+    expect(await stored(bob)).toEqual(['by bob', 'of bob']);
+    await world.settled();
+    expect(shown()).toEqual(['by bob', 'of bob']);
     account.token = ann.token;
     await page.connection.user();
     expect(texts(query.values())).not.toContain('of bob');
     await written.isPersisted.promise;
-    await shown.toEqual(['of ann', 'unsent']);
+    await world.settled();
+    expect(shown()).toEqual(['of ann', 'unsent']);
     await query.cleanup();
     await page.close();
   });
 
   it('notices a sign-out by itself, and shows what everybody may see unless it stores the rows', async () => {
     const page = new Page(device, quiet, account);
-    await expect.poll(() => texts(page.rows)).toEqual(['of ann']);
+    await world.settled();
+    expect(texts(page.rows)).toEqual(['of ann']);
     account.token = undefined;
-    await expect.poll(() => page.rows).toEqual([]);
+    await world.settled();
+    expect(page.rows).toEqual([]);
     await page.close();
   });
 
@@ -144,7 +150,8 @@ describe('TanStack DB', () => {
     expect(await page.unsent()).toBe(1);
     device.goOnline(0);
     await written.isPersisted.promise;
-    await stored(ann).toEqual(['of ann', 'unsent']);
+    await world.pass(retryMilliseconds);
+    expect(await stored(ann)).toEqual(['of ann', 'unsent']);
     await page.close();
   });
 
@@ -166,10 +173,12 @@ describe('TanStack DB', () => {
     const onRefused = vi.fn();
     const page = new Page(device, { ...quiet, offline: ann.name, onRefused }, account);
     // The server has refused the other two, as they came without a token.
-    await expect.poll(() => onRefused.mock.calls.length > 0 && page.rows).toEqual([]);
+    await world.settled();
+    expect(onRefused.mock.calls.length > 0 && page.rows).toEqual([]);
     expect(await page.unsent()).toBe(2);
     account.token = ann.token;
-    await stored(ann).toEqual(['of ann', 'unsent']);
+    await world.pass(retryMilliseconds);
+    expect(await stored(ann)).toEqual(['of ann', 'unsent']);
     expect(await notesOf(server, ann)).toContainEqual({ ...first, n: 7 });
     expect(onRefused.mock.calls).toMatchObject([[[{ after: { text: 'bad' } }], { code: 'BAD_USER_INPUT' }]]);
     await page.close();
@@ -195,8 +204,8 @@ describe('TanStack Query', () => {
       client,
       connection,
       leave,
-      shown: expect.poll(() => texts(observer.getCurrentResult().data?.notes.nodes ?? [])),
-      error: expect.poll(() => observer.getCurrentResult().error),
+      shown: () => texts(observer.getCurrentResult().data?.notes.nodes ?? []),
+      error: () => observer.getCurrentResult().error,
       write: (d: object) => new MutationObserver(client, writeOptions(add)).mutate({ d }),
       async [Symbol.asyncDispose]() {
         leave();
@@ -208,28 +217,35 @@ describe('TanStack Query', () => {
 
   it('shows the next user their own rows, and sends a waiting mutation only as the user who made it', async () => {
     await using page = open();
-    await page.shown.toEqual(['of ann']);
+    await world.pass(retryMilliseconds);
+    expect(page.shown()).toEqual(['of ann']);
     device.goOffline();
     const written = page.write(noteOf(ann, 'unsent'));
-    await expect.poll(() => page.client.isMutating()).toBe(1);
+    await world.settled();
+    expect(page.client.isMutating()).toBe(1);
     account.token = bob.token;
     await page.connection.user();
-    await page.shown.toEqual([]);
+    await world.pass(retryMilliseconds);
+    expect(page.shown()).toEqual([]);
     device.goOnline(0);
     await page.write(noteOf(bob, 'by bob'));
-    await page.shown.toEqual(['by bob', 'of bob']);
+    await world.pass(retryMilliseconds);
+    expect(page.shown()).toEqual(['by bob', 'of bob']);
     account.token = ann.expired;
     await page.connection.user();
     await expect(page.write(noteOf(ann, 'at once'))).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
     account.token = ann.token;
-    await stored(ann).toEqual(['of ann', 'unsent']);
+    await world.pass(retryMilliseconds);
+    expect(await stored(ann)).toEqual(['of ann', 'unsent']);
     await written;
-    await page.shown.toEqual(['of ann', 'unsent']);
+    await world.pass(retryMilliseconds);
+    expect(page.shown()).toEqual(['of ann', 'unsent']);
   });
 
   it('empties the queries that no component shows', async () => {
     await using page = open();
-    await page.shown.toEqual(['of ann']);
+    await world.pass(retryMilliseconds);
+    expect(page.shown()).toEqual(['of ann']);
     page.leave();
     account.token = undefined;
     await page.connection.user();
@@ -239,16 +255,19 @@ describe('TanStack Query', () => {
   it('shows that the server refuses the token, and goes on with the next one', async () => {
     account.token = `${ann.token}x`;
     await using page = open();
-    await page.error.toMatchObject({ code: 'UNAUTHENTICATED' });
+    await world.pass(retryMilliseconds);
+    expect(page.error()).toMatchObject({ code: 'UNAUTHENTICATED' });
     account.token = ann.token;
-    await page.shown.toEqual(['of ann']);
-    await page.error.toBeNull();
+    await world.pass(retryMilliseconds);
+    expect(page.shown()).toEqual(['of ann']);
+    expect(page.error()).toBeNull();
   });
 
   it('says so if its path is wrong, or a variable is no JSON', async () => {
     await using page = open(`${server.url}/elsewhere`);
     const wrongPath = { code: 'NOT_FOUND', message: expect.stringContaining('/elsewhere answers 404') };
-    await page.error.toMatchObject(wrongPath);
+    await world.pass(retryMilliseconds);
+    expect(page.error()).toMatchObject(wrongPath);
     await expect(page.write({})).rejects.toMatchObject(wrongPath);
     await expect(page.write({ n: Number.NaN })).rejects.toThrow('variables.d.n is NaN');
   });

@@ -5,35 +5,29 @@
 import { createServer, request as forward, type RequestListener } from 'node:http';
 import { text as bodyOf } from 'node:stream/consumers';
 import { createRevision, type RxStorageInstance } from 'rxdb';
-import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { freePort } from '../../servers/free-port.ts';
-import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import type { EmbeddedServer } from '../../servers/tideline.ts';
+import type { World } from '../../world/world.ts';
 import { type App, adapters, openRxDb } from './apps.ts';
 import { type Account, addMember, asAdmin, closedSite, type Member, notesOf, upsert } from './members.ts';
-import { announceOnline } from './network.ts';
-import { connectBrowsers } from './rxdb-browser.ts';
+import { closeWorld, emptyIndexedDb, openWorld, retryMilliseconds } from './world.ts';
 
+let world: World;
 let server: EmbeddedServer;
 beforeAll(async () => {
-  connectBrowsers();
-  server = await openServer(closedSite);
+  world = await openWorld();
+  server = await world.openServer(closedSite);
 });
-afterAll(() => server?.[Symbol.asyncDispose]());
+afterAll(closeWorld);
+beforeEach(emptyIndexedDb);
 afterEach(() => vi.unstubAllEnvs());
 
-/** Asks again and again, and spares the adapters their pauses meanwhile. */
-const soon = <Value>(read: () => Value | Promise<Value>) =>
-  expect.poll(() => {
-    announceOnline();
-    return read();
-  });
 const texts = (notes: readonly { readonly [field: string]: unknown }[]) => notes.map(({ text }) => text);
-const stored = (member: Member) => soon(async () => texts(await notesOf(server, member)));
-const shown = (app: App) => soon(async () => texts(await app.shown()));
-const reported = (app: App, report: object) => soon(app.reports).toContainEqual(expect.objectContaining(report));
+const stored = async (member: Member) => texts(await notesOf(server, member));
+const shownBy = async (app: App) => texts(await app.shown());
 
 /** A proxy that answers some requests itself, and opens no WebSockets. */
-async function startFront(answers: (...exchange: Parameters<RequestListener>) => boolean) {
+function startFront(answers: (...exchange: Parameters<RequestListener>) => boolean) {
   const front = createServer((request, response) => {
     if (answers(request, response)) return;
     const { url, method, headers } = request;
@@ -42,12 +36,7 @@ async function startFront(answers: (...exchange: Parameters<RequestListener>) =>
     });
     request.pipe(passed);
   }).on('upgrade', (_, socket) => socket.destroy());
-  const port = await freePort();
-  await new Promise<void>((listening) => front.listen(port, '127.0.0.1', listening));
-  return {
-    url: `http://127.0.0.1:${port}`,
-    [Symbol.dispose]: () => front.close().closeAllConnections(),
-  };
+  return world.listen(front);
 }
 
 /** Ann, with the app open on her one note. */
@@ -69,7 +58,8 @@ describe.each(adapters)('%s', (_, open) => {
     async (kind) => {
       await using story = await begin<App>(open);
       const { ann, account, app, note, a } = story;
-      await shown(app).toEqual(['first']);
+      await world.settled();
+      expect(await shownBy(app)).toEqual(['first']);
       app.setOnline(false);
       await app.change(a, { text: 'edited' });
       await app.insert(note('b', { text: 'new' }));
@@ -79,13 +69,16 @@ describe.each(adapters)('%s', (_, open) => {
       const tokens = { expired: ann.expired, missing: undefined, wrong: `${ann.token}x`, 'of another user': bob.token };
       account.token = tokens[kind];
       app.setOnline(true);
-      await reported(app, { code: 'UNAUTHENTICATED' });
+      await world.pass(retryMilliseconds);
+      expect(app.reports()).toContainEqual(expect.objectContaining({ code: 'UNAUTHENTICATED' }));
       await app.reload();
       expect(texts(await notesOf(server, ann))).toEqual(['first']);
       account.token = ann.token;
-      await stored(ann).toEqual(['edited', 'new']);
+      await world.pass(retryMilliseconds);
+      expect(await stored(ann)).toEqual(['edited', 'new']);
       await upsert(server, 'notes', note('c', { text: 'later' }));
-      await shown(app).toEqual(['edited', 'new', 'later']);
+      await world.pass(retryMilliseconds);
+      expect(await shownBy(app)).toEqual(['edited', 'new', 'later']);
       expect(app.reports().filter(({ written }) => written !== undefined)).toEqual([]);
     },
   );
@@ -93,7 +86,8 @@ describe.each(adapters)('%s', (_, open) => {
   it.each(['throws', 'hangs'])('W38: sends a write that was made while accessToken %s', async (failure) => {
     await using story = await begin<App>(open);
     const { ann, account, app, note } = story;
-    await shown(app).toEqual(['first']);
+    await world.settled();
+    expect(await shownBy(app)).toEqual(['first']);
     let calls = 0;
     const get = () => {
       calls += 1;
@@ -102,11 +96,13 @@ describe.each(adapters)('%s', (_, open) => {
     Object.defineProperty(account, 'token', { get });
     await app.insert(note('b', { text: 'new' }));
     // The write, the regular look and the sender.
-    await expect.poll(() => calls).toBeGreaterThanOrEqual(3);
+    await world.pass(retryMilliseconds);
+    expect(calls).toBeGreaterThanOrEqual(3);
 
     Object.defineProperty(account, 'token', { value: ann.token });
 
-    await stored(ann).toEqual(['first', 'new']);
+    await world.pass(retryMilliseconds);
+    expect(await stored(ann)).toEqual(['first', 'new']);
   });
 
   it('gives the writes that were made before the first sign-in to that user', async () => {
@@ -118,7 +114,8 @@ describe.each(adapters)('%s', (_, open) => {
     await app.reload();
     account.token = ann.token;
     app.setOnline(true);
-    await stored(ann).toEqual(['early']);
+    await world.pass(retryMilliseconds);
+    expect(await stored(ann)).toEqual(['early']);
   });
 
   const cycle: Record<string, unknown> = {};
@@ -135,31 +132,45 @@ describe.each(adapters)('%s', (_, open) => {
   ])('hands the app a write of %o, and sends the others', async (fields, code, words) => {
     await using story = await begin<App>(open);
     const { ann, app, note, a } = story;
-    await shown(app).toEqual(['first']);
+    await world.settled();
+    expect(await shownBy(app)).toEqual(['first']);
     await app.change(a, fields);
     await app.insert(note('b', { text: 'new' }));
-    await reported(app, { code, message: expect.stringContaining(words), written: expect.objectContaining(fields) });
-    await stored(ann).toEqual(['first', 'new']);
-    await shown(app).toEqual(['first', 'new']);
+    await world.pass(retryMilliseconds);
+    expect(app.reports()).toContainEqual(
+      expect.objectContaining({
+        code,
+        message: expect.stringContaining(words),
+        written: expect.objectContaining(fields),
+      }),
+    );
+    expect(await stored(ann)).toEqual(['first', 'new']);
+    expect(await shownBy(app)).toEqual(['first', 'new']);
     await app.change(a, { text: 'edited' });
-    await soon(() => notesOf(server, ann)).toEqual([note('a', { text: 'edited' }), note('b', { text: 'new' })]);
+    await world.pass(retryMilliseconds);
+    expect(await notesOf(server, ann)).toEqual([note('a', { text: 'edited' }), note('b', { text: 'new' })]);
   });
 
   it('hands the app a document that contains itself', async () => {
     await using story = await begin<App>(open);
     const { ann, app, note } = story;
-    await shown(app).toEqual(['first']);
+    await world.settled();
+    expect(await shownBy(app)).toEqual(['first']);
     await app.insert(note('b', { text: 'cycle', tags: cycle }));
     await app.insert(note('c', { text: 'new' }));
-    await reported(app, { message: expect.stringContaining('.tags.self contains itself') });
-    await stored(ann).toEqual(['first', 'new']);
-    await shown(app).toEqual(['first', 'new']);
+    await world.pass(retryMilliseconds);
+    expect(app.reports()).toContainEqual(
+      expect.objectContaining({ message: expect.stringContaining('.tags.self contains itself') }),
+    );
+    expect(await stored(ann)).toEqual(['first', 'new']);
+    expect(await shownBy(app)).toEqual(['first', 'new']);
   });
 
   it('sends large integers exactly, dates as texts, and undefined as no value', async () => {
     await using story = await begin<App>(open);
     const { ann, app, note, a } = story;
-    await shown(app).toEqual(['first']);
+    await world.settled();
+    expect(await shownBy(app)).toEqual(['first']);
     const tags = { small: 7n, large: -(2n ** 63n), largest: 2n ** 64n - 1n, day: new Date(0), none: undefined };
     await app.change(a, { text: undefined, tags });
     const json = {
@@ -168,7 +179,8 @@ describe.each(adapters)('%s', (_, open) => {
       largest: { $uint64: '18446744073709551615' },
       day: '1970-01-01T00:00:00.000Z',
     };
-    await soon(() => notesOf(server, ann)).toEqual([note('a', { tags: json })]);
+    await world.pass(retryMilliseconds);
+    expect(await notesOf(server, ann)).toEqual([note('a', { tags: json })]);
     expect(app.reports()).toEqual([]);
   });
 
@@ -176,46 +188,56 @@ describe.each(adapters)('%s', (_, open) => {
     vi.stubEnv('FAILING_TEXT', 'fails');
     await using story = await begin<App>(open);
     const { ann, app, note, a } = story;
-    await shown(app).toEqual(['first']);
+    await world.settled();
+    expect(await shownBy(app)).toEqual(['first']);
     await app.change(a, { text: 'fails' });
     await app.change(a, { n: 1 });
     await app.insert(note('b', { text: 'new' }));
-    await stored(ann).toEqual(['first', 'new']);
-    await reported(app, { code: 'INTERNAL_SERVER_ERROR' });
+    await world.pass(retryMilliseconds);
+    expect(await stored(ann)).toEqual(['first', 'new']);
+    expect(app.reports()).toContainEqual(expect.objectContaining({ code: 'INTERNAL_SERVER_ERROR' }));
     expect(await notesOf(server, ann)).toContainEqual(note('a', { text: 'first' }));
     vi.unstubAllEnvs();
-    await soon(() => notesOf(server, ann)).toContainEqual(note('a', { text: 'fails', n: 1 }));
+    await world.pass(retryMilliseconds);
+    expect(await notesOf(server, ann)).toContainEqual(note('a', { text: 'fails', n: 1 }));
   });
 
   it('stays live while a custom check fails at writes, until the user mends or removes their documents', async () => {
     vi.stubEnv('FAILING_TEXT', 'fails');
     await using story = await begin<App>(open);
     const { ann, app, note } = story;
-    await shown(app).toEqual(['first']);
+    await world.settled();
+    expect(await shownBy(app)).toEqual(['first']);
     await app.insert(note('b', { text: 'fails', hits: 2 }));
     await app.insert(note('c', { text: 'fails' }));
-    await reported(app, { code: 'INTERNAL_SERVER_ERROR' });
+    await world.pass(retryMilliseconds);
+    expect(app.reports()).toContainEqual(expect.objectContaining({ code: 'INTERNAL_SERVER_ERROR' }));
     await upsert(server, 'notes', note('d', { text: 'other' }));
-    await shown(app).toEqual(['first', 'fails', 'fails', 'other']);
+    await world.pass(retryMilliseconds);
+    expect(await shownBy(app)).toEqual(['first', 'fails', 'fails', 'other']);
     await app.reload();
-    await shown(app).toEqual(['first', 'fails', 'fails', 'other']);
+    await world.pass(retryMilliseconds);
+    expect(await shownBy(app)).toEqual(['first', 'fails', 'fails', 'other']);
     await upsert(server, 'notes', note('d', { text: 'later' }));
-    await shown(app).toEqual(['first', 'fails', 'fails', 'later']);
+    await world.pass(retryMilliseconds);
+    expect(await shownBy(app)).toEqual(['first', 'fails', 'fails', 'later']);
     await app.change(`${ann.name} b`, { text: 'mended' });
     await app.remove(`${ann.name} c`);
-    await stored(ann).toEqual(['first', 'mended', 'later']);
+    await world.pass(retryMilliseconds);
+    expect(await stored(ann)).toEqual(['first', 'mended', 'later']);
     vi.unstubAllEnvs();
     await app.reload();
     await app.insert(note('e', { text: 'last' }));
-    await stored(ann).toEqual(['first', 'mended', 'later', 'last']);
-    await shown(app).toEqual(['first', 'mended', 'later', 'last']);
+    await world.pass(retryMilliseconds);
+    expect(await stored(ann)).toEqual(['first', 'mended', 'later', 'last']);
+    expect(await shownBy(app)).toEqual(['first', 'mended', 'later', 'last']);
     expect(await notesOf(server, ann)).toContainEqual(note('b', { text: 'mended', hits: 2 }));
   });
 
   it('W36: counts a write once if a lost request arrives after the user has mended it', async () => {
     vi.stubEnv('FAILING_TEXT', 'fails');
     let deliver: (() => Promise<Response>) | undefined;
-    using front = await startFront((request, response) => {
+    const front = startFront((request, response) => {
       if (deliver !== undefined || !request.url?.endsWith('/push')) return false;
       const body = bodyOf(request).finally(() => response.destroy());
       deliver = async () =>
@@ -224,11 +246,14 @@ describe.each(adapters)('%s', (_, open) => {
     });
     await using story = await begin<App>(open, front.url);
     const { ann, app, a } = story;
-    await shown(app).toEqual(['first']);
+    await world.settled();
+    expect(await shownBy(app)).toEqual(['first']);
     await app.change(a, { text: 'fails', visits: 2 });
-    await reported(app, { code: 'INTERNAL_SERVER_ERROR' });
+    await world.pass(retryMilliseconds);
+    expect(app.reports()).toContainEqual(expect.objectContaining({ code: 'INTERNAL_SERVER_ERROR' }));
     await app.change(a, { text: 'mended' });
-    await stored(ann).toEqual(['mended']);
+    await world.pass(retryMilliseconds);
+    expect(await stored(ann)).toEqual(['mended']);
     vi.unstubAllEnvs();
 
     expect(await (await deliver?.())?.text()).toContain('IDEMPOTENCY_MISMATCH');
@@ -238,14 +263,22 @@ describe.each(adapters)('%s', (_, open) => {
   it('hands the app an offline edit of a document that was removed meanwhile', async () => {
     await using story = await begin<App>(open);
     const { app, a } = story;
-    await shown(app).toEqual(['first']);
+    await world.settled();
+    expect(await shownBy(app)).toEqual(['first']);
     app.setOnline(false);
     await asAdmin(server, 'mutation ($id: ID!) { remove(collection: "notes", id: $id) { ids } }', { id: a });
     await app.change(a, { text: 'edited' });
     app.setOnline(true);
     const message = `rows.0: document "${a}" of "notes" was removed, or you may not see it: the edit was not saved`;
-    await reported(app, { code: 'DOCUMENT_NOT_FOUND', message, written: expect.objectContaining({ text: 'edited' }) });
-    await shown(app).toEqual([]);
+    await world.pass(retryMilliseconds);
+    expect(app.reports()).toContainEqual(
+      expect.objectContaining({
+        code: 'DOCUMENT_NOT_FOUND',
+        message,
+        written: expect.objectContaining({ text: 'edited' }),
+      }),
+    );
+    expect(await shownBy(app)).toEqual([]);
   });
 
   it.each([
@@ -255,7 +288,7 @@ describe.each(adapters)('%s', (_, open) => {
     ['nothing that a page may read', 0, '', ''],
   ])('says so if its path answers %s, and keeps the write', async (_, status, type, body) => {
     let isMounted = false;
-    using front = await startFront(({ url }, response) => {
+    const front = startFront(({ url }, response) => {
       if (isMounted || !url?.startsWith('/api/')) return false;
       if (status === 0) response.destroy();
       else response.writeHead(status, { 'content-type': type }).end(body);
@@ -264,14 +297,20 @@ describe.each(adapters)('%s', (_, open) => {
     await using story = await begin<App>(open, front.url);
     const { ann, app, note } = story;
     await app.insert(note('b', { text: 'new' }));
-    await reported(app, { code: 'NOT_FOUND', message: expect.stringContaining('/api/v1/replication/notes/pu') });
+    await world.pass(retryMilliseconds);
+    expect(app.reports()).toContainEqual(
+      expect.objectContaining({ code: 'NOT_FOUND', message: expect.stringContaining('/api/v1/replication/notes/pu') }),
+    );
     isMounted = true;
-    await stored(ann).toEqual(['first', 'new']);
-    await reported(app, { message: expect.stringContaining('opens no WebSocket') });
+    await world.pass(retryMilliseconds);
+    expect(await stored(ann)).toEqual(['first', 'new']);
+    expect(app.reports()).toContainEqual(
+      expect.objectContaining({ message: expect.stringContaining('opens no WebSocket') }),
+    );
   });
 
   it('hands the app a write that is too large for a proxy', async () => {
-    using front = await startFront(({ headers }, response) => {
+    const front = startFront(({ headers }, response) => {
       if (Number(headers['content-length']) < 2_000) return false;
       return Boolean(response.writeHead(413, { 'content-type': 'text/html' }).end('<p>Too large</p>'));
     });
@@ -279,13 +318,16 @@ describe.each(adapters)('%s', (_, open) => {
     const { ann, app, note } = story;
     await app.insert(note('b', { text: 'large', tags: { x: 'x'.repeat(2_000) } }));
     await app.insert(note('c', { text: 'new' }));
-    await reported(app, { code: 'PAYLOAD_TOO_LARGE', written: expect.objectContaining({ text: 'large' }) });
-    await stored(ann).toEqual(['first', 'new']);
+    await world.pass(retryMilliseconds);
+    expect(app.reports()).toContainEqual(
+      expect.objectContaining({ code: 'PAYLOAD_TOO_LARGE', written: expect.objectContaining({ text: 'large' }) }),
+    );
+    expect(await stored(ann)).toEqual(['first', 'new']);
   });
 
   it('asks the server whose an opaque token is', async () => {
     const signed = new Map<unknown, string>();
-    using front = await startFront(({ headers }) => {
+    const front = startFront(({ headers }) => {
       if (headers.authorization) headers.authorization = `Bearer ${signed.get(headers.authorization)}`;
       return false;
     });
@@ -294,14 +336,17 @@ describe.each(adapters)('%s', (_, open) => {
     const account: Account = { token: 'one' };
     await using app = await open(front, account);
     await app.insert({ _id: `${ann.name} a`, project: ann.name, text: 'first' });
-    await stored(ann).toEqual(['first']);
+    await world.pass(retryMilliseconds);
+    expect(await stored(ann)).toEqual(['first']);
     app.setOnline(false);
     await app.insert({ _id: `${ann.name} b`, project: ann.name, text: 'new' });
     account.token = 'two';
     app.setOnline(true);
-    await reported(app, { code: 'UNAUTHENTICATED' });
+    await world.pass(retryMilliseconds);
+    expect(app.reports()).toContainEqual(expect.objectContaining({ code: 'UNAUTHENTICATED' }));
     account.token = 'three';
-    await stored(ann).toEqual(['first', 'new']);
+    await world.pass(retryMilliseconds);
+    expect(await stored(ann)).toEqual(['first', 'new']);
   });
 });
 
@@ -310,10 +355,12 @@ describe('a database of RxDB', () => {
     await using story = await begin(openRxDb);
     const { ann, app, note, a } = story;
     for (const id of ['b', 'c', 'd']) await app.insert(note(id, { text: id }));
-    await stored(ann).toEqual(['first', 'b', 'c', 'd']);
+    await world.pass(retryMilliseconds);
+    expect(await stored(ann)).toEqual(['first', 'b', 'c', 'd']);
     await (await app.browser.notes.findOne(`${ann.name} b`).exec(true)).incrementalRemove();
     await asAdmin(server, 'mutation ($id: ID!) { remove(collection: "notes", id: $id) { ids } }', { id: a });
-    await shown(app).toEqual(['c', 'd']);
+    await world.pass(retryMilliseconds);
+    expect(await shownBy(app)).toEqual(['c', 'd']);
     // The next session finds all edits sent, and notes its place in the storage.
     await app.reload();
     await app.browser.session.replication.awaitInSync();
@@ -322,52 +369,67 @@ describe('a database of RxDB', () => {
     app.browser.migrations.push((former) => ({ ...former, text: `${former.text?.trim() ?? expect.unreachable()}!` }));
     await app.reload();
     app.setOnline(true);
-    await stored(ann).toEqual(['edited!', 'd!']);
-    await shown(app).toEqual(['edited!', 'd!']);
+    await world.pass(retryMilliseconds);
+    expect(await stored(ann)).toEqual(['edited!', 'd!']);
+    expect(await shownBy(app)).toEqual(['edited!', 'd!']);
   });
 
   it('takes back a value outside JSON that was stored while no replication ran', async () => {
     await using story = await begin(openRxDb);
     const { ann, app, note, a } = story;
-    await shown(app).toEqual(['first']);
+    await world.settled();
+    expect(await shownBy(app)).toEqual(['first']);
     await app.browser.session.replication.cancel();
     await app.change(a, { text: 'bad', n: Number.NaN });
     await app.insert(note('b', { text: 'new', n: 7n }));
     await app.reload();
-    await reported(app, { code: 'BAD_USER_INPUT', written: expect.objectContaining({ text: 'bad' }) });
-    await stored(ann).toEqual(['first', 'new']);
-    await shown(app).toEqual(['first', 'new']);
+    await world.pass(retryMilliseconds);
+    expect(app.reports()).toContainEqual(
+      expect.objectContaining({ code: 'BAD_USER_INPUT', written: expect.objectContaining({ text: 'bad' }) }),
+    );
+    expect(await stored(ann)).toEqual(['first', 'new']);
+    expect(await shownBy(app)).toEqual(['first', 'new']);
   });
 
   it('stays with its user while it is open, and is taken over by the next one who opens it', async () => {
     await using story = await begin(openRxDb);
     const { ann, app, account, a } = story;
-    await shown(app).toEqual(['first']);
+    await world.settled();
+    expect(await shownBy(app)).toEqual(['first']);
     const bob = await addMember(server, 'bob');
     await upsert(server, 'notes', { _id: bob.name, project: bob.name, text: 'of bob' });
     account.token = bob.token;
     await app.change(a, { text: 'by bob' });
-    await reported(app, { message: expect.stringContaining('give each user a database of their own') });
-    await reported(app, { message: expect.stringContaining('is not signed in') });
+    await world.pass(retryMilliseconds);
+    expect(app.reports()).toContainEqual(
+      expect.objectContaining({ message: expect.stringContaining('give each user a database of their own') }),
+    );
+    expect(app.reports()).toContainEqual(
+      expect.objectContaining({ message: expect.stringContaining('is not signed in') }),
+    );
     expect(texts(await app.shown())).toEqual(['first']);
     app.setOnline(false);
     await app.reload();
-    await shown(app).toEqual([]);
+    await world.pass(retryMilliseconds);
+    expect(await shownBy(app)).toEqual([]);
     await app.insert({ _id: `${bob.name} new`, project: bob.name, text: 'by bob' });
     app.setOnline(true);
-    await stored(bob).toEqual(['of bob', 'by bob']);
-    await shown(app).toEqual(['of bob', 'by bob']);
+    await world.pass(retryMilliseconds);
+    expect(await stored(bob)).toEqual(['of bob', 'by bob']);
+    expect(await shownBy(app)).toEqual(['of bob', 'by bob']);
     await app.browser.session.replication.awaitInSync();
     account.token = ann.token;
     await app.reload();
-    await shown(app).toEqual(['first']);
+    await world.pass(retryMilliseconds);
+    expect(await shownBy(app)).toEqual(['first']);
     expect(texts(await notesOf(server, bob))).toEqual(['of bob', 'by bob']);
   });
 
   it('keeps the edits of a copy in the first format until their user has signed in', async () => {
     await using story = await begin(openRxDb);
     const { ann, app, account, a } = story;
-    await shown(app).toEqual(['first']);
+    await world.settled();
+    expect(await shownBy(app)).toEqual(['first']);
     const { database, replication } = app.browser.session;
     await replication.awaitInSync();
     app.setOnline(false);
@@ -381,10 +443,12 @@ describe('a database of RxDB', () => {
     account.token = undefined;
     await app.reload();
     app.setOnline(true);
-    await reported(app, { code: 'UNAUTHENTICATED' });
+    await world.pass(retryMilliseconds);
+    expect(app.reports()).toContainEqual(expect.objectContaining({ code: 'UNAUTHENTICATED' }));
     expect(texts(await app.shown())).toEqual(['edited']);
     account.token = ann.token;
-    await stored(ann).toEqual(['edited']);
+    await world.pass(retryMilliseconds);
+    expect(await stored(ann)).toEqual(['edited']);
   });
 });
 

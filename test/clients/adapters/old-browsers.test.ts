@@ -2,16 +2,20 @@
 import { getEventListeners } from 'node:events';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { newId } from '../../../clients/tanstack-db/tanstack-db.ts';
-import { openServer, type TestServer } from '../../servers/tideline.ts';
+import type { TestServer } from '../../servers/tideline.ts';
+import type { World } from '../../world/world.ts';
 import { Page } from './page.ts';
 import { Team, teamSite } from './together/team.ts';
+import { closeWorld, openWorld } from './world.ts';
 
+let world: World;
 let server: TestServer;
 beforeAll(async () => {
-  server = await openServer(teamSite);
+  world = await openWorld();
+  server = await world.openServer(teamSite);
 });
 afterEach(() => void vi.unstubAllGlobals());
-afterAll(() => server[Symbol.asyncDispose]());
+afterAll(closeWorld);
 
 it('writes and loads without AbortSignal.any and timeout, and leaves no listeners', async () => {
   await using team = await Team.open(server);
@@ -39,9 +43,11 @@ it.each(['eager', 'on-demand'] as const)('reports an error of the page that ends
   for (const { connection } of [page, tab]) vi.spyOn(connection, 'follow').mockRejectedValue(cause);
 
   page.collection.subscribeChanges(() => undefined, { includeInitialState: true });
+  const editor = tab.open();
 
-  for (const { status } of [page.connection, tab.open()])
-    await expect.poll(() => status.get().error).toMatchObject({ code: 'LOAD_FAILED', cause });
+  await world.settled();
+  for (const { status } of [page.connection, editor])
+    expect(status.get().error).toMatchObject({ code: 'LOAD_FAILED', cause });
   expect(onError).toHaveBeenCalledOnce();
   await page.close();
 });

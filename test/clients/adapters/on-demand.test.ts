@@ -24,20 +24,20 @@ import { WebSocket } from 'ws';
 import { Connection, tidelineCollectionOptions } from '../../../clients/tanstack-db/tanstack-db.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';
 import { scaled } from '../../seed.ts';
-import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
-import { eventually } from '../../servers/wait.ts';
+import type { EmbeddedServer } from '../../servers/tideline.ts';
+import type { World } from '../../world/world.ts';
 import type { Row } from './page.ts';
+import { closeWorld, openWorld } from './world.ts';
 
+let world: World;
 let server: EmbeddedServer;
 let connection: Connection;
 beforeAll(async () => {
-  server = await openServer();
+  world = await openWorld();
+  server = await world.openServer();
   connection = new Connection({ url: `${server.url}/graphql`, webSocketImpl: WebSocket });
 });
-afterAll(async () => {
-  await connection?.dispose();
-  await server?.[Symbol.asyncDispose]();
-});
+afterAll(closeWorld);
 
 const n = fc.nat({ max: 4 });
 const text = fc.constantFrom<string>('', 'Ann', 'ann', 'Bob', 'Zoë');
@@ -114,9 +114,10 @@ it('shows the rows of each query, also after writes of others', async () => {
         }),
       );
       const pairs = queries.map((query) => [queryOf(asks, query), queryOf(whole, query)] as const);
-      const isSame = () => pairs.every(([loaded, local]) => idsOf(loaded) === idsOf(local));
-      const differences = () => JSON.stringify(pairs.map((pair) => pair.map(idsOf)));
-      await eventually('the queries are loaded', isSame).catch(() => expect.unreachable(differences()));
+      const shown = () => pairs.map(([loaded]) => idsOf(loaded));
+      const wanted = () => pairs.map(([, local]) => idsOf(local));
+      await world.settled();
+      expect(shown()).toEqual(wanted());
 
       await server.run(upsert, { c: collection, d: written });
       for (const _id of removed) await server.run(remove, { c: collection, id: _id });
@@ -125,7 +126,8 @@ it('shows the rows of each query, also after writes of others', async () => {
         else whole.insert({ _id, ...changes });
       }
       for (const _id of removed) if (whole.has(_id)) whole.delete(_id);
-      await eventually('the queries have changed', isSame).catch(() => expect.unreachable(differences()));
+      await world.settled();
+      expect(shown()).toEqual(wanted());
       for (const [loaded, local] of pairs) for (const query of [loaded, local]) await query.cleanup();
       await asks.cleanup();
     },
@@ -138,7 +140,7 @@ it('Q92: compares texts as TanStack DB does, also if they have a collation', asy
   const COLLECTIONS = join(folder.path, 'collections.ts');
   const rows = "t.collection('Row', { text: t.string({ collation: 'sv', index: true }) })";
   await writeFile(COLLECTIONS, `import * as t from 'tideline'; export default { rows: ${rows} };`);
-  await using collating = await openServer({ COLLECTIONS });
+  await using collating = await world.openServer({ COLLECTIONS });
   const own = new Connection({ url: `${collating.url}/graphql`, webSocketImpl: WebSocket });
   onTestFinished(() => own.dispose());
   await collating.run('mutation ($d: [JSON!]!) { upsertMany(collection: "rows", documents: $d) { __typename } }', {
@@ -152,8 +154,9 @@ it('Q92: compares texts as TanStack DB does, also if they have a collation', asy
   const later = createLiveQueryCollection((q) => q.from({ row: open() }).where(({ row }) => gt(row.text, 'M')));
   await Promise.all([first.preload(), later.preload()]);
 
-  await expect.poll(() => idsOf(first)).toBe('Bob,Zoe');
-  await expect.poll(() => [...later.keys()].sort()).toEqual(['Zoe', 'adam', 'Émile']);
+  await world.settled();
+  expect(idsOf(first)).toBe('Bob,Zoe');
+  expect([...later.keys()].sort()).toEqual(['Zoe', 'adam', 'Émile']);
 });
 
 it('loads no more than a query asks for', async () => {
@@ -171,12 +174,15 @@ it('loads no more than a query asks for', async () => {
       .limit(3),
   );
   newest.subscribeChanges(() => undefined);
-  await expect.poll(() => newest.toArray.map(({ n }) => n)).toEqual([299, 298, 297]);
+  await world.settled();
+  expect(newest.toArray.map(({ n }) => n)).toEqual([299, 298, 297]);
   await server.run('mutation { upsert(collection: "many", document: { _id: "new", n: 1000 }) { document { _id } } }');
-  await expect.poll(() => newest.toArray.map(({ n }) => n)).toEqual([1000, 299, 298]);
+  await world.settled();
+  expect(newest.toArray.map(({ n }) => n)).toEqual([1000, 299, 298]);
   expect(many.size).toBeLessThan(20);
   await newest.cleanup();
-  await expect.poll(() => many.size).toBe(0);
+  await world.settled();
+  expect(many.size).toBe(0);
   await many.cleanup();
 });
 
@@ -203,7 +209,8 @@ it('loads the rows of a query whose limit is larger than a page, and of a range 
       tidelineCollectionOptions<Row>({ connection, collection: 'few', syncMode: 'on-demand' }),
     );
     const shown = queryOf(few, query);
-    await expect.poll(() => idsOf(shown)).toBe(ids);
+    await world.settled();
+    expect(idsOf(shown)).toBe(ids);
     await shown.cleanup();
     await few.cleanup();
   }

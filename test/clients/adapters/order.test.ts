@@ -3,11 +3,13 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } 
 import { WebSocket } from 'ws';
 import { z } from 'zod';
 import { Connection } from '../../../clients/connection/connection.ts';
-import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
+import type { EmbeddedServer } from '../../servers/tideline.ts';
+import type { World } from '../../world/world.ts';
 import { addMember, asAdmin, closedSite, upsert } from './members.ts';
-import { announceOnline } from './network.ts';
 import { type Opened, openers, withTanStack } from './several.ts';
+import { closeWorld, emptyIndexedDb, openWorld, retryMilliseconds } from './world.ts';
 
+let world: World;
 let server: EmbeddedServer;
 /** The collections whose pushes the network loses. */
 const cut = new Set<string>();
@@ -16,10 +18,12 @@ type Name = (typeof all)[number];
 let lostPushes = 0;
 
 beforeAll(async () => {
-  server = await openServer(closedSite);
+  world = await openWorld();
+  server = await world.openServer(closedSite);
 });
-afterAll(() => server?.[Symbol.asyncDispose]());
+afterAll(closeWorld);
 beforeEach(() => {
+  emptyIndexedDb();
   const { fetch } = globalThis;
   vi.stubGlobal('fetch', async (url: URL, init: RequestInit) => {
     const [, collection = ''] = /replication\/(\w+)\/push/.exec(String(url)) ?? [];
@@ -35,11 +39,6 @@ afterEach(() => {
   cut.clear();
 });
 
-const soon = <Value>(read: () => Value | Promise<Value>) =>
-  expect.poll(() => {
-    announceOnline();
-    return read();
-  });
 const found = z.object({ document: z.object({ value: z.looseObject({}) }).nullable() });
 async function stored(collection: Name, id: string) {
   const query = 'query ($collection: String!, $id: ID!) { document(collection: $collection, id: $id) { value } }';
@@ -72,7 +71,8 @@ describe.each(openers)('%s', (adapter, openCollection) => {
       connection = connect();
     };
     await open(...all);
-    await soon(async () => (await of('projects').has(name)) && (await of('notes').has(name))).toBe(true);
+    await world.settled();
+    expect((await of('projects').has(name)) && (await of('notes').has(name))).toBe(true);
     goOffline();
     const id = `${name} new`;
     const create = async (text = '') => {
@@ -88,7 +88,7 @@ describe.each(openers)('%s', (adapter, openCollection) => {
   async function returnFor(...collections: readonly Name[]) {
     const before = lostPushes;
     for (const collection of collections) cut.delete(collection);
-    await soon(() => lostPushes).toBeGreaterThan(before + 1);
+    await world.until(() => lostPushes > before + 1);
     cut.clear();
   }
 
@@ -96,7 +96,8 @@ describe.each(openers)('%s', (adapter, openCollection) => {
     await using app = await begin();
     await app.create();
     await returnFor('comments', 'notes');
-    await soon(() => stored('comments', app.id)).toBeDefined();
+    await world.pass(retryMilliseconds);
+    expect(await stored('comments', app.id)).toBeDefined();
     expect(app.refused).toEqual([]);
   });
 
@@ -107,7 +108,8 @@ describe.each(openers)('%s', (adapter, openCollection) => {
     await app.close();
     await app.open(...all.toReversed());
     cut.clear();
-    for (const name of all) await soon(() => stored(name, app.id)).toMatchObject({ text: 'edited' });
+    await world.pass(retryMilliseconds);
+    for (const name of all) expect(await stored(name, app.id)).toMatchObject({ text: 'edited' });
     expect(app.refused).toEqual([]);
   });
 
@@ -120,7 +122,8 @@ describe.each(openers)('%s', (adapter, openCollection) => {
       await app.open('projects', 'notes');
     }
     await returnFor('projects');
-    await soon(() => stored('projects', app.own)).toMatchObject({ members: { [app.own]: false } });
+    await world.pass(retryMilliseconds);
+    expect(await stored('projects', app.own)).toMatchObject({ members: { [app.own]: false } });
     expect(await stored('notes', app.own)).toMatchObject({ text: 'edited' });
   });
 
@@ -130,22 +133,26 @@ describe.each(openers)('%s', (adapter, openCollection) => {
     await app.of('projects').change(app.own, { members: { [app.own]: false } });
     await upsert(server, 'notes', { _id: app.own, n: 1 });
     await upsert(server, 'notes', { _id: app.id, project: app.own });
-    if (adapter === 'RxDB') await soon(() => app.of('notes').has(app.id)).toBe(true);
+    await world.settled();
+    if (adapter === 'RxDB') expect(await app.of('notes').has(app.id)).toBe(true);
     await app.close();
     await app.open('projects', 'notes');
     await returnFor('projects');
-    await soon(() => stored('projects', app.own)).toMatchObject({ members: { [app.own]: false } });
+    await world.pass(retryMilliseconds);
+    expect(await stored('projects', app.own)).toMatchObject({ members: { [app.own]: false } });
     expect(await stored('notes', app.own)).toMatchObject({ text: 'edited' });
   });
 
   it('sends a write to a project after its user has joined it', async () => {
     await using app = await begin();
     const { name: other } = await addMember(server, 'bob');
-    await soon(() => app.of('projects').has(other)).toBe(true);
+    await world.settled();
+    expect(await app.of('projects').has(other)).toBe(true);
     await app.of('projects').change(other, { members: { [other]: true, [app.own]: true } });
     await app.of('notes').insert({ _id: app.id, project: other });
     await returnFor('notes');
-    await soon(() => stored('notes', app.id)).toBeDefined();
+    await world.pass(retryMilliseconds);
+    expect(await stored('notes', app.id)).toBeDefined();
     expect(app.refused).toEqual([]);
   });
 
@@ -156,15 +163,18 @@ describe.each(openers)('%s', (adapter, openCollection) => {
     await app.close();
     cut.clear();
     await app.open('comments', 'notes');
-    await soon(() => stored('notes', app.own)).toMatchObject({ text: 'passes' });
+    await world.pass(retryMilliseconds);
+    expect(await stored('notes', app.own)).toMatchObject({ text: 'passes' });
     // Only RxDB can read the edits that it stores.
     if (adapter === 'RxDB') {
-      await soon(() => app.waits).toContainEqual(expect.stringMatching(/may not create.*older write to projects/));
+      await world.pass(retryMilliseconds);
+      expect(app.waits).toContainEqual(expect.stringMatching(/may not create.*older write to projects/));
       await app.open('projects');
     }
-    await soon(() => stored('comments', app.id)).toBeDefined();
+    await world.pass(retryMilliseconds);
+    expect(await stored('comments', app.id)).toBeDefined();
     expect(app.refused).toEqual([]);
-    await soon(app.waiting).toBe(0);
+    expect(app.waiting()).toBe(0);
   });
 
   it('keeps the order of collections that open without a network', async () => {
@@ -173,10 +183,12 @@ describe.each(openers)('%s', (adapter, openCollection) => {
     await app.close();
     for (const name of all.toReversed()) {
       await app.open(name);
-      await soon(() => app.of(name).has(app.id)).toBe(true);
+      await world.settled();
+      expect(await app.of(name).has(app.id)).toBe(true);
     }
     await returnFor('comments', 'notes');
-    await soon(() => stored('comments', app.id)).toBeDefined();
+    await world.pass(retryMilliseconds);
+    expect(await stored('comments', app.id)).toBeDefined();
     expect(app.refused).toEqual([]);
   });
 
@@ -189,10 +201,13 @@ describe.each(openers)('%s', (adapter, openCollection) => {
       await app.of('notes').change(app.own, { text: 'passes' });
       cut.clear();
       if (cause === 'the network') cut.add('projects');
-      await soon(() => stored('notes', app.own)).toMatchObject({ text: 'passes' });
+      // The project is set aside only after several attempts.
+      await world.pass(5 * retryMilliseconds);
+      expect(await stored('notes', app.own)).toMatchObject({ text: 'passes' });
       vi.unstubAllEnvs();
       cut.clear();
-      await soon(() => stored('comments', app.id)).toBeDefined();
+      await world.pass(retryMilliseconds);
+      expect(await stored('comments', app.id)).toBeDefined();
       expect(app.refused).toEqual([]);
     },
   );
@@ -206,9 +221,11 @@ describe.each(openers)('%s', (adapter, openCollection) => {
     await app.close();
     await app.open('notes', 'projects');
     cut.clear();
-    await soon(() => app.waits).toContainEqual(expect.stringContaining('older write to projects'));
+    await world.pass(retryMilliseconds);
+    expect(app.waits).toContainEqual(expect.stringContaining('older write to projects'));
     vi.unstubAllEnvs();
-    await soon(() => stored('notes', app.own)).toMatchObject({ text: 'edited', project: app.id });
+    await world.pass(retryMilliseconds);
+    expect(await stored('notes', app.own)).toMatchObject({ text: 'edited', project: app.id });
   });
 
   it('keeps a comment that is moved to a younger note, which waits for its project', async () => {
@@ -221,12 +238,15 @@ describe.each(openers)('%s', (adapter, openCollection) => {
     await app.close();
     await app.open(...all);
     cut.clear();
-    await soon(() => app.waits).toContainEqual(expect.stringMatching(/"comments".*older write/));
+    await world.pass(retryMilliseconds);
+    expect(app.waits).toContainEqual(expect.stringMatching(/"comments".*older write/));
     cut.add('notes');
     vi.unstubAllEnvs();
-    await soon(() => stored('projects', app.id)).toBeDefined();
+    await world.pass(retryMilliseconds);
+    expect(await stored('projects', app.id)).toBeDefined();
     await returnFor();
-    await soon(() => stored('comments', app.own)).toMatchObject({ note: app.id });
+    await world.pass(retryMilliseconds);
+    expect(await stored('comments', app.own)).toMatchObject({ note: app.id });
     expect(app.refused).toEqual([]);
   });
 
@@ -236,13 +256,15 @@ describe.each(openers)('%s', (adapter, openCollection) => {
     for (const name of all.toReversed()) await app.of(name).change(app.id, { text: 'NO_ROOM' });
     await app.close();
     await app.open(...all);
-    await soon(() => app.of('notes').has(app.own)).toBe(true);
+    await world.settled();
+    expect(await app.of('notes').has(app.own)).toBe(true);
     await app.of('notes').change(app.own, { text: 'passes' });
     cut.clear();
-    await soon(app.waiting).toBe(0);
+    await world.pass(retryMilliseconds);
+    expect(app.waiting()).toBe(0);
     expect(app.refused.length).toBeGreaterThanOrEqual(all.length);
     expect(new Set(app.refused)).toEqual(new Set([app.id]));
-    await soon(() => stored('notes', app.own)).toMatchObject({ text: 'passes' });
+    expect(await stored('notes', app.own)).toMatchObject({ text: 'passes' });
   });
 });
 
@@ -254,7 +276,8 @@ it('sends the project that a closed tab of TanStack DB has left, once a note of 
     const connection = new Connection({ url, accessToken: () => token, webSocketImpl: WebSocket });
     const open = (collection: Name) => withTanStack({ connection, collection, name, refused, waits: () => undefined });
     const [projects, notes] = [await open('projects'), await open('notes')];
-    await soon(() => projects.has(name)).toBe(true);
+    await world.settled();
+    expect(await projects.has(name)).toBe(true);
     const close = () => Promise.all([projects.close(), notes.close(), connection.dispose()]);
     return { projects, notes, close };
   };
@@ -263,9 +286,12 @@ it('sends the project that a closed tab of TanStack DB has left, once a note of 
   cut.add('projects');
   await left.projects.insert({ _id: id, members: { [name]: true } });
   await left.close();
+  // Two tabs order their writes by the clock.
+  await world.pass(1);
   cut.clear();
   await right.notes.insert({ _id: id, project: id });
-  await soon(() => stored('notes', id)).toBeDefined();
+  await world.pass(retryMilliseconds);
+  expect(await stored('notes', id)).toBeDefined();
   expect(refused).not.toHaveBeenCalled();
   await right.close();
 });

@@ -21,8 +21,10 @@ import {
   writeOptions,
 } from '../../../clients/react-query/react-query.ts';
 import { scaled } from '../../seed.ts';
-import { startProxy } from '../../servers/proxy.ts';
-import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
+import type { EmbeddedServer } from '../../servers/tideline.ts';
+import type { Line } from '../../world/network/line.ts';
+import type { World } from '../../world/world.ts';
+import { closeWorld, openWorld, retryMilliseconds } from './world.ts';
 
 interface Note {
   readonly _id: string;
@@ -43,8 +45,9 @@ const list = `query ($c: String!) {
   documents(collection: $c, orderBy: [{ path: "n" }], first: 5) { nodes { _id value } }
 }`;
 
+let world: World;
 let server: EmbeddedServer;
-let proxy: Awaited<ReturnType<typeof startProxy>>;
+let line: Line;
 /** What the server sent over WebSockets. */
 const messages: string[] = [];
 class Recorded extends WebSocket {
@@ -55,13 +58,11 @@ class Recorded extends WebSocket {
 }
 
 beforeAll(async () => {
-  server = await openServer();
-  proxy = await startProxy({ port: Number(new URL(server.url).port) });
+  world = await openWorld();
+  server = await world.openServer();
+  line = world.openLine(server);
 });
-afterAll(async () => {
-  await proxy?.[Symbol.asyncDispose]();
-  await server?.[Symbol.asyncDispose]();
-});
+afterAll(closeWorld);
 
 const write = (c: string, d: object) =>
   server.run('mutation ($c: String!, $d: JSON!) { upsert(collection: $c, document: $d) { document { _id } } }', {
@@ -73,7 +74,7 @@ const remove = (c: string, id: string) =>
 const sockets = async () =>
   (await (await fetch(`${server.url}/metrics`)).text()).match(/^tideline_websockets .*/m)?.[0];
 
-function openClient(url = `http://127.0.0.1:${proxy.port}/graphql`) {
+function openClient(url = `${line.url}/graphql`) {
   const client = new QueryClient();
   connect(client, { url, webSocketImpl: Recorded });
   return client;
@@ -98,17 +99,19 @@ describe('in a browser', () => {
         const c = `random${runs}`;
         const observer = new QueryObserver(client, liveQueryOptions(notes, { c }));
         const leave = observer.subscribe(() => undefined);
-        await expect.poll(() => observer.getCurrentResult().data?.documents.nodes).toEqual([]);
+        await world.settled();
+        expect(observer.getCurrentResult().data?.documents.nodes).toEqual([]);
         messages.length = 0;
         for (const each of steps) {
           if (each === 'cut') {
-            proxy.cut();
-            proxy.heal();
+            line.cut();
+            line.heal();
           } else if (each.n === undefined) await remove(c, each.id);
           else await write(c, { _id: each.id, n: each.n });
         }
         const { documents } = JSON.parse(JSON.stringify(await server.run(list, { c })));
-        await expect.poll(() => observer.getCurrentResult().data?.documents.nodes).toEqual(documents.nodes);
+        await world.settled();
+        expect(observer.getCurrentResult().data?.documents.nodes).toEqual(documents.nodes);
         expect(messages.filter((message) => message.includes('"initial":true'))).toEqual([]);
         leave();
       }),
@@ -121,18 +124,22 @@ describe('in a browser', () => {
     const client = openClient();
     const observer = new QueryObserver(client, liveQueryOptions(notes, { c: 'former' }));
     const leave = observer.subscribe(() => undefined);
-    const ids = () => expect.poll(() => observer.getCurrentResult().data?.documents.nodes.map(({ _id }) => _id));
-    await ids().toEqual([]);
+    const ids = () => observer.getCurrentResult().data?.documents.nodes.map(({ _id }) => _id);
+    await world.settled();
+    expect(ids()).toEqual([]);
     await write('latter', { _id: 'x', n: 1 });
     observer.setOptions(liveQueryOptions(notes, { c: 'latter' }));
-    await ids().toEqual(['x']);
+    await world.settled();
+    expect(ids()).toEqual(['x']);
     await write('former', { _id: 'a', n: 1 });
 
     observer.setOptions(liveQueryOptions(notes, { c: 'former' }));
 
-    await ids().toEqual(['a']);
+    await world.settled();
+    expect(ids()).toEqual(['a']);
     await write('former', { _id: 'b', n: 2 });
-    await ids().toEqual(['a', 'b']);
+    await world.settled();
+    expect(ids()).toEqual(['a', 'b']);
     leave();
     client.clear();
   });
@@ -145,19 +152,23 @@ describe('in a browser', () => {
     };
     await write('looks', { _id: 'a', n: 1 });
     const first = look();
-    await expect.poll(() => first.observer.getCurrentResult().data?.documents.nodes.length).toBe(1);
+    await world.settled();
+    expect(first.observer.getCurrentResult().data?.documents.nodes.length).toBe(1);
     const second = look();
     first.leave();
     await write('looks', { _id: 'b', n: 2 });
-    await expect.poll(() => second.observer.getCurrentResult().data?.documents.nodes.length).toBe(2);
+    await world.settled();
+    expect(second.observer.getCurrentResult().data?.documents.nodes.length).toBe(2);
     second.leave();
-    await expect.poll(sockets).toBe('tideline_websockets 0');
+    await world.pass(retryMilliseconds);
+    expect(await sockets()).toBe('tideline_websockets 0');
 
     await write('looks', { _id: 'c', n: 3 });
     messages.length = 0;
     const third = look();
     expect(third.observer.getCurrentResult().data?.documents.nodes.length).toBe(2);
-    await expect.poll(() => third.observer.getCurrentResult().data?.documents.nodes.length).toBe(3);
+    await world.settled();
+    expect(third.observer.getCurrentResult().data?.documents.nodes.length).toBe(3);
     expect(messages.join()).toContain('"initial":false');
     expect(messages.join()).not.toContain('"_id":"b"');
     third.leave();
@@ -168,11 +179,12 @@ describe('in a browser', () => {
     const client = openClient();
     const observer = new QueryObserver(client, liveQueryOptions(notes, { c: 'own' }));
     const leave = observer.subscribe(() => undefined);
-    await expect.poll(() => observer.getCurrentResult().isSuccess).toBe(true);
+    await world.settled();
+    expect(observer.getCurrentResult().isSuccess).toBe(true);
     for (let n = 0; n < 5; n += 1) {
       if (n === 3) {
-        proxy.cut();
-        proxy.heal();
+        line.cut();
+        line.heal();
       }
       await new MutationObserver(client, writeOptions(add)).mutate({ c: 'own', d: { n } });
       expect(observer.getCurrentResult().data?.documents.nodes.map(({ value }) => value.n)).toContain(n);
@@ -186,7 +198,8 @@ describe('in a browser', () => {
     const wrong: TypedDocument<object, object> = parse('subscription { documents(collection: "") { nodes { _id } } }');
     const observer = new QueryObserver(client, liveQueryOptions(wrong));
     const leave = observer.subscribe(() => undefined);
-    await expect.poll(() => observer.getCurrentResult().error).toMatchObject({ code: 'BAD_USER_INPUT' });
+    await world.settled();
+    expect(observer.getCurrentResult().error).toMatchObject({ code: 'BAD_USER_INPUT' });
     leave();
     client.clear();
   });
@@ -211,7 +224,8 @@ it('renders on a server without a WebSocket, and the browser resumes from there'
   const leave = observer.subscribe(() => undefined);
   expect(observer.getCurrentResult().data?.documents.nodes.length).toBe(1);
   await write('rendered', { _id: 'b', n: 2 });
-  await expect.poll(() => observer.getCurrentResult().data?.documents.nodes.length).toBe(2);
+  await world.settled();
+  expect(observer.getCurrentResult().data?.documents.nodes.length).toBe(2);
   expect(messages.join()).not.toContain('"initial":true');
   leave();
   vi.unstubAllGlobals();

@@ -1,12 +1,15 @@
 /** An app takes the new names of its fields, while it is offline and has unsent edits under the old ones. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { temporaryFolder } from '../../replica/replicas.ts';
-import { openServer, type TestServer } from '../../servers/tideline.ts';
+import type { TestServer } from '../../servers/tideline.ts';
 import { Random } from '../../simulation/random.ts';
-import { Device, Page } from './page.ts';
-import { connectBrowsers, TestBrowser } from './rxdb-browser.ts';
+import type { World } from '../../world/world.ts';
+import { Device } from './device.ts';
+import { Page } from './page.ts';
+import { TestBrowser } from './rxdb-browser.ts';
+import { closeWorld, openWorld } from './world.ts';
 
 const definitions = `import * as t from 'tideline';
 export default t.defineCollections({
@@ -21,12 +24,18 @@ const renamed = { body: 'text', folder: 'project', hits: 'visits', marks: 'tags'
 const first = { _id: 'n', body: 'first', folder: 'a', hits: 1, marks: { hue: 'red' } };
 const merged = { _id: 'n', text: 'edited', project: 'b', visits: 13, tags: { color: 'blue' } };
 
+let world: World;
+beforeAll(async () => {
+  world = await openWorld();
+});
+afterAll(closeWorld);
+
 let server: TestServer;
 beforeEach(async () => {
   await using folder = await temporaryFolder();
   const COLLECTIONS = join(folder.path, 'collections.ts');
   await writeFile(COLLECTIONS, definitions);
-  server = await openServer({ COLLECTIONS });
+  server = await world.openServer({ COLLECTIONS });
   await server.run('mutation ($first: JSON!) { upsert(collection: "notes", document: $first) { __typename } }', {
     first,
   });
@@ -38,49 +47,53 @@ const othersWrite = () => change('set: { project: "b" }, increment: { visits: 10
 
 async function expectMerged(): Promise<void> {
   const value = { _id: 'n', body: 'edited', folder: 'b', hits: 13, marks: { hue: 'blue' } };
-  await expect
-    .poll(() => server.run('{ document(collection: "notes", id: "n") { value conflicts { path } } }'))
-    .toEqual({ document: { value, conflicts: [] } });
+  await world.settled();
+  expect(await server.run('{ document(collection: "notes", id: "n") { value conflicts { path } } }')).toEqual({
+    document: { value, conflicts: [] },
+  });
 }
 
 it('TanStack DB shows its stored rows, unsent writes and conflicts under the new names', async () => {
-  await using device = await Device.open([Number(new URL(server.url).port)]);
+  const device = Device.open(server);
   let page = new Page(device, { collection: 'notes', offline: 'renamed' });
   onTestFinished(() => page.close());
   const edit = (fields: object) => page.collection.update('n', (draft) => void Object.assign(draft, fields));
-  const shown = () => expect.poll(() => page.collection.get('n'));
-  await shown().toMatchObject(first);
-  await page.kept();
+  const shown = () => page.collection.get('n');
+  await world.settled();
+  expect(shown()).toMatchObject(first);
   device.goOffline();
   edit({ body: 'edited', hits: 2 });
   await page.close();
   await othersWrite();
 
   page = new Page(device, { collection: 'notes', offline: 'renamed', renamed });
-  await shown().toMatchObject({ text: 'edited', project: 'a', visits: 2, tags: { color: 'red' } });
+  await world.settled();
+  expect(shown()).toMatchObject({ text: 'edited', project: 'a', visits: 2, tags: { color: 'red' } });
   expect(page.collection.get('n')).not.toHaveProperty('body');
   edit({ visits: 3, tags: { color: 'blue' } });
   device.goOnline(0);
   await expectMerged();
-  await shown().toMatchObject(merged);
+  await world.settled();
+  expect(shown()).toMatchObject(merged);
 
   device.goOffline();
   edit({ text: 'mine' });
   await change('set: { body: "theirs" }');
   device.goOnline(0);
   const { conflicts, settle } = page.collection.utils;
-  await expect.poll(() => conflicts.get().get('n')).toMatchObject([{ path: 'text' }]);
+  await world.settled();
+  expect(conflicts.get().get('n')).toMatchObject([{ path: 'text' }]);
   await settle('n', 'text', 'edited');
   await expectMerged();
 });
 
 it('RxDB sends its edits after the migration, and not the rename itself', async () => {
-  connectBrowsers();
   const browser = new TestBrowser('renaming', 'notes', new Random(1));
   onTestFinished(() => browser.close());
   const edit = async (fields: object) => (await browser.notes.findOne('n').exec(true)).incrementalPatch(fields);
   await browser.open(server.url);
-  await expect.poll(() => browser.shown()).toEqual([first]);
+  await world.settled();
+  expect(await browser.shown()).toEqual([first]);
   browser.network = 'offline';
   await edit({ body: 'edited', hits: 2 });
   browser.crash();
@@ -96,5 +109,6 @@ it('RxDB sends its edits after the migration, and not the rename itself', async 
   browser.network = 'online';
 
   await expectMerged();
-  await expect.poll(() => browser.shown()).toEqual([merged]);
+  await world.settled();
+  expect(await browser.shown()).toEqual([merged]);
 });

@@ -14,10 +14,9 @@ import {
 import { RxDBMigrationSchemaPlugin } from 'rxdb/plugins/migration-schema';
 import type { RxReplicationState } from 'rxdb/plugins/replication';
 import { getRxStorageMemory } from 'rxdb/plugins/storage-memory';
-import { WebSocket } from 'ws';
 import { Connection, replicateTideline } from '../../../clients/rxdb/rxdb.ts';
 import type { Random } from '../../simulation/random.ts';
-import { announceOnline } from './network.ts';
+import { World } from '../../world/world.ts';
 
 addRxPlugin(RxDBMigrationSchemaPlugin);
 
@@ -59,12 +58,12 @@ interface BrowserOptions {
   readonly where?: object | undefined;
 }
 
-const browsers = new Map<string, TestBrowser>();
 let sessions = 0;
 
 export class TestBrowser {
-  readonly #host: string;
+  readonly #name: string;
   readonly #collection: string;
+  readonly #line = World.present.network.openLine('browser');
   readonly #random: Random;
   readonly #options: BrowserOptions;
   /** The size of all answers but the stream. */
@@ -76,16 +75,13 @@ export class TestBrowser {
   /** What the replications of all sessions have reported. */
   readonly errors: (RxError | RxTypeError)[] = [];
   #network: Network = 'online';
-  #cut = new AbortController();
-  #server = '';
   #session: Session | undefined;
 
   constructor(name: string, collection: string, random: Random, options: BrowserOptions = {}) {
     this.#options = options;
-    this.#host = `${name}.test`;
+    this.#name = name;
     this.#collection = collection;
     this.#random = random;
-    browsers.set(this.#host, this);
   }
 
   get notes(): RxCollection<Note> {
@@ -104,18 +100,17 @@ export class TestBrowser {
 
   set network(network: Network) {
     this.#network = network;
-    announceOnline();
-    if (network !== 'offline') return;
-    this.#cut.abort();
-    this.#cut = new AbortController();
+    if (network === 'offline') this.#line.cut();
+    else this.#line.heal();
+    World.present.browser.announce('online');
   }
 
   /** @param server the address of the replica to which the network leads from now on */
   async open(server: string): Promise<void> {
-    this.#server = server;
+    this.#line.leadTo({ url: server });
     sessions += 1;
     const session: { isAlive: boolean } = { isAlive: true };
-    const storage = mortal(getRxStorageMemory(), this.#host, session);
+    const storage = mortal(getRxStorageMemory(), this.#name, session);
     const database = await createRxDatabase({ name: `session-${sessions}`, storage, multiInstance: false });
     const collections = await database.addCollections<{ notes: RxCollection<Note> }>({
       notes: {
@@ -125,15 +120,14 @@ export class TestBrowser {
     });
     const { notes } = collections;
     const { where, ...options } = this.#options;
-    const url = `http://${this.#host}/graphql`;
-    const connection = new Connection({ ...options, url, webSocketImpl: this.#webSocket() });
+    const url = `${this.#line.url}/graphql`;
+    const connection = new Connection({ ...options, url, fetch: (address, init) => this.send(address, init) });
     const replication = replicateTideline({
       collection: notes,
       name: this.#collection,
       connection,
       where,
       renamed: this.renamed,
-      retryTime: 20,
     });
     replication.error$.subscribe((error) => this.errors.push(error));
     this.#session = Object.assign(session, { database, notes, replication, connection });
@@ -153,51 +147,24 @@ export class TestBrowser {
     await this.#session?.database.close();
     await this.#session?.connection.dispose();
     this.#session = undefined;
-    browsers.delete(this.#host);
-  }
-
-  #webSocket(): unknown {
-    // Nothing listens on port 1.
-    const address = () =>
-      this.#network === 'offline' ? 'ws://127.0.0.1:1' : `${this.#server.replace('http', 'ws')}/graphql`;
-    const cut = () => this.#cut.signal;
-    return class extends WebSocket {
-      constructor(_address: string, protocols: string) {
-        super(address(), protocols);
-        cut().addEventListener('abort', () => this.terminate());
-      }
-    };
   }
 
   /** Carries out a request as the network allows. */
-  async send(path: string, init: RequestInit = {}): Promise<Response> {
-    if (this.#network === 'offline') throw new TypeError('the network is away');
-    const signals = [this.#cut.signal, ...(init.signal ? [init.signal] : [])];
+  async send(url: string, init: RequestInit = {}): Promise<Response> {
     const send = async () => {
-      const response = await realFetch(`${this.#server}${path}`, { ...init, signal: AbortSignal.any(signals) });
+      const response = await fetch(url, init);
       if (init.method !== 'POST') return response;
       const body = await response.arrayBuffer();
       this.receivedBytes += body.byteLength;
       return new Response(body, response);
     };
-    if (this.#network === 'online' || init.method !== 'POST') return await send();
+    if (this.#network !== 'lossy' || init.method !== 'POST') return await send();
     const fate = this.#random.below(4);
     if (fate === 0) throw new TypeError('the request is lost');
     const response = await send();
     if (fate === 1) throw new TypeError('the answer is lost');
     return fate === 2 ? await send() : response;
   }
-}
-
-const realFetch = globalThis.fetch;
-
-/** Gives Node a `fetch` by which the requests of each browser take its own network. */
-export function connectBrowsers(): void {
-  globalThis.fetch = (input, init) => {
-    const url = new URL(input instanceof Request ? input.url : input);
-    const browser = browsers.get(url.host);
-    return browser?.send(`${url.pathname}${url.search}`, init) ?? realFetch(input, init);
-  };
 }
 
 /** A storage that keeps its data under one name, and does nothing any more once its session is over. */

@@ -2,31 +2,24 @@
 import { createRevision, now } from 'rxdb';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { atOnce } from '../../../clients/rxdb/edits.ts';
-import { adminSecret, bearer, tokenOf } from '../../server/identity/tokens.ts';
-import { outliveKeys } from '../../servers/expired-keys.ts';
-import { announceOnline } from './network.ts';
+import { tokenOf } from '../../server/identity/tokens.ts';
+import type { World } from '../../world/world.ts';
 import type { Card } from './schedules/app.ts';
 import { openRxDbApp } from './schedules/rxdb-app.ts';
-import { addBoard, type Board, cardsAt, connect, openSite, type Site } from './schedules/site.ts';
+import { addBoard, type Board, cardsAt, connect, openSite, outliveKeysAt, type Site } from './schedules/site.ts';
+import { closeWorld, openWorld, retryMilliseconds } from './world.ts';
 
+let world: World;
 let site: Site;
 beforeAll(async () => {
+  world = await openWorld();
   site = await openSite();
 });
-afterAll(() => site?.[Symbol.asyncDispose]());
+afterAll(closeWorld);
 afterEach(() => void vi.restoreAllMocks());
 
-const soon = <Value>(read: () => Value | Promise<Value>) =>
-  expect.poll(() => {
-    announceOnline();
-    return read();
-  });
-
 /** Edits that follow each other closely count as made at once. */
-async function later(): Promise<void> {
-  const end = Date.now() + 2 * atOnce;
-  await expect.poll(() => Date.now()).toBeGreaterThan(end);
-}
+const later = () => world.pass(2 * atOnce + 1);
 
 /** Ann uses the first replica, and Bob the second. */
 async function seat(board: Board, index: 0 | 1) {
@@ -59,11 +52,13 @@ async function seat(board: Board, index: 0 | 1) {
     },
     async sync() {
       device.goOnline(index);
-      await soon(user.status).toMatchObject({ waiting: 0, isConnected: true, loading: undefined });
+      await world.pass(retryMilliseconds);
+      expect(user.status()).toMatchObject({ waiting: 0, isConnected: true, loading: undefined });
       await user.app.replication.awaitInSync();
     },
   };
-  await soon(user.card).toBeDefined();
+  await world.settled();
+  expect(await user.card()).toBeDefined();
   return user;
 }
 
@@ -92,22 +87,27 @@ describe('an offline edit in RxDB', () => {
     await ann.write({ title: 'old' });
     await later();
     await bob.write({ title: 'newer', text: 'of bob' });
-    await soon(stored).toMatchObject({ value: { title: 'newer' } });
+    await world.settled();
+    expect(await stored()).toMatchObject({ value: { title: 'newer' } });
     await later();
     await ann.write({ text: 'of ann' });
     await ann.reload();
-    await soon(ann.status).toMatchObject({ waiting: 1, isConnected: false });
+    await world.pass(retryMilliseconds);
+    expect(ann.status()).toMatchObject({ waiting: 1, isConnected: false });
     await ann.sync();
     const both = [conflict('title', 'newer', 'old'), conflict('text', 'of ann', 'of bob')];
-    await soon(bob.conflicts).toMatchObject(both);
+    await world.settled();
+    expect(bob.conflicts()).toMatchObject(both);
 
     ann.device.goOffline();
     await ann.reload();
-    await soon(ann.conflicts).toMatchObject(both);
+    await world.settled();
+    expect(ann.conflicts()).toMatchObject(both);
     await ann.app.replication.settle(id, 'title', 'newer');
     expect([ann.conflicts(), ann.status().waiting]).toMatchObject([both.slice(1), 1]);
     await ann.sync();
-    await soon(bob.conflicts).toMatchObject(both.slice(1));
+    await world.settled();
+    expect(bob.conflicts()).toMatchObject(both.slice(1));
     expect(await ann.card()).toMatchObject({ title: 'newer', text: 'of ann' });
   });
 
@@ -118,10 +118,12 @@ describe('an offline edit in RxDB', () => {
     const cut = vi.spyOn(globalThis, 'fetch');
     cut.mockImplementation((url, init) => (isOfAnn(url) ? Promise.reject(new TypeError('cut')) : fetch(url, init)));
     await ann.app.edit(`${board.id} all`, (shown) => shown && { ...shown, title: 'in front' });
-    await soon(() => cut.mock.calls.some(([url]) => isOfAnn(url))).toBe(true);
+    await world.pass(retryMilliseconds);
+    expect(cut.mock.calls.some(([url]) => isOfAnn(url))).toBe(true);
     await ann.write({ title: 'of ann' });
     await bob.write({ title: 'unseen', text: 'seen' });
-    await soon(ann.card).toMatchObject({ title: 'of ann', text: 'seen' });
+    await world.settled();
+    expect(await ann.card()).toMatchObject({ title: 'of ann', text: 'seen' });
     await ann.write({ title: 'of ann again' });
     await ann.write({ text: 'of ann' });
     cut.mockRestore();
@@ -150,12 +152,14 @@ describe('an offline edit in RxDB', () => {
     ann.device.goOffline();
     await ann.write({ title: 'in vain' });
     await bob.app.edit(id, () => undefined);
-    await soon(stored).toBeUndefined();
+    await world.settled();
+    expect(await stored()).toBeUndefined();
     await ann.sync();
     await ann.reload();
 
     const rows = [{ _id: id, before: { title: 'first' }, after: { title: 'in vain' } }];
-    await soon(() => ann.status().refused).toMatchObject([{ rows, error: { code: 'DOCUMENT_NOT_FOUND' } }]);
+    await world.pass(retryMilliseconds);
+    expect(ann.status().refused).toMatchObject([{ rows, error: { code: 'DOCUMENT_NOT_FOUND' } }]);
     expect(await ann.card()).toBeUndefined();
     await ann.status().refused[0]?.dismiss();
     await ann.reload();
@@ -169,10 +173,12 @@ describe('an offline edit in RxDB', () => {
       await bob.app.edit(`${board.id} ${index * 10}`, (shown) => shown && { ...shown, title: 'of bob' });
       await bob.app.replication.awaitInSync();
     }
-    await soon(async () => (await ann.app.rows()).filter(({ title }) => title).length).toBe(10);
+    await world.pass(retryMilliseconds);
+    expect((await ann.app.rows()).filter(({ title }) => title).length).toBe(10);
     const count = pushes();
     await ann.app.cards.bulkRemove((await ann.app.rows()).map(({ _id }) => _id));
-    await soon(() => bob.app.rows()).toEqual([]);
+    await world.pass(retryMilliseconds);
+    expect(await bob.app.rows()).toEqual([]);
     expect(count()).toBe(2);
   });
 
@@ -182,7 +188,8 @@ describe('an offline edit in RxDB', () => {
     const editedAt = now();
     await later();
     await bob.write({ title: 'newer' });
-    await soon(ann.card).toMatchObject({ title: 'newer' });
+    await world.settled();
+    expect(await ann.card()).toMatchObject({ title: 'newer' });
     await ann.app.replication.awaitInSync();
     ann.device.goOffline();
     // As that release leaves it: the newer title is stored under the edit, and its checkpoint is past it.
@@ -201,20 +208,23 @@ describe('an offline edit in RxDB', () => {
     await ann.sync();
 
     const conflicts = [conflict('title', 'newer', 'old')];
-    await soon(stored).toMatchObject({ value: { text: 'edited' }, conflicts });
+    await world.settled();
+    expect(await stored()).toMatchObject({ value: { text: 'edited' }, conflicts });
   });
 
   it('W17: of a unique value waits while its replica is cut off, and lets others pass', async () => {
     const { board, ann, stored } = await begin();
-    site.links[0].cut();
-    onTestFinished(() => site.links[0].heal());
+    site.replicas[0].cutFromRedis();
+    onTestFinished(() => site.replicas[0].healRedis());
     await ann.write({ code: board.id, votes: 1 });
-    await soon(ann.status).toMatchObject({ waiting: 1, error: { code: expect.stringMatching(/STORE_UN|OUTCOME/) } });
+    await world.pass(retryMilliseconds);
+    expect(ann.status()).toMatchObject({ waiting: 1, error: { code: expect.stringMatching(/STORE_UN|OUTCOME/) } });
     await ann.write({ votes: 2 });
     await ann.app.edit(`${board.id} all`, (shown) => shown && { ...shown, title: 'passes' });
-    await soon(async () => (await cardsAt(site.replicas[0], board)).at(-1)?.value.title).toBe('passes');
+    await world.pass(retryMilliseconds);
+    expect((await cardsAt(site.replicas[0], board)).at(-1)?.value.title).toBe('passes');
     await ann.reload();
-    site.links[0].heal();
+    site.replicas[0].healRedis();
     await ann.sync();
 
     expect(await stored()).toMatchObject({ value: { code: board.id, votes: 2 } });
@@ -233,18 +243,21 @@ describe('an offline edit in RxDB', () => {
       throw new TypeError('the answer is lost');
     });
     await ann.write({ votes: 1 });
-    await soon(stored).toMatchObject({ value: { votes: 1 } });
+    await world.settled();
+    expect(await stored()).toMatchObject({ value: { votes: 1 } });
     bob.device.goOffline();
-    await soon(bob.status).toMatchObject({ isConnected: false });
+    await world.pass(retryMilliseconds);
+    expect(bob.status()).toMatchObject({ isConnected: false });
     await bob.app.edit(`${board.id} all`, (shown) => shown && { ...shown, votes: 10 });
-    await outliveKeys(site.replicas[0].url, bearer(adminSecret));
+    await outliveKeysAt(site);
     for (const user of [ann, bob]) {
       await user.reload();
       await user.sync();
     }
 
-    await soon(() => ann.status().refused).toMatchObject([{ error: { code: 'IDEMPOTENCY_EXPIRED' } }]);
-    await soon(async () => (await cardsAt(site.replicas[0], board)).map(({ value }) => value.votes)).toEqual([1, 10]);
+    await world.pass(retryMilliseconds);
+    expect(ann.status().refused).toMatchObject([{ error: { code: 'IDEMPOTENCY_EXPIRED' } }]);
+    expect((await cardsAt(site.replicas[0], board)).map(({ value }) => value.votes)).toEqual([1, 10]);
     expect(await ann.card()).toMatchObject({ votes: 1 });
   });
 });

@@ -3,37 +3,28 @@
  * requests and answers, browsers crash and migrate their schema, tokens expire, another user signs in, edits are
  * refused, and a server restarts. In the end all copies are equal, and every increment counts once.
  */
-import { inspect, isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { seed as firstSeed, scaled } from '../../seed.ts';
-import { freePort } from '../../servers/free-port.ts';
-import type { RedisServer } from '../../servers/redis.ts';
-import { startRedisWithLog } from '../../servers/redis-with-log.ts';
-import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
-import { eventually } from '../../servers/wait.ts';
 import { Random } from '../../simulation/random.ts';
+import type { WorldServer } from '../../world/server.ts';
+import type { World } from '../../world/world.ts';
 import { type Account, addMember, asAdmin, closedSite, type Member, notesOf, upsert } from './members.ts';
-import { announceOnline } from './network.ts';
-import { connectBrowsers, type Note, TestBrowser } from './rxdb-browser.ts';
+import { type Note, TestBrowser } from './rxdb-browser.ts';
+import { closeWorld, openWorld, retryMilliseconds } from './world.ts';
 
 const runs = scaled(8);
 const schedulesPerRestart = 8;
 
-let redis: RedisServer;
-let a: EmbeddedServer;
-let b: EmbeddedServer;
-let port: string;
-const openB = () => openServer({ ...closedSite, REDIS_URL: redis.url, REPLICA_ID: 'b', PORT: port });
+let world: World;
+let a: WorldServer;
+let b: WorldServer;
 beforeAll(async () => {
-  connectBrowsers();
-  redis = await startRedisWithLog();
-  port = String(await freePort());
-  a = await openServer({ ...closedSite, REDIS_URL: redis.url, REPLICA_ID: 'a' });
-  b = await openB();
+  world = await openWorld();
+  const site = await world.openSite({ settings: closedSite, replicas: 2 });
+  a = site.at(0);
+  b = site.at(1);
 });
-afterAll(async () => {
-  for (const open of [a, b, redis]) await open?.[Symbol.asyncDispose]();
-});
+afterAll(closeWorld);
 
 /** Documents that nobody removes. */
 const counted = ['a', 'b', 'c'];
@@ -69,7 +60,7 @@ class Schedule {
 
   async run(): Promise<void> {
     await upsert(a, 'notes', { _id: `${this.#prefix}secret`, project: this.#bob.name });
-    await eventually('both replicas have the projects', async () => (await notesOf(b, this.#bob)).length === 1);
+    await world.settled();
     for (const browser of this.#browsers) {
       await browser.open(this.#anyServer());
       await this.#edit(browser);
@@ -77,15 +68,9 @@ class Schedule {
     for (let steps = 10 + this.#random.below(30); steps > 0; steps -= 1) await this.#step();
     for (const account of this.#accounts.values()) account.token = this.#ann.token;
     for (const browser of this.#browsers) browser.network = 'online';
-    const isEqual = async () => {
-      // The live queries of the browsers may wait some seconds before they connect again.
-      for (const { session } of this.#browsers) session.replication.reSync();
-      announceOnline();
-      return (await this.#copies()).every((copy, _, [first]) => isDeepStrictEqual(copy, first));
-    };
-    await eventually('all copies are equal', isEqual).catch(async (cause) => {
-      throw new Error(inspect(await this.#copies(), { depth: 5 }), { cause });
-    });
+    await world.pass(retryMilliseconds);
+    const [first, ...others] = await this.#copies();
+    for (const copy of others) expect(copy).toStrictEqual(first);
     const documents = await notesOf(a, this.#ann);
     const counts = documents.map(({ _id, visits = 0 }) => [_id.slice(this.#prefix.length), visits] as const);
     const kept = counts.filter(([name]) => !removable.includes(name));
@@ -118,7 +103,7 @@ class Schedule {
       case 3:
         return await this.#writeByProgram();
       case 4:
-        return await new Promise((resolve) => setTimeout(resolve, this.#random.below(50)));
+        return await world.pass(this.#random.below(50));
       case 5:
         return await this.#remove(browser);
       case 6:
@@ -206,8 +191,9 @@ it(`ends with equal copies and exact counters in ${runs} random schedules`, {
 }, async () => {
   for (let seed = firstSeed; seed < firstSeed + runs; seed += 1) {
     if (seed % schedulesPerRestart === 0) {
-      const restarted = b[Symbol.asyncDispose]().then(openB);
-      b = await restarted;
+      await b.stop();
+      b.wipe();
+      await b.start();
     }
     await new Schedule(seed, await addMember(a, 'ann'), await addMember(a, 'bob')).run().catch((cause) => {
       throw new Error(`the schedule fails that is the first of TEST_SEED=${seed}`, { cause });

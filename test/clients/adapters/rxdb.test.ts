@@ -1,18 +1,19 @@
 /** `tideline/rxdb`: which documents a copy in RxDB has, and what happens to edits that the server refuses. */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../../server/identity/tokens.ts';
-import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
-import { eventually } from '../../servers/wait.ts';
+import type { EmbeddedServer } from '../../servers/tideline.ts';
 import { Random } from '../../simulation/random.ts';
-import { connectBrowsers, type Note, TestBrowser } from './rxdb-browser.ts';
+import type { World } from '../../world/world.ts';
+import { type Note, TestBrowser } from './rxdb-browser.ts';
+import { closeWorld, openWorld } from './world.ts';
 
-beforeAll(connectBrowsers);
+let world: World;
+beforeAll(async () => {
+  world = await openWorld();
+});
+afterAll(closeWorld);
 
-const shows = (browser: TestBrowser, ids: readonly string[]) =>
-  eventually(`the copy has ${ids}`, async () => {
-    const shown = (await browser.shown()).map(({ _id }) => _id);
-    return JSON.stringify(shown) === JSON.stringify(ids);
-  });
+const idsIn = async (browser: TestBrowser) => (await browser.shown()).map(({ _id }) => _id);
 
 const upsertMany = `mutation ($collection: String!, $documents: [JSON!]!) {
   upsertMany(collection: $collection, documents: $documents) { documents { _id } }
@@ -20,52 +21,54 @@ const upsertMany = `mutation ($collection: String!, $documents: [JSON!]!) {
 
 describe('a copy in RxDB', () => {
   it('drops removed documents, also if it has to load everything again', async () => {
-    await using first = await openServer();
-    await using second = await openServer();
+    await using first = await world.openServer();
+    await using second = await world.openServer();
     const write = (server: EmbeddedServer, ...ids: readonly string[]) =>
       server.run(upsertMany, { collection: 'notes', documents: ids.map((_id) => ({ _id })) });
     const browser = new TestBrowser('again', 'notes', new Random(1));
     await write(first, 'a', 'b', 'c');
     await browser.open(first.url);
-    await shows(browser, ['a', 'b', 'c']);
+    await world.settled();
+    expect(await idsIn(browser)).toEqual(['a', 'b', 'c']);
     browser.crash();
     await first.run('mutation { remove(collection: "notes", id: "b") { ids } }');
     await browser.open(first.url);
-    await shows(browser, ['a', 'c']);
+    await world.settled();
+    expect(await idsIn(browser)).toEqual(['a', 'c']);
     browser.crash();
     // The second server has another history, and does not know the tokens of the first.
     await write(second, 'c', 'd');
     await browser.open(second.url);
-    await shows(browser, ['c', 'd']);
+    await world.settled();
+    expect(await idsIn(browser)).toEqual(['c', 'd']);
     await browser.close();
   });
 
   it('sends the removal of a document that the app removed, inserted again and removed again', async () => {
-    await using server = await openServer();
+    await using server = await world.openServer();
     await server.run(upsertMany, { collection: 'notes', documents: [{ _id: 'a' }, { _id: 'b' }] });
     const browser = new TestBrowser('twice', 'notes', new Random(1));
     await browser.open(server.url);
-    await shows(browser, ['a', 'b']);
+    await world.settled();
+    expect(await idsIn(browser)).toEqual(['a', 'b']);
     const remove = async () => (await browser.notes.findOne('a').exec())?.incrementalRemove();
     browser.network = 'offline';
     // Nothing more is sent while a request has no answer: the push of this edit, or a pull that began before it.
     const sent = vi.spyOn(browser, 'send');
     await (await browser.notes.findOne('b').exec())?.incrementalPatch({ text: 'edited' });
-    await eventually('a request is on its way', () => sent.mock.calls.length > 0);
+    await world.until(() => sent.mock.calls.length > 0);
     await remove();
     await browser.notes.insert({ _id: 'a', text: 'again' });
     await remove();
     browser.network = 'online';
-    await eventually('the server has removed it', async () => {
-      browser.session.replication.reSync();
-      const data = await server.run('{ documents(collection: "notes") { nodes { _id } } }');
-      return JSON.stringify(data) === JSON.stringify({ documents: { nodes: [{ _id: 'b' }] } });
-    });
+    await world.settled();
+    const data = await server.run('{ documents(collection: "notes") { nodes { _id } } }');
+    expect(data).toEqual({ documents: { nodes: [{ _id: 'b' }] } });
     await browser.close();
   });
 
   it('gets a twentieth of the bytes if it is opened again after one document in a hundred changed', async () => {
-    await using server = await openServer();
+    await using server = await world.openServer();
     const documents = Array.from({ length: 10_000 }, (_, index) => ({
       _id: `${index}`,
       text: `the text of ${index}`,
@@ -92,7 +95,7 @@ describe('a copy in RxDB', () => {
 describe('a copy of what its user may see', () => {
   let server: EmbeddedServer;
   beforeAll(async () => {
-    server = await openServer({ JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret });
+    server = await world.openServer({ JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret });
   });
   afterAll(() => server?.[Symbol.asyncDispose]());
 
@@ -118,11 +121,14 @@ describe('a copy of what its user may see', () => {
       { _id: 'd', owner: 'bob', color: 'red' },
     );
     const browser = await openFor('ada', { path: 'color', eq: 'red' });
-    await shows(browser, ['a', 'b']);
+    await world.settled();
+    expect(await idsIn(browser)).toEqual(['a', 'b']);
     await asAdmin({ _id: 'a', owner: 'bob' }, { _id: 'b', color: 'blue' }, { _id: 'c', color: 'red' });
-    await shows(browser, ['c']);
+    await world.settled();
+    expect(await idsIn(browser)).toEqual(['c']);
     await insert(browser, { _id: 'e', owner: 'ada', color: 'green' });
-    await shows(browser, ['c']);
+    await world.settled();
+    expect(await idsIn(browser)).toEqual(['c']);
     const { data } = await server.ask('{ document(collection: "cars", id: "e") { value } }', {}, bearer(adminSecret));
     expect(data).toEqual({ document: { value: { _id: 'e', owner: 'ada', color: 'green' } } });
     await browser.close();
@@ -131,7 +137,8 @@ describe('a copy of what its user may see', () => {
   it('takes back edits that the server refuses, and keeps all others', async () => {
     await asAdmin({ _id: 'f', owner: 'eve' }, { _id: 'g', owner: 'eve' });
     const browser = await openFor('eve');
-    await shows(browser, ['f', 'g']);
+    await world.settled();
+    expect(await idsIn(browser)).toEqual(['f', 'g']);
     const refusals: unknown[] = [];
     browser.session.replication.error$.subscribe(({ parameters }) => refusals.push(parameters.errors));
     browser.network = 'offline';
@@ -144,7 +151,8 @@ describe('a copy of what its user may see', () => {
     await insert(browser, { _id: 'h', owner: 'eve' });
     await insert(browser, { _id: 'i', owner: 'bob' });
     browser.network = 'online';
-    await shows(browser, ['f', 'g', 'h']);
+    await world.settled();
+    expect(await idsIn(browser)).toEqual(['f', 'g', 'h']);
     await browser.session.replication.awaitInSync();
     const cars = [
       { _id: 'f', owner: 'eve' },
@@ -162,16 +170,13 @@ describe('a copy of what its user may see', () => {
   it('comes in smaller pages if the server does not let its user ask for so much at once', async () => {
     const CLIENT_COST_PER_MINUTE = '2000';
     const settings = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret, CLIENT_COST_PER_MINUTE };
-    // The first operations of a process take so long that their time alone would use up this budget.
-    await using strict = await openServer(settings, { processorTime: () => 0 });
+    await using strict = await world.openServer(settings);
     const documents = Array.from({ length: 20 }, (_, index) => ({ _id: `${index + 10}`, owner: 'ann' }));
     await strict.ask(upsertMany, { collection: 'cars', documents }, bearer(adminSecret));
     const browser = new TestBrowser('ann', 'cars', new Random(1), { accessToken: () => tokenOf({ sub: 'ann' }) });
     await browser.open(strict.url);
-    await shows(
-      browser,
-      documents.map(({ _id }) => _id),
-    );
+    await world.settled();
+    expect(await idsIn(browser)).toEqual(documents.map(({ _id }) => _id));
     await browser.close();
   });
 });

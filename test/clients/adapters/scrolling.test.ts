@@ -1,20 +1,25 @@
 /** A chat that loads on demand: what travels when a member scrolls back, and writes offline. */
 import { createLiveQueryCollection, eq } from '@tanstack/db';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { openServer, type TestServer } from '../../servers/tideline.ts';
+import type { TestServer } from '../../servers/tideline.ts';
 import { Random } from '../../simulation/random.ts';
+import type { World } from '../../world/world.ts';
+import { Device } from './device.ts';
 import { addMember, asAdmin, closedSite, notesOf, upsert } from './members.ts';
-import { Device, Page, received } from './page.ts';
+import { Page, received } from './page.ts';
+import { closeWorld, openWorld } from './world.ts';
 
+let world: World;
 let server: TestServer;
 beforeAll(async () => {
-  server = await openServer(closedSite);
+  world = await openWorld();
+  server = await world.openServer(closedSite);
 });
-afterAll(() => server[Symbol.asyncDispose]());
+afterAll(closeWorld);
 
 async function openChat(length: number, direction: 'asc' | 'desc' = 'desc') {
   const ann = await addMember(server, 'ann');
-  const device = await Device.open([Number(new URL(server.url).port)]);
+  const device = Device.open(server);
   const note = (n: number) => ({ _id: `${ann.name} ${n}`, project: ann.name, n });
   const d = Array.from({ length }, (_, n) => note(n));
   await asAdmin(server, 'mutation ($d: [JSON!]!) { upsertMany(collection: "notes", documents: $d) { __typename } }', {
@@ -39,13 +44,13 @@ async function openChat(length: number, direction: 'asc' | 'desc' = 'desc') {
       [Symbol.asyncDispose]: () => query.cleanup().then(() => page.close()),
     };
   };
-  return { ann, device, note, open, [Symbol.asyncDispose]: () => device[Symbol.asyncDispose]() };
+  return { ann, device, note, open };
 }
 
 const downFrom = (top: number, length: number) => Array.from({ length }, (_, at) => top - at);
 
 it('transfers each row about once, with few subscriptions', async () => {
-  await using chat = await openChat(1_000);
+  const chat = await openChat(1_000);
   await using tab = chat.open();
   received.characters = 0;
   await tab.query.preload();
@@ -54,18 +59,20 @@ it('transfers each row about once, with few subscriptions', async () => {
   expect(tab.shown()).toEqual(downFrom(999, 630));
   for (let n = 1_000; n < 1_005; n += 1) {
     await upsert(server, 'notes', chat.note(n));
-    await expect.poll(tab.shown).toEqual(downFrom(n, 630));
+    await world.settled();
+    expect(tab.shown()).toEqual(downFrom(n, 630));
   }
 
   // A row takes about 80 characters.
   expect(received.characters).toBeLessThan(90_000);
   expect(tab.subscriptions()).toBeLessThan(16);
   await tab.query.cleanup();
-  await expect.poll(() => [tab.subscriptions(), tab.page.collection.size]).toEqual([0, 0]);
+  await world.settled();
+  expect([tab.subscriptions(), tab.page.collection.size]).toEqual([0, 0]);
 });
 
 it.each(['asc', 'desc'] as const)('misses no row that comes or moves between the pages, %s', async (direction) => {
-  await using chat = await openChat(150, direction);
+  const chat = await openChat(150, direction);
   await using tab = chat.open();
   const random = new Random(1);
   await tab.query.preload();
@@ -74,14 +81,15 @@ it.each(['asc', 'desc'] as const)('misses no row that comes or moves between the
     await tab.query.utils.setWindow({ offset: 0, limit });
     await upsert(server, 'notes', { ...chat.note(random.below(300)), n: random.below(150) });
     const all = (await notesOf(server, chat.ann)).map(({ n }) => Number(n)).sort((a, b) => a - b);
-    await expect.poll(tab.shown, { interval: 5 }).toEqual((direction === 'asc' ? all : all.reverse()).slice(0, limit));
+    await world.settled();
+    expect(tab.shown()).toEqual((direction === 'asc' ? all : all.reverse()).slice(0, limit));
   }
 });
 
 it.each(['kept', 'stamped'])(
   'loads one page after writes before and after an offline reload, which are %s',
   async (fate) => {
-    await using chat = await openChat(500);
+    const chat = await openChat(500);
     const message = (n: number) => ({ ...chat.note(n), text: fate, n: fate === 'stamped' ? undefined : n });
     // As if the server set the field by which the chat is sorted.
     const { fetch } = globalThis;
@@ -97,22 +105,23 @@ it.each(['kept', 'stamped'])(
       tab.page.collection.insert(message(500));
     }
     await using tab = chat.open();
-    await expect.poll(() => tab.page.collection.size).toBe(1);
+    await world.settled();
+    expect(tab.page.collection.size).toBe(1);
     const { isPersisted } = tab.page.collection.insert(message(501));
-    await expect.poll(() => tab.page.unsent()).toBe(2);
+    await world.settled();
+    expect(await tab.page.unsent()).toBe(2);
 
     chat.device.goOnline(0);
     await isPersisted.promise.catch(() => undefined);
 
-    await expect
-      .poll(() =>
-        tab
-          .shown()
-          .filter((n) => Number(n) < 500)
-          .slice(0, 28),
-      )
-      .toEqual(downFrom(499, 28));
-    await expect.poll(() => tab.page.connection.status.get().loading).toBeUndefined();
+    await world.settled();
+    expect(
+      tab
+        .shown()
+        .filter((n) => Number(n) < 500)
+        .slice(0, 28),
+    ).toEqual(downFrom(499, 28));
+    expect(tab.page.connection.status.get().loading).toBeUndefined();
     expect(tab.page.collection.size).toBeLessThan(100);
     await tab.query.utils.setWindow({ offset: 0, limit: 90 });
     expect(tab.shown().slice(2)).toEqual(downFrom(499, 88));

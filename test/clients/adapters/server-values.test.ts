@@ -1,31 +1,28 @@
 /** Both offline adapters end up with the values that the server sets, and with its verdict on what it checks. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
+import type { EmbeddedServer } from '../../servers/tideline.ts';
 import { root } from '../../tidy/source-files.ts';
+import type { World } from '../../world/world.ts';
 import { type App, adapters } from './apps.ts';
 import { addMember, closedSite, type Member, notesOf, upsert } from './members.ts';
-import { announceOnline } from './network.ts';
-import { connectBrowsers } from './rxdb-browser.ts';
+import { closeWorld, openWorld } from './world.ts';
 
+let world: World;
 let server: EmbeddedServer;
 beforeAll(async () => {
-  connectBrowsers();
-  server = await openServer({ ...closedSite, COLLECTIONS: join(root, 'test/clients/adapters/signed-notes.ts') });
+  world = await openWorld();
+  server = await world.openServer({ ...closedSite, COLLECTIONS: join(root, 'test/clients/adapters/signed-notes.ts') });
 });
-afterAll(() => server?.[Symbol.asyncDispose]());
-
-const soon = <Value>(read: () => Value | Promise<Value>) =>
-  expect.poll(() => {
-    announceOnline();
-    return read();
-  });
+afterAll(closeWorld);
 
 /** Waits until the server has the text, and the app shows the server's note. @returns this note */
 async function agreed(app: App, member: Member, text: string) {
-  await soon(() => notesOf(server, member)).toMatchObject([{ text }]);
+  await world.settled();
+  expect(await notesOf(server, member)).toMatchObject([{ text }]);
   const notes = await notesOf(server, member);
-  await soon(() => app.shown()).toEqual(notes);
+  await world.settled();
+  expect(await app.shown()).toEqual(notes);
   return notes[0];
 }
 
@@ -56,7 +53,8 @@ describe.each(adapters)('%s', (_, open) => {
     const note = await agreed(app, ann, 'a');
 
     await app.change(_id, { author: 'eve' });
-    await soon(() => app.shown()).toEqual([note]);
+    await world.settled();
+    expect(await app.shown()).toEqual([note]);
     expect(await notesOf(server, ann)).toEqual([note]);
     expect(app.reports()).toEqual([]);
   });
@@ -73,9 +71,10 @@ describe.each(adapters)('%s', (_, open) => {
     app.setOnline(true);
 
     const numbered = [note(1), note(3)].map((one, place) => ({ ...one, number: place + 1 }));
-    await soon(() => app.shown()).toMatchObject(numbered);
+    await world.settled();
+    expect(await app.shown()).toMatchObject(numbered);
     expect(await notesOf(server, ann)).toMatchObject(numbered);
-    await soon(app.reports).toMatchObject([{ code: 'NOT_UNIQUE' }]);
+    expect(app.reports()).toMatchObject([{ code: 'NOT_UNIQUE' }]);
   });
 
   it('hands back a write that mustExist or strict refuses, and sends the next', async () => {
@@ -86,7 +85,8 @@ describe.each(adapters)('%s', (_, open) => {
     await app.insert({ _id: `${ann.name} 3`, project: ann.name, text: 'a' });
 
     await agreed(app, ann, 'a');
-    await soon(app.reports).toMatchObject([
+    await world.settled();
+    expect(app.reports()).toMatchObject([
       { code: 'DOCUMENT_NOT_FOUND', message: expect.stringContaining('parent must name one that exists') },
       { code: 'BAD_USER_INPUT', message: expect.stringContaining('txet is not defined') },
     ]);

@@ -1,5 +1,4 @@
 /** An app with several collections on one connection, with TanStack DB and with RxDB. */
-import 'fake-indexeddb/auto';
 import { createCollection } from '@tanstack/db';
 import { createRxDatabase, type RxCollection } from 'rxdb';
 import { getRxStorageMemory } from 'rxdb/plugins/storage-memory';
@@ -54,7 +53,7 @@ async function withRxDb({ connection, collection, name, waits, refused }: Openin
   const properties = { _id: { type: 'string', maxLength: 100 } } as const;
   const schema = { version: 0, primaryKey: '_id', type: 'object', properties, required: ['_id'] } as const;
   const { rows } = await database.addCollections<{ rows: RxCollection<Row> }>({ rows: { schema } });
-  const replication = replicateTideline({ collection: rows, name: collection, connection, retryTime: 20 });
+  const replication = replicateTideline({ collection: rows, name: collection, connection });
   replication.error$.subscribe(({ parameters: { errors = [], pushRows } }) => {
     if (pushRows) refused(pushRows[0]?.newDocumentState._id);
     else for (const { message } of errors) waits(message);

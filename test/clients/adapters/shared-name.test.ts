@@ -1,9 +1,9 @@
 /** A page without a token belongs to nobody once a second user has signed in under its `offline` name. */
-import 'fake-indexeddb/auto';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { clearStored } from '../../../clients/outbox/clear-stored.ts';
 import { Copies } from '../../../clients/tanstack-db/copies.ts';
 import { StoredTexts } from '../../../clients/yjs/stored-texts.ts';
+import { closeWorld, openWorld } from './world.ts';
 
 const [ann, bob] = ['subject ann', 'subject bob'] as const;
 const quiet = () => undefined;
@@ -22,6 +22,8 @@ function fillDisk() {
   });
 }
 
+beforeAll(openWorld);
+afterAll(closeWorld);
 beforeEach(() => {
   const items: Record<string, string> = Object.create({
     getItem: (name: string) => items[name] ?? null,

@@ -3,19 +3,21 @@ import { type CollectionConfig, createCollection } from '@tanstack/db';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { Connection, type TidelineUtils, tidelineCollectionOptions } from '../../../clients/tanstack-db/tanstack-db.ts';
-import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
-import { Device, Page, type Row } from './page.ts';
+import type { EmbeddedServer } from '../../servers/tideline.ts';
+import type { World } from '../../world/world.ts';
+import { Device } from './device.ts';
+import { Page, type Row } from './page.ts';
+import { closeWorld, openWorld } from './world.ts';
 
+let world: World;
 let server: EmbeddedServer;
 let device: Device;
 beforeAll(async () => {
-  server = await openServer();
-  device = await Device.open([Number(new URL(server.url).port)]);
+  world = await openWorld();
+  server = await world.openServer();
+  device = Device.open(server);
 });
-afterAll(async () => {
-  await device?.[Symbol.asyncDispose]();
-  await server?.[Symbol.asyncDispose]();
-});
+afterAll(closeWorld);
 
 const counters = ['hits'];
 
@@ -50,7 +52,7 @@ it('shows own writes at once and never an older version again, and ends them onc
   await page.close();
 });
 
-// test/clients/types.test.ts compiles the annotations, which programs of the releases have.
+// `npm run typecheck` compiles the annotations, which programs of the releases have.
 it('has options that fit a CollectionConfig with their utils or without', async () => {
   await server.run('mutation { upsert(collection: "typed", document: { _id: "a" }) { __typename } }');
   const connection = new Connection({ url: device.url, webSocketImpl: WebSocket });
@@ -86,13 +88,16 @@ it('keeps rows and writes over a reload without a network', async () => {
     { _id: 'c', n: 1 },
   ];
   expect(first.rows).toEqual(rows);
-  await expect.poll(() => first.unsent()).toBe(3);
+  await world.settled();
+  expect(await first.unsent()).toBe(3);
   await first.close();
   const second = new Page(device, options);
-  await expect.poll(() => second.rows).toEqual(rows);
+  await world.settled();
+  expect(second.rows).toEqual(rows);
   device.goOnline(0);
   const read = async () => server.run('{ documents(collection: "reload") { nodes { value } } }');
-  await expect.poll(read).toEqual({ documents: { nodes: rows.map((value) => ({ value })) } });
+  await world.settled();
+  expect(await read()).toEqual({ documents: { nodes: rows.map((value) => ({ value })) } });
   expect(second.rows).toEqual(rows);
   await second.close();
 });

@@ -7,29 +7,24 @@ import {
   withMembers,
   withoutMembers,
 } from '../../../clients/tanstack-db/tanstack-db.ts';
-import { adminSecret, bearer } from '../../server/identity/tokens.ts';
-import { outliveKeys } from '../../servers/expired-keys.ts';
-import { openServer } from '../../servers/tideline.ts';
-import { eventually } from '../../servers/wait.ts';
+import { adminSecret } from '../../server/identity/tokens.ts';
+import type { World } from '../../world/world.ts';
+import { Device } from './device.ts';
 import type { Member } from './members.ts';
-import { announceOnline } from './network.ts';
-import { Device, resultOf } from './page.ts';
+import { resultOf } from './page.ts';
 import type { Card } from './schedules/app.ts';
-import { addBoard, cardsAt, cardsSite, connect, openSite, type Site } from './schedules/site.ts';
+import { addBoard, cardsAt, connect, openSite, outliveKeysAt, type Site } from './schedules/site.ts';
 import { cardsOf } from './schedules/tanstack-app.ts';
+import { closeWorld, openWorld, retryMilliseconds } from './world.ts';
 
+let world: World;
 let site: Site;
 beforeAll(async () => {
+  world = await openWorld();
   site = await openSite();
 });
-afterAll(() => site?.[Symbol.asyncDispose]());
+afterAll(closeWorld);
 afterEach(() => void vi.restoreAllMocks());
-
-const until = (what: string, condition: () => boolean | Promise<boolean>) =>
-  eventually(what, () => {
-    announceOnline();
-    return condition();
-  });
 
 async function openPage(member: Member, device: Pick<Device, 'url'>, options: Partial<TidelineCollection<Card>> = {}) {
   const [connection, end] = connect(
@@ -43,7 +38,8 @@ async function openPage(member: Member, device: Pick<Device, 'url'>, options: Pa
   };
   onTestFinished(close);
   if (options.syncMode === 'on-demand') cards.subscribeChanges(() => undefined, { includeInitialState: true });
-  await until('the cards are shown', () => cards.size >= 3);
+  await world.settled();
+  expect(cards.size).toBeGreaterThanOrEqual(3);
   const status = () => cards.utils.status.get();
   return {
     cards,
@@ -51,7 +47,10 @@ async function openPage(member: Member, device: Pick<Device, 'url'>, options: Pa
     status,
     close,
     set: (id: string, fields: Partial<Card>) => cards.update(id, (draft) => void Object.assign(draft, fields)),
-    sent: () => until('nothing waits', () => status().waiting === 0),
+    async sent() {
+      await world.pass(retryMilliseconds);
+      expect(status().waiting).toBe(0);
+    },
   };
 }
 
@@ -78,7 +77,8 @@ async function openBoard(options?: Partial<TidelineCollection<Card>>) {
   /** Bob writes, and Ann's replica has it. */
   const bobWrites = async (title: string) => {
     await bob.set(id, { title }).isPersisted.promise;
-    await until('both replicas have it', async () => (await titles())[0] === title);
+    await world.settled();
+    expect((await titles())[0]).toBe(title);
   };
   return { board, device, ann, bob, id, second, titles, open, reload, bobWrites };
 }
@@ -98,34 +98,34 @@ it.each(['eager', 'on-demand'] as const)('W8: lists an older offline edit as a c
   device.goOffline();
   ann.set(id, { title: 'draft of Ann' });
   ann.set(id, { title: 'of Ann' });
-  await until('she is offline', () => !ann.status().isConnected);
+  await world.settled();
+  expect(ann.status().isConnected).toBe(false);
   await bobWrites('of Bob');
 
   device.goOnline(0);
 
-  await until('Ann sees the conflict', () => ann.cards.utils.conflicts.get().has(id));
+  await world.settled();
+  expect(ann.cards.utils.conflicts.get().has(id)).toBe(true);
   await ann.sent();
   expect(await titles()).toEqual(['of Bob', 'of Ann']);
 });
 
 it('W9: keeps a value that an unsent edit hides, and merges the members of a set, across a reload', async () => {
-  const { device, ann, bob, id, second, titles, reload, bobWrites } = await openBoard();
+  const { board, device, ann, bob, id, second, titles, reload, bobWrites } = await openBoard();
   const heal = cutPushes(device);
   ann.set(id, { title: 'of Ann' });
   ann.set(second, { labels: withMembers(withoutMembers(ann.cards.get(second)?.labels, ['old']), ['a']) });
   bob.set(second, { labels: withMembers(bob.cards.get(second)?.labels, ['b', 'c']) });
   await bobWrites('of Bob');
-  let page = ann;
-  await until("her stored rows have Bob's writes", async () => {
-    page = await reload(page);
-    await until('her rows have caught up', () => page.status().loading === undefined && page.status().waiting === 2);
-    const database = await resultOf(indexedDB.open(`tideline cards ${id.replace(/board(\d+).*/, 'ann$1')}`));
-    const row = await resultOf(database.transaction('rows').objectStore('rows').get(id));
-    database.close();
-    return row.title === 'of Bob';
-  });
+  let page = await reload(ann);
+  expect([page.status().loading, page.status().waiting]).toEqual([undefined, 2]);
+  const database = await resultOf(indexedDB.open(`tideline cards ${board.members[0].name}`));
+  const row = await resultOf(database.transaction('rows').objectStore('rows').get(id));
+  database.close();
+  expect(row.title).toBe('of Bob');
   page = await reload(page);
-  await until('her writes are shown', () => page.cards.get(id)?.title === 'of Ann');
+  await world.settled();
+  expect(page.cards.get(id)?.title).toBe('of Ann');
   expect(membersOf(page.cards.get(second)?.labels)).toEqual(['a', 'b', 'c']);
 
   page.set(id, { title: 'of Ann, again' });
@@ -134,21 +134,26 @@ it('W9: keeps a value that an unsent edit hides, and merges the members of a set
 
   await page.sent();
   expect(await titles()).toEqual(['of Ann, again', 'of Bob']);
-  await until('Bob has her labels', () => membersOf(bob.cards.get(second)?.labels).join() === 'a,b');
+  await world.settled();
+  expect(membersOf(bob.cards.get(second)?.labels).join()).toBe('a,b');
 });
 
 it('W10, W14: shows and counts the writes of another tab, and edits them without a conflict', async () => {
   const { device, ann, id, titles, open } = await openBoard();
   await ann.set(id, { title: 'earlier' }).isPersisted.promise;
   const tab = await open();
-  await until('the second tab has it', () => tab.cards.get(id)?.title === 'earlier' && !tab.status().loading);
+  await world.settled();
+  expect(tab.cards.get(id)?.title).toBe('earlier');
+  expect(tab.status().loading).toBeUndefined();
   device.goOffline();
 
   ann.set(id, { title: 'first tab' });
-  await until('the second tab counts it', () => tab.connection.status.get().waiting === 1);
+  await world.settled();
+  expect(tab.connection.status.get().waiting).toBe(1);
   expect(tab.cards.get(id)?.title).toBe('first tab');
   tab.set(id, { title: 'second tab' });
-  await until('the first tab counts both', () => ann.status().waiting === 2);
+  await world.settled();
+  expect(ann.status().waiting).toBe(2);
   device.goOnline(0);
 
   await Promise.all([ann.sent(), tab.sent()]);
@@ -170,7 +175,8 @@ it('W11: lets a write that a former release stored replace only what is older', 
 
   await open();
 
-  await until('both are sent', async () => (await titles(second))[0] === 'of Ann');
+  await world.settled();
+  expect((await titles(second))[0]).toBe('of Ann');
   expect([await titles(), await titles(second)]).toEqual([['of Bob', 'of Ann'], ['of Ann']]);
 });
 
@@ -197,20 +203,24 @@ it('W13, W16: makes a conflict of what arrives while a form is open, and settles
   const { device, ann, id, titles, reload, bobWrites } = await openBoard();
   const basedOn = ann.cards.utils.basedOn(id);
   await bobWrites('of Bob');
-  await until('it has arrived', () => ann.cards.get(id)?.title === 'of Bob');
+  await world.settled();
+  expect(ann.cards.get(id)?.title).toBe('of Bob');
   const save = (draft: object) => void Object.assign(draft, { title: 'of Ann' });
   await ann.cards.update(id, { metadata: { basedOn } }, save).isPersisted.promise;
   expect(await titles()).toEqual(['of Ann', 'of Bob']);
   device.goOffline();
   let page = await reload(ann);
-  await until('the stored conflict is listed', () => page.cards.utils.conflicts.get().has(id));
+  await world.settled();
+  expect(page.cards.utils.conflicts.get().has(id)).toBe(true);
   await expect(page.cards.utils.settle(id, 'title..', 1)).rejects.toMatchObject({ code: 'BAD_USER_INPUT' });
 
   await page.cards.utils.settle(id, 'title', 'of Ann');
 
   expect(page.cards.utils.conflicts.get().size).toBe(0);
   page = await reload(page);
-  await until('it waits', () => page.status().waiting === 1 && page.cards.utils.conflicts.get().size === 0);
+  await world.settled();
+  expect(page.status().waiting).toBe(1);
+  expect(page.cards.utils.conflicts.get().size).toBe(0);
   device.goOnline(0);
   await page.sent();
   expect(await titles()).toEqual(['of Ann']);
@@ -219,7 +229,8 @@ it('W13, W16: makes a conflict of what arrives while a form is open, and settles
 it('edits old rows and an unsent one in one write, without a conflict', async () => {
   const { board, device, ann, id, second, titles, bobWrites } = await openBoard();
   await bobWrites('of Bob');
-  await until('it has arrived', () => ann.cards.get(id)?.title === 'of Bob');
+  await world.settled();
+  expect(ann.cards.get(id)?.title).toBe('of Bob');
   device.goOffline();
   const ids = [id, second, `${board.id} 2`];
   ann.cards.insert({ _id: `${board.id} 2`, board: board.id, title: 'new' });
@@ -239,11 +250,13 @@ it('W15: keeps a refused write across reloads until it is dismissed, or the stor
   await expect(duplicate('two')).rejects.toMatchObject({ code: 'NOT_UNIQUE' });
 
   let page = await reload(ann);
-  await until('both are listed', () => page.connection.status.get().refused.length === 2);
+  await world.settled();
+  expect(page.connection.status.get().refused.length).toBe(2);
   await page.status().refused[0]?.dismiss();
   page = await reload(page);
 
-  await until('one is listed', () => page.status().refused.length > 0);
+  await world.settled();
+  expect(page.status().refused.length).toBeGreaterThan(0);
   const rows = [{ _id: id, before: { title: 'first' }, after: { title: 'two' } }];
   expect(page.status().refused).toMatchObject([{ collection: 'cards', error: { code: 'NOT_UNIQUE' }, rows }]);
   await page.close();
@@ -254,21 +267,22 @@ it('W15: keeps a refused write across reloads until it is dismissed, or the stor
 it('W17: keeps a unique value at a cut-off replica, lets other writes pass, and fails over', async () => {
   const { board, device, ann, id, second, titles } = await openBoard();
   const added = `${board.id} 2`;
-  site.links[0].cut();
-  onTestFinished(site.links[0].heal);
+  site.replicas[0].cutFromRedis();
+  onTestFinished(() => site.replicas[0].healRedis());
 
   ann.cards.insert({ _id: added, board: board.id, code: added });
   ann.set(added, { title: 'behind it' });
   ann.set(id, { title: 'passes' });
 
-  await until('only two wait', () => ann.status().waiting === 2);
+  await world.pass(retryMilliseconds);
+  expect(ann.status().waiting).toBe(2);
   expect([await titles(), await titles(added)]).toEqual([['passes'], [undefined]]);
   expect(ann.status().error?.code).toMatch(/STORE_UNAVAILABLE|OUTCOME_UNKNOWN/);
-  site.links[0].heal();
+  site.replicas[0].healRedis();
   await ann.sent();
   expect([await titles(added), ann.status().error, ann.status().refused]).toEqual([['behind it'], undefined, []]);
 
-  site.links[0].cut();
+  site.replicas[0].cutFromRedis();
   const urls = site.replicas.map(({ url }) => `${url}/graphql`);
   let asked = 0;
   const inTurn = {
@@ -282,9 +296,10 @@ it('W17: keeps a unique value at a cut-off replica, lets other writes pass, and 
   expect((await cardsAt(site.replicas[1], board)).map(({ value }) => value.code)).toContain(second);
 });
 
+// The last test, as it leaves the clocks ahead.
 it('W18: hands back a write that may have counted before its key expired, and sends one that only waited', async () => {
-  await using server = await openServer(cardsSite);
-  await using device = await Device.open([Number(new URL(server.url).port)]);
+  const [server] = site.replicas;
+  const device = Device.open(server);
   const board = await addBoard(server, [{}, {}]);
   const id = `${board.id} 0`;
   const votesAt = async () => (await cardsAt(server, board))[0]?.value.votes;
@@ -293,16 +308,18 @@ it('W18: hands back a write that may have counted before its key expired, and se
   await ann.set(id, { votes: 1 }).isPersisted.promise;
   device.loseAnswers();
   ann.set(id, { votes: 11 });
-  await until('it has counted', async () => (await votesAt()) === 11);
+  await world.settled();
+  expect(await votesAt()).toBe(11);
   device.goOffline();
   ann.set(id, { votes: 111 });
   await ann.close();
 
-  await outliveKeys(server.url, bearer(adminSecret));
+  await outliveKeysAt(site);
   device.goOnline(0);
   const page = await openPage(member, device);
 
-  await until('the last is sent', async () => (await votesAt()) !== 11);
+  await world.settled();
+  expect(await votesAt()).not.toBe(11);
   await page.sent();
   expect(await votesAt()).toBe(111);
   expect(page.status().refused).toMatchObject([

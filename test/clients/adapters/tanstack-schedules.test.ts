@@ -4,15 +4,17 @@ import { scaled, seed } from '../../seed.ts';
 import { runSchedules, withoutBasedOn } from './schedules/schedule.ts';
 import { openSite, type Site } from './schedules/site.ts';
 import { openTanStackApp } from './schedules/tanstack-app.ts';
+import { closeWorld, openWorld } from './world.ts';
 
 const runs = scaled(15);
 const adapter = { open: openTanStackApp, isExact: true };
 
 let site: Site;
 beforeAll(async () => {
+  await openWorld();
   site = await openSite();
 });
-afterAll(() => site?.[Symbol.asyncDispose]());
+afterAll(closeWorld);
 
 it(`W19: loses no edit, in ${runs} schedules`, { timeout: 60_000 + 5_000 * runs }, async ({ annotate }) => {
   await annotate(JSON.stringify(await runSchedules(site, adapter, seed, runs)));

@@ -4,53 +4,25 @@
  * that are refused. No page shows a user the other's rows. At the end, each page has what the server has, and each
  * increment of each user counted once.
  */
-import { createHash } from 'node:crypto';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { scaled } from '../../seed.ts';
-import { freePort } from '../../servers/free-port.ts';
-import type { RedisServer } from '../../servers/redis.ts';
-import { startRedisWithLog } from '../../servers/redis-with-log.ts';
-import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
-import { eventually } from '../../servers/wait.ts';
+import type { Site } from '../../world/site.ts';
+import type { World } from '../../world/world.ts';
+import { Device } from './device.ts';
 import { type Account, addMember, closedSite, type Member, notesOf, upsert } from './members.ts';
-import { announceOnline } from './network.ts';
-import { byId, Device, Page, type Row } from './page.ts';
+import { byId, Page, type Row } from './page.ts';
+import { closeWorld, emptyIndexedDb, openWorld, retryMilliseconds } from './world.ts';
 
 const runs = scaled(15);
 
-let redis: RedisServer;
-let folder: string;
-const ports: number[] = [];
-const servers: EmbeddedServer[] = [];
-const devices: Device[] = [];
-
-const open = async (replica: number) => {
-  servers[replica] = await openServer({
-    ...closedSite,
-    REDIS_URL: redis.url,
-    REPLICA_ID: `r${replica}`,
-    PORT: String(ports[replica]),
-    DATA_DIR: join(folder, `r${replica}`),
-  });
-};
+let world: World;
+let site: Site;
 beforeAll(async () => {
-  redis = await startRedisWithLog();
-  folder = await mkdtemp(join(tmpdir(), 'tideline-schedules-'));
-  for (const replica of [0, 1]) {
-    ports.push(await freePort());
-    await open(replica);
-  }
-  for (const _ of [0, 1]) devices.push(await Device.open(ports));
+  world = await openWorld();
+  site = await world.openSite({ settings: closedSite, replicas: 2 });
 });
-afterAll(async () => {
-  for (const opened of [...devices, ...servers, redis]) await opened?.[Symbol.asyncDispose]();
-  await rm(folder, { recursive: true, force: true });
-});
+afterAll(closeWorld);
 
 const device = fc.nat({ max: 1 });
 const replica = fc.nat({ max: 1 });
@@ -80,16 +52,8 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('restart' as const), replica }) },
 );
 
-const hashOf = (rows: readonly Row[]) => createHash('sha256').update(JSON.stringify(rows)).digest('hex');
-
-function serverAt(replica: number): EmbeddedServer {
-  const server = servers[replica];
-  if (server === undefined) throw new Error('there are two replicas');
-  return server;
-}
-
 async function stored(replica: number, member: Member): Promise<readonly Row[]> {
-  const notes: readonly Row[] = await notesOf(serverAt(replica), member);
+  const notes: readonly Row[] = await notesOf(site.at(replica), member);
   return notes.map(({ _id, text, n, hits }) => ({ _id, text, n, hits })).sort(byId);
 }
 
@@ -127,19 +91,18 @@ class Seat {
 }
 
 async function run(steps: readonly (typeof step extends fc.Arbitrary<infer Step> ? Step : never)[]): Promise<void> {
-  const [ann, bob] = [await addMember(serverAt(0), 'ann'), await addMember(serverAt(0), 'bob')];
-  for (const { name } of [ann, bob]) await upsert(serverAt(0), 'notes', { _id: `${name} all`, project: name });
-  await eventually('both replicas have the projects', async () => (await stored(1, bob)).length === 1);
-  const seats = devices.map((found, index) => new Seat(found, `${ann.name} ${index}`, ann));
-  await eventually('the pages are loaded', () => seats.every(({ page }) => page.rows.length === 1));
+  const [ann, bob] = [await addMember(site.at(0), 'ann'), await addMember(site.at(0), 'bob')];
+  for (const { name } of [ann, bob]) await upsert(site.at(0), 'notes', { _id: `${name} all`, project: name });
+  await world.settled();
+  emptyIndexedDb();
+  const seats = [0, 1].map((index) => new Seat(Device.open(...site.replicas), `${ann.name} ${index}`, ann));
+  await world.settled();
+  for (const { page } of seats) expect(page.rows).toHaveLength(1);
   const counted = new Map([ann, bob].map((member) => [member, 0]));
   let restarted = Promise.resolve();
   for (const each of steps) {
     if (each.kind === 'restart') {
-      restarted = restarted.then(async () => {
-        await servers[each.replica]?.[Symbol.asyncDispose]();
-        await open(each.replica);
-      });
+      restarted = restarted.then(() => site.at(each.replica).restart());
       continue;
     }
     const seat = seats[each.device];
@@ -165,7 +128,7 @@ async function run(steps: readonly (typeof step extends fc.Arbitrary<infer Step>
     } else if (each.kind === 'offline') device.goOffline();
     else if (each.kind === 'online') device.goOnline(each.replica);
     else if (each.kind === 'lose answers') device.loseAnswers();
-    else if (each.kind === 'wait') await sleep(each.milliseconds);
+    else if (each.kind === 'wait') await world.pass(each.milliseconds);
     else if (each.kind === 'reload') await seat.reload();
   }
   await restarted;
@@ -174,22 +137,14 @@ async function run(steps: readonly (typeof step extends fc.Arbitrary<infer Step>
       await seat.signIn(member);
       seat.device.goOnline(index);
     }
-    let wanted: readonly Row[] = [];
-    await eventually('all have the same rows, and all increments', async () => {
-      announceOnline();
-      wanted = await stored(0, member);
-      const others = [await stored(1, member), ...seats.map(({ page }) => page.rows)];
-      const hits = wanted.find(({ _id }) => _id.endsWith('all'))?.hits ?? 0;
-      const unsent = await Promise.all(seats.map(({ page }) => page.unsent(member)));
-      return (
-        others.every((rows) => hashOf(rows) === hashOf(wanted)) &&
-        hits === counted.get(member) &&
-        unsent.every((n) => n === 0)
-      );
-    }).catch((error) => {
-      const states = seats.map(({ page }) => [page.rows, page.collection.status]);
-      expect.unreachable(`${error}: ${JSON.stringify([counted.get(member), wanted, ...states])}`);
-    });
+    await world.pass(retryMilliseconds);
+    const wanted = await stored(0, member);
+    expect(await stored(1, member)).toEqual(wanted);
+    expect(wanted.find(({ _id }) => _id.endsWith('all'))?.hits ?? 0).toBe(counted.get(member));
+    for (const { page } of seats) {
+      expect(page.rows).toEqual(wanted);
+      expect(await page.unsent(member)).toBe(0);
+    }
   }
   for (const { page } of seats) await page.close();
 }

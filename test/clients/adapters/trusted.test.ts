@@ -4,23 +4,22 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { collectionDocuments, probes } from '../../../clients/connection/documents.ts';
 import { adapterCollectionDocuments, adapterProbes } from '../../../server/operation/adapter-documents.ts';
 import { bearer } from '../../server/identity/tokens.ts';
-import { answerOf, openServer, type TestServer } from '../../servers/tideline.ts';
+import { answerOf, type TestServer } from '../../servers/tideline.ts';
+import type { World } from '../../world/world.ts';
 import { adapters } from './apps.ts';
 import { addMember, closedSite, notesOf, upsert } from './members.ts';
-import { connectBrowsers } from './rxdb-browser.ts';
+import { closeWorld, openWorld } from './world.ts';
 
 const trustedOnly = { ...closedSite, TRUSTED_DOCUMENTS_ONLY: 'true' };
+let world: World;
 let withNotes: TestServer;
 let withoutNotes: TestServer;
 beforeAll(async () => {
-  connectBrowsers();
-  withNotes = await openServer({ ...trustedOnly, TRUSTED_COLLECTIONS: 'notes' });
-  withoutNotes = await openServer({ ...trustedOnly, TRUSTED_COLLECTIONS: 'comments' });
+  world = await openWorld();
+  withNotes = await world.openServer({ ...trustedOnly, TRUSTED_COLLECTIONS: 'notes' });
+  withoutNotes = await world.openServer({ ...trustedOnly, TRUSTED_COLLECTIONS: 'comments' });
 });
-afterAll(async () => {
-  await withNotes[Symbol.asyncDispose]();
-  await withoutNotes[Symbol.asyncDispose]();
-});
+afterAll(closeWorld);
 
 it('W27: the server knows each document that the adapters send', () => {
   expect([...adapterProbes]).toEqual(expect.arrayContaining(Object.values(probes)));
@@ -67,13 +66,15 @@ describe.each(adapters)('%s', (_, open) => {
     const note = (text: string) => ({ _id: `${member.name} ${text}`, project: member.name, text });
     await upsert(withNotes, 'notes', note('a'));
     await using app = await open(withNotes, { token: member.token });
-    await expect.poll(() => app.shown()).toMatchObject([note('a')]);
+    await world.settled();
+    expect(await app.shown()).toMatchObject([note('a')]);
 
     await upsert(withNotes, 'notes', note('b'));
     await app.insert(note('c'));
     await app.insert(note('far too long a text'));
 
-    await expect.poll(() => app.shown()).toMatchObject([note('a'), note('b'), note('c')]);
+    await world.settled();
+    expect(await app.shown()).toMatchObject([note('a'), note('b'), note('c')]);
     expect(await notesOf(withNotes, member)).toMatchObject([note('a'), note('b'), note('c')]);
     expect(app.reports().map(({ code }) => code)).toEqual(['BAD_USER_INPUT']);
   });
@@ -83,6 +84,7 @@ describe.each(adapters)('%s', (_, open) => {
     await using app = await open(withoutNotes, { token });
 
     const message = expect.stringContaining('"notes", add it to the setting TRUSTED_COLLECTIONS');
-    await expect.poll(() => app.reports()[0]).toMatchObject({ code: 'UNTRUSTED_DOCUMENT', message });
+    await world.settled();
+    expect(app.reports()[0]).toMatchObject({ code: 'UNTRUSTED_DOCUMENT', message });
   });
 });

@@ -2,15 +2,14 @@
  * Ann and Bob edit the cards of one board, each on a device that loses its network or its answers, changes between two
  * replicas, is loaded again, and whose token expires. Both adapters run the same schedules.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { isDeepStrictEqual } from 'node:util';
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import { membersOf, withMembers, withoutMembers } from '../../../../clients/connection/sets.ts';
-import { eventually } from '../../../servers/wait.ts';
 import { Random } from '../../../simulation/random.ts';
+import { World } from '../../../world/world.ts';
+import type { Device } from '../device.ts';
 import type { Member } from '../members.ts';
-import { announceOnline } from '../network.ts';
-import { byId, type Device } from '../page.ts';
+import { byId } from '../page.ts';
+import { emptyIndexedDb, retryMilliseconds } from '../world.ts';
 import type { App, Card, OpenApp } from './app.ts';
 import { type Fates, fields, Judge, noFates, placeholder } from './judge.ts';
 import { addBoard, type Board, cardsAt, connect, type Site, type Stored } from './site.ts';
@@ -129,23 +128,23 @@ async function dismiss({ seat: { app, member }, judge }: Scene): Promise<void> {
 async function reload({ seat, adapter, random }: Scene): Promise<void> {
   await seat.load(adapter.open);
   // Otherwise the user may be quicker than the storage.
-  if (random.chance(0.8)) await eventually('the stored rows are shown', async () => (await seat.app.rows()).length > 0);
+  if (random.chance(0.8)) await World.present.until(async () => (await seat.app.rows()).length > 0);
 }
 
 function changeToken({ seat, random }: Scene): void {
   const { token, expired } = seat.member;
   seat.token = [token, token, token, expired, undefined][random.below(5)];
-  announceOnline();
+  World.present.browser.announce('online');
 }
 
-/** Lets the writes of a device arrive, if they can. A busy machine must not change what a schedule reaches. */
+/** Lets the writes of a device arrive, if they can. */
 async function wait({ seat, random }: Scene): Promise<void> {
-  announceOnline();
-  await sleep(random.below(10));
+  World.present.browser.announce('online');
+  await World.present.pass(random.below(10));
   for (let left = random.pick([0, 20]); left > 0; left -= 1) {
     const { isConnected, waiting, error, loading } = seat.app.synced.status.get();
     if (!isConnected || error !== undefined || (waiting === 0 && loading === undefined)) return;
-    await sleep(2);
+    await World.present.pass(2);
   }
 }
 
@@ -177,25 +176,22 @@ async function shownAt({ app }: Seat): Promise<readonly Stored[]> {
   return [...(await app.rows())].sort(byId).map((row) => ({ value: { ...row }, conflicts: conflictsOf(row._id) }));
 }
 
-/** Resolves once nothing waits, and both devices and both replicas have the same cards and conflicts. */
-async function converge(site: Site, board: Board, seats: readonly Seat[]): Promise<void> {
-  let copies: readonly (readonly Stored[])[] = [];
-  const statuses = () => seats.map(({ app }) => app.synced.status.get());
-  const areEqual = () => copies.every((copy) => isDeepStrictEqual(copy, copies[0]));
-  await eventually('all have the same cards', async () => {
-    announceOnline();
-    if (statuses().some(({ waiting, loading, isConnected }) => waiting > 0 || loading || !isConnected)) return false;
-    copies = await Promise.all(seats.map(shownAt));
-    if (!areEqual()) return false;
-    const stored = site.replicas.map((replica) => cardsAt(replica, board, board.members[0].token));
-    copies = [...copies, ...(await Promise.all(stored))];
-    return areEqual() && statuses().every(({ waiting, error }) => waiting === 0 && error === undefined);
-  }).catch((error: unknown) => expect.unreachable(`${error}: ${JSON.stringify([statuses(), copies])}`));
+/** Checks that nothing waits, and that both devices and both replicas have the same cards and conflicts. */
+async function expectConverged(site: Site, board: Board, seats: readonly Seat[]): Promise<void> {
+  for (const { app } of seats) {
+    const { waiting, loading, isConnected, error } = app.synced.status.get();
+    expect({ waiting, loading, isConnected, error }).toEqual({ waiting: 0, isConnected: true });
+  }
+  const stored = site.replicas.map((replica) => cardsAt(replica, board, board.members[0].token));
+  const [first, ...others] = await Promise.all([...stored, ...seats.map(shownAt)]);
+  for (const copy of others) expect(copy).toStrictEqual(first);
 }
 
-/** The steps follow from the seed, but their timing does not. @throws {Error} says what is wrong, and lists the steps */
+/** @throws {Error} says what is wrong, and lists the steps */
 export async function runSchedule(site: Site, adapter: Adapter, seed: number): Promise<Fates> {
-  const [random, judge] = [new Random(seed), new Judge()];
+  emptyIndexedDb();
+  const random = new Random(seed);
+  const judge = new Judge();
   const start = [{ title: 'first title', text: 'first text' }, { title: 'second title' }];
   const board = await addBoard(site.replicas[0], start);
   for (const [index, card] of start.entries())
@@ -207,8 +203,8 @@ export async function runSchedule(site: Site, adapter: Adapter, seed: number): P
       seat.device.goOnline(index);
       await seat.load(adapter.open);
     }
-    const isLoaded = async ({ app }: Seat) => (await app.rows()).length === start.length + 1;
-    await eventually('the pages are loaded', async () => (await Promise.all(seats.map(isLoaded))).every(Boolean));
+    await World.present.settled();
+    for (const { app } of seats) expect(await app.rows()).toHaveLength(start.length + 1);
     for (let left = random.within([12, 30]); left > 0; left -= 1) {
       const [seat, { name, take }] = [random.pick(seats), random.pick(steps)];
       const value = `${seat.member.name.slice(0, 3)} ${taken.length}`;
@@ -219,7 +215,8 @@ export async function runSchedule(site: Site, adapter: Adapter, seed: number): P
       seat.token = seat.member.token;
       seat.device.goOnline(index);
     }
-    await converge(site, board, seats);
+    await World.present.pass(retryMilliseconds);
+    await expectConverged(site, board, seats);
     for (const { app, member } of seats)
       for (const write of app.synced.status.get().refused) judge.handed(member.name, write);
     const stored = await cardsAt(site.replicas[0], board);
@@ -248,9 +245,8 @@ export async function runSchedules(site: Site, adapter: Adapter, seed: number, c
 /** Takes `basedOn` out of each push, until it is disposed. */
 export function withoutBasedOn(): Disposable {
   const { fetch } = globalThis;
-  globalThis.fetch = (url, init) => {
+  return vi.spyOn(globalThis, 'fetch').mockImplementation((url, init) => {
     const isPush = String(url).endsWith('/push') && typeof init?.body === 'string';
     return fetch(url, isPush ? { ...init, body: String(init.body).replace(/"basedOn":"[^"]*",/, '') } : init);
-  };
-  return { [Symbol.dispose]: () => void Object.assign(globalThis, { fetch }) };
+  });
 }

@@ -1,19 +1,16 @@
 /** Two replicas with the cards' definitions, and people who use them through networks that fail. */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { WebSocket } from 'ws';
 import { z } from 'zod';
 import { Connection } from '../../../../clients/connection/connection.ts';
 import { adminSecret, bearer, tokenOf } from '../../../server/identity/tokens.ts';
-import { freePort } from '../../../servers/free-port.ts';
-import { type Proxy as Link, startProxy } from '../../../servers/proxy.ts';
-import type { RedisServer } from '../../../servers/redis.ts';
-import { startRedisWithLog } from '../../../servers/redis-with-log.ts';
-import { type EmbeddedServer, openServer } from '../../../servers/tideline.ts';
+import { outliveKeys } from '../../../servers/expired-keys.ts';
+import type { EmbeddedServer } from '../../../servers/tideline.ts';
 import { root } from '../../../tidy/source-files.ts';
+import type { WorldServer } from '../../../world/server.ts';
+import { World } from '../../../world/world.ts';
+import { Device } from '../device.ts';
 import { closedSite, type Member } from '../members.ts';
-import { Device } from '../page.ts';
 
 export const cardsSite = { ...closedSite, COLLECTIONS: join(root, 'test/clients/adapters/schedules/collections.ts') };
 
@@ -85,36 +82,20 @@ export function connect(url: () => string, token: () => string | undefined): rea
 
 type Pair<Item> = readonly [Item, Item];
 
-const twice = async <Item>(make: (index: 0 | 1) => Promise<Item>): Promise<Pair<Item>> => [
-  await make(0),
-  await make(1),
-];
-
-export interface Site extends AsyncDisposable {
-  readonly replicas: Pair<EmbeddedServer>;
-  /** From each replica to Redis. */
-  readonly links: Pair<Link>;
+export interface Site {
+  readonly replicas: Pair<WorldServer>;
   readonly devices: Pair<Device>;
 }
 
 export async function openSite(): Promise<Site> {
-  const redis: RedisServer = await startRedisWithLog();
-  const folder = await mkdtemp(join(tmpdir(), 'tideline-schedules-'));
-  const links = await twice(() => startProxy({ port: Number(new URL(redis.url).port) }));
-  const ports = await twice(freePort);
-  const replicas = await twice((index) =>
-    openServer({
-      ...cardsSite,
-      REDIS_URL: `redis://127.0.0.1:${links[index].port}`,
-      REPLICA_ID: `r${index}`,
-      PORT: String(ports[index]),
-      DATA_DIR: join(folder, `r${index}`),
-    }),
-  );
-  const devices = await twice(() => Device.open(ports));
-  const close = async () => {
-    for (const opened of [...devices, ...replicas, ...links, redis]) await opened[Symbol.asyncDispose]();
-    await rm(folder, { recursive: true, force: true });
-  };
-  return { replicas, links, devices, [Symbol.asyncDispose]: close };
+  const site = await World.present.openSite({ settings: cardsSite, replicas: 2 });
+  const replicas = [site.at(0), site.at(1)] as const;
+  return { replicas, devices: [Device.open(...replicas), Device.open(...replicas)] };
+}
+
+/** Sets all clocks ahead, until the replicas have forgotten their idempotency keys. */
+export function outliveKeysAt({ replicas }: Site): Promise<void> {
+  return outliveKeys(replicas[0].url, bearer(adminSecret), (milliseconds) => {
+    for (const { clock } of [...replicas, World.present.browser]) clock.jump(milliseconds);
+  });
 }

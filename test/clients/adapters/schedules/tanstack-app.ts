@@ -1,5 +1,4 @@
 /** The page of the schedules, with TanStack DB. */
-import 'fake-indexeddb/auto';
 import { createCollection } from '@tanstack/db';
 import { rowOf } from '../../../../clients/tanstack-db/changes.ts';
 import {

@@ -2,12 +2,14 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { clearStored } from '../../../../clients/outbox/clear-stored.ts';
 import { indexedDbStorage } from '../../../../clients/storage/indexed-db-storage.ts';
-import { type EmbeddedServer, openServer } from '../../../servers/tideline.ts';
+import type { EmbeddedServer } from '../../../servers/tideline.ts';
+import type { World } from '../../../world/world.ts';
 import { asAdmin } from '../members.ts';
-import { announceOnline } from '../network.ts';
 import { openers } from '../several.ts';
+import { closeWorld, openWorld, retryMilliseconds } from '../world.ts';
 import { type Person, type Tab, Team, teamSite } from './team.ts';
 
+let world: World;
 let server: EmbeddedServer;
 let team: Team;
 let ann: Person;
@@ -15,16 +17,12 @@ let bob: Person;
 let signedIn: Person | 'nothing' | 'a failure';
 let tab: Tab;
 beforeAll(async () => {
-  server = await openServer(teamSite);
+  world = await openWorld();
+  server = await world.openServer(teamSite);
 });
-afterAll(() => server[Symbol.asyncDispose]());
+afterAll(closeWorld);
 beforeEach(async () => {
-  const items: Record<string, string> = Object.create({
-    getItem: (name: string) => items[name] ?? null,
-    setItem: (name: string, value: string) => Reflect.set(items, name, value),
-    removeItem: (name: string) => Reflect.deleteProperty(items, name),
-  });
-  vi.stubGlobal('localStorage', items);
+  vi.stubGlobal('localStorage', world.page.globals.localStorage);
   team = await Team.open(server);
   ann = await team.add('ann');
   bob = await team.add('bob');
@@ -59,12 +57,6 @@ async function reloadWithoutToken() {
   tab = openTab();
 }
 
-const soon = <Value>(read: () => Value | Promise<Value>) =>
-  expect.poll(() => {
-    announceOnline();
-    return read();
-  });
-
 const status = () => tab.connection.status.get();
 
 describe('W40: a text', () => {
@@ -73,7 +65,8 @@ describe('W40: a text', () => {
   async function type(options = {}) {
     const editor = tab.open(options);
     editor.type('draft');
-    await soon(editor.waiting).toBe(1);
+    await world.settled();
+    expect(editor.waiting()).toBe(1);
     return editor;
   }
 
@@ -102,7 +95,8 @@ describe('W40: a text', () => {
     expect((await tab.load(options)).shown()).not.toContain('draft');
     await become(ann);
     await (await tab.load(options)).send('!');
-    await soon(() => team.text()).toContain('draft');
+    await world.pass(retryMilliseconds);
+    expect(await team.text()).toContain('draft');
   });
 
   it('is not taken for that of Bob, who alone has stored texts', async () => {
@@ -116,7 +110,8 @@ describe('W40: a text', () => {
     await become(ann);
     ann.device.goOnline(0);
 
-    await soon(authors).toEqual([ann.name]);
+    await world.pass(retryMilliseconds);
+    expect(await authors()).toEqual([ann.name]);
   });
 
   it('stays open for Bob if it has no edit', async () => {
@@ -140,7 +135,8 @@ describe('W40: a text', () => {
     await become(bob);
     ann.device.goOnline(0);
 
-    await soon(authors).toEqual([bob.name]);
+    await world.pass(retryMilliseconds);
+    expect(await authors()).toEqual([bob.name]);
   });
 });
 
@@ -159,7 +155,7 @@ describe.each(openers)('W40: a collection of %s', (library, opener) => {
   async function insert() {
     const issues = await open();
     await issues.insert({ _id: draft(), workspace: team.id });
-    await soon(() => status().waiting).toBe(1);
+    await world.until(() => status().waiting === 1);
     return issues;
   }
 
@@ -171,7 +167,8 @@ describe.each(openers)('W40: a collection of %s', (library, opener) => {
     await become(ann);
     ann.device.goOnline(0);
 
-    await soon(issue).toContain(draft());
+    await world.pass(retryMilliseconds);
+    expect(await issue()).toContain(draft());
   });
 
   if (library === 'TanStack DB') {
@@ -180,7 +177,8 @@ describe.each(openers)('W40: a collection of %s', (library, opener) => {
       if (page === 'a new') {
         ann.device.goOnline(0);
         const workspaces = await open('workspaces');
-        await soon(() => workspaces.has(team.id)).toBe(true);
+        await world.pass(retryMilliseconds);
+        expect(await workspaces.has(team.id)).toBe(true);
         await workspaces.close();
         await reloadWithoutToken();
         ann.device.goOffline();
@@ -191,7 +189,8 @@ describe.each(openers)('W40: a collection of %s', (library, opener) => {
       await become(bob);
       ann.device.goOnline(0);
       const stored = indexedDbStorage(`__outbox ${team.id}`);
-      await soon(async () => [...(await stored.read('outbox write ')).values()]).toMatchObject([{ state: 'refused' }]);
+      await world.pass(retryMilliseconds);
+      expect([...(await stored.read('outbox write ')).values()]).toMatchObject([{ state: 'refused' }]);
 
       expect([await issues.has(draft()), status().refused, issues.refused.mock.calls]).toEqual([false, [], []]);
       expect(await issue()).not.toContain(draft());
@@ -208,24 +207,49 @@ describe.each(openers)('W40: a collection of %s', (library, opener) => {
       ann.device.goOnline(0);
 
       await expect(issues.insert({ _id: 'by Bob' })).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
-      await soon(() => status().error?.code).toBe('UNAUTHENTICATED');
+      await world.pass(retryMilliseconds);
+      expect(status().error?.code).toBe('UNAUTHENTICATED');
       expect([await issue(), await issues.has(team.id)]).toEqual(['{"document":null}', false]);
       await become(ann);
-      await soon(issue).toContain(draft());
-      await soon(() => issues.has(team.id)).toBe(true);
+      await world.pass(retryMilliseconds);
+      expect(await issue()).toContain(draft());
+      expect(await issues.has(team.id)).toBe(true);
     });
+
+    it.each(['before', 'after'])(
+      'keeps a write that awaits the network, if the page notices Bob %s that',
+      async (when) => {
+        await become(ann);
+        await become('nothing');
+        const issues = await insert();
+        await world.settled();
+
+        signedIn = bob;
+        if (when === 'before') await world.settled();
+        ann.device.goOnline(0);
+        await world.settled();
+
+        await expect(issues.insert({ _id: 'by Bob' })).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
+        expect([await issue(), issues.refused.mock.calls]).toEqual(['{"document":null}', []]);
+        await become(ann);
+        await world.pass(retryMilliseconds);
+        expect(await issue()).toContain(draft());
+      },
+    );
 
     it('goes to Bob once the write is refused, without the refusal', async () => {
       await become(ann);
       await become('nothing');
       const issues = await insert();
       ann.device.goOnline(0);
-      await soon(status).toMatchObject({ waiting: 0, refused: [{ rows: [{ _id: draft() }] }] });
+      await world.pass(retryMilliseconds);
+      expect(status()).toMatchObject({ waiting: 0, refused: [{ rows: [{ _id: draft() }] }] });
 
       await become(bob);
 
-      await soon(() => issues.has(team.id)).toBe(true);
-      await soon(() => status().refused).toEqual([]);
+      await world.pass(retryMilliseconds);
+      expect(await issues.has(team.id)).toBe(true);
+      expect(status().refused).toEqual([]);
     });
   }
 });

@@ -3,7 +3,9 @@ import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
 import { type Browser, navigateBy, openBrowser } from '../../../browser/browser.ts';
 import { type ServedPage, servePage } from '../../../browser/bundled-page.ts';
+import { startProxy } from '../../../servers/proxy.ts';
 import { type EmbeddedServer, openServer } from '../../../servers/tideline.ts';
+import { Device } from '../device.ts';
 import { upsert } from '../members.ts';
 import type { App } from './page.ts';
 import { type Person, Team, teamSite } from './team.ts';
@@ -18,6 +20,7 @@ let team: Team;
 let ann: Person;
 let bob: Person;
 const pages: Page[] = [];
+const proxies: AsyncDisposable[] = [];
 const errors: string[] = [];
 beforeAll(async () => {
   served = await servePage('test/clients/adapters/together/page.ts');
@@ -25,17 +28,24 @@ beforeAll(async () => {
   [ofAnn, ofBob] = await Promise.all([openBrowser(), openBrowser()]);
 });
 afterAll(async () => {
-  for (const opened of [ofAnn, ofBob, server, served]) await opened?.[Symbol.asyncDispose]();
+  for (const opened of [ofAnn, ofBob, ...proxies, server, served]) await opened?.[Symbol.asyncDispose]();
 });
 beforeEach(async () => {
   team = await Team.open(server);
-  [ann, bob] = [await team.add('ann'), await team.add('bob')];
+  ann = await add('ann');
+  bob = await add('bob');
 });
 afterEach(async () => {
   for (const page of pages.splice(0)) await page.close();
   await team[Symbol.asyncDispose]();
   expect(errors).toEqual([]);
 });
+
+async function add(name: string): Promise<Person> {
+  const proxy = await startProxy({ port: Number(new URL(server.url).port) });
+  proxies.push(proxy);
+  return await team.addAt(new Device([proxy]), name);
+}
 
 const render = (page: Page, name: string, id = team.id) => page.evaluate((props) => app.render(props), { id, name });
 const signIn = (page: Page, { token = '' }: Person) =>
@@ -86,7 +96,7 @@ it('the hooks hydrate, follow their arguments and their user, and render only fo
   await render(page, 'Anna');
   await shows(other.page, 'viewers').toBe(`${team.id}: Anna, Bob (you)`);
   const keys = sent.filter((message) => message.includes('connection_init')).length;
-  await signIn(page, await team.add('cy'));
+  await signIn(page, await add('cy'));
   await expect.poll(() => sent.filter((message) => message.includes('connection_init')).length).toBeGreaterThan(keys);
   await shows(page, 'viewers').toBe(`${team.id}: Anna (you), Bob`);
   await page.evaluate(() => app.unmount());

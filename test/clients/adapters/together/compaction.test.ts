@@ -1,34 +1,34 @@
 /** The number and the size of a text's documents follow the text, not its history. */
-import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest';
 import * as Y from 'yjs';
 import { planOf } from '../../../../clients/yjs/compaction.ts';
 import { toBase64 } from '../../../../clients/yjs/updates.ts';
-import { type EmbeddedServer, openServer } from '../../../servers/tideline.ts';
-import { eventually } from '../../../servers/wait.ts';
+import type { EmbeddedServer } from '../../../servers/tideline.ts';
+import type { World } from '../../../world/world.ts';
 import { asAdmin } from '../members.ts';
+import { closeWorld, openWorld } from '../world.ts';
 import { Team, teamSite } from './team.ts';
 
+let world: World;
 let server: EmbeddedServer;
 let team: Team;
 /** The bodies of the requests that removed documents. */
 const compactions: string[] = [];
 /** No compaction reaches the server before so many have begun. */
 let atOnce = 1;
-const { fetch } = globalThis;
 beforeAll(async () => {
-  server = await openServer(teamSite);
-  globalThis.fetch = async (url, options) => {
+  world = await openWorld();
+  server = await world.openServer(teamSite);
+  const { fetch } = globalThis;
+  vi.spyOn(globalThis, 'fetch').mockImplementation(async (url, options) => {
     if (String(options?.body).includes('"_deleted"')) {
       compactions.push(String(options?.body));
-      await eventually('the other compactions begin', () => compactions.length >= atOnce);
+      await world.until(() => compactions.length >= atOnce);
     }
     return await fetch(url, options);
-  };
+  });
 });
-afterAll(async () => {
-  globalThis.fetch = fetch;
-  await server[Symbol.asyncDispose]();
-});
+afterAll(closeWorld);
 beforeEach(async () => {
   team = await Team.open(server);
   compactions.length = 0;
@@ -60,7 +60,8 @@ it('Y4: by default, the writer compacts at 150 documents at the latest, and thos
   ];
   await writer.send('!');
 
-  await expect.poll(count).toBe(1);
+  await world.settled();
+  expect(await count()).toBe(1);
   await watcher.send('?');
   expect([await team.text(), compactions.length]).toEqual([watcher.shown(), 1]);
   expect(watcher.shown()).toHaveLength(151);
@@ -71,7 +72,8 @@ it('Y4: more documents than one transaction takes are compacted in several', asy
   await store(updatesOf(...'x'.repeat(700)));
   await (await team.tab(await team.add('ann')).load()).send('!');
 
-  await expect.poll(count).toBe(1);
+  await world.settled();
+  expect(await count()).toBe(1);
   expect(await team.text()).toBe(`${'x'.repeat(700)}!`);
 });
 
@@ -82,9 +84,10 @@ it('Y4: two compactions of the same documents lose nothing', async () => {
   const editors = await Promise.all(people.map((person) => team.tab(person).load({ compactAfter: 2 })));
   for (const editor of editors) editor.type('!');
 
-  await expect.poll(() => compactions.length).toBeGreaterThan(1);
-  await expect.poll(count).toBeLessThan(4);
-  await expect.poll(() => team.text()).toBe('abcdef!!');
+  await world.settled();
+  expect(compactions.length).toBeGreaterThan(1);
+  expect(await count()).toBeLessThan(4);
+  expect(await team.text()).toBe('abcdef!!');
 });
 
 it('drops a large deletion at once, although the editor could undo it', async () => {
@@ -93,10 +96,12 @@ it('drops a large deletion at once, although the editor could undo it', async ()
   await editor.send(`${'x'.repeat(100_000)}rest`);
   undoing.stopCapturing();
   editor.doc.getText().delete(0, 100_000);
-  await expect.poll(bytes).toBeLessThan(100);
+  await world.settled();
+  expect(await bytes()).toBeLessThan(100);
 
   undoing.undo();
-  await expect.poll(async () => (await team.text()).length).toBe(100_004);
+  await world.settled();
+  expect((await team.text()).length).toBe(100_004);
 });
 
 it('is tried once by somebody who may not remove, and that is no error', async () => {

@@ -2,27 +2,25 @@
 import { createCollection } from '@tanstack/db';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type TidelineCollection, tidelineCollectionOptions } from '../../../../clients/tanstack-db/tanstack-db.ts';
-import type { RedisServer } from '../../../servers/redis.ts';
-import { startRedisWithLog } from '../../../servers/redis-with-log.ts';
-import { type EmbeddedServer, openServer } from '../../../servers/tideline.ts';
+import type { EmbeddedServer } from '../../../servers/tideline.ts';
+import type { World } from '../../../world/world.ts';
 import { asAdmin } from '../members.ts';
-import { announceOnline } from '../network.ts';
 import { openers } from '../several.ts';
+import { closeWorld, openWorld } from '../world.ts';
 import { type Person, type Tab, Team, teamSite } from './team.ts';
 
-let redis: RedisServer;
+let world: World;
 let a: EmbeddedServer;
 let b: EmbeddedServer;
 let team: Team;
 let ann: Person;
 beforeAll(async () => {
-  redis = await startRedisWithLog();
-  a = await openServer({ ...teamSite, REDIS_URL: redis.url, REPLICA_ID: 'a' });
-  b = await openServer({ ...teamSite, REDIS_URL: redis.url, REPLICA_ID: 'b' });
+  world = await openWorld();
+  const site = await world.openSite({ settings: teamSite, replicas: 2 });
+  a = site.at(0);
+  b = site.at(1);
 });
-afterAll(async () => {
-  for (const opened of [a, b, redis]) await opened[Symbol.asyncDispose]();
-});
+afterAll(closeWorld);
 beforeEach(async () => {
   team = await Team.open(a, b);
   ann = await team.add('ann');
@@ -32,12 +30,6 @@ afterEach(async () => {
   vi.restoreAllMocks();
   await team[Symbol.asyncDispose]();
 });
-
-const soon = <Value>(read: () => Value | Promise<Value>) =>
-  expect.poll(() => {
-    announceOnline();
-    return read();
-  });
 
 async function issue(id: string) {
   const query = 'query ($id: ID!) { document(collection: "issues", id: $id) { value } }';
@@ -54,7 +46,8 @@ async function issuesOf({ connection }: Tab, more: Partial<TidelineCollection> =
 
 async function goOffline({ connection }: Tab) {
   ann.device.goOffline();
-  await soon(() => connection.status.get().isConnected).toBe(false);
+  await world.settled();
+  expect(connection.status.get().isConnected).toBe(false);
 }
 
 it('stores the copy of a row without the fields that TanStack DB adds', async () => {
@@ -79,10 +72,12 @@ it('sends the writes of a former `offline` name, and hands back those that are r
   const [tab, onRefused] = [team.tab(ann), vi.fn()];
   await issuesOf(tab, { offline: `${ann.name} 2` });
 
-  await soon(tab.connection.status.get).toMatchObject({ waiting: 0, refused: [{ error: { code: 'FORBIDDEN' } }] });
+  await world.settled();
+  expect(tab.connection.status.get()).toMatchObject({ waiting: 0, refused: [{ error: { code: 'FORBIDDEN' } }] });
   expect(await issue(`${team.id} old`)).toBeDefined();
   await issuesOf(tab, { onRefused });
-  await soon(() => onRefused.mock.calls).toMatchObject([[[{ _id: `${team.id} forbidden` }], { code: 'FORBIDDEN' }]]);
+  await world.settled();
+  expect(onRefused.mock.calls).toMatchObject([[[{ _id: `${team.id} forbidden` }], { code: 'FORBIDDEN' }]]);
   expect(tab.connection.status.get().refused).toHaveLength(1);
 });
 
@@ -97,7 +92,8 @@ it('sends no write to an address for which it was not made', async () => {
   ann.device.goOnline(1);
   await (await team.tab(ann).load({ offline: 'elsewhere' })).send('later');
 
-  await soon(() => team.text()).toBe('later');
+  await world.settled();
+  expect(await team.text()).toBe('later');
   expect(await issue(`${team.id} here`)).toBeUndefined();
 });
 
@@ -138,7 +134,8 @@ describe.each(openers)('A24: an offline removal with %s', (_, open) => {
       waits() {},
     });
     onTestFinished(async () => void (await issues.close()));
-    await soon(() => issues.has(team.id)).toBe(true);
+    await world.settled();
+    expect(await issues.has(team.id)).toBe(true);
     return { tab, issues, refused, own: await tab.load(), other: await team.tab(await team.add('bob')).load() };
   }
 
@@ -147,28 +144,33 @@ describe.each(openers)('A24: an offline removal with %s', (_, open) => {
     await goOffline(tab);
     await issues.remove(team.id);
     await other.send('wait');
-    await soon(() => team.text(team.id, b)).toBe('wait');
+    await world.settled();
+    expect(await team.text(team.id, b)).toBe('wait');
 
     ann.device.goOnline(1);
 
-    await soon(() => refused.mock.calls).toEqual([[team.id]]);
+    await world.settled();
+    expect(refused.mock.calls).toEqual([[team.id]]);
     expect(await team.text()).toBe('wait');
-    await soon(() => issues.has(team.id)).toBe(true);
+    expect(await issues.has(team.id)).toBe(true);
     await issues.remove(team.id);
-    await soon(() => issue(team.id)).toBeUndefined();
+    await world.settled();
+    expect(await issue(team.id)).toBeUndefined();
   });
 
   it('takes what its user had seen or typed', async () => {
     const { tab, issues, own, other } = await begin();
     await other.send('seen');
-    await soon(own.shown).toBe('seen');
+    await world.settled();
+    expect(own.shown()).toBe('seen');
     await goOffline(tab);
     own.type(' and typed');
     await issues.remove(team.id);
 
     ann.device.goOnline(1);
 
-    await soon(() => issue(team.id)).toBeUndefined();
+    await world.settled();
+    expect(await issue(team.id)).toBeUndefined();
   });
 
   it('reaches a server that does not know `seen`', async () => {
@@ -184,7 +186,8 @@ describe.each(openers)('A24: an offline removal with %s', (_, open) => {
 
     ann.device.goOnline(0);
 
-    await soon(() => issue(team.id)).toBeUndefined();
+    await world.settled();
+    expect(await issue(team.id)).toBeUndefined();
     expect(former.mock.calls.some(([, init]) => String(init?.body).includes('"seen":'))).toBe(true);
   });
 });

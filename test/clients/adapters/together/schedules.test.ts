@@ -3,31 +3,27 @@
  * reloads, second tabs, expired tokens, rights that go and come, and compactions all the time. At the end everybody has
  * the same text, with each character that was typed and not deleted exactly once, in a bounded number of documents.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { IDBFactory } from 'fake-indexeddb';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { scaled, seed } from '../../../seed.ts';
 import { tokenOf } from '../../../server/identity/tokens.ts';
-import type { RedisServer } from '../../../servers/redis.ts';
-import { startRedisWithLog } from '../../../servers/redis-with-log.ts';
-import { type EmbeddedServer, openServer } from '../../../servers/tideline.ts';
+import type { EmbeddedServer } from '../../../servers/tideline.ts';
 import { Random } from '../../../simulation/random.ts';
-import { announceOnline } from '../network.ts';
+import type { World } from '../../../world/world.ts';
+import { closeWorld, emptyIndexedDb, openWorld, retryMilliseconds } from '../world.ts';
 import { type Editor, type Person, type Tab, Team, teamSite } from './team.ts';
 
 const compactAfter = 3;
 
-let redis: RedisServer;
+let world: World;
 let one: EmbeddedServer;
 let other: EmbeddedServer;
 beforeAll(async () => {
-  redis = await startRedisWithLog();
-  one = await openServer({ ...teamSite, REDIS_URL: redis.url, REPLICA_ID: 'one' });
-  other = await openServer({ ...teamSite, REDIS_URL: redis.url, REPLICA_ID: 'other' });
+  world = await openWorld();
+  const site = await world.openSite({ settings: teamSite, replicas: 2 });
+  one = site.at(0);
+  other = site.at(1);
 });
-afterAll(async () => {
-  for (const opened of [one, other, redis]) await opened?.[Symbol.asyncDispose]();
-});
+afterAll(closeWorld);
 
 interface Window {
   readonly person: Person;
@@ -36,8 +32,7 @@ interface Window {
 }
 
 async function run(runSeed: number): Promise<void> {
-  // A tab opens every outbox of its browser, so those of earlier runs would slow a soak more and more.
-  globalThis.indexedDB = new IDBFactory();
+  emptyIndexedDb();
   const random = new Random(runSeed);
   await using team = await Team.open(one, other);
   const options = { compactAfter, room: team.room };
@@ -77,7 +72,7 @@ async function run(runSeed: number): Promise<void> {
   const steps: readonly (readonly [weight: number, (window: Window) => unknown])[] = [
     [20, type],
     [5, remove],
-    [10, () => sleep(random.below(60))],
+    [10, () => world.pass(random.below(60))],
     [2, ({ person }) => person.device.goOffline()],
     [6, ({ person }) => person.device.goOnline(random.below(2))],
     [1, ({ person }) => person.device.loseAnswers()],
@@ -93,30 +88,26 @@ async function run(runSeed: number): Promise<void> {
     await Promise.all([team.allow(person), sign(person)]);
     person.device.goOnline(random.below(2));
   }
-  const unsettled = () => {
-    announceOnline();
-    // A refused edit goes along with the next one.
-    for (const window of windows) if (window.editor.waiting() === 0 && window.editor.refused().length > 0) type(window);
-    return windows
-      .map(({ person, editor }) => ({ name: person.name, ...editor.status.get() }))
-      .filter(({ waiting, refused }) => waiting + refused.length > 0);
-  };
-  await expect.poll(unsettled, { message: `seed ${runSeed}` }).toEqual([]);
+  await world.pass(retryMilliseconds);
+  // A refused edit goes along with the next one.
+  for (const window of windows) if (window.editor.refused().length > 0) type(window);
+  await world.settled();
+  for (const { editor } of windows)
+    expect(editor.status.get(), `seed ${runSeed}`).toMatchObject({ waiting: 0, refused: [] });
   const texts = async () => [
     ...windows.map(({ editor }) => editor.shown()),
     await team.text(team.id, one),
     await team.text(team.id, other),
   ];
-  const states = async () => {
-    announceOnline();
-    return [...new Set(await texts())].map((text) => [...text].sort().join(''));
-  };
-  await expect.poll(states, { message: `seed ${runSeed}` }).toEqual([[...expected].sort().join('')]);
-  await expect.poll(() => windows.map(({ editor }) => editor.awareness.getStates().size)).toEqual([4, 4, 4, 4]);
+  const states = [...new Set(await texts())].map((text) => [...text].sort().join(''));
+  expect(states, `seed ${runSeed}`).toEqual([[...expected].sort().join('')]);
+  await world.settled();
+  expect(windows.map(({ editor }) => editor.awareness.getStates().size)).toEqual([4, 4, 4, 4]);
 
   const last = await team.tab(cy).load(options);
   await last.send('.');
-  await expect.poll(async () => (await team.documents()).length).toBeLessThanOrEqual(2 * compactAfter);
+  await world.settled();
+  expect((await team.documents()).length).toBeLessThanOrEqual(2 * compactAfter);
 }
 
 it(

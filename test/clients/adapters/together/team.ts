@@ -1,5 +1,4 @@
 /** A workspace with an issue, its members, and their tabs. */
-import 'fake-indexeddb/auto';
 import { join } from 'node:path';
 import { WebSocket } from 'ws';
 import * as Y from 'yjs';
@@ -7,10 +6,11 @@ import { z } from 'zod';
 import { Connection, type ProviderOptions, TidelineProvider, updateIn } from '../../../../clients/yjs/yjs.ts';
 import { tokenOf } from '../../../server/identity/tokens.ts';
 import type { TestServer } from '../../../servers/tideline.ts';
-import { eventually } from '../../../servers/wait.ts';
 import { root } from '../../../tidy/source-files.ts';
+import { World } from '../../../world/world.ts';
+import { Device } from '../device.ts';
 import { asAdmin, closedSite, upsert } from '../members.ts';
-import { Device } from '../page.ts';
+import { countedFetch } from '../page.ts';
 
 /** With the rate limits that a server has by default. */
 export const teamSite = {
@@ -60,16 +60,16 @@ export class Team implements AsyncDisposable {
 
   /** Resolves once all replicas know the member. */
   async add(firstName: string, rights: Rights = {}): Promise<Person> {
+    const person = await this.addAt(Device.open(...this.#servers), firstName, rights);
+    if (this.#servers.length > 1) await World.present.settled();
+    return person;
+  }
+
+  /** Needs no world. */
+  async addAt(device: Device, firstName: string, rights: Rights = {}): Promise<Person> {
     const name = `${firstName}-${this.id}`;
-    const device = await Device.open(this.#servers.map(({ url }) => Number(new URL(url).port)));
-    this.#opened.push(device);
     const person = { name, device, token: await tokenOf({ sub: name }) };
     await this.allow(person, rights);
-    const query = 'query ($id: ID!) { document(collection: "memberships", id: $id) { _id } }';
-    for (const server of this.#servers) {
-      const isKnown = async () => JSON.stringify(await asAdmin(server, query, { id: name })).includes(name);
-      await eventually('the replica knows the member', isKnown);
-    }
     return person;
   }
 
@@ -151,6 +151,7 @@ export class Tab implements AsyncDisposable {
       // A page that was closed never gets on.
       accessToken: () => (this.#isOpen ? person.token : new Promise(() => {})),
       webSocketImpl: Recorded,
+      fetch: countedFetch,
     });
   }
 
@@ -193,6 +194,14 @@ export class Editor extends TidelineProvider {
   }
 
   sent(): Promise<void> {
-    return eventually('the text is sent', () => this.waiting() === 0);
+    return new Promise((resolve) => {
+      const check = () => {
+        if (this.waiting() > 0) return;
+        unsubscribe();
+        resolve();
+      };
+      const unsubscribe = this.status.subscribe(check);
+      check();
+    });
   }
 }

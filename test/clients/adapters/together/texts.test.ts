@@ -7,19 +7,23 @@ import * as Y from 'yjs';
 import { tidelineCollectionOptions } from '../../../../clients/tanstack-db/tanstack-db.ts';
 import { toBase64 } from '../../../../clients/yjs/updates.ts';
 import { clearStored, initialUpdate, sendStoredTexts } from '../../../../clients/yjs/yjs.ts';
-import { type EmbeddedServer, openServer } from '../../../servers/tideline.ts';
+import type { EmbeddedServer } from '../../../servers/tideline.ts';
+import type { World } from '../../../world/world.ts';
 import { upsert } from '../members.ts';
 import { received } from '../page.ts';
+import { closeWorld, openWorld } from '../world.ts';
 import { type Person, type Tab, Team, teamSite } from './team.ts';
 
+let world: World;
 let server: EmbeddedServer;
 let team: Team;
 let ann: Person;
 let bob: Person;
 beforeAll(async () => {
-  server = await openServer(teamSite);
+  world = await openWorld();
+  server = await world.openServer(teamSite);
 });
-afterAll(() => server[Symbol.asyncDispose]());
+afterAll(closeWorld);
 beforeEach(async () => {
   team = await Team.open(server);
   [ann, bob] = [await team.add('ann'), await team.add('bob')];
@@ -33,12 +37,14 @@ describe('a text', () => {
   it('shows each what the other types, and stores a burst of keystrokes as one document with its fields', async () => {
     const [one, other] = [await team.tab(ann).load({ fields: { device: 'phone' } }), await team.tab(bob).load()];
     for (const character of 'Hello') one.type(character);
-    await expect.poll(other.shown).toBe('Hello');
+    await world.settled();
+    expect(other.shown()).toBe('Hello');
     expect(await team.documents()).toMatchObject([{ text: team.id, device: 'phone', author: ann.name }]);
 
     other.type(', Ann');
-    await expect.poll(one.shown).toBe('Hello, Ann');
-    await expect.poll(one.status.get).toEqual({ isConnected: true, waiting: 0, refused: [] });
+    await world.settled();
+    expect(one.shown()).toBe('Hello, Ann');
+    expect(one.status.get()).toEqual({ isConnected: true, waiting: 0, refused: [] });
   });
 
   it('is loaded once: after a reload, only changes travel', async () => {
@@ -52,9 +58,11 @@ describe('a text', () => {
     received.characters = 0;
     const tab = team.tab(ann);
     const reader = await tab.load();
-    await expect.poll(() => reader.shown().length).toBe(100_001);
+    await world.settled();
+    expect(reader.shown().length).toBe(100_001);
     await writer.send('?');
-    await expect.poll(() => reader.shown().length).toBe(100_002);
+    await world.settled();
+    expect(reader.shown().length).toBe(100_002);
     expect(received.characters + tab.received.join('').length).toBeLessThan(3_000);
   });
 
@@ -62,7 +70,8 @@ describe('a text', () => {
     const [tab, doc] = [team.tab(ann), new Y.Doc()];
     doc.getText().insert(0, 'from before');
     const first = await tab.load({}, doc);
-    await expect.poll(() => team.text()).toBe('from before');
+    await world.settled();
+    expect(await team.text()).toBe('from before');
     await first.sent();
     await first.destroy();
 
@@ -112,7 +121,8 @@ describe('without a network', () => {
     expect([again.shown(), again.waiting()]).toEqual(['middle end', 1]);
     ann.token = token;
     ann.device.goOnline(0);
-    for (const { shown } of [again, other]) await expect.poll(shown).toBe('start middle end');
+    await world.settled();
+    for (const { shown } of [again, other]) expect(shown()).toBe('start middle end');
   });
 
   it('Y1: sends the edits of a text that was closed, also from a later page that opens no text', async () => {
@@ -122,7 +132,8 @@ describe('without a network', () => {
     closed.type('one ');
     await closed.destroy();
     ann.device.goOnline(0);
-    await expect.poll(() => team.text()).toBe('one ');
+    await world.settled();
+    expect(await team.text()).toBe('one ');
 
     const editor = await first.load();
     ann.device.goOffline();
@@ -132,7 +143,8 @@ describe('without a network', () => {
     await sendStoredTexts(texts);
     expect(connection.status.get().waiting).toBe(1);
     ann.device.goOnline(0);
-    await expect.poll(() => connection.status.get().waiting).toBe(0);
+    await world.settled();
+    expect(connection.status.get().waiting).toBe(0);
     expect(await team.text()).toBe('one two');
   });
 
@@ -141,7 +153,8 @@ describe('without a network', () => {
     const [one, other] = [await leaving.load(), await staying.load()];
     ann.device.goOffline();
     one.type('typed here');
-    await expect.poll(other.shown).toBe('typed here');
+    await world.settled();
+    expect(other.shown()).toBe('typed here');
     expect(staying.connection.status.get().waiting).toBe(1);
 
     await close(leaving);
@@ -179,9 +192,8 @@ describe('without a network', () => {
     expect([next.shown(), await team.text()]).toEqual(['by Bob', 'by Bob']);
     ann.token = own;
     await tab.connection.user();
-    await expect
-      .poll(async () => (await team.documents()).map(({ author }) => author).sort())
-      .toEqual([ann.name, bob.name]);
+    await world.settled();
+    expect((await team.documents()).map(({ author }) => author).sort()).toEqual([ann.name, bob.name]);
   });
 
   it('W39: lists edits that were refused without a token for the user who returns', async () => {
@@ -195,7 +207,8 @@ describe('without a network', () => {
     ann.token = own;
     await tab.connection.user();
 
-    await expect.poll(editor.refused).toMatchObject([{ rows: [{ after: { typed: 'no token' } }] }]);
+    await world.settled();
+    expect(editor.refused()).toMatchObject([{ rows: [{ after: { typed: 'no token' } }] }]);
     await editor.send('!');
     expect(await team.text()).toBe('no token!');
   });
@@ -213,7 +226,8 @@ describe('without a network', () => {
     const issues = issuesOf(first);
     issues.insert({ _id: text, workspace: team.id });
     first.open({ text }).type('the description');
-    await expect.poll(() => first.connection.status.get().waiting).toBe(2);
+    await world.settled();
+    expect(first.connection.status.get().waiting).toBe(2);
     await issues.cleanup();
     await close(first);
 
@@ -278,14 +292,14 @@ describe('a refused edit', () => {
     await team.allow(ann, { edits: false });
     for (const character of 'abc') {
       for (const editor of editors) editor.type(character);
-      await expect.poll(() => editors.every(({ refused }) => refused().length > 0)).toBe(true);
+      await world.settled();
+      expect(editors.every(({ refused }) => refused().length > 0)).toBe(true);
     }
-    await expect
-      .poll(() => editors.map(({ waiting, shown }) => [waiting(), shown().length]))
-      .toEqual([
-        [0, 6],
-        [0, 6],
-      ]);
+    await world.settled();
+    expect(editors.map(({ waiting, shown }) => [waiting(), shown().length])).toEqual([
+      [0, 6],
+      [0, 6],
+    ]);
   });
 
   it('Y3: of a paste past the limits blocks the text only until the paste is deleted', async () => {
@@ -315,7 +329,8 @@ describe('what the server has lost or cannot be read', () => {
     for (const character of 'abc') await editor.send(character);
 
     expect(damaged.sort()).toEqual(ids);
-    await expect.poll(async () => (await team.documents()).length).toBeLessThan(ids.length + 3);
+    await world.settled();
+    expect((await team.documents()).length).toBeLessThan(ids.length + 3);
     expect((await team.documents()).map(({ _id }) => _id)).toEqual(expect.arrayContaining(ids));
     expect((await team.tab(bob).load({ onDamaged() {} })).shown()).toBe('abc');
   });
@@ -323,12 +338,14 @@ describe('what the server has lost or cannot be read', () => {
   it('Y2: comes back with the next edit of somebody who has it', async () => {
     const [one, other] = [await team.tab(ann).load(), await team.tab(bob).load()];
     await one.send('lost ');
-    await expect.poll(other.shown).toBe('lost ');
+    await world.settled();
+    expect(other.shown()).toBe('lost ');
     const [lost] = await team.documents();
     await team.remove('textUpdates', lost?._id ?? '');
     const marker = initialUpdate((doc) => doc.getMap('marker').set('seen', true)) ?? new Uint8Array();
     await upsert(server, 'textUpdates', { text: team.id, update: toBase64(marker) });
-    await expect.poll(() => other.doc.getMap('marker').size).toBe(1);
+    await world.settled();
+    expect(other.doc.getMap('marker').size).toBe(1);
 
     await other.send('and found');
     expect(await team.text()).toBe('lost and found');
@@ -343,7 +360,8 @@ describe('an initial text', () => {
 
     one.type('<', 0);
     other.type('>');
-    for (const { shown } of [one, other]) await expect.poll(shown).toBe('<plain>');
+    await world.settled();
+    for (const { shown } of [one, other]) expect(shown()).toBe('<plain>');
     expect((await team.tab(bob).load({ initial: filled('<plain>'), offline: undefined })).shown()).toBe('<plain>');
   });
 
@@ -362,12 +380,14 @@ it('a reader writes nothing when Yjs tidies the formats of others', async () => 
   reader.doc.getText();
   const [one, other] = [await team.tab(ann).load(), await team.tab(bob).load()];
   await one.send('bold');
-  await expect.poll(other.shown).toBe('bold');
+  await world.settled();
+  expect(other.shown()).toBe('bold');
   const origins: unknown[] = [];
   reader.doc.on('update', (_, origin) => origins.push(origin));
 
   for (const { doc } of [one, other]) doc.getText().format(0, 4, { bold: true });
-  await expect.poll(() => origins).toContain(null);
+  await world.settled();
+  expect(origins).toContain(null);
   expect(reader.status.get()).toMatchObject({ waiting: 0, refused: [] });
 });
 
@@ -388,11 +408,13 @@ it.each(['reload', 'reconnection'])('deletes the closed texts of a removed membe
   expect(await storedTexts()).toEqual(new Set([team.id, other.id]));
 
   ann.device.goOffline();
-  await expect.poll(() => tab.connection.status.get().isConnected).toBe(false);
+  await world.settled();
+  expect(tab.connection.status.get().isConnected).toBe(false);
   await team.remove('memberships', ann.name);
   if (event === 'reload') await close(tab);
   ann.device.goOnline(0);
   if (event === 'reload') await sendStoredTexts(team.tab(ann).texts);
 
-  await expect.poll(storedTexts).toEqual(new Set([other.id]));
+  await world.settled();
+  expect(await storedTexts()).toEqual(new Set([other.id]));
 });
