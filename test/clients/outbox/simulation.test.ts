@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { scaled, seed } from '../../seed.ts';
 import { bundle, type Mutation } from '../../world/platform/bundles.ts';
-import { type AppBundle, Schedule } from './simulation/schedule.ts';
+import { type AppBundle, runSchedule } from './simulation/schedule.ts';
 import { stories, storySeed } from './simulation/stories.ts';
 
 const app: AppBundle = await bundle('./test/clients/outbox/simulation/app.ts');
@@ -10,25 +10,25 @@ const app: AppBundle = await bundle('./test/clients/outbox/simulation/app.ts');
 it.each(Array.from({ length: scaled(5) }, (_, index) => seed + index))(
   'loses and doubles no edit with seed %i',
   async (one) => {
-    const { problems, trace } = await new Schedule(app, one).run();
+    const { problems, trace } = await runSchedule(app, one);
 
     expect(problems, trace.join('\n')).toEqual([]);
   },
 );
 
 it('keeps the order after RxDB has lost its placeholders and its leader, and repeats that run exactly', async () => {
-  const first = await new Schedule(app, 12).run();
+  const first = await runSchedule(app, 12);
 
   expect(first.problems).toEqual([]);
-  expect(await new Schedule(app, 12).run()).toEqual(first);
+  expect(await runSchedule(app, 12)).toEqual(first);
 });
 
 it('W7: keeps a refused write that has overtaken another of the same millisecond', async () => {
-  expect((await new Schedule(app, 264_281_916).run()).problems).toEqual([]);
+  expect((await runSchedule(app, 264_281_916)).problems).toEqual([]);
 });
 
 it.each(Object.entries(stories))('loses and doubles no edit if %s', async (_, story) => {
-  expect((await new Schedule(app, storySeed).run(story)).problems).toEqual([]);
+  expect((await runSchedule(app, storySeed, story)).problems).toEqual([]);
 });
 
 it.each<[string, Mutation, keyof typeof stories]>([
@@ -53,10 +53,11 @@ it.each<[string, Mutation, keyof typeof stories]>([
     'a row overtakes the row that it needs, and the user changes',
   ],
 ])('reports "%s" for a deliberate fault', async (kind, mutation, story) => {
-  const { problems } = await new Schedule(
+  const { problems } = await runSchedule(
     await bundle('./test/clients/outbox/simulation/app.ts', mutation),
     storySeed,
-  ).run(stories[story]);
+    stories[story],
+  );
 
   expect(problems.join('\n')).toContain(`${kind}: `);
 });

@@ -17,8 +17,8 @@ const hashFunction = async (input: unknown) =>
 
 export type App = ReturnType<typeof start>;
 
-export function start(user: string, accessToken: () => string) {
-  const connection = new Connection({ url: 'http://site.test/graphql', accessToken });
+export function start(url: string, user: string, accessToken: () => string | undefined) {
+  const connection = new Connection({ url, accessToken });
   const common = { connection, offline: user };
   const tasks = createCollection(
     tidelineCollectionOptions<Row>({ ...common, collection: 'tasks', counters: ['count'] }),
@@ -40,7 +40,8 @@ export function start(user: string, accessToken: () => string) {
   const providers = new Map<string, TidelineProvider>();
   const text = (name: string) => {
     const provider =
-      providers.get(name) ?? new TidelineProvider(new Y.Doc(), { ...common, collection: 'texts', text: name });
+      providers.get(name) ??
+      new TidelineProvider(new Y.Doc(), { ...common, collection: 'texts', text: name, fields: { owner: user } });
     providers.set(name, provider);
     return provider.doc.getText();
   };

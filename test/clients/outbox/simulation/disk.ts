@@ -1,7 +1,8 @@
 /** fake-indexeddb in virtual time, with a quota, closed connections, and pages that end within a transaction. */
 
+import type { Scheduler } from '../../../simulation/scheduler.ts';
 import { bundle } from '../../../world/platform/bundles.ts';
-import type { Page, World } from './browser.ts';
+import type { Page } from '../../../world/platform/page.ts';
 
 /** The private parts of fake-indexeddb that faults need. */
 interface Transaction extends IDBTransaction {
@@ -39,8 +40,8 @@ export class Disk {
   readonly #pages = new Map<IDBDatabase | undefined, Page>();
   readonly #open = new Set<Connection>();
 
-  constructor({ scheduler, faults, diskMilliseconds }: World) {
-    this.#fake = load({ setImmediate: (call: () => void) => scheduler.after(diskMilliseconds, call) });
+  constructor(scheduler: Scheduler, taskMilliseconds: number, isFull: () => boolean) {
+    this.#fake = load({ setImmediate: (call: () => void) => scheduler.after(taskMilliseconds, call) });
     const { IDBObjectStore, IDBTransaction, IDBRequest } = this.#fake;
     const [{ put }, { _start }, { dispatchEvent }] = [
       IDBObjectStore.prototype,
@@ -54,14 +55,14 @@ export class Disk {
     };
     IDBTransaction.prototype._start = function () {
       const written = this._requests.length === 0 && this._state !== 'finished' && values.get(this);
-      if (written && faults.has('quota')) return this._abort('QuotaExceededError');
+      if (written && isFull()) return this._abort('QuotaExceededError');
       for (const value of written || [])
         for (const { newDocumentState: row } of Object(value).request?.body.rows ?? [])
           for (const mark of marksIn(row.mark ?? atob(row.update))) committed.add(mark);
       _start.call(this);
     };
     IDBRequest.prototype.dispatchEvent = function (event) {
-      return pages.get(this.transaction?.db)?.isAlive === false || dispatchEvent.call(this, event);
+      return pages.get(this.transaction?.db)?.process.isAlive === false || dispatchEvent.call(this, event);
     };
   }
 
@@ -77,7 +78,8 @@ export class Disk {
       });
       return request;
     };
-    const databases = () => new Promise((resolve) => page.after(1, () => resolve(indexedDB.databases())));
+    const databases = () =>
+      new Promise((resolve) => page.process.timers.after(1, () => resolve(indexedDB.databases())));
     return { ...this.#fake, indexedDB: { open, databases, cmp: indexedDB.cmp } };
   }
 

@@ -2,7 +2,7 @@
 import * as Y from 'yjs';
 import type { App } from './app.ts';
 import { marksIn } from './disk.ts';
-import { type Row, type Site, tables } from './site.ts';
+import { type Row, type Stored, tables } from './site.ts';
 
 export interface Edit {
   readonly mark: string;
@@ -16,31 +16,36 @@ export interface Edit {
 }
 
 const timesIn = (count: number, { amount }: Edit) => Math.floor(count / amount) % 4;
-const countsOf = (rows: readonly Row[]) =>
+const countsOf = (rows: readonly Pick<Row, '_id' | 'count'>[]) =>
   rows
     .map(({ _id, count }) => `${_id}=${count}`)
     .sort()
     .join();
 
-function textOf(site: Site, id: string): string {
+function textOf({ texts }: Stored, id: string): string {
   const doc = new Y.Doc();
-  for (const { value } of site.documents.values())
-    if (value.text === id) Y.applyUpdate(doc, Buffer.from(value.update ?? '', 'base64'));
+  for (const { text, update } of texts.nodes) if (text === id) Y.applyUpdate(doc, Buffer.from(update, 'base64'));
   return doc.getText().toString();
 }
 
-export function* problemsOf(site: Site, user: string, edits: readonly Edit[], app: App): Generator<string> {
+export function* problemsOf(stored: Stored, edits: readonly Edit[], app: App): Generator<string> {
   const { waiting, error, refused } = app.status.get();
   if (waiting > 0 || error) yield `not drained: ${waiting} writes wait, ${error?.message}`;
-  for (const { error, rows } of refused)
-    if (site.documents.has(error.message))
-      yield `out of order: ${rows[0]?._id} is refused for lack of ${error.message}`;
-  const handedBack = refused.flatMap(({ rows }) => rows) as { before?: Row; after: Row & { typed?: string } }[];
+  const countById = new Map(tables.flatMap((table) => stored[table].nodes).map(({ _id, count }) => [_id, count]));
+  for (const { error, rows } of refused) {
+    const [, missing = ''] = /document "([^"]+)"/.exec(error.message) ?? [];
+    if (countById.has(missing)) yield `out of order: ${rows[0]?._id} is refused for lack of ${missing}`;
+    if (!missing && !error.message.endsWith('locked')) yield `refused without cause: ${error.message}`;
+  }
+  const handedBack = refused.flatMap(({ rows }) => rows) as {
+    before?: Row;
+    after: Row & { text?: string; typed?: string };
+  }[];
   for (const edit of edits) {
     const { id, amount, mark, excuse } = edit;
     const times = amount
-      ? timesIn(site.documents.get(id)?.value.count ?? 0, edit)
-      : marksIn(textOf(site, id)).filter((one) => one === mark).length;
+      ? timesIn(countById.get(id) ?? 0, edit)
+      : marksIn(textOf(stored, id)).filter((one) => one === mark).length;
     const isRefused = handedBack.some(({ before, after }) =>
       amount ? after._id === id && timesIn(after.count - (before?.count ?? 0), edit) > 0 : after.typed?.includes(mark),
     );
@@ -49,13 +54,12 @@ export function* problemsOf(site: Site, user: string, edits: readonly Edit[], ap
     if (times === 0 && !isRefused && !excuse) yield `lost: ${mark} of ${id}`;
     // Y3. A document keeps its refused edits.
     if (amount || handedBack.some(({ after }) => after.text === id)) continue;
-    if (app.text(id).toString() !== textOf(site, id))
-      yield `differs: text ${id} is ${app.text(id)}, not ${textOf(site, id)}`;
+    if (app.text(id).toString() !== textOf(stored, id))
+      yield `differs: text ${id} is ${app.text(id)}, not ${textOf(stored, id)}`;
   }
   for (const collection of tables) {
-    const [shown, stored] = [app[collection].rows(), site.find(user, { collection }).map(({ value }) => value)].map(
-      countsOf,
-    );
-    if (shown !== stored) yield `differs: ${shown}, not ${stored}`;
+    const shown = countsOf(app[collection].rows());
+    const wanted = countsOf(stored[collection].nodes);
+    if (shown !== wanted) yield `differs: ${shown}, not ${wanted}`;
   }
 }

@@ -1,113 +1,83 @@
 /**
- * A model of a site: push with idempotency keys, `changes` and live queries. An id begins with the name of the user who
- * may read it. Locked rows refuse all writes, and a row or text is refused while the row that it needs is missing.
+ * The server of the schedules. An id begins with the name of its owner, who alone may read it. Locked rows refuse all
+ * writes, and a row or text is refused while the row that it needs is missing.
  */
+
+import { z } from 'zod';
+import { claim, collection, counter, defineCollections, signedIn, string } from '../../../../definitions/language.ts';
+import { adminSecret, jwtSecret } from '../../../server/identity/tokens.ts';
+import type { WorldServer } from '../../../world/server.ts';
+import type { World } from '../../../world/world.ts';
+import { asAdmin, upsert } from '../../adapters/members.ts';
+
 export interface Row {
   _id: string;
+  owner: string;
   count: number;
   /** Of the last edit. */
   mark?: string;
   needs?: string;
-  text?: string;
-  update?: string;
-}
-
-export interface Operation {
-  readonly query: string;
-  readonly variables: { collection?: string; after?: string; where?: { eq?: string; in?: string[] } };
-}
-
-interface Push {
-  readonly rows: readonly { assumedMasterState?: Row | null; newDocumentState: Row & { _deleted?: boolean } }[];
 }
 
 export const users = ['ann', 'bob'] as const;
 export const tables = ['tasks', 'notes'] as const;
 export const troubles = ['INTERNAL_SERVER_ERROR', 'STORE_UNAVAILABLE', 'OUTCOME_UNKNOWN'] as const;
 
-export const tokenOf = (sub: string) => `a.${btoa(JSON.stringify({ sub }))}.c`;
-export const userOf = (authorization = ''): string => JSON.parse(atob(authorization.split('.')[1] ?? 'e30=')).sub;
-const placeOf = ({ text, _id }: Row) => text ?? _id;
+/** A target is a collection. The custom check can also fail at a single row. */
+export type TroubleByTarget = Map<string, (typeof troubles)[number]>;
 
-const failure = (code: string, retry: string, message = code) => ({
-  errors: [{ message, extensions: { code, retry, argument: 'rows.0' } }],
-});
+type Lookup = (collection: string, id: string) => unknown;
 
-export class Site {
-  readonly documents = new Map<string, { collection: string; value: Row; version: number }>();
-  readonly troubleByCollection = new Map<string, (typeof troubles)[number]>();
-  readonly listeners = new Set<() => void>();
-  readonly problems: string[] = [];
-  version = 1;
-  readonly #rowsByKey = new Map<string, string>();
+function collectionsWith(troubleByTarget: TroubleByTarget) {
+  const judged = (name: string, get: Lookup, place?: string | null, needed?: string | null) => {
+    const trouble = troubleByTarget.get(name) ?? troubleByTarget.get(place ?? '');
+    if (trouble === 'INTERNAL_SERVER_ERROR') throw new Error('the custom check has a fault');
+    if (place?.endsWith('locked')) return { code: 'FORBIDDEN', message: 'locked' };
+    if (!needed || tables.some((table) => get(table, needed))) return undefined;
+    return { code: 'FORBIDDEN', message: `document "${needed}" is missing` };
+  };
+  const own = signedIn({ owner: { eq: claim('sub') } });
+  const access = { read: own, create: own, update: own, remove: own };
+  const table = (type: string, name: string) =>
+    collection(
+      type,
+      { owner: string(), count: counter(), mark: string(), needs: string() },
+      {
+        access,
+        beforeCommit: ({ after, get }) => (after?.mark ? judged(name, get, after._id, after.needs) : undefined),
+      },
+    );
+  const texts = collection(
+    'Text',
+    { owner: string(), text: string(), update: string() },
+    { access, beforeCommit: ({ after, get }) => judged('texts', get, after?.text, after?.text) },
+  );
+  return defineCollections({ tasks: table('Task', 'tasks'), notes: table('Note', 'notes'), texts });
+}
 
-  constructor() {
-    for (const user of users)
-      for (const collection of tables)
-        for (const _id of [`${user}-${collection}`, `${user}-${collection}-locked`])
-          this.documents.set(_id, { collection, value: { _id, count: 0 }, version: 1 });
-  }
+export async function openServer(world: World, troubleByTarget: TroubleByTarget): Promise<WorldServer> {
+  const settings = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
+  const site = await world.openSite({ collections: collectionsWith(troubleByTarget), settings });
+  const server = site.at(0);
+  for (const owner of users)
+    for (const table of tables)
+      for (const _id of [`${owner}-${table}`, `${owner}-${table}-locked`])
+        await upsert(server, table, { _id, owner, count: 0 });
+  return server;
+}
 
-  push(user: string, collection: string, key: string, { rows }: Push): object {
-    const trouble = this.troubleByCollection.get(collection);
-    if (trouble === 'STORE_UNAVAILABLE') return failure(trouble, 'same');
-    const known = this.#rowsByKey.get(user + key);
-    if (known) return known === JSON.stringify(rows) ? { conflicts: [] } : failure('IDEMPOTENCY_MISMATCH', 'never');
-    // As at the server, the removal of a document that never existed makes no command.
-    const changed = rows.filter((row) => row.assumedMasterState || !row.newDocumentState._deleted);
-    if (trouble === 'INTERNAL_SERVER_ERROR' && changed.length > 0) return failure(trouble, 'same');
-    const written = new Map<string, Row>();
-    const read = (id: string) => written.get(id) ?? this.documents.get(id)?.value;
-    for (const { assumedMasterState: before, newDocumentState } of changed) {
-      const { _deleted, ...row } = newDocumentState;
-      if (!placeOf(row).startsWith(user)) this.problems.push(`wrong user: ${user} writes ${placeOf(row)}`);
-      if (placeOf(row).endsWith('locked')) return failure('FORBIDDEN', 'never', 'locked');
-      const needed = before ? row._id : (row.text ?? row.needs);
-      if (needed && !read(needed)) return failure('FORBIDDEN', 'never', needed);
-      written.set(
-        row._id,
-        row.text ? row : { ...row, count: (read(row._id)?.count ?? 0) + row.count - (before?.count ?? 0) },
-      );
-    }
-    const version = ++this.version;
-    for (const [id, value] of written) this.documents.set(id, { collection, value, version });
-    this.#rowsByKey.set(user + key, JSON.stringify(rows));
-    for (const listener of this.listeners) listener();
-    return trouble === 'OUTCOME_UNKNOWN' ? failure(trouble, 'same') : { conflicts: [] };
-  }
+const rows = z.object({ nodes: z.array(z.object({ _id: z.string(), count: z.number() })) });
+const updates = z.object({ nodes: z.array(z.object({ text: z.string(), update: z.string() })) });
+const stored = z.object({ tasks: rows, notes: rows, texts: updates });
 
-  find(user: string, { collection, after = '0', where }: Operation['variables']) {
-    return [...this.documents.values()]
-      .filter(
-        (one) => one.collection === collection && one.version > Number(after) && placeOf(one.value).startsWith(user),
-      )
-      .filter(({ value }) => !where || (where.in ?? [where.eq]).includes(placeOf(value)))
-      .map(({ value }) => ({ value, conflicts: [] }));
-  }
+export type Stored = z.infer<typeof stored>;
 
-  /** One answer serves all queries of the adapters. */
-  query(user: string, { variables = {} }: Operation): object {
-    const [nodes, token] = [this.find(user, variables), String(this.version)];
-    const changes = { initial: !variables.after, documents: nodes, removed: [], token, hasMore: false };
-    return {
-      data: { __typename: 'Query', viewer: { subject: user, idempotencyStamp: '1' }, changes, documents: { nodes } },
-    };
-  }
-
-  /** @returns a function that ends it */
-  subscribe(user: string, { variables }: Operation, next: (data: object) => void): () => void {
-    let { after } = variables;
-    const tell = (isFirst = false) => {
-      const [updated, token] = [
-        this.find(user, { ...variables, after }).map((node) => ({ node })),
-        String(this.version),
-      ];
-      if (isFirst || updated.length > 0)
-        next({ document: { token }, documents: { initial: !after, inserted: [], updated, removed: [], token } });
-      after = token;
-    };
-    tell(true);
-    this.listeners.add(tell);
-    return () => void this.listeners.delete(tell);
-  }
+export async function storedFor(server: WorldServer, user: string): Promise<Stored> {
+  const own = `(where: { owner: { eq: "${user}" } }, first: 100)`;
+  const query = `{
+    tasks${own} { nodes { _id count } }
+    notes${own} { nodes { _id count } }
+    texts${own} { nodes { text update } }
+  }`;
+  return stored.parse(await asAdmin(server, query));
 }

@@ -6,14 +6,14 @@ export const storySeed = 1;
 const straggler =
   (table: 'tasks' | 'notes'): Story =>
   async (run) => {
-    run.world.pushDelays.push(50_000);
-    run.world.site.troubleByCollection.set(table, 'INTERNAL_SERVER_ERROR');
+    run.gateway.pushDelays.push(50_000);
+    run.gateway.troubleByTarget.set(table, 'INTERNAL_SERVER_ERROR');
     run.edit(run.tab(0), 'add', table);
     await run.pass(300);
     await run.reload(run.tab(0), false);
     run.edit(run.tab(1), 'add', table);
     await run.pass(40_000);
-    run.world.site.troubleByCollection.clear();
+    run.gateway.troubleByTarget.clear();
     await run.pass(15_000);
   };
 
@@ -21,21 +21,21 @@ export const stories = {
   'a TanStack DB request arrives after its repetition has met a fault': straggler('tasks'),
   'an RxDB request arrives after its repetition has met a fault': straggler('notes'),
   async 'the leader sends a row that needs one which the other tab cannot store'(run) {
-    run.world.faults.add('quota');
-    run.world.pushDelays.push(1_000);
+    run.setFaults('quota');
+    run.gateway.pushDelays.push(1_000);
     run.edit(run.tab(1), 'insert', 'tasks');
     run.edit(run.tab(1), 'insert', 'notes', 'ann-tasks-0');
     await run.pass(3_000);
   },
   async 'a page is left with a refusal and an edit that it cannot store'(run) {
-    run.world.faults.add('quota');
+    run.setFaults('quota');
     run.edit(run.tab(0), 'add', 'tasks', 'ann-tasks-locked');
     await run.pass(500);
     run.edit(run.tab(0), 'add', 'tasks');
     await run.reload(run.tab(0), false);
   },
   async 'a page is killed with edits that it can neither store nor send'(run) {
-    run.world.faults.add('quota').add('cut');
+    run.setFaults('quota', 'cut');
     run.edit(run.tab(0), 'add', 'tasks');
     run.edit(run.tab(0), 'type', 'tasks');
     await run.pass(500);
@@ -44,12 +44,12 @@ export const stories = {
     await run.reload(run.tab(0), true);
   },
   async 'the storage recovers after the last change'(run) {
-    run.world.faults.add('quota');
+    run.setFaults('quota');
     run.edit(run.tab(0), 'type', 'tasks');
     await run.pass(1_000);
   },
   async 'a row overtakes the row that it needs, and the user changes'(run) {
-    run.world.site.troubleByCollection.set('notes', 'STORE_UNAVAILABLE');
+    run.gateway.troubleByTarget.set('notes', 'STORE_UNAVAILABLE');
     run.edit(run.tab(0), 'insert', 'notes');
     await run.pass(100);
     run.edit(run.tab(0), 'insert', 'tasks', 'ann-notes-0');
@@ -62,5 +62,11 @@ export const stories = {
     await run.reload(run.tab(0), false);
     run.edit(run.tab(0), 'type', 'tasks');
     await run.reload(run.tab(0), false);
+  },
+  async 'a row overtakes the row that it needs, which is of the same millisecond (W7)'(run) {
+    run.gateway.troubleByTarget.set('ann-notes-0', 'INTERNAL_SERVER_ERROR');
+    run.edit(run.tab(0), 'insert', 'notes');
+    run.edit(run.tab(1), 'insert', 'notes', 'ann-notes-0');
+    await run.pass(5_000);
   },
 } satisfies Record<string, Story>;
