@@ -128,6 +128,8 @@ it('W28: reports a token that stays expired, on demand and in a room, and goes o
   const page = new Page(device, { collection: 'notes', syncMode: 'on-demand', onError: () => undefined }, account);
   const query = queryOf(page);
   const loaded = query.preload();
+  // TanStack DB empties a query that nobody watches.
+  query.subscribeChanges(() => undefined);
   const room = joinRoom(page.connection, { collection: 'projects', id: member.name });
   const codes = () => [page.connection.status.get().error?.code, room.error.get()?.code];
 
