@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { scaled, seed } from '../../seed.ts';
 import { bundle, type Mutation } from '../../world/platform/bundles.ts';
 import { type AppBundle, runSchedule } from './simulation/schedule.ts';
-import { stories, storySeed } from './simulation/stories.ts';
+import { lostPlaceholder, seedWithoutLocks, stories, storySeed } from './simulation/stories.ts';
 
 const app: AppBundle = await bundle('./test/clients/outbox/simulation/app.ts');
 
@@ -16,15 +16,21 @@ it.each(Array.from({ length: scaled(5) }, (_, index) => seed + index))(
   },
 );
 
-it('keeps the order after RxDB has lost its placeholders and its leader, and repeats that run exactly', async () => {
+it('repeats a run exactly', async () => {
   const first = await runSchedule(app, 12);
 
   expect(first.problems).toEqual([]);
   expect(await runSchedule(app, 12)).toEqual(first);
 });
 
-it('W7: keeps a refused write that has overtaken another of the same millisecond', async () => {
-  expect((await runSchedule(app, 264_281_916)).problems).toEqual([]);
+it('W7: keeps the order after RxDB has lost its placeholders and its leader, by a search for their edits', async () => {
+  const mutation: Mutation = ['placeholders.ts', 'this.#hasScanned ? undefined : this.scan(null)', 'undefined'];
+  const withoutSearch: AppBundle = await bundle('./test/clients/outbox/simulation/app.ts', mutation);
+
+  expect((await runSchedule(app, seedWithoutLocks, lostPlaceholder)).problems).toEqual([]);
+  expect((await runSchedule(withoutSearch, seedWithoutLocks, lostPlaceholder)).problems.join()).toContain(
+    'out of order: ',
+  );
 });
 
 it.each(Object.entries(stories))('loses and doubles no edit if %s', async (_, story) => {
@@ -46,6 +52,11 @@ it.each<[string, Mutation, keyof typeof stories]>([
     'out of order',
     ['write-queue.ts', 'return other.key !== key &&', 'return false &&'],
     'a row overtakes the row that it needs, and the user changes',
+  ],
+  [
+    'out of order',
+    ['write-queue.ts', '(isTied ||', '(false ||'],
+    'a row overtakes the row that it needs, which is of the same millisecond (W7)',
   ],
   [
     'wrong user',

@@ -1,4 +1,6 @@
 /** Schedules that chance seldom finds. With `storySeed`, the browser has Web Locks, and tab 0 leads RxDB. */
+
+import { World } from '../../../world/world.ts';
 import type { Story } from './schedule.ts';
 
 export const storySeed = 1;
@@ -16,6 +18,20 @@ const straggler =
     run.gateway.troubleByTarget.clear();
     await run.pass(15_000);
   };
+
+/** This browser lacks Web Locks, so RxDB takes seconds to elect a leader. */
+export const seedWithoutLocks = 12;
+
+export const lostPlaceholder: Story = async (run) => {
+  run.setFaults('quota', 'cut');
+  run.edit(run.tab(0), 'insert', 'notes');
+  await run.pass(300);
+  await run.reload(run.tab(0), true);
+  await run.reload(run.tab(1), true);
+  run.setFaults();
+  await World.present.until(() => run.tab(0).app.notes.rows().length > 0);
+  run.edit(run.tab(0), 'insert', 'tasks', 'ann-notes-0');
+};
 
 export const stories = {
   'a TanStack DB request arrives after its repetition has met a fault': straggler('tasks'),
