@@ -5,10 +5,9 @@ import type { Head, Placed } from './crdt/version.ts';
 import type { Filter } from './query/filters/filter.ts';
 import type { SortedIndex } from './query/indexes/sorted-index.ts';
 import type { StoredDocument } from './query/stored-document.ts';
-import type { ServerWrites } from './undo/server-writes.ts';
 import type { Path } from './values/keypath.ts';
 import type { Value } from './values/value.ts';
-import type { DocumentVersion } from './versions.ts';
+import type { DocumentVersion, ServerWrites } from './versions.ts';
 
 /** An open connection between two sites. It delivers whole messages in order, until it ends. */
 export interface SiteSocket {

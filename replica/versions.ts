@@ -1,10 +1,11 @@
 /** The history of documents, as a site with the option `history` keeps it. docs/internals/history.md. */
 import type { DocumentName, WireOperation } from './crdt/delta.ts';
-import type { DocumentState } from './crdt/document-node.ts';
+import type { DocumentNode, DocumentState } from './crdt/document-node.ts';
 import type { Writer } from './crdt/version.ts';
 import type { Write } from './crdt/written-paths.ts';
 import type { EventChange, SinkSelection } from './events.ts';
 import type { StoredDocument } from './query/stored-document.ts';
+import type { Path } from './values/keypath.ts';
 import { dayMilliseconds } from './values/time-zones.ts';
 
 /** H1. The history is a sink of this name, which definitions cannot give. */
@@ -125,4 +126,16 @@ export interface Versions {
   since(milliseconds: number, below?: number): Iterable<DocumentVersion>;
   /** Whether a version took the attachment out of a document, so that an undo would need it. */
   hasAttachment(id: string): boolean;
+}
+
+/** What an undo must know of a collection's definition to tell the server's writes from people's. */
+export interface ServerWrites {
+  /** Whether each write sets a keypath, so that its later value is nothing to report. */
+  isStamp(path: Path): boolean;
+  /** Whether the server gives a keypath its value, at the creation or at each write. */
+  isSetByServer(path: Path): boolean;
+  /** H40. Whether the handler of a sink has made a later version. */
+  isOfSink(version: DocumentVersion): boolean;
+  /** H42. The stored tree of a document, as today's `migrate` would leave it. */
+  migrated(document: StoredDocument | undefined): DocumentNode | undefined;
 }

@@ -17,7 +17,7 @@ export interface Draft {
   removed: boolean;
 }
 
-/** An increment counts into a cell of its origin, and a backfill may have an entry of its own transaction as its source. */
+/** An increment counts into a cell of its origin, and a backfill's source may be in its own transaction. */
 export const namesOwnOrigin = ({ draft: { operations, writer } }: Draft): boolean =>
   operations.some(
     ({ kind, backfill }) =>

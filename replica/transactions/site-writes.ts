@@ -41,7 +41,7 @@ export function* writesOf(
   return { operations, observed: erased && observed ? yield* erased.withSeenTombstones(written, observed) : observed };
 }
 
-/** H43. Undefined if the client had seen all its documents and its time says so, or if no position tells what it saw. */
+/** H43. Undefined if the write's time shows that its client saw all its documents, or if no position tells. */
 function tokenForUndos(
   { state, standing }: Pick<WritingSite, 'state' | 'standing'>,
   view: PrivateView,

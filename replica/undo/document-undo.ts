@@ -19,6 +19,7 @@ import type { Steps } from '../environment/turns.ts';
 import { asStored, type StoredDocument, storedRoot } from '../query/stored-document.ts';
 import { isWithin, type Path } from '../values/keypath.ts';
 import { equalValues } from '../values/value.ts';
+import type { ServerWrites } from '../versions.ts';
 import { type DocumentVersion, emptyUndoKey } from '../versions.ts';
 import { LaterWrites, Overwrites, reaches, wholeDocument } from './later-writes.ts';
 import type { Lineages } from './lineage.ts';
@@ -38,7 +39,6 @@ import {
 } from './restoration.ts';
 import { type RivalCreation, rivalCreation } from './rival-creation.ts';
 import type { Nodes } from './rivals.ts';
-import type { ServerWrites } from './server-writes.ts';
 
 export type SkipReason =
   | 'WRITTEN_SINCE'

@@ -10,13 +10,13 @@ import type { Write } from '../crdt/written-paths.ts';
 import type { Steps } from '../environment/turns.ts';
 import { isWhole } from '../erasure/tombstones.ts';
 import type { Path } from '../values/keypath.ts';
+import type { ServerWrites } from '../versions.ts';
 import { completionAuthor, type DocumentVersion, type Versions } from '../versions.ts';
 import { type Descent, type Lineages, rootsInEffect } from './lineage.ts';
 import { Backfills } from './migrations.ts';
 import type { ReorderedVersion } from './reordered-removal.ts';
 import { countedBetween, type MaybeNode } from './restoration.ts';
 import { stampsIn } from './rivals.ts';
-import type { ServerWrites } from './server-writes.ts';
 import { WriterSight } from './writer-sight.ts';
 
 interface LaterWrite extends Descent, Write {

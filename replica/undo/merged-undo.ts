@@ -1,4 +1,4 @@
-/** Undoes a transaction at the nodes that others have written without having seen it (H39), or the server has (H40, H42). */
+/** Undoes a transaction at the nodes that concurrent edits (H39) or the server (H40, H42) have written. */
 import { isLive, mapIsLive, nodeAt, sameNode } from '../crdt/node.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import type { Path } from '../values/keypath.ts';

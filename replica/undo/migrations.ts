@@ -6,10 +6,9 @@ import type { Stamp } from '../crdt/stamp.ts';
 import type { Write } from '../crdt/written-paths.ts';
 import { formatKeypath, type Path } from '../values/keypath.ts';
 import { equalValues } from '../values/value.ts';
-import type { DocumentVersion } from '../versions.ts';
+import type { DocumentVersion, ServerWrites } from '../versions.ts';
 import { type MaybeNode, typeOf } from './restoration.ts';
 import { stampsIn } from './rivals.ts';
-import type { ServerWrites } from './server-writes.ts';
 import { WriterSight } from './writer-sight.ts';
 
 /** Tells the backfills (D31) among the writes of one version. */

@@ -4,10 +4,10 @@ import type { Intent } from '../crdt/delta.ts';
 import { livenessOf } from '../crdt/node.ts';
 import { distinctDots } from '../crdt/observed.ts';
 import { hasSiblings } from '../crdt/unsettled.ts';
+import type { ServerWrites } from '../versions.ts';
 import type { Change, MaybeNode } from './restoration.ts';
 import { originalOf } from './restored-stamps.ts';
 import { isDisputed, isEntryOf, stampsIn } from './rivals.ts';
-import type { ServerWrites } from './server-writes.ts';
 
 export interface RivalCreation {
   /** The fields to undo. */

@@ -8,9 +8,8 @@ import { DraftWriter } from '../../replica/crdt/writers.ts';
 import { DocumentDraft } from '../../replica/crdt/writes.ts';
 import { asStored, type StoredDocument, storedRoot } from '../../replica/query/stored-document.ts';
 import type { MaybeNode } from '../../replica/undo/restoration.ts';
-import type { ServerWrites } from '../../replica/undo/server-writes.ts';
 import type { Path } from '../../replica/values/keypath.ts';
-import type { DocumentVersion } from '../../replica/versions.ts';
+import type { DocumentVersion, ServerWrites } from '../../replica/versions.ts';
 
 export function serverWritesSince(undone: DocumentVersion, definitions: Definitions): ServerWrites {
   const definition = definitions.get(undone.collection);

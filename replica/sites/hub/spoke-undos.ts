@@ -70,7 +70,7 @@ export class SpokeUndos {
     return names.map((name) => ({ ...name, operations: assigning([['undoes', undoes]]) }));
   }
 
-  /** H40, H42. The undo of a creation takes what the hub's sinks and migrations have added. Undefined if a person has. */
+  /** H40, H42. A creation's undo takes what the hub's sinks and migrations added. Undefined if a person has. */
   *#wholeRemoval(removal: DocumentOperations, writer: Writer, undoes: string): Steps<DocumentOperations | undefined> {
     const { former, state } = this.#drafts.transitionBy(removal, writer);
     if (!documentExists(state)) return removal;
