@@ -1,6 +1,6 @@
 /**
  * `npm run test:mutations` breaks each rule in one place of a copy of the code, and expects a test to fail. It writes
- * a page for each suite, such as docs/internals/merge-mutants.md. `--suite merge|sync|sites` runs one. `--only TEXT` runs
+ * a page for each suite, such as docs/internals/merge-mutants.md. `--suite merge|sync|sites|world` runs one. `--only TEXT` runs
  * the mutations whose rule or sentence contains the text, and writes no file.
  */
 import { spawn } from 'node:child_process';
@@ -10,25 +10,14 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { markdownTable } from '../../bench/table.ts';
+import { projectFiles } from '../tidy/source-files.ts';
 import type { Mutation } from './mutation.ts';
 import { mergeMutations, syncMutations } from './mutations.ts';
 import { ofSites } from './sites.ts';
+import { ofWorld } from './world.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const copied = [
-  'replica',
-  'test/replica',
-  'test/servers',
-  'test/simulation',
-  'test/seed.ts',
-  'test/suites',
-  'test/tidy',
-  '.gitignore',
-  'docs/internals/codec.md',
-  'common',
-  'package.json',
-  'vitest.config.ts',
-];
+const copied = projectFiles().map(({ path }) => path);
 
 /** Tests that run longer than this have noticed the mutation: it keeps them from ending. */
 const longestMilliseconds = 240_000;
@@ -89,6 +78,19 @@ const suites: readonly Suite[] = [
       ),
     ],
   },
+  {
+    name: 'world',
+    mutations: ofWorld,
+    title: 'Faults between features, put back',
+    introduction: [
+      'Each mutation puts back a fault that the product has had. The judge of [the world](world.md) must notice it in a part of a random',
+      'schedule. The table names that seed.',
+    ],
+    stages: (file) => {
+      const rule = ofWorld.find((mutation) => mutation.file === file)?.rule ?? '';
+      return [['test/world/schedules/stories.test.ts', '-t', `${rule}:`]];
+    },
+  },
 ];
 
 const { values: options } = parseArgs({ options: { only: { type: 'string' }, suite: { type: 'string' } } });
@@ -97,7 +99,7 @@ class Copy implements Disposable {
   readonly path = mkdtempSync(join(tmpdir(), 'tideline-mutations-'));
 
   constructor() {
-    for (const name of copied) cpSync(join(root, name), join(this.path, name), { recursive: true });
+    for (const name of copied) cpSync(join(root, name), join(this.path, name));
     symlinkSync(join(root, 'node_modules'), join(this.path, 'node_modules'));
   }
 

@@ -19,10 +19,8 @@ const soaks = {
   rxdb: { times: 67, tests: ['test/clients/adapters/rxdb-schedules.test.ts'] },
   tanstack: { times: 67, tests: ['test/clients/adapters/tanstack-schedules.test.ts'] },
   outbox: { times: 200, tests: ['test/clients/outbox/simulation.test.ts'] },
-  device: {
-    times: 100,
-    tests: ['test/clients/device/schedules.test.ts', 'test/clients/device/files/schedules.test.ts'],
-  },
+  device: { times: 100, tests: ['test/clients/device/files/schedules.test.ts'] },
+  world: { times: 100, tests: ['test/world/schedules/schedules.test.ts'] },
   text: {
     times: 40,
     tests: ['test/clients/adapters/together/schedules.test.ts', 'test/clients/adapters/together/updates.test.ts'],

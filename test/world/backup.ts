@@ -1,6 +1,7 @@
 /** Backups of simulated disks. The commands copy LMDB files, so only their steps around the copy are the product's. */
 import { erasedIn } from '../../cli/site/erasure-lists.ts';
 import { tombstoneId } from '../../replica/erasure/tombstones.ts';
+import { restorerName } from '../../replica/forgetting.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { awaitWrites } from '../../server/backup/await-writes.ts';
 import { carry, type Erased } from '../../server/erasure/carried.ts';
@@ -37,7 +38,7 @@ function erasedAt(replica: Replica): readonly Erased[] {
 
 /** Opens the store of a host without its server. */
 async function withReplica<Result>(host: Host, work: (replica: Replica) => Result | Promise<Result>): Promise<Result> {
-  const { replica, close } = await host.boot().openStore({});
+  const { replica, close } = await host.boot().openStore({ name: restorerName });
   await replica.ready;
   const result = await work(replica);
   await close();

@@ -1,11 +1,8 @@
 /** erasure.md and erased-data.md. */
 import type { Fault, Write } from './journal.ts';
-import type { Act, Fact, Past } from './past.ts';
+import { type Act, clockToleranceMilliseconds, type Fact, type Past } from './past.ts';
 import type { State } from './state.ts';
 import { all, any, maybe, no, sureIf, type Truth, yes } from './truth.ts';
-
-/** How exactly a server knows the time of a device's write. */
-export const clockToleranceMilliseconds = 3_000;
 
 const erasuresOf = (past: Past, { document }: Act): readonly Act[] =>
   past.endsOf(document).filter(({ kind, write }) => kind === 'erase' && write.arrivals.length > 0);

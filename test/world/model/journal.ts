@@ -41,6 +41,7 @@ export interface Undo {
   readonly isAtSpoke: boolean;
   outcome: Outcome;
   refusal?: string | undefined;
+  acceptedAt?: number;
 }
 
 export interface Write {

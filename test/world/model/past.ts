@@ -12,6 +12,9 @@ export interface Fact extends Act {
   readonly value: string;
 }
 
+/** How exactly a server knows the time of a device's write. */
+export const clockToleranceMilliseconds = 3_000;
+
 const isFact = (act: Act): act is Fact => act.kind === 'set' || act.kind === 'add';
 
 export const undosOf = (write: Write, until = Number.POSITIVE_INFINITY): readonly Undo[] =>
@@ -84,9 +87,12 @@ export class Past {
   saw(write: Write, other: Write): Truth {
     if (write === other) return no;
     if (!write.queued) return this.met(write, other);
-    if (other.number > write.number) return no;
     const { before, after } = write.queued;
+    // A row outside the scopes has no token, so "the write replaces what was written up to `writtenAt`".
+    const mayLackRow = write.changes.some(({ document }) => !before.asksFor(document));
     if (before.receipts.has(other.number)) return yes;
+    if (mayLackRow && other.at <= write.at + clockToleranceMilliseconds) return maybe;
+    if (other.number > write.number) return no;
     if (other.device === write.device || undosOf(other, write.at).length > 0) return maybe;
     return whichever(no, truthOf(after?.has(other.number) ?? true));
   }

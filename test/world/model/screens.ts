@@ -1,7 +1,7 @@
 /** Judges each answer that anybody got, by the writes whose receipts the answer has. */
-import { clockToleranceMilliseconds } from './erasures.ts';
+
 import { type Fault, type Field, fields, isRegister, type Name, type Screen, type Versions } from './journal.ts';
-import { type Past, undosOf } from './past.ts';
+import { clockToleranceMilliseconds, type Past, undosOf } from './past.ts';
 import { admin, isPublic, mayRead } from './rights.ts';
 import { State } from './state.ts';
 import { no, yes } from './truth.ts';
@@ -12,7 +12,9 @@ function* judgeField(state: State, screen: Screen, document: Name, field: Field)
   if (values.length === 0 && facts.length === 0) return;
   const place = `${field} of ${document}`;
   const isReadable = mayRead(state, screen.user, document, field);
-  if (isReadable === no && values.length > 0) yield { kind: 'leak', text: `may not read ${values} in ${place}` };
+  // client.md: "The server alone checks rules", so a device shows what its own user has typed.
+  const foreign = values.filter((value) => !facts.some((fact) => fact.value === value && state.mayBeUnsent(fact)));
+  if (isReadable === no && foreign.length > 0) yield { kind: 'leak', text: `may not read ${foreign} in ${place}` };
   // undo.md: until the site has completed a reset, readers see "the opposite increment".
   const isUndone = facts.some(({ write }) => undosOf(write, screen.at).length > 0);
   const isReset = state.past.actsOn(document).some((act) => act.kind === 'clear' && act.field === field);

@@ -4,7 +4,7 @@
  * A write that was undone is not in effect. A migration and a sink's reaction change nothing here.
  */
 import { isErased } from './erasures.ts';
-import { type Field, isRegister, type Name, type Screen } from './journal.ts';
+import { type Arrival, type Field, isRegister, type Name, type Screen } from './journal.ts';
 import { type Act, type Fact, type Past, undosOf } from './past.ts';
 import { all, any, maybe, no, not, sureIf, type Truth, truthOf, yes } from './truth.ts';
 
@@ -100,7 +100,10 @@ export class State {
   #mayBeSkipped(act: Act, { document, field }: Fact): boolean {
     const { past } = this;
     const { write } = act;
-    const isRival = (other: Act) => other.write !== write && other.write.arrivals.length > 0;
+    // The hub judges a spoke's undo again, whenever that arrives.
+    const ends = undosOf(write).map(({ isAtSpoke, acceptedAt }) => (isAtSpoke ? undefined : acceptedAt));
+    const isInTime = ({ at }: Arrival) => ends.some((end) => end === undefined || at <= end);
+    const isRival = (other: Act) => other.write !== write && other.write.arrivals.some(isInTime);
     const isSince = (other: Act) => isRival(other) && (past.saw(write, other.write) !== yes || this.#hasUndo(other));
     // REMOVED_SINCE and TARGET_MISSING
     if (past.endsOf(document).some(isSince)) return true;

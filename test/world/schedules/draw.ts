@@ -40,7 +40,20 @@ const chances = {
 type Feature = keyof typeof chances;
 
 /** The last episode may add some. A counter is exact up to 53 increments. */
-const leastSteps = 36;
+const leastSteps = 32;
+
+/** What the absent side writes, and what the other side writes meanwhile. Free draws would seldom pair these. */
+const clashes: readonly (readonly [EditKind, EditKind])[] = [
+  ['field', 'field'],
+  ['field', 'field'],
+  ['field', 'remove'],
+  ['upsert', 'remove'],
+  ['filter', 'remove'],
+  ['create', 'remove'],
+  ['filter', 'rights'],
+  ['remove', 'field'],
+  ['clear', 'field'],
+];
 
 interface Absence {
   readonly actor: Actor;
@@ -64,6 +77,7 @@ class Drawer {
     this.#kinds = ['field', 'field', ...some<EditKind>('clear', 'upsert', 'create', 'remove', 'filter', 'rights')];
     this.#fields = ['title', ...some<Field>('title', 'body', 'tags', 'visits', 'visits', 'photo', 'diagnosis', 'fee')];
     while (this.steps.length < leastSteps) this.#episode();
+    if (this.#tries('undo', 0.35)) this.#crossedUndo();
   }
 
   #tries(feature: Feature, chance: number): boolean {
@@ -134,15 +148,17 @@ class Drawer {
     if (clock) this.#setClock(clock, random.pick([-24, -1, 1, 24]));
     if (hasFile) this.#write(actor, { ...focus, field: 'photo' }, 'field', 1_500);
     if (random.chance(0.6)) writes.push(this.#write(clock ? actor : this.#actor(), focus, undefined, 1_500));
-    if (clock && random.chance(0.5)) this.#setClock(clock, 0);
+    if (clock && random.chance(0.3)) this.#setClock(clock, 0);
     this.#noise();
 
     this.#add(begin);
     const sides = random.chance(0.6) ? [actor, this.#actor()] : [this.#actor(), actor];
     if (random.chance(0.4)) sides.push(random.pick(sides));
+    const clash = random.chance(0.6) ? random.pick(clashes) : undefined;
     for (const by of sides) {
+      const kind = clock ? 'field' : clash?.[by === actor ? 0 : 1];
       const isLong = clock !== undefined || random.chance(0.1);
-      writes.push(this.#write(by, focus, undefined, isLong ? 7_000 : undefined));
+      writes.push(this.#write(by, focus, kind, isLong ? 7_000 : undefined));
       this.#noise();
     }
     if (this.#tries('migration', 0.6)) this.#migrate();
@@ -150,9 +166,10 @@ class Drawer {
     if (isErased) {
       const by = { user: admin, server: random.pick(hubServers) };
       this.#add({ kind: 'write', by, edit: this.#edits.erasure(focus.document) }, random.pick([0, 4_000, 4_000]));
-      this.#write(actor, focus, hasFile ? 'share' : random.pick(['create', 'create', 'upsert', 'field']));
+      this.#write(actor, focus, hasFile ? 'share' : random.pick(['upsert', 'field']));
+      this.#write(actor, focus, 'create');
     }
-    if (clock && random.chance(0.5)) this.#setClock(clock, 0);
+    if (clock && random.chance(0.8)) this.#setClock(clock, 0);
     if (this.#did('backup') && !this.#did('restore') && random.chance(0.5)) this.#add({ kind: 'restore' });
 
     if (random.chance(0.9)) this.#add(end, random.pick([50, 3_000, 3_000]));
@@ -163,9 +180,19 @@ class Drawer {
     }
   }
 
+  /** One side takes a write back, while the other removes what that write has left. */
+  #crossedUndo(): void {
+    const focus = this.#focus();
+    const { actor, begin } = this.#absence();
+    const mistake = this.#write(this.#actor(), focus, this.#random.pick(['field', 'field', 'clear']), 1_500);
+    this.#add(begin);
+    this.#write(actor, focus, this.#random.pick(['clear', 'remove']));
+    this.#undo(mistake);
+  }
+
   #setClock(device: DeviceName, hoursAhead: number): void {
     this.#add({ kind: 'clock', device, hoursAhead });
-    if (this.#random.chance(0.3)) this.#add({ kind: 'tab', device, event: 'reloads a tab' }, 300);
+    if (this.#random.chance(0.5)) this.#add({ kind: 'tab', device, event: 'reloads a tab' }, 300);
   }
 
   #migrate(): void {

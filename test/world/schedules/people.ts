@@ -94,8 +94,10 @@ export class People {
     const answer = await this.#stage.ask(by, mutation, { transaction });
     undo.outcome = this.#outcomeOf(`the undo of write ${number}`, answer);
     undo.refusal = answer.errors?.[0]?.extensions.code;
-    if (undo.outcome === 'accepted') this.#transactions.set(number, answer.extensions?.causality?.transaction);
-    return undo.outcome === 'accepted';
+    if (undo.outcome !== 'accepted') return false;
+    undo.acceptedAt = world.now;
+    this.#transactions.set(number, answer.extensions?.causality?.transaction);
+    return true;
   }
 
   async read(by: Actor, document: Name): Promise<boolean> {

@@ -101,8 +101,10 @@ export async function runSchedule({ seed, hasTinyEvents, steps }: Schedule, isTr
   await world
     .within(longestMilliseconds, play(world, recorder, steps, effects))
     .catch((error) => recorder.fault('failed step', String(error)));
+  // watching-links.md: a spoke pauses if a restored hub lacks writes.
+  const isPause = (text: string) => effects.includes('restore') && text.includes('the hub lacks writes');
   const logged = world.errors
-    .filter((text) => !outageOfLink.test(text))
+    .filter((text) => !outageOfLink.test(text) && !isPause(text))
     .map((text) => ({ kind: 'logged error', text }));
   const faults = [...recorder.faults, ...logged];
   return { faults, effects, journal: recorder.journal, trace: [...world.trace.lines] };

@@ -1,0 +1,25 @@
+/** The parts of random schedules in which the judge notices the faults of test/mutations/world.ts. */
+import { expect, it } from 'vitest';
+import { drawSchedule } from './draw.ts';
+import { runSchedule } from './run.ts';
+
+it.each([
+  ['H35: a removal counts although it had not seen an undo', 61, [36, 37, 38, 39]],
+  ['X5: a dependent of an unseen erasure is handed back', 187, [23, 30, 32]],
+  ['X46: an erased file stays away', 34, [2, 8, 12, 13]],
+  ['V27: a queued upsert reverses no removal', 42, [4, 5, 8]],
+  ['V29: a queued removal is whole or refused', 66, [13, 14, 16]],
+  ['V30: a queued write by filter that misses a row is listed', 37, [1, 2, 3]],
+  ['V31: a device undoes its queued mutation', 70, [3, 6]],
+  ['H39: an offline edit holds up no undo', 118, [23, 24, 26, 30, 31]],
+  ['H40: a sink holds up no undo', 84, [3, 10]],
+  ['D38: a migration loses no conflict', 125, [5, 6, 8, 12, 13]],
+])('%s, in seed %i', async (_, seed, numbers) => {
+  const schedule = drawSchedule(seed);
+  const steps = schedule.steps.filter(({ number }) => numbers.includes(number));
+
+  const { faults } = await runSchedule({ ...schedule, steps });
+
+  expect(steps).toHaveLength(numbers.length);
+  expect(faults).toEqual([]);
+});
