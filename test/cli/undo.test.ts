@@ -1,10 +1,13 @@
 /** What `tideline undo` prints. */
-import { afterEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { command } from '../../cli/commands/undo.ts';
 import { adminSecret } from '../server/identity/tokens.ts';
 import { edit } from '../together/earlier/site.ts';
 import { openApp } from '../together/undo/site.ts';
+import { openWorld } from '../world/present.ts';
 import { runCommand } from './start-script.ts';
+
+beforeEach(openWorld);
 
 afterEach(() => void vi.unstubAllEnvs());
 

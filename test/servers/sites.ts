@@ -49,12 +49,14 @@ export interface HubSite extends Site {
 /** A menu that all shops read, orders of each store, and notes that no site shares. */
 export const shopDefinitions = fileURLToPath(new URL('./shop-collections.ts', import.meta.url));
 
+export const claimsOf = (spoke: string): ValueObject => ({ store: spoke.replace(/^.*-/, '') });
+
 /** Its definitions are `shopDefinitions`, unless COLLECTIONS names others. */
 export async function openHub(options: SiteOptions = {}): Promise<HubSite> {
   const environment: Environment = { COLLECTIONS: shopDefinitions, ...options.environment };
   const hub = await openSite({ ...options, environment }, true);
   const inherited = Object.entries(environment).filter(([name]) => /^(?:COLLECTIONS|JWT_.*|ADMIN_SECRET)$/.test(name));
-  const tokenOf: HubSite['tokenOf'] = (name, { kind = 'shop', claims = { store: name.replace(/^.*-/, '') } } = {}) =>
+  const tokenOf: HubSite['tokenOf'] = (name, { kind = 'shop', claims = claimsOf(name) } = {}) =>
     signSpokeToken({ name, kind, claims }, environment.SPOKE_SECRET ?? environment.JWT_SECRET);
   const openSpoke: HubSite['openSpoke'] = async (name, given = {}) => {
     const link = await startProxy({ port: Number(new URL((hub.replicas[given.at ?? 0] ?? hub).url).port) });

@@ -3,7 +3,7 @@ import type { ValueObject } from '../../replica/values/value.ts';
 import { signSpokeToken } from '../../server/identity/spoke-tokens.ts';
 import { emptyRedis } from '../simulation/redis.ts';
 import { type Backup, backUp, erasuresOf, restoreTo } from './backup.ts';
-import type { Line } from './network/line.ts';
+import type { Destination, Line } from './network/line.ts';
 import { SiteRedis } from './redis.ts';
 import { changed, type Deployment, WorldServer } from './server.ts';
 import type { Surroundings } from './surroundings.ts';
@@ -18,6 +18,8 @@ export interface SiteOptions extends Deployment {
 export interface SpokeOptions extends SiteOptions {
   readonly kind: string;
   readonly claims?: ValueObject;
+  /** Where its line leads; to all replicas of the hub by default. */
+  readonly to?: readonly Destination[];
 }
 
 export interface Spoke extends Site {
@@ -69,12 +71,12 @@ export class Site implements AsyncDisposable {
   }
 
   /** The spoke has the definitions and the users of this site, unless its options say otherwise. */
-  async openSpoke(name: string, { kind, claims = {}, ...options }: SpokeOptions): Promise<Spoke> {
+  async openSpoke(name: string, { kind, claims = {}, to = this.replicas, ...options }: SpokeOptions): Promise<Spoke> {
     const { collections, settings = {} } = this.#deployment;
     const inherited = Object.entries(settings).filter(([key]) => /^(?:COLLECTIONS|JWT_.*|ADMIN_SECRET)$/.test(key));
     const token = await signSpokeToken({ name, kind, claims }, settings.SPOKE_SECRET ?? settings.JWT_SECRET);
     const line = this.#world.network.openLine(`${name}.link`);
-    line.leadTo(...this.replicas);
+    line.leadTo(...to);
     const linked = { collections, settings: { ...Object.fromEntries(inherited), HUB_TOKEN: token }, lineToHub: line };
     const spoke = await Site.open(this.#world, name, { ...options, ...changed(linked, options) });
     return Object.assign(spoke, { line });

@@ -1,6 +1,6 @@
 /** Servers with sinks, and receivers of webhooks, on loopback. All end with the test. */
 import { once } from 'node:events';
-import { createServer, type IncomingHttpHeaders, type ServerResponse } from 'node:http';
+import { createServer, type IncomingHttpHeaders, type Server, type ServerResponse } from 'node:http';
 import { expect, onTestFinished } from 'vitest';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import { collection, int64, type SinkEvent, string } from '../../../definitions/language.ts';
@@ -17,11 +17,11 @@ export const sources = {
   copies: collection('Copy', { text: string() }),
 };
 
+export const identity = { ADMIN_SECRET: adminSecret, JWT_SECRET: jwtSecret };
 export const admin = bearer(adminSecret);
 export const user = async (sub: string, ...roles: readonly string[]) => bearer(await tokenOf({ sub, roles }));
 
 export async function openSite(collections: object, variables: Environment = {}, system: Partial<System> = {}) {
-  const identity = { ADMIN_SECRET: adminSecret, JWT_SECRET: jwtSecret };
   const folder = await temporaryFolder();
   onTestFinished(async () => await folder[Symbol.asyncDispose]());
   const environment = { DATA_DIR: folder.path, ...identity, ...variables };
@@ -35,8 +35,13 @@ export async function openSite(collections: object, variables: Environment = {},
     return closing;
   };
   onTestFinished(close);
-  const { url, ask } = clientOf(await listener.listen('127.0.0.1', 0));
+  const url = await listener.listen('127.0.0.1', 0);
   await tideline.ready;
+  return { ...operatorAt(url), replica: tideline.replica, close, dataFolder: environment.DATA_DIR };
+}
+
+export function operatorAt(url: string) {
+  const { ask } = clientOf(url);
   const run = async (query: string, headers: Environment = admin) => {
     const { data, errors } = await ask(query, {}, headers);
     expect(errors).toEqual([]);
@@ -46,11 +51,8 @@ export async function openSite(collections: object, variables: Environment = {},
     JSON.parse(await (await fetch(`${url}/sinks${path}`, { method, headers: admin })).text());
   return {
     url,
-    replica: tideline.replica,
-    close,
     run,
     steer,
-    dataFolder: environment.DATA_DIR,
     /** Writes a note for each text, which is also its id, in a transaction each. */
     async write(...texts: readonly string[]) {
       for (const text of texts)
@@ -62,6 +64,7 @@ export async function openSite(collections: object, variables: Environment = {},
   };
 }
 
+export type Operator = ReturnType<typeof operatorAt>;
 export type Site = Awaited<ReturnType<typeof openSite>>;
 
 export const idsIn = (events: readonly { readonly changes: readonly { readonly id: string }[] }[]): string[] =>
@@ -77,8 +80,17 @@ export interface Received {
   readonly events: readonly SinkEvent[];
 }
 
-/** @param answer by default, with 204 */
-export async function openReceiver(answer?: (response: ServerResponse, request: Received, count: number) => unknown) {
+export type Answerer = (response: ServerResponse, request: Received, count: number) => unknown;
+
+async function listenOnLoopback(server: Server): Promise<string> {
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close().closeAllConnections());
+  const address = server.address();
+  return `http://127.0.0.1:${typeof address === 'object' && address?.port}`;
+}
+
+/** @param answer by default, with 204 @param listen returns the URL */
+export async function openReceiver(answer?: Answerer, listen = listenOnLoopback) {
   const requests: Received[] = [];
   const server = createServer(async (request, response) => {
     const body = Buffer.concat(await request.toArray()).toString();
@@ -88,10 +100,7 @@ export async function openReceiver(answer?: (response: ServerResponse, request: 
     if (answer === undefined) response.writeHead(204).end();
     else answer(response, received, requests.length);
   });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void server.close().closeAllConnections());
-  const address = server.address();
-  const url = `http://127.0.0.1:${typeof address === 'object' && address?.port}`;
+  const url = await listen(server);
   return {
     url,
     requests,

@@ -22,6 +22,7 @@ import {
 import type { System } from '../../../server/system.ts';
 import { admin, openSite, user } from '../../server/sinks/site.ts';
 import type { Environment } from '../../servers/tideline.ts';
+import { beginningMilliseconds } from '../../simulation/machine.ts';
 
 const all = <Rule>(rule: Rule) => ({ read: rule, create: rule, update: rule, remove: rule });
 const me = { eq: claim('sub') };
@@ -117,8 +118,8 @@ export interface Causality {
   readonly client?: unknown;
 }
 
-/** Before any test ran. */
-export const longAgo = Date.now() - 3_600_000;
+/** Before any test ran, in a world or outside. */
+export const longAgo = beginningMilliseconds - 3_600_000;
 
 export const upsert = (collection: string, fields: string): string =>
   `upsert(collection: "${collection}", document: { ${fields} }) { __typename }`;

@@ -1,11 +1,12 @@
 /** Two orders get the same writes from a writer that is cut off. Only one of them suffers a mistake and its undo. */
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { undoLimits } from '../../../common/limits/history.ts';
 import { scaled, seed } from '../../seed.ts';
+import { openWorld, settled } from '../../world/present.ts';
 import { edit, remove, upsert } from '../earlier/site.ts';
-import { undoOf, update } from './site.ts';
+import { type People, undoOf, update } from './site.ts';
 import {
   change,
   completions,
@@ -14,12 +15,13 @@ import {
   openReplicas,
   reach,
   removal,
-  type Side,
   sale,
   tip,
   unset,
   type Write,
 } from './two-sides.ts';
+
+beforeEach(openWorld);
 
 const writes = {
   edit: change('set: { cents: 9, tags: ["x"] }, increment: { tip: 1000 }'),
@@ -58,7 +60,7 @@ describe.each(Object.entries(layouts))('H35: a removal at %s', (at, open) => {
     const made = new Map<string, string[]>();
     const madeOffline: string[] = [];
     const skipped = new Set<string>();
-    const both = async ({ bob }: Side, id: string, names: readonly Name[]) => {
+    const both = async ({ bob }: People, id: string, names: readonly Name[]) => {
       const newestFirst = [];
       for (const name of names)
         newestFirst.unshift(await bob.did(`a: ${writes[name](id)} b: ${writes[name](`${id} twin`)}`));
@@ -137,7 +139,7 @@ describe.each(Object.entries(layouts))('H35: a removal at %s', (at, open) => {
           }
           return found;
         };
-        await expect.poll(differences).toEqual([]);
+        expect(await differences()).toEqual([]);
       }
     }
   });
@@ -157,10 +159,12 @@ it("H35: a spoke's removal of a restored document takes the hub's dependents, an
 
   link.heal();
 
-  await expect.poll(everything).toMatchObject({ lines: { totalCount: 0 }, invoices: { totalCount: 0 } });
+  await settled();
+  expect(await everything()).toMatchObject({ lines: { totalCount: 0 }, invoices: { totalCount: 0 } });
   expect(await near.admin.read('orders', 'o')).toBeUndefined();
   await near.bob.did(undoOf(transaction));
-  await expect.poll(everything).toEqual(before);
+  await settled();
+  expect(await everything()).toEqual(before);
 });
 
 it("H35: a member's offline reset that had seen the mistake takes its opposite, and keeps unseen increments", async () => {
@@ -171,7 +175,8 @@ it("H35: a member's offline reset that had seen the mistake takes its opposite, 
 
   const token = await far.bob.write(update('tasks', 't', '{ remove: { path: "votes" } }'), { basedOn });
 
-  for (const { bob } of [near, far]) await expect.poll(() => bob.read('tasks', 't', token)).toMatchObject({ votes: 2 });
+  await settled();
+  for (const { bob } of [near, far]) expect(await bob.read('tasks', 't', token)).toMatchObject({ votes: 2 });
 });
 
 it('H24: an offline removal is refused if the original of a restored value is too many versions back', async () => {
@@ -198,7 +203,10 @@ it('H35: the next holder of the lease repeats no completion, and leaves a value 
     await near.ann.undo(mistake);
     await far.bob.did(`a: ${writes.noCents(id)} b: ${writes.noTip(id)}`);
   };
-  const completed = (id: string) => expect.poll(() => far.bob.read('orders', id)).not.toHaveProperty('tip');
+  const completed = async (id: string) => {
+    await settled();
+    expect(await far.bob.read('orders', id)).not.toHaveProperty('tip');
+  };
   const versions = async () =>
     (await far.admin.post('graphql', { query: '{ history(collection: "orders", id: "o") { nodes { transaction } } }' }))
       .data.history.nodes;
@@ -211,7 +219,7 @@ it('H35: the next holder of the lease repeats no completion, and leaves a value 
   await cross('p');
   const last = await near.ann.write(sale('last'));
 
-  await near[Symbol.asyncDispose]();
+  await near.stop();
   link.heal();
 
   await far.bob.read('orders', 'last', last);
@@ -230,7 +238,8 @@ it("H35: a member's two removals in one transaction keep an unseen increment, an
 
   link.heal();
 
-  await expect.poll(async () => (await near.admin.read('tasks', 't'))?.title).toBeUndefined();
+  await settled();
+  expect((await near.admin.read('tasks', 't'))?.title).toBeUndefined();
   expect(await near.admin.read('tasks', 't')).toMatchObject({ votes: 20 });
   expect(await near.admin.undo(both)).toEqual([1]);
   expect(await near.bob.read()).toMatchObject({ title: 'first', votes: 21 });

@@ -1,8 +1,11 @@
 /** Two documents get the same offline removal and its undo. In one, the removal falls between a mistake and its undo. */
-import { expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
+import { openWorld } from '../../world/present.ts';
 import { remove, upsert } from '../earlier/site.ts';
 import { undoOf, update } from './site.ts';
 import { completions, openReplicas, reach, type Write } from './two-sides.ts';
+
+beforeEach(openWorld);
 
 it.each([
   { collection: 'tasks', type: 'Task', text: 'text', set: 'labels', count: 'votes', more: 'team: "red", title: "t"' },

@@ -1,24 +1,19 @@
 /** An undo beside an erasure whose job has not begun, at two replicas. */
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { RedisLog } from '../../../replica/redis/log.ts';
+import { beforeEach, expect, it, vi } from 'vitest';
 import { ErasureJob } from '../../../server/erasure/job.ts';
-import { startRedisWithLog } from '../../servers/redis-with-log.ts';
+import { openWorld } from '../../world/present.ts';
 import { remove, upsert } from '../earlier/site.ts';
-import { openApp, openEmpty, task, undoOf } from './site.ts';
+import { task, undoOf } from './site.ts';
+import { openReplicas } from './two-sides.ts';
 
-let redis: Awaited<ReturnType<typeof startRedisWithLog>>;
-beforeAll(async () => {
-  redis = await startRedisWithLog();
-});
-afterAll(() => redis[Symbol.asyncDispose]());
+beforeEach(openWorld);
 
 it.each([
   ['erase', 'undo'],
   ['undo', 'erase'],
 ] as const)('X14: a task stays away if the log gets %s, and then an %s that had not seen it', async (first, second) => {
   using _ = vi.spyOn(ErasureJob.prototype, 'run').mockResolvedValue();
-  const a = await openApp({ redisUrl: `redis://127.0.0.1:${redis.port}` });
-  const b = await openEmpty({ environment: { ...a.environment, REPLICA_ID: 'b' } });
+  const { near: a, far: b } = await openReplicas();
   await a.ann.did(`${task('u')} ${upsert('comments', '_id: "c", task: "t", user: "ann"')}`);
   const comment = await a.ann.did(remove('comments', 'c'));
   const both = await a.ann.send(`${remove('tasks', 't')} u: ${remove('tasks', 'u')}`);
@@ -28,14 +23,12 @@ it.each([
     undo: undoOf(both.extensions.causality.transaction),
   };
 
-  const { append } = RedisLog.prototype;
-  let overtaking: Promise<string> | undefined;
-  using __ = vi.spyOn(RedisLog.prototype, 'append').mockImplementation(async function (this: RedisLog, batch, ...rest) {
-    if (batch.transactions[0]?.origin.startsWith('b.')) {
-      overtaking ??= a.admin.did(fields[first]);
-      await overtaking;
-    }
-    return append.call(this, batch, ...rest);
+  const { replica } = b.tideline;
+  const commit = replica.commit.bind(replica);
+  vi.spyOn(replica, 'commit').mockImplementationOnce(async (...given) => {
+    b.link.conditions.latency = [100, 100];
+    const [overtaken] = await Promise.all([commit(...given), a.admin.did(fields[first])]);
+    return overtaken;
   });
 
   await b.admin.did(fields[second]);

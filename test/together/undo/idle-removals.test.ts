@@ -1,8 +1,8 @@
 /** A removal arrives between a mistake and its undo, and does not find what the mistake has taken. */
-import { describe, expect, it } from 'vitest';
-import { tracesOf } from '../../servers/traces.ts';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { openWorld, pass } from '../../world/present.ts';
 import { edit, remove, upsert } from '../earlier/site.ts';
-import { openApp, system, undoOf, update, withPeople } from './site.ts';
+import { openApp, type People, undoOf, update, withPeople } from './site.ts';
 import {
   change,
   completions,
@@ -11,12 +11,13 @@ import {
   openReplicas,
   reach,
   removal,
-  type Side,
   sale,
   tip,
   unset,
   type Write,
 } from './two-sides.ts';
+
+beforeEach(openWorld);
 
 describe.each(Object.entries(layouts))('H36: a removal at %s', (at, open) => {
   async function openCut() {
@@ -86,25 +87,25 @@ it.each(['first', 'second'])(
   async (leader) => {
     const sides = await openLinked();
     const { near, far } = sides;
-    const spokes = [far, await withPeople(await near.openSpoke('kiosk-7', { system }))];
+    const spokes = [far, await withPeople(await near.openSpoke('kiosk-7'))];
     await near.bob.did(sale('o'));
     const whole = await near.bob.read('orders', 'o');
     for (const spoke of spokes) await reach(near, spoke);
-    for (const { link } of spokes) link.cut();
+    for (const { line } of spokes) line.cut();
     const removals = await Promise.all(
       spokes.map(async (spoke) => ({ spoke, made: await spoke.ann.did(removal('o')) })),
     );
     for (const spoke of spokes) {
-      spoke.link.heal();
+      spoke.line.heal();
       await reach(spoke, near);
-      spoke.link.cut();
+      spoke.line.cut();
     }
     for (const { spoke, made } of removals) await spoke.ann.did(undoOf(made));
 
     const shown = [];
     for (const spoke of leader === 'first' ? spokes : spokes.toReversed()) {
-      spoke.link.heal();
-      await completions({ near, far: spoke, link: spoke.link });
+      spoke.line.heal();
+      await completions({ near, far: spoke, link: spoke.line });
       shown.push(await near.bob.read('orders', 'o'));
     }
 
@@ -160,7 +161,7 @@ it.each(['token', 'time'])("H37: a member's offline removal takes the replaced v
   const sides = await openReplicas();
   const { near, far } = sides;
   const writtenAt = Date.now();
-  await expect.poll(Date.now).toBeGreaterThan(writtenAt);
+  await pass(1);
   const { token, extensions } = await near.ann.send(edit('set: { text: "wrong", title: "wrong" }'));
   await far.bob.read('tasks', 't', token);
   const offline = by === 'token' ? { basedOn: near.basedOn } : { writtenAt };
@@ -195,7 +196,7 @@ it.each(['discard: { labels: ["a", "b"] }', 'remove: [labels]'])(
 
 it("H36: a member's second removal holds up the undo of the first, and shows in no page of history", async () => {
   const { near, far, link } = await openReplicas();
-  const kinds = async ({ post }: Side['ann'], id = 'id: "t"') => {
+  const kinds = async ({ post }: People['ann'], id = 'id: "t"') => {
     const { data } = await post('graphql', { query: `{ history(collection: "tasks", ${id}) { nodes { kind } } }` });
     return data.history.nodes.map(({ kind }: { kind: string }) => kind.toLowerCase());
   };
@@ -223,28 +224,4 @@ it("H37: a spoke's removal of a value that is gone is a later write at the hub",
   await reach(far, near);
 
   expect(await near.ann.undo(mistake)).toEqual([0, 'o cents WRITTEN_SINCE']);
-});
-
-it.each(['before', 'after'])('H36: no keypath stays of a removal that arrives %s the erasure', async (order) => {
-  const { near, far, link } = await openReplicas();
-  await near.bob.did(upsert('orders', '_id: "o", tags: ["Lovelace"]'));
-  await reach(near, far);
-  link.cut();
-  await near.ann.did(removal('o'));
-  await far.bob.did(change('discard: { tags: ["Lovelace"] }')('o'));
-  const arrive = () => {
-    link.heal();
-    return reach(far, near);
-  };
-  const query = '{ erasure(collection: "orders", id: "o") { state } }';
-  const state = async () => (await near.admin.post('graphql', { query })).data.erasure.state;
-  if (order === 'before') await arrive();
-
-  await near.admin.did('erase(collection: "orders", id: "o") { state }');
-  await expect.poll(state, { timeout: 90_000 }).toMatch(/WAITING|DONE/);
-  await arrive();
-
-  await expect.poll(state, { timeout: 90_000 }).toBe('DONE');
-  const folders = [near.dataFolder, far.dataFolder];
-  await expect.poll(() => tracesOf(['Lovelace'], { folders }), { timeout: 60_000 }).toEqual([]);
 });

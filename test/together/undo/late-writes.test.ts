@@ -1,7 +1,10 @@
 /** Two tasks get the same writes. Only one of them suffers a mistake and its undo before an offline write arrives. */
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { openWorld } from '../../world/present.ts';
 import { edit, longAgo, remove, upsert } from '../earlier/site.ts';
 import { openApp, openEmpty, task, undoOf, update } from './site.ts';
+
+beforeEach(openWorld);
 
 type Write = (id: string) => string;
 const change = (changes: string) => (id: string) => `updateTask(id: "${id}", ${changes}) { __typename }`;

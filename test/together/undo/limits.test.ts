@@ -1,12 +1,15 @@
 /** What a long run of undos costs, and where undoing ends. */
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { beforeEach, expect, it, vi } from 'vitest';
 import { historyLimits } from '../../../common/limits/history.ts';
 import { collection, defineCollections, string } from '../../../definitions/language.ts';
 import { StoredVersions } from '../../../replica/events/stored-versions.ts';
-import { temporaryFolder } from '../../replica/replicas.ts';
-import { admin as adminHeaders, openSite } from '../../server/sinks/site.ts';
+import { admin as adminHeaders } from '../../server/sinks/site.ts';
+import { openSite } from '../../server/sinks/world-site.ts';
+import { openWorld } from '../../world/present.ts';
 import { edit, longAgo, remove, upsert } from '../earlier/site.ts';
 import { clientAt, openApp, openEmpty, undoOf } from './site.ts';
+
+beforeEach(openWorld);
 
 it('H34: reads few versions for each undo in a loop of creation and removal, also a second time', async () => {
   const { admin } = await openEmpty();
@@ -36,23 +39,24 @@ it.each(['text', 'title'])('H34: reads few versions for each undo of a title, wi
   expect(reads.mock.calls.length).toBeLessThan(6 * made.length);
 });
 
-async function openNotes(required: boolean, options: object, variables = {}) {
+function notesWith(required: boolean, options: object) {
   const notes = collection('Note', { title: required ? string({ required }) : string(), text: string() });
-  const site = await openSite(defineCollections({ notes }, options), variables);
-  return { ...clientAt(site.url, adminHeaders), close: site.close };
+  return defineCollections({ notes }, options);
+}
+
+async function openNotes(options: object) {
+  const { url, server } = await openSite(notesWith(false, options));
+  return { ...clientAt(url, adminHeaders), server };
 }
 
 it.each([false, true])('leaves a field that is required by now, with nonNull: %s', async (nonNull) => {
-  const folder = await temporaryFolder();
-  onTestFinished(async () => await folder[Symbol.asyncDispose]());
-  const [history, variables] = [{ days: 30 }, { DATA_DIR: folder.path }];
-  const former = await openNotes(false, { history }, variables);
-  await former.did(upsert('notes', '_id: "n", text: "first"'));
-  const mistake = await former.did(upsert('notes', '_id: "n", title: "x", text: "x"'));
-  await former.did(upsert('notes', '_id: "untitled"'));
-  const removal = await former.did(remove('notes', 'untitled'));
-  await former.close();
-  const site = await openNotes(true, { history, api: { nonNull } }, variables);
+  const history = { days: 30 };
+  const site = await openNotes({ history });
+  await site.did(upsert('notes', '_id: "n", text: "first"'));
+  const mistake = await site.did(upsert('notes', '_id: "n", title: "x", text: "x"'));
+  await site.did(upsert('notes', '_id: "untitled"'));
+  const removal = await site.did(remove('notes', 'untitled'));
+  await site.server.restart({ collections: notesWith(true, { history, api: { nonNull } }) });
 
   expect([await site.undo(mistake), await site.undo(removal)]).toEqual([[1, 'n title REQUIRED'], [1]]);
 
@@ -61,7 +65,7 @@ it.each([false, true])('leaves a field that is required by now, with nonNull: %s
 });
 
 it('refuses a transaction that the history has dropped, and still redoes it by its undo', async () => {
-  const site = await openNotes(false, { history: { days: 30, bytes: historyLimits.leastBytes } });
+  const site = await openNotes({ history: { days: 30, bytes: historyLimits.leastBytes } });
   const query = 'mutation ($document: JSON!) { upsert(collection: "notes", document: $document) { __typename } }';
   const fill = async () => {
     await site.post('graphql', { query, variables: { document: { _id: 'large', text: 'x'.repeat(600_000) } } });

@@ -1,14 +1,17 @@
 /** Random transactions on documents without a definition: registers, nested maps, whole objects and counters. */
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import type { DocumentNode } from '../../../replica/crdt/document-node.ts';
 import { shownType } from '../../../replica/crdt/node.ts';
 import { shownValue } from '../../../replica/crdt/shown.ts';
 import { atOnce } from '../../../replica/environment/turns.ts';
 import { ConcurrentRemovals } from '../../../replica/undo/concurrent-removals.ts';
 import { scaled, seed } from '../../seed.ts';
+import { openWorld } from '../../world/present.ts';
 import { remove, upsert } from '../earlier/site.ts';
-import { openEmpty, system, undoOf, update, withPeople } from './site.ts';
+import { openEmpty, undoOf, update, withPeople } from './site.ts';
+
+beforeEach(openWorld);
 
 const write = fc.record({
   id: fc.constantFrom('x', 'x', 'y'),
@@ -56,9 +59,9 @@ function shownIn(node: DocumentNode | undefined, path: string): Shown {
   );
 }
 
-async function openWorlds(isSpoke = false) {
+async function openPlayer(isSpoke = false) {
   const hub = await openEmpty();
-  const { admin, tideline } = isSpoke ? await withPeople(await hub.openSpoke('store-7', { system })) : hub;
+  const { admin, tideline } = isSpoke ? await withPeople(await hub.openSpoke('store-7')) : hub;
   let worlds = 0;
   return async (given: readonly (readonly Write[])[]) => {
     const collection = `world${worlds++}`;
@@ -93,7 +96,7 @@ async function openWorlds(isSpoke = false) {
 it(
   'H20, H21: without later writes in effect, each undo and each redo restores exactly what was shown',
   async () => {
-    const play = await openWorlds();
+    const play = await openPlayer();
     const property = fc.asyncProperty(transactions, async (given) => {
       const { made, shown, undo } = await play(given);
       const undone = [];
@@ -114,7 +117,7 @@ it(
 it(
   'H20, H23: an undo changes no later write, and a second undo changes nothing',
   async () => {
-    const play = await openWorlds();
+    const play = await openPlayer();
     const property = fc.asyncProperty(transactions, async (given) => {
       const {
         made: [mistake, ...later],
@@ -153,7 +156,7 @@ it.for(['hub', 'spoke'])(
   'H35: at a %s, writes that have seen each other need no completion, in whichever order they are undone and redone',
   { timeout: scaled(60_000) },
   async (site) => {
-    const play = await openWorlds(site === 'spoke');
+    const play = await openPlayer(site === 'spoke');
     const property = fc.asyncProperty(transactions, fc.array(fc.nat(4), { minLength: 6 }), async (given, picks) => {
       const { made, completions, undo } = await play(given);
       const ids = made.map(({ id }) => id);

@@ -1,29 +1,30 @@
 /** A hub that is restored from an older backup lacks originals that nobody has removed. */
-import { expect, it } from 'vitest';
-import { temporaryFolder } from '../../replica/replicas.ts';
-import { freePort } from '../../servers/free-port.ts';
-import { restoredCopyOf } from '../sites/restored-copy.ts';
-import { openEmpty, system, withPeople } from './site.ts';
-import { change, completions, reach, removal, type Side, sale, unset } from './two-sides.ts';
+import { beforeEach, expect, it } from 'vitest';
+import { openWorld, settled } from '../../world/present.ts';
+import { checkEncodings, openEmpty, type People, withPeople } from './site.ts';
+import { change, completions, reach, removal, sale, unset } from './two-sides.ts';
+
+beforeEach(openWorld);
 
 it("H35: a hub keeps what a spoke's undo has restored if it had only lost the original", async () => {
-  await using folder = await temporaryFolder();
-  const environment = { PORT: `${await freePort()}` };
-  const first = await openEmpty({ environment });
-  const far = await withPeople(await first.openSpoke('store-7', { system }));
-  await first.bob.did(`${sale('old')} ${unset('cents')('old')}`);
-  await reach(first, far);
-  const DATA_DIR = await restoredCopyOf(first, folder.path);
-  await first.bob.did(`${sale('new')} ${change('set: { cents: 5 }')('old')}`);
-  await reach(first, far);
-  const shown = ({ admin }: Side) => Promise.all(['old', 'new'].map((id) => admin.read('orders', id)));
+  const near = await openEmpty();
+  const far = await withPeople(await near.openSpoke('store-7'));
+  await near.bob.did(`${sale('old')} ${unset('cents')('old')}`);
+  await reach(near, far);
+  const backup = await near.site.backup();
+  await near.bob.did(`${sale('new')} ${change('set: { cents: 5 }')('old')}`);
+  await reach(near, far);
+  const shown = ({ admin }: People) => Promise.all(['old', 'new'].map((id) => admin.read('orders', id)));
   const before = await shown(far);
-  await first[Symbol.asyncDispose]();
+  await near.stop();
   await far.ann.undo(await far.ann.did(`${removal('new')} ${change('set: { cents: 9 }')('old')}`));
 
-  await using near = await openEmpty({ environment: { ...environment, DATA_DIR } });
-  await expect.poll(async () => (await near.admin.send('takeBackCopies(spoke: "store-7")')).outcome).toBe('ok');
+  await near.site.restore(backup);
+  checkEncodings(near);
+  await settled();
+  expect((await near.admin.send('takeBackCopies(spoke: "store-7")')).outcome).toBe('ok');
 
-  await completions({ near, far, link: far.link });
+  await settled();
+  await completions({ near, far, link: far.line });
   expect([await shown(near), await shown(far)]).toEqual([before, before]);
 });

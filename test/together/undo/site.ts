@@ -6,17 +6,13 @@ import type { Delta } from '../../../replica/crdt/delta.ts';
 import { atOnce } from '../../../replica/environment/turns.ts';
 import { adminSecret, jwtSecret } from '../../server/identity/tokens.ts';
 import { admin, user } from '../../server/sinks/site.ts';
-import { openHub, type Site, type SiteOptions } from '../../servers/sites.ts';
-import type { Environment } from '../../servers/tideline.ts';
+import type { EmbeddedServer, Environment } from '../../servers/tideline.ts';
+import { openHub } from '../../world/hub.ts';
+import type { SiteOptions } from '../../world/site.ts';
 import { type Causality, personAt, upsert } from '../earlier/site.ts';
 
 const COLLECTIONS = fileURLToPath(new URL('./collections.ts', import.meta.url));
-
-export const system = {
-  processorTime: () => 0,
-  linkLimits: { firstRetryMilliseconds: 10, longestRetryMilliseconds: 50 },
-  timing: { retryMilliseconds: [20, 50], heartbeatMilliseconds: 100 },
-} as const;
+export const settings = { COLLECTIONS, ADMIN_SECRET: adminSecret, JWT_SECRET: jwtSecret };
 
 export const undoOf = (transaction: string) =>
   `undo(transaction: "${transaction}") { restored skipped { id path reason } }`;
@@ -54,35 +50,31 @@ export function clientAt(url: string, headers: Environment) {
   };
 }
 
+export type People = Record<'ann' | 'bob' | 'admin', ReturnType<typeof clientAt>>;
+
 /** A replica applies its own transactions without decoding them, so only its peers would meet a fault of the codec. */
-function checkEncodings({ replicas }: Site): void {
+export function checkEncodings({ tideline: { replica } }: EmbeddedServer): void {
   const made: Delta[] = [];
-  for (const { replica } of replicas.map(({ tideline }) => tideline)) {
-    const commit = replica.commit.bind(replica);
-    replica.commit = async (...given) => {
-      const committed = await commit(...given);
-      const delta = committed.made as Delta | undefined;
-      if (delta?.earlier) made.push(delta);
-      return committed;
-    };
-  }
+  const commit = replica.commit.bind(replica);
+  replica.commit = async (...given) => {
+    const committed = await commit(...given);
+    const delta = committed.made as Delta | undefined;
+    if (delta?.earlier) made.push(delta);
+    return committed;
+  };
   onTestFinished(() => {
     for (const delta of made) expect(decodeDelta(atOnce(encodeDelta(delta))).operations).toEqual(delta.operations);
   });
 }
 
-/** The site ends with the test. */
-export async function withPeople<One extends Site>(site: One) {
-  onTestFinished(async () => await site[Symbol.asyncDispose]());
+export async function withPeople<One extends EmbeddedServer>(site: One) {
   checkEncodings(site);
   const as = async (name: string) => clientAt(site.url, await user(name));
-  return { ...site, ann: await as('ann'), bob: await as('bob'), admin: clientAt(site.url, admin) };
+  return Object.assign(site, { ann: await as('ann'), bob: await as('bob'), admin: clientAt(site.url, admin) });
 }
 
-export async function openEmpty(options: SiteOptions = {}) {
-  const environment = { COLLECTIONS, ADMIN_SECRET: adminSecret, JWT_SECRET: jwtSecret, ...options.environment };
-  return withPeople(await openHub({ system, ...options, environment }));
-}
+/** A hub in the present world. */
+export const openEmpty = async (options?: SiteOptions) => withPeople(await openHub({ settings, ...options }));
 
 export const task = (id: string, fields = '') =>
   `${id}: upsertTask(task: { _id: "${id}", team: "red", title: "first", ${fields} }) { __typename }`;
@@ -95,5 +87,5 @@ export async function openApp(options?: SiteOptions) {
   );
   await site.admin.write(`${upsert('teams', '_id: "red"')} ${seats}`);
   const basedOn = await site.bob.write(task('t', 'text: "first", labels: ["a", "b"], code: "c", secret: "s"'));
-  return { ...site, basedOn };
+  return Object.assign(site, { basedOn });
 }

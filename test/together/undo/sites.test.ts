@@ -1,53 +1,33 @@
-/** Undos at two replicas on Redis, at a hub and its spoke, and by the command as the guide shows it. */
+/** Undos at two replicas, at a hub and its spoke, and by the command as the guide shows it. */
 
-import { isDeepStrictEqual } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { command } from '../../../cli/commands/undo.ts';
-import { runCommand, startCommand } from '../../cli/start-script.ts';
-import { blocksOf } from '../../guide/pages.ts';
+import { runCommand } from '../../cli/start-script.ts';
 import { adminSecret } from '../../server/identity/tokens.ts';
-import { startProxy } from '../../servers/proxy.ts';
-import { startRedisWithLog } from '../../servers/redis-with-log.ts';
 import { person } from '../../uploads/people.ts';
+import { openWorld, pass, settled } from '../../world/present.ts';
 import { edit, remove, upsert } from '../earlier/site.ts';
-import { openApp, openEmpty, system, undoOf, update, withPeople } from './site.ts';
+import { billing, guide, sale, tip, undoingSince } from './sales.ts';
+import { openApp, openEmpty, undoOf, update, withPeople } from './site.ts';
 
-let redis: Awaited<ReturnType<typeof startRedisWithLog>>;
-beforeAll(async () => {
-  redis = await startRedisWithLog();
-  vi.stubEnv('ADMIN_SECRET', adminSecret);
-});
-afterAll(async () => {
-  vi.unstubAllEnvs();
-  await redis[Symbol.asyncDispose]();
-});
-
-const urlOf = ({ port }: { readonly port: number }) => `redis://127.0.0.1:${port}`;
-const guide = (language: string) =>
-  blocksOf('docs/guide/undo.md')
-    .filter((block) => block.language === language)
-    .map(({ text }) => text.trim());
-const [finding = [], undoing = [], undoingSince = []] = guide('sh').map((line) => line.split(' ').slice(3));
-
-const sale = (id: string, fields = '') =>
-  `upsertOrder(order: { _id: "${id}", store: "7", cents: 110, ${fields} }) { __typename } ${upsert('lines', `order: "${id}", item: "tea"`)}`;
-const tip = (id: string, by: number) => `updateOrder(id: "${id}", increment: { tip: ${by} }) { __typename }`;
-const billing = (id: string) =>
-  `${upsert('invoices', `_id: "i", order: "${id}"`)} l: ${upsert('letters', '_id: "l", invoice: "i"')}`;
+beforeEach(openWorld);
+beforeAll(() => void vi.stubEnv('ADMIN_SECRET', adminSecret));
+afterAll(() => void vi.unstubAllEnvs());
 
 async function openLinked() {
-  const hub = await openEmpty({ redisUrl: urlOf(redis) });
-  const spoke = await withPeople(await hub.openSpoke('store-7', { system }));
+  const hub = await openEmpty();
+  const spoke = await withPeople(await hub.openSpoke('store-7'));
   const shared = ({ admin }: typeof hub | typeof spoke) => admin.all('orders', 'lines');
-  const settled = () => expect.poll(async () => isDeepStrictEqual(await shared(spoke), await shared(hub))).toBe(true);
-  return { hub, spoke, settled, everything: () => hub.admin.all('orders', 'lines', 'invoices', 'letters') };
+  const inSync = async () => {
+    await settled();
+    expect(await shared(spoke)).toEqual(await shared(hub));
+  };
+  return { hub, spoke, inSync, everything: () => hub.admin.all('orders', 'lines', 'invoices', 'letters') };
 }
 
 it('H22, H25: counts once at two replicas, and keeps the writes that race with it or wait in a journal', async () => {
-  const proxy = await startProxy(redis);
-  onTestFinished(async () => await proxy[Symbol.asyncDispose]());
-  const a = await openApp({ redisUrl: urlOf(redis) });
-  const b = await openEmpty({ environment: { ...a.environment, REPLICA_ID: 'b', REDIS_URL: urlOf(proxy) } });
+  const a = await openApp({ replicas: 2 });
+  const b = await withPeople(a.site.at(1));
   const mistaken = async () => {
     const { token, extensions } = await a.ann.send(edit('set: { title: "x", text: "x" }, increment: { votes: 5 }'));
     await b.ann.read('tasks', 't', token);
@@ -66,33 +46,34 @@ it('H22, H25: counts once at two replicas, and keeps the writes that race with i
   }
   await a.bob.did(edit('set: { title: "settled" }'));
   const mistake = await mistaken();
-  proxy.cut();
+  b.cutFromRedis();
   const token = await b.bob.write(edit('set: { title: "journaled" }'));
 
   expect([await b.ann.undo(mistake), await a.ann.undo(mistake)]).toEqual(['STORE_UNAVAILABLE', [1]]);
-  proxy.heal();
+  b.healRedis();
   expect(await a.ann.read('tasks', 't', token)).toMatchObject({ title: 'journaled', text: 'first', votes: 1 });
 });
 
 it.each(['at once', 'after its completion'])(
   'H26, H35: a removal that had not seen an undo is undone %s',
   async (when) => {
-    const proxy = await startProxy(redis);
-    onTestFinished(async () => await proxy[Symbol.asyncDispose]());
-    const a = await openEmpty({ redisUrl: urlOf(redis) });
-    const b = await openEmpty({ environment: { ...a.environment, REPLICA_ID: 'b', REDIS_URL: urlOf(proxy) } });
+    const a = await openEmpty({ replicas: 2 });
+    const b = await withPeople(a.site.at(1));
     await a.ann.did(`${sale('o')} ${tip('o', 1)}`);
     const mistake = await a.ann.did(tip('o', 5));
     await b.ann.read('orders', 'p', await a.ann.write(`${sale('p')} ${tip('p', 5)}`));
-    proxy.cut();
+    b.cutFromRedis();
     const { token, extensions } = await b.admin.send(`${remove('orders', 'o')} p: ${remove('orders', 'p')}`);
 
     await a.ann.undo(mistake);
     await a.ann.did(tip('p', -5));
-    proxy.heal();
+    b.healRedis();
 
     expect(await a.admin.read('orders', 'p', token)).toMatchObject({ tip: -5 });
-    if (when !== 'at once') await expect.poll(() => a.admin.unsettled('orders')).toEqual(['p']);
+    if (when !== 'at once') {
+      await settled();
+      expect(await a.admin.unsettled('orders')).toEqual(['p']);
+    }
     await a.admin.undo(extensions.causality.transaction);
     expect(await a.admin.read('orders', 'o')).toMatchObject({ cents: 110, tip: 1 });
   },
@@ -102,94 +83,57 @@ it.each([
   ['hub', 'spoke'],
   ['spoke', 'hub'],
 ] as const)('H24: after an undo at the %s, an offline removal at the %s takes what it had seen', async (one, other) => {
-  const { settled, ...sites } = await openLinked();
+  const { inSync, ...sites } = await openLinked();
   const [{ ann }, { bob }] = [sites[one], sites[other]];
   const basedOn = await bob.write(upsert('orders', '_id: "o", store: "7", cents: 1, tip: 1'));
-  await settled();
+  await inSync();
   await ann.did(upsert('orders', '_id: "o", cents: 2'));
   await ann.undo(await ann.did(remove('orders', 'o')));
   // Without a later write, the sites look alike before the undo has travelled.
   await ann.did(sale('p'));
-  await settled();
+  await inSync();
 
   await bob.did(update('orders', 'o', '{ remove: { path: "cents" } }, { remove: { path: "tip" } }'), { basedOn });
 
-  await settled();
+  await inSync();
   expect(await ann.read('orders', 'o')).toEqual({ _id: 'o', store: '7', cents: 2, soldBy: 'bob', conflicts: {} });
 });
 
 describe('a mistake at a spoke', () => {
   it.each(['spoke', 'hub'] as const)("H32: is redone at the %s with the hub's cascades, and undone", async (site) => {
-    const { settled, everything, ...sites } = await openLinked();
+    const { inSync, everything, ...sites } = await openLinked();
     const [{ hub, spoke }, { bob }] = [sites, sites[site]];
     await hub.ann.did(sale('o'));
     await hub.admin.did(billing('o'));
-    await settled();
+    await inSync();
     const before = await everything();
     let last = await spoke.bob.did(remove('orders', 'o'));
-    await expect.poll(() => hub.admin.read('letters', 'l')).toBeUndefined();
+    await settled();
+    expect(await hub.admin.read('letters', 'l')).toBeUndefined();
 
     for (const wanted of [before, await everything(), before]) {
       last = await bob.did(undoOf(last));
-      await expect.poll(everything).toEqual(wanted);
       await settled();
+      expect(await everything()).toEqual(wanted);
+      await inSync();
     }
   });
 
-  it('H32: is mended at the hub by the guide, with lines, tip, file and cascades, and a sink counts no sale twice', async () => {
-    const { hub, spoke, settled, everything } = await openLinked();
-    const receipt = await (await person(spoke, 'ann')).uploaded('paid');
-    for (let sold = 0; sold < 10; sold++)
-      await spoke.ann.did(sale(`o${sold}`, sold === 0 ? `receipt: "${receipt}"` : ''));
-    await spoke.ann.did(tip('o1', 50));
-    await settled();
-    for (const { admin } of [hub, spoke]) await admin.did(billing('o2'));
-    const before = await everything();
-    const mistake = await spoke.bob.did('removeMany(collection: "orders", where: {}, all: true) { __typename }');
-    await expect.poll(() => hub.admin.read('letters', 'l')).toBeUndefined();
-
-    const { stdout: list } = await runCommand(command, ...finding, '--url', hub.url);
-    const [, found = ''] = /^(\w+) .* bob +lines: 10 removed; orders: 10 removed$/m.exec(list) ?? [];
-    const answering = (answer: string) => {
-      const { child, ended } = startCommand('undo', ...undoing.with(0, found), '--url', hub.url);
-      child.stdin.end(answer);
-      return ended;
-    };
-    expect(await answering('')).toMatchObject({ code: 1, stderr: expect.stringContaining('Nothing was changed') });
-    const { code, stdout } = await answering('y\n');
-
-    expect([code, found, stdout.split('\n')[0]]).toEqual([0, mistake, guide('text')[1]?.split('\n')[0]]);
-    expect(await everything()).toEqual(before);
-    await settled();
-    // Only the spoke had its own invoice and letter.
-    expect(await spoke.admin.undo(mistake)).toEqual([2]);
-    const file = async () =>
-      (await hub.ann.post('graphql', { query: '{ order(id: "o0") { receipt { base64 } } }' })).data;
-    await expect.poll(file).toEqual({ order: { receipt: { base64: btoa('paid') } } });
-    const feed = await (await fetch(`${hub.url}/events/sales`, { headers: hub.admin.headers })).text();
-    const events = feed
-      .trim()
-      .split('\n')
-      .map((line) => JSON.parse(line));
-    expect(events.filter(({ changes }) => changes[0]?.kind === 'created').map(({ undoes }) => undoes)).toEqual([
-      ...Array(10),
-      mistake,
-    ]);
-  });
-
   it('H32: is mended there by its author, and the hub follows with its cascades', async () => {
-    const { hub, spoke, settled, everything } = await openLinked();
+    const { hub, spoke, inSync, everything } = await openLinked();
     await hub.ann.did(sale('o', `receipt: "${await (await person(hub, 'ann')).uploaded('paid')}"`));
     await hub.admin.did(billing('o'));
-    await settled();
+    await inSync();
     const before = await everything();
     const transaction = await spoke.bob.did(remove('orders', 'o'));
-    await expect.poll(() => hub.admin.read('letters', 'l')).toBeUndefined();
+    await settled();
+    expect(await hub.admin.read('letters', 'l')).toBeUndefined();
 
     const { data } = await spoke.bob.post('graphql', { query: guide('graphql')[0], variables: { transaction } });
 
     expect(data.undo).toEqual({ restored: 2, skipped: [] });
-    await expect.poll(everything).toEqual(before);
+    await settled();
+    expect(await everything()).toEqual(before);
     const { history } = (
       await spoke.admin.post('graphql', {
         query: '{ history(collection: "orders", id: "o") { nodes { transaction } } }',
@@ -201,23 +145,23 @@ describe('a mistake at a spoke', () => {
   });
 
   it("H31: counts once if both sites undo it, and takes none of the hub's later work", async () => {
-    const { hub, spoke, settled } = await openLinked();
+    const { hub, spoke, inSync } = await openLinked();
     await spoke.ann.did(`${sale('o')} ${tip('o', 1)}`);
     const [tipped, edited, billed] = [
       await spoke.ann.did(tip('o', 50)),
       await spoke.ann.did(sale('p')),
       await spoke.ann.did(sale('q')),
     ];
-    await settled();
-    spoke.link.cut();
+    await inSync();
+    spoke.line.cut();
 
     await hub.admin.did(`${tip('p', 2)} ${billing('q')}`);
     expect([await hub.ann.undo(tipped), await spoke.ann.undo(tipped)]).toEqual([[1], [1]]);
     expect([await spoke.ann.undo(edited), await spoke.ann.undo(billed)]).toEqual([[2], [2]]);
     await spoke.ann.did(tip('o', 3));
-    spoke.link.heal();
+    spoke.line.heal();
 
-    await settled();
+    await inSync();
     expect([await hub.ann.read('orders', 'o'), await hub.ann.read('orders', 'p')]).toMatchObject([
       { tip: 4 },
       { cents: 110, tip: 2 },
@@ -227,20 +171,21 @@ describe('a mistake at a spoke', () => {
   });
 
   it("H31: counts once if the replica that takes the spoke's undo has not yet heard of the hub's", async () => {
-    const proxy = await startProxy(redis);
-    onTestFinished(async () => await proxy[Symbol.asyncDispose]());
-    const a = await openEmpty({ redisUrl: urlOf(redis) });
-    const b = await openEmpty({ environment: { ...a.environment, REPLICA_ID: 'b', REDIS_URL: urlOf(proxy) } });
-    const spoke = await withPeople(await b.openSpoke('store-7', { system }));
+    const a = await openEmpty({ replicas: 2 });
+    const b = await withPeople(a.site.at(1));
+    const spoke = await withPeople(await a.openSpoke('store-7', { at: 1 }));
     await spoke.ann.did(`${sale('o')} ${tip('o', 1)}`);
     const mistake = await spoke.ann.did(tip('o', 50));
-    await expect.poll(() => a.ann.read('orders', 'o')).toMatchObject({ tip: 51 });
+    await settled();
+    expect(await a.ann.read('orders', 'o')).toMatchObject({ tip: 51 });
 
-    proxy.delay(400);
+    b.link.conditions.latency = [400, 400];
+    b.link.conditions.messageDelay = [400, 400];
     await Promise.all([a.ann.undo(mistake), spoke.ann.undo(mistake)]);
     await spoke.ann.did(tip('o', 3));
 
-    for (const { ann } of [a, spoke]) await expect.poll(() => ann.read('orders', 'o')).toMatchObject({ tip: 4 });
+    await settled();
+    for (const { ann } of [a, spoke]) expect(await ann.read('orders', 'o')).toMatchObject({ tip: 4 });
   });
 });
 
@@ -273,7 +218,7 @@ describe('tideline undo', () => {
     await bob.did(sale('o'));
     const query = '{ history(collection: "orders", id: "o") { nodes { time } } }';
     const [{ time }] = (await admin.post('graphql', { query })).data.history.nodes;
-    await expect.poll(() => Date.now()).toBeGreaterThan(Date.parse(time) + 1);
+    await pass(2);
     await bob.did(sale('p'));
 
     const { code } = await runCommand(command, ...undoingSince, '--until', time, '--url', url);

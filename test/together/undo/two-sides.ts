@@ -1,14 +1,11 @@
 /** Two servers with a link that can be cut, and writes of orders. */
-import { expect, onTestFinished } from 'vitest';
-import { startProxy } from '../../servers/proxy.ts';
-import { startRedisWithLog } from '../../servers/redis-with-log.ts';
-import { remove, upsert } from '../earlier/site.ts';
-import { openApp, openEmpty, system, update, withPeople } from './site.ts';
 
-const urlOf = ({ port }: { readonly port: number }) => `redis://127.0.0.1:${port}`;
+import { expect } from 'vitest';
+import { settled } from '../../world/present.ts';
+import { remove, upsert } from '../earlier/site.ts';
+import { openApp, openEmpty, type People, update, withPeople } from './site.ts';
 
 export type Write = (id: string) => string;
-export type Side = Pick<Awaited<ReturnType<typeof openEmpty>>, 'ann' | 'bob' | 'admin'>;
 export const change = (changes: string) => (id: string) => `updateOrder(id: "${id}", ${changes}) { __typename }`;
 export const unset = (path: string) => (id: string) => update('orders', id, `{ remove: { path: "${path}" } }`);
 export const tip = (by: number) => change(`increment: { tip: ${by} }`);
@@ -16,26 +13,22 @@ export const removal: Write = (id) => remove('orders', id);
 export const sale: Write = (id) => upsert('orders', `_id: "${id}", store: "7", cents: 1, tip: 1, tags: ["a", "b"]`);
 
 let signals = 0;
-export async function reach(from: Side, to: Side): Promise<void> {
+export async function reach(from: People, to: People): Promise<void> {
   const id = `signal${signals++}`;
-  await from.ann.did(sale(id));
-  await expect.poll(() => to.ann.read('orders', id)).toBeDefined();
+  const token = await from.ann.write(sale(id));
+  expect(await to.ann.read('orders', id, token)).toBeDefined();
 }
 
 export async function openReplicas() {
-  const redis = await startRedisWithLog();
-  onTestFinished(async () => await redis[Symbol.asyncDispose]());
-  const link = await startProxy(redis);
-  onTestFinished(async () => await link[Symbol.asyncDispose]());
-  const near = await openApp({ redisUrl: urlOf(redis), system: {} });
-  const environment = { ...near.environment, REPLICA_ID: 'b', REDIS_URL: urlOf(link) };
-  return { near, far: await openEmpty({ environment, system: {} }), link };
+  const near = await openApp({ replicas: 2 });
+  const far = await withPeople(near.site.at(1));
+  return { near, far, link: { cut: () => far.cutFromRedis(), heal: () => far.healRedis() } };
 }
 
 export async function openLinked() {
   const near = await openEmpty();
-  const far = await withPeople(await near.openSpoke('store-7', { system }));
-  return { near, far, link: far.link };
+  const far = await withPeople(await near.openSpoke('store-7'));
+  return { near, far, link: far.line };
 }
 
 export const layouts = {
@@ -45,8 +38,8 @@ export const layouts = {
 };
 
 interface Sides {
-  readonly near: Side;
-  readonly far: Side;
+  readonly near: People;
+  readonly far: People;
   readonly link: { cut(): void; heal(): void };
 }
 
@@ -61,5 +54,6 @@ export async function completions({ near, far, link }: Sides) {
   link.heal();
   await reach(far, near);
   await reach(near, far);
-  for (const { ann } of [near, far]) await expect.poll(() => ann.read('orders', id)).not.toHaveProperty('cents');
+  await settled();
+  for (const { ann } of [near, far]) expect(await ann.read('orders', id)).not.toHaveProperty('cents');
 }

@@ -1,5 +1,5 @@
 /** What an undo restores and what it leaves, for members at one replica. */
-import { describe, expect, it, vi } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import {
   collection,
   defineCollections,
@@ -9,10 +9,13 @@ import {
   string,
 } from '../../../definitions/language.ts';
 import { StoredVersions } from '../../../replica/events/stored-versions.ts';
-import { openSite } from '../../server/sinks/site.ts';
-import { openServer } from '../../servers/tideline.ts';
+import { openSite } from '../../server/sinks/world-site.ts';
+import { openWorld, settled } from '../../world/present.ts';
+import { World } from '../../world/world.ts';
 import { edit, longAgo, remove, upsert } from '../earlier/site.ts';
 import { openApp, task, undoOf, update } from './site.ts';
+
+beforeEach(openWorld);
 
 describe('fields', () => {
   it('H20: restores what nobody has written since, even with the same value', async () => {
@@ -274,7 +277,7 @@ describe('refusals', () => {
   });
 
   it('says that history is off', async () => {
-    await using server = await openServer({ COLLECTIONS: 'test/servers/shop-collections.ts' });
+    const server = await World.present.openServer({ COLLECTIONS: 'test/servers/shop-collections.ts' });
 
     await expect(server.run(`mutation { ${undoOf('x')} }`)).rejects.toThrow(/keeps no history.*UNDO_UNAVAILABLE/);
   });
@@ -302,9 +305,8 @@ it('tells a sink of an erasure, whatever its role and its filter', async () => {
   await run(`mutation { ${upsert('notes', '_id: "n", text: "open"')} }`);
   await run('mutation { erase(collection: "notes", id: "n") { state } }');
 
-  await expect
-    .poll(() => events.at(-1)?.changes)
-    .toMatchObject([{ id: 'n', kind: 'removed', erased: true, after: null }]);
+  await settled();
+  expect(events.at(-1)?.changes).toMatchObject([{ id: 'n', kind: 'removed', erased: true, after: null }]);
 });
 
 it('H21: an undone write that changed no value does not hold up the undo of a creation', async () => {

@@ -1,12 +1,15 @@
 /** Undos under the editors of a Yjs text. */
-import { expect, it, onTestFinished } from 'vitest';
+import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import * as Y from 'yjs';
 import { Connection } from '../../../../clients/yjs/yjs.ts';
 import { adminSecret } from '../../../server/identity/tokens.ts';
 import { remove } from '../../../together/earlier/site.ts';
 import { openApp } from '../../../together/undo/site.ts';
+import { openWorld } from '../../../world/present.ts';
 import { Editor } from './team.ts';
+
+beforeEach(openWorld);
 
 async function openText() {
   const { url, admin } = await openApp();
