@@ -1,7 +1,10 @@
 /** What an operator finds after merges, and how each kind is settled. Writes that were made earlier make the merges. */
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { telemetryLimits } from '../../common/limits/telemetry.ts';
+import { openWorld } from '../world/present.ts';
 import { edit, openApp, remove, upsert } from './earlier/site.ts';
+
+beforeEach(openWorld);
 
 type App = Awaited<ReturnType<typeof openApp>>;
 

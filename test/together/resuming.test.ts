@@ -1,19 +1,13 @@
 /** A member takes a token from one replica to another, for the same query or for another one. */
 import { createClient } from 'graphql-ws';
-import { expect, it, onTestFinished } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import { startRedisWithLog } from '../servers/redis-with-log.ts';
-import { openApp, openReplica } from './earlier/site.ts';
+import { openWorld } from '../world/present.ts';
+import { type openReplica, openTwo } from './earlier/site.ts';
+
+beforeEach(openWorld);
 
 type Replica = Awaited<ReturnType<typeof openReplica>>;
-
-async function openTwo() {
-  const redis = await startRedisWithLog();
-  onTestFinished(async () => await redis[Symbol.asyncDispose]());
-  const at = (REPLICA_ID: string) => ({ variables: { REPLICA_ID, REDIS_URL: redis.url } });
-  const b = await openReplica(at('b'));
-  return { a: await openApp(at('a')), b };
-}
 
 /** @param field with its arguments, but without the closing parenthesis */
 async function ask({ url, bob }: Replica, field: string, after?: string): Promise<{ initial: boolean; token: string }> {

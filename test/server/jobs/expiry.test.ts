@@ -1,50 +1,14 @@
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { expiryLimits } from '../../../common/limits/jobs.ts';
-import {
-  collection,
-  dateTime,
-  defineCollections,
-  reference,
-  type SinkEvent,
-  setOf,
-  sink,
-  string,
-} from '../../../definitions/language.ts';
+import { defineCollections, type SinkEvent, sink } from '../../../definitions/language.ts';
 import { quiet } from '../../replica/replicas.ts';
-import { startProxy } from '../../servers/proxy.ts';
-import { startRedis } from '../../servers/redis.ts';
-import { clientOf } from '../../servers/tideline.ts';
-import { eventually } from '../../servers/wait.ts';
-import { admin, openSite, type Site } from '../sinks/site.ts';
+import { openWorld, pass } from '../../world/present.ts';
+import { openSite } from '../sinks/world-site.ts';
 import { SkippingClock } from './clock.ts';
 import { metricOf } from './figures.ts';
+import { at, idsOf, invitation, sourcesWith, write } from './invitations.ts';
 
-const at = (time: string) => `2030-01-01T${time}:00.000Z`;
-
-/** @param judged hears of each change of an invitation, just before its commit */
-const sourcesWith = (judged: (isRemoval: boolean) => void = () => {}, expires = true) => ({
-  invitations: collection(
-    'Invitation',
-    { until: dateTime({ expires }), code: string({ unique: true }), text: string() },
-    {
-      beforeCommit({ before, after }) {
-        judged(after === undefined);
-        return after === undefined && before?.text === 'kept' ? { code: 'KEPT', message: 'it stays' } : undefined;
-      },
-    },
-  ),
-  reminders: collection('Reminder', { invitation: reference('invitations', { onRemove: 'removeDependents' }) }),
-  teams: collection('Team', { open: setOf(reference('invitations', { onRemove: 'clear' })) }),
-});
-
-const write = (site: Site, name: string, documents: readonly string[]) =>
-  site.run(`mutation { upsertMany(collection: "${name}", documents: [${documents}]) { __typename } }`);
-const invitation = (id: string, time: string, more = '') => `{ _id: "${id}", until: "${at(time)}" ${more} }`;
-
-async function idsOf(site: Site, name = 'invitations'): Promise<string> {
-  const nodes: { _id: string }[] = Object(await site.run(`{ ${name} { nodes { _id } } }`))[name].nodes;
-  return nodes.map(({ _id }) => _id).join();
-}
+beforeEach(openWorld);
 
 describe('an expired document', () => {
   it('goes within a minute, with the effects of any removal', async () => {
@@ -61,7 +25,8 @@ describe('an expired document', () => {
     await write(site, 'teams', ['{ _id: "t", open: ["due", "later"] }']);
 
     timers.skipTo(at('01:00'));
-    await timers.until('it is removed', () => events.length === 2, 200);
+    await pass(60_000);
+    expect(events).toHaveLength(2);
 
     const [, { time = '', changes = [] } = {}] = events;
     expect(changes).toMatchObject([{ id: 'due', kind: 'removed' }]);
@@ -93,7 +58,7 @@ describe('an expired document', () => {
     const scansBefore = await scans();
 
     timers.skipTo(at('02:00'));
-    await timers.until('all are removed', () => sizes.length === 3);
+    await pass(60_000);
 
     expect(sizes).toEqual([batch, 50 + 1 + steps, 1]);
     expect(scansBefore).not.toEqual([]);
@@ -111,78 +76,13 @@ describe('an expired document', () => {
     );
 
     timers.skipTo(at('02:00'));
-    await timers.until('the others are removed', async () => (await idsOf(site)) === 'b');
+    await pass(60_000);
+    expect(await idsOf(site)).toBe('b');
     expect(logger.error.mock.calls[0]).toMatchObject([{ collection: 'invitations', id: 'b' }, /cannot be removed/]);
     expect(await metricOf(site, 'expiry_failures_total')).toBeGreaterThan(0);
 
     await write(site, 'invitations', ['{ _id: "b", text: "free" }']);
-    await timers.until('it is removed', async () => (await metricOf(site, 'expiry_removed_total')) === 4, 5_000);
-  });
-});
-
-describe('a prolongation at another replica', () => {
-  /**
-   * Resolves once the first replica's removal is on its way; the second does not ask for the lease. A replica's writes
-   * are held back from its first change that `holds` names, and only briefly, or it would take that for an outage.
-   */
-  async function openTwo(holds: (name: string, isRemoval: boolean) => boolean, expiresAtB: boolean) {
-    const redis = await startRedis();
-    onTestFinished(async () => await redis[Symbol.asyncDispose]());
-    const held = new Map<string, () => void>();
-    const open = async (name: string) => {
-      const proxy = await startProxy(redis);
-      onTestFinished(async () => await proxy[Symbol.asyncDispose]());
-      const timers = new SkippingClock(at('00:00'));
-      const sources = sourcesWith(
-        (isRemoval) => {
-          if (held.has(name) || !holds(name, isRemoval)) return;
-          proxy.freeze();
-          held.set(name, () => proxy.heal());
-        },
-        name === 'a' || expiresAtB,
-      );
-      const site = await openSite(
-        sources,
-        { REDIS_URL: `redis://127.0.0.1:${proxy.port}`, REPLICA_ID: name },
-        { timers },
-      );
-      return { ...site, timers };
-    };
-    const a = await open('a');
-    await write(a, 'invitations', [invitation('i', '00:01', 'text: "whole"')]);
-    const b = await open('b');
-    b.timers.mute();
-    b.timers.skip(65_000);
-    a.timers.skipTo(at('00:01'));
-    await a.timers.until('the removal is on its way', async () => (await idsOf(a)) === 'i' && held.has('a'), 500);
-    return { a, b, held };
-  }
-
-  const prolong = `mutation { updateInvitation(id: "i", set: { until: "${at('09:00')}" }) { __typename } }`;
-  const shown = '{ invitation(id: "i") { until text } }';
-
-  it('O53: keeps the whole document if it reaches the log before the removal', async () => {
-    // Without the option, b makes an ordinary write, as it does before the instant.
-    const { a, b, held } = await openTwo((name, isRemoval) => name === 'a' && isRemoval, false);
-
-    await b.run(prolong);
-    held.get('a')?.();
-    await write(a, 'invitations', [invitation('after', '00:00')]);
-    await a.timers.until('a later removal is in the log', async () => !(await idsOf(a)).includes('after'), 500);
-
-    expect(await a.run(shown)).toEqual({ invitation: { until: at('09:00'), text: 'whole' } });
-  });
-
-  it('O55: fails, and leaves no remnant, if the removal comes first', async () => {
-    const { a, b, held } = await openTwo((name, isRemoval) => name === 'b' || isRemoval, true);
-    const answer = clientOf(b.url).ask(prolong, {}, admin);
-    await eventually('the prolongation is on its way', () => held.has('b'));
-
-    held.get('a')?.();
-    await eventually('it is removed', async () => (await idsOf(a)) === '');
-    held.get('b')?.();
-
-    expect((await answer).errors).toMatchObject([{ extensions: { code: 'DOCUMENT_NOT_FOUND' } }]);
-    expect(await b.run(shown)).toEqual({ invitation: null });
+    await pass(60_000);
+    expect(await metricOf(site, 'expiry_removed_total')).toBe(4);
   });
 });

@@ -1,9 +1,10 @@
 /** A page that joins and reads rooms over a socket of its own, and the site on which it does so. */
 import type { FormattedExecutionResult, GraphQLFormattedError } from 'graphql';
 import { type Client, createClient, type SubscribePayload } from 'graphql-ws';
+import { expect } from 'vitest';
 import { WebSocket } from 'ws';
-import { write } from '../../access/closed-site.ts';
 import type { EmbeddedServer } from '../../servers/tideline.ts';
+import { admin } from '../sinks/site.ts';
 
 /** Issues that the members of their workspace read. */
 export const definitions = `
@@ -16,6 +17,12 @@ export const definitions = `
       { access: { read: signedIn({ workspace: { is: member } }), update: signedIn({ workspace: { is: member } }) } }),
     invitations: collection('Invitation', { email: string() }, { api: false, access: { read: anyone } }),
   });`;
+
+export async function write(server: EmbeddedServer, fields: string, who = admin) {
+  const answer = await server.ask(`mutation { ${fields} }`, {}, who);
+  expect(answer.errors).toEqual([]);
+  return answer;
+}
 
 /** Writes an issue in a workspace of its own. Each membership has the id `issue user`. @returns the token */
 export async function addIssue(server: EmbeddedServer, id: string, ...users: readonly string[]) {

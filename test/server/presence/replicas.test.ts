@@ -6,11 +6,12 @@ import { documentedRights } from '../../replica/redis/sites.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import type { RedisServer } from '../../servers/redis.ts';
 import { startRedisWithLog } from '../../servers/redis-with-log.ts';
+import { openServer } from '../../servers/tideline.ts';
 import { addIssue, definitions, Page } from './page.ts';
 import { metric, openWith } from './site.ts';
 
 const open = (REDIS_URL: string, REPLICA_ID: string, logger?: Logger) =>
-  openWith(definitions, () => ({ REDIS_URL, REPLICA_ID }), logger && { logger });
+  openWith((environment) => openServer({ ...environment, REDIS_URL, REPLICA_ID }, logger && { logger }), definitions);
 
 const presenceConnections = async ({ client }: RedisServer) =>
   String(await client.client('LIST')).match(/name=tideline:presence/g)?.length ?? 0;

@@ -1,18 +1,17 @@
-/** Presence at one embedded server, for members under a rule that follows references. */
+/** Presence at one server, for members under a rule that follows references. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { timers } from '../../../replica/store/machine.ts';
-import { admin, user, write } from '../../access/closed-site.ts';
 import { eventReader } from '../../servers/event-reader.ts';
-import type { EmbeddedServer } from '../../servers/tideline.ts';
+import { openSharedWorld, settled } from '../../world/present.ts';
+import type { WorldServer } from '../../world/server.ts';
 import { bearer, tokenOf } from '../identity/tokens.ts';
-import { addIssue, definitions, onlyChanges, Page, presence, setPresence, wholeRoom } from './page.ts';
-import { openWith } from './site.ts';
+import { admin, user } from '../sinks/site.ts';
+import { addIssue, definitions, onlyChanges, Page, presence, setPresence, wholeRoom, write } from './page.ts';
+import { openInWorld } from './site.ts';
 
-let server: EmbeddedServer;
-/** How far the server's clock is ahead. */
-let ahead = 0;
+let server: WorldServer;
+beforeAll(openSharedWorld);
 beforeAll(async () => {
-  server = await openWith(definitions, undefined, { timers: { ...timers, now: () => Date.now() + ahead } });
+  server = await openInWorld(definitions);
 });
 afterAll(() => server[Symbol.asyncDispose]());
 
@@ -26,14 +25,18 @@ describe('a room', () => {
     await using bob = await pageOf('bob');
     const key = await ann.set('whole', { x: 1 });
     const reading = bob.read('whole');
-    await expect.poll(() => reading.events).toEqual([{ members: [{ key, subject: 'ann', value: { x: 1 } }] }]);
+    await settled();
+    expect(reading.events).toEqual([{ members: [{ key, subject: 'ann', value: { x: 1 } }] }]);
 
     await bob.set('whole', false);
-    await expect.poll(reading.shown).toEqual(['ann: {"x":1}', 'bob: false']);
+    await settled();
+    expect(reading.shown()).toEqual(['ann: {"x":1}', 'bob: false']);
     await bob.set('whole', null);
-    await expect.poll(reading.shown).toEqual(['ann: {"x":1}']);
+    await settled();
+    expect(reading.shown()).toEqual(['ann: {"x":1}']);
     ann.socket?.terminate();
-    await expect.poll(reading.shown).toEqual([]);
+    await settled();
+    expect(reading.shown()).toEqual([]);
   });
 
   it('gives only the changes to a reader that selects them', async () => {
@@ -42,19 +45,20 @@ describe('a room', () => {
     await using bob = await pageOf('bob');
     const anns = await ann.set('changes', 1);
     const { events } = bob.read('changes', onlyChanges);
-    await expect.poll(() => events.length).toBe(1);
+    await settled();
+    expect(events.length).toBe(1);
     const bobs = await bob.set('changes', 2);
-    await expect.poll(() => events.length).toBe(2);
+    await settled();
+    expect(events.length).toBe(2);
     await bob.set('changes', 2);
     await ann.set('changes', undefined);
 
-    await expect
-      .poll(() => events)
-      .toEqual([
-        { initial: true, changed: [{ key: anns, subject: 'ann', value: 1 }], left: [] },
-        { initial: false, changed: [{ key: bobs, subject: 'bob', value: 2 }], left: [] },
-        { initial: false, changed: [], left: [anns] },
-      ]);
+    await settled();
+    expect(events).toEqual([
+      { initial: true, changed: [{ key: anns, subject: 'ann', value: 1 }], left: [] },
+      { initial: false, changed: [{ key: bobs, subject: 'bob', value: 2 }], left: [] },
+      { initial: false, changed: [], left: [anns] },
+    ]);
   });
 
   it('E5: gives each connection one key, and shows the subject of its token whatever its value says', async () => {
@@ -68,7 +72,9 @@ describe('a room', () => {
     expect(key).toMatch(/^[\w-]{16}$/);
     expect(otherKey).not.toBe(key);
     expect(await one.set('keys too', 1)).toBe(key);
-    await expect.poll(one.read('keys').shown).toEqual(['ann: 1', `ann: {"key":"${key}","subject":"bob"}`]);
+    const reading = one.read('keys');
+    await settled();
+    expect(reading.shown()).toEqual(['ann: 1', `ann: {"key":"${key}","subject":"bob"}`]);
   });
 
   it('applies the values of a connection in the order in which they were sent', async () => {
@@ -76,7 +82,8 @@ describe('a room', () => {
     await using ann = await pageOf('ann');
     await Promise.all([1, null, 2, 3, null, 4, 5].map((value) => ann.set('order', value)));
     const reading = ann.read('order');
-    await expect.poll(() => reading.events.length).toBe(1);
+    await settled();
+    expect(reading.events.length).toBe(1);
     expect(reading.shown()).toEqual(['ann: 5']);
   });
 
@@ -92,7 +99,8 @@ describe('a room', () => {
     const reading = bob.read('crowd');
     const key = await bob.set('crowd', 1);
     expect(await Promise.all([2, 3, 4].map((value) => bob.set('crowd', value)))).toEqual([key, key, key]);
-    await expect.poll(reading.shown).toContain('bob: 4');
+    await settled();
+    expect(reading.shown()).toContain('bob: 4');
     expect(await bob.set('crowd', 4)).toBe(key);
     expect(await bob.refusal('crowd', 'x'.repeat(3_000))).toMatchObject({ extensions: { code: 'PAYLOAD_TOO_LARGE' } });
   });
@@ -103,8 +111,9 @@ describe('a room', () => {
     await using ann = await pageOf('ann');
     await ann.set('global', 1);
     await ann.set(Object(data).issue.id, 2);
-    await expect.poll(ann.read('global').shown).toEqual(['ann: 2']);
-    await expect.poll(ann.read(Object(data).issue.id).shown).toEqual(['ann: 2']);
+    const readings = [ann.read('global'), ann.read(Object(data).issue.id)];
+    await settled();
+    expect(readings.map(({ shown }) => shown())).toEqual([['ann: 2'], ['ann: 2']]);
   });
 
   it('can be read by server-sent events', async () => {
@@ -128,7 +137,8 @@ describe('E3: the read rule of the document', () => {
     await using eve = await pageOf('eve');
     const refusals = async () => {
       const { errors } = eve.read('secret');
-      await expect.poll(() => errors).toMatchObject(notFound);
+      await settled();
+      expect(errors).toMatchObject(notFound);
       return [errors[0], await eve.refusal('secret', 1), await eve.refusal('secret', null)];
     };
     const whileMissing = await refusals();
@@ -149,12 +159,14 @@ describe('E3: the read rule of the document', () => {
     await using bob = await pageOf('bob');
     await bob.set(id, 1);
     const [anns, bobs] = [ann.read(id), bob.read(id)];
-    await expect.poll(() => [anns.shown(), bobs.shown()]).toEqual([['bob: 1'], ['bob: 1']]);
+    await settled();
+    expect([anns.shown(), bobs.shown()]).toEqual([['bob: 1'], ['bob: 1']]);
 
     await write(server, `${mutation(id)} { __typename }`);
     await ann.set(id, 'afterwards');
 
-    await expect.poll(anns.shown).toEqual(['ann: "afterwards"']);
+    await settled();
+    expect(anns.shown()).toEqual(['ann: "afterwards"']);
     expect(await bob.refusal(id, 2)).toMatchObject(notFound[0] ?? {});
     expect(bobs).toMatchObject({ errors: notFound, events: { length: 1 } });
   });
@@ -165,12 +177,16 @@ describe('E3: the read rule of the document', () => {
     await ann.set('removed', 1);
     await write(server, 'updateIssue(id: "removed", set: { title: "new" }) { __typename }');
     const before = ann.read('removed');
-    await expect.poll(before.shown).toEqual(['ann: 1']);
+    await settled();
+    expect(before.shown()).toEqual(['ann: 1']);
 
     await write(server, 'removeIssue(id: "removed") { __typename }');
-    await expect.poll(() => before.errors).toMatchObject(notFound);
+    await settled();
+    expect(before.errors).toMatchObject(notFound);
     await addIssue(server, 'removed', 'ann');
-    await expect.poll(ann.read('removed').shown).toEqual([]);
+    const reading = ann.read('removed');
+    await settled();
+    expect(reading.shown()).toEqual([]);
   });
 
   it('takes a member out when its sessions are ended, even if its client does not answer', async () => {
@@ -179,13 +195,16 @@ describe('E3: the read rule of the document', () => {
     await using cyd = await pageOf('cyd');
     await cyd.set('ended', 1);
     const reading = ann.read('ended');
-    await expect.poll(reading.shown).toEqual(['cyd: 1']);
+    await settled();
+    expect(reading.shown()).toEqual(['cyd: 1']);
 
     cyd.socket?.pause();
     await write(server, 'endSessions(subject: "cyd")');
-    await expect.poll(reading.shown).toEqual([]);
+    await settled();
+    expect(reading.shown()).toEqual([]);
     cyd.socket?.resume();
-    await expect.poll(() => cyd.closedWith).toBe(4401);
+    await settled();
+    expect(cyd.closedWith).toBe(4401);
   });
 
   it('takes a member out when its token expires', async () => {
@@ -194,11 +213,13 @@ describe('E3: the read rule of the document', () => {
     await using bob = new Page(server, bearer(await tokenOf({ sub: 'bob', exp: Date.now() / 1_000 + 300 })));
     await bob.set('expired', 1);
     const reading = ann.read('expired');
-    await expect.poll(reading.shown).toEqual(['bob: 1']);
+    await settled();
+    expect(reading.shown()).toEqual(['bob: 1']);
 
-    ahead = 900_000;
-    await expect.poll(() => [reading.shown(), bob.closedWith]).toEqual([[], 4403]);
-    ahead = 0;
+    server.clock.jump(900_000);
+    await settled();
+    expect([reading.shown(), bob.closedWith]).toEqual([[], 4403]);
+    server.clock.jump(-900_000);
   });
 
   it('opens the rooms of a collection with api: false only to the admin', async () => {
@@ -209,8 +230,11 @@ describe('E3: the read rule of the document', () => {
     await operator.set('i', 1);
 
     expect(await ann.refusal('i', 1)).toMatchObject({ extensions: { code: 'FORBIDDEN' } });
-    await expect.poll(() => errors).toMatchObject([{ extensions: { code: 'FORBIDDEN' } }]);
-    await expect.poll(operator.read('i').shown).toEqual(['null: 1']);
+    await settled();
+    expect(errors).toMatchObject([{ extensions: { code: 'FORBIDDEN' } }]);
+    const reading = operator.read('i');
+    await settled();
+    expect(reading.shown()).toEqual(['null: 1']);
   });
 });
 
@@ -235,7 +259,9 @@ describe('setPresence', () => {
       { message: expect.stringContaining('without other mutations'), extensions: { code: 'BAD_REQUEST' } },
     ]);
     expect((await ann.ask({ query: '{ issue(id: "mixed") { title } }' })).data).toEqual({ issue: { title: null } });
-    await expect.poll(ann.read('mixed').shown).toEqual([]);
+    const reading = ann.read('mixed');
+    await settled();
+    expect(reading.shown()).toEqual([]);
   });
 
   it('sets several rooms in one operation', async () => {
@@ -246,7 +272,8 @@ describe('setPresence', () => {
       query: `mutation { __typename one: setPresence(collection: "issues", id: "one", value: { x: 1 })
         two: setPresence(collection: "issues", id: "two", value: [2]) }`,
     });
-    await expect.poll(ann.read('one').shown).toEqual(['ann: {"x":1}']);
-    await expect.poll(ann.read('two').shown).toEqual(['ann: [2]']);
+    const readings = [ann.read('one'), ann.read('two')];
+    await settled();
+    expect(readings.map(({ shown }) => shown())).toEqual([['ann: {"x":1}'], ['ann: [2]']]);
   });
 });

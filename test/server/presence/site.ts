@@ -1,30 +1,35 @@
-/** An embedded server with keys and rules. */
+/** Servers with keys and rules. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { System } from '../../../server/system.ts';
-import { type EmbeddedServer, type Environment, openServer } from '../../servers/tideline.ts';
+import type { EmbeddedServer, Environment } from '../../servers/tideline.ts';
+import { World } from '../../world/world.ts';
 import { adminSecret, jwtSecret } from '../identity/tokens.ts';
 
-/** @param settings gets a folder for further files */
-export async function openWith(
+type Settings = (folder: string) => Environment | Promise<Environment>;
+
+/** @param settings gets a folder for further files, which is deleted with the server */
+export async function openWith<Server extends EmbeddedServer>(
+  open: (environment: Environment) => Promise<Server>,
   definitions: string,
-  settings: (folder: string) => Environment | Promise<Environment> = () => ({}),
-  system: Partial<System> = {},
-): Promise<EmbeddedServer> {
+  settings: Settings = () => ({}),
+): Promise<Server> {
   const folder = await mkdtemp(join(tmpdir(), 'tideline-presence-'));
   const COLLECTIONS = join(folder, 'collections.ts');
   await writeFile(COLLECTIONS, definitions);
   const keys = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
-  const server = await openServer({ COLLECTIONS, ...keys, ...(await settings(folder)) }, system);
-  return {
-    ...server,
+  const server = await open({ COLLECTIONS, ...keys, ...(await settings(folder)) });
+  const close = server[Symbol.asyncDispose].bind(server);
+  return Object.assign(server, {
     async [Symbol.asyncDispose]() {
-      await server[Symbol.asyncDispose]();
+      await close();
       await rm(folder, { recursive: true });
     },
-  };
+  });
 }
+
+export const openInWorld = (definitions: string, settings?: Settings) =>
+  openWith((environment) => World.present.openServer(environment), definitions, settings);
 
 /** The value of a metric, with its labels in the name. */
 export async function metric({ url }: EmbeddedServer, name: string): Promise<number> {

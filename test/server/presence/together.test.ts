@@ -1,16 +1,19 @@
 /** Presence beside the rest of a server: its log, budgets, audit log, slow readers, names and trusted documents. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, it, vi } from 'vitest';
+import { beforeEach, expect, it, vi } from 'vitest';
 import { RoomEvent } from '../../../replica/presence/room.ts';
 import { Runner } from '../../../server/execution/runner.ts';
-import { admin, user, write } from '../../access/closed-site.ts';
-import { addIssue, definitions, onlyChanges, Page, presence, setPresence, wholeRoom } from './page.ts';
-import { metric, openWith } from './site.ts';
+import { openWorld, settled } from '../../world/present.ts';
+import { admin, user } from '../sinks/site.ts';
+import { addIssue, definitions, onlyChanges, Page, presence, setPresence, wholeRoom, write } from './page.ts';
+import { metric, openInWorld } from './site.ts';
+
+beforeEach(openWorld);
 
 it('E6: moves store nothing, cost nothing and leave no line in the audit log', async () => {
   let AUDIT_LOG = '';
-  await using server = await openWith(definitions, (folder) => {
+  await using server = await openInWorld(definitions, (folder) => {
     AUDIT_LOG = join(folder, 'audit.log');
     return { AUDIT_LOG, CLIENT_COST_PER_MINUTE: '600' };
   });
@@ -27,62 +30,70 @@ it('E6: moves store nothing, cost nothing and leave no line in the audit log', a
 });
 
 it('E7: executes an event once for readers with different rights', async () => {
-  await using server = await openWith(definitions);
+  await using server = await openInWorld(definitions);
   await addIssue(server, 'i', 'ann', 'bob');
   await using ann = new Page(server, await user('ann'));
   await using bob = new Page(server, await user('bob'));
   const readings = [ann.read('i'), bob.read('i')];
   const shown = () => readings.map((reading) => reading.shown());
-  await expect.poll(shown).toEqual([[], []]);
+  await settled();
+  expect(shown()).toEqual([[], []]);
   using execute = vi.spyOn(Runner.prototype, 'execute');
 
   await ann.set('i', 1);
 
-  await expect.poll(shown).toEqual([['ann: 1'], ['ann: 1']]);
+  await settled();
+  expect(shown()).toEqual([['ann: 1'], ['ann: 1']]);
   expect(execute.mock.calls.filter(([, , , root]) => root instanceof RoomEvent)).toHaveLength(1);
 });
 
 it('E3: gives a reader that has fallen behind only the newest values, as an initial event', async () => {
-  await using server = await openWith(definitions);
+  await using server = await openInWorld(definitions);
   await addIssue(server, 'i', 'ann', 'bob');
   await write(server, `updateIssue(id: "i", set: { title: "${'x'.repeat(50_000)}" }) { __typename }`);
   await using ann = new Page(server, await user('ann'));
   await using bob = new Page(server, await user('bob'));
   const [anns, bobs] = [ann.read('i'), bob.read('i', onlyChanges)];
-  await expect.poll(() => bobs.events.length).toBe(1);
+  await settled();
+  expect(bobs.events.length).toBe(1);
 
-  // More than the operating system buffers.
+  // More than a connection buffers.
   const titles = Array.from({ length: 400 }, (_, index) => `t${index}: title`).join(' ');
   const queries = () => metric(server, 'tideline_operation_seconds_count{kind="query",code="ok"}');
   bob.socket?.pause();
   const large = bob.ask({ query: `{ issue(id: "i") { ${titles} } }` });
-  await expect.poll(queries).toBe(1);
+  await settled();
+  expect(await queries()).toBe(1);
   for (const value of [1, 2, 3]) {
     await ann.set('i', value);
-    await expect.poll(anns.shown).toEqual([`ann: ${value}`]);
+    await settled();
+    expect(anns.shown()).toEqual([`ann: ${value}`]);
   }
   bob.socket?.resume();
   await large;
 
-  await expect.poll(() => bobs.events.slice(1)).toMatchObject([{ initial: true, changed: [{ value: 3 }] }]);
+  await settled();
+  expect(bobs.events.slice(1)).toMatchObject([{ initial: true, changed: [{ value: 3 }] }]);
 });
 
 it('leaves its names to definitions that have them, and still serves its own operations', async () => {
-  await using server = await openWith(`
+  await using server = await openInWorld(`
     import { collection, defineCollections, string } from 'tideline';
     export default defineCollections({ presences: collection('Presence', { place: string() }) });`);
   await write(server, 'upsert(collection: "presences", document: { _id: "p", place: "home" }) { __typename }');
   await using page = new Page(server, admin, 'presences');
   await page.set('p', 1);
 
-  await expect.poll(page.read('p').shown).toEqual(['null: 1']);
+  const reading = page.read('p');
+  await settled();
+  expect(reading.shown()).toEqual(['null: 1']);
   expect((await page.ask({ query: '{ presence(id: "p") { __typename place } }' })).data).toEqual({
     presence: { __typename: 'Presence', place: 'home' },
   });
 });
 
 it('runs as trusted documents, and not otherwise on a server that takes only these', async () => {
-  await using server = await openWith(definitions, async (folder) => {
+  await using server = await openInWorld(definitions, async (folder) => {
     const TRUSTED_DOCUMENTS = join(folder, 'documents.json');
     await writeFile(TRUSTED_DOCUMENTS, JSON.stringify({ set: setPresence, read: presence(wholeRoom) }));
     return { TRUSTED_DOCUMENTS, TRUSTED_DOCUMENTS_ONLY: 'true' };
@@ -96,7 +107,10 @@ it('runs as trusted documents, and not otherwise on a server that takes only the
   });
   await ann.ask(byId('set'));
 
-  await expect.poll(ann.subscribe(byId('read')).shown).toEqual(['ann: 1']);
+  const reading = ann.subscribe(byId('read'));
+  await settled();
+  expect(reading.shown()).toEqual(['ann: 1']);
   const { errors } = ann.read('i', 'left');
-  await expect.poll(() => errors).toMatchObject([{ extensions: { code: 'UNTRUSTED_DOCUMENT' } }]);
+  await settled();
+  expect(errors).toMatchObject([{ extensions: { code: 'UNTRUSTED_DOCUMENT' } }]);
 });

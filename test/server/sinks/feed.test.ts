@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { expect, it, onTestFinished } from 'vitest';
+import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import { sinkLimits } from '../../../common/limits/sinks.ts';
 import {
   claim,
@@ -15,7 +15,11 @@ import {
 } from '../../../definitions/language.ts';
 import { scaled } from '../../seed.ts';
 import type { Environment } from '../../servers/tideline.ts';
-import { admin, idsIn, openSite, type Site, sources, user } from './site.ts';
+import { openWorld, settled } from '../../world/present.ts';
+import { admin, idsIn, sources, user } from './site.ts';
+import { openSite, type Site } from './world-site.ts';
+
+beforeEach(openWorld);
 
 type Line = SinkEvent & { readonly cursor: string };
 
@@ -63,12 +67,14 @@ it('O10: streams events as they come, resumes after Last-Event-ID, and ends with
   await site.write('a');
   const first = await stream(site, 'all');
   await site.write('b');
-  await expect.poll(() => idsIn(first.events())).toEqual(['a', 'b']);
+  await settled();
+  expect(idsIn(first.events())).toEqual(['a', 'b']);
 
   const resumed = await stream(site, 'all?after=now', { ...admin, 'last-event-id': `${first.events()[0]?.cursor}` });
 
-  await expect.poll(() => idsIn(resumed.events())).toEqual(['b']);
-  await site.close();
+  await settled();
+  expect(idsIn(resumed.events())).toEqual(['b']);
+  await site.server.stop();
   await Promise.all([first.closed, resumed.closed]);
 });
 

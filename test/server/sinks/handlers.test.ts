@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import { sinkLimits } from '../../../common/limits/sinks.ts';
 import {
   collection,
@@ -11,7 +11,11 @@ import {
   sink,
   string,
 } from '../../../definitions/language.ts';
-import { idsIn, openSite, sources, user } from './site.ts';
+import { openWorld, settled } from '../../world/present.ts';
+import { idsIn, sources, user } from './site.ts';
+import { openSite, type Site } from './world-site.ts';
+
+beforeEach(openWorld);
 
 it('O5: gives a handler each transaction in order, with its author and the values as they were then', async () => {
   const events: object[] = [];
@@ -42,13 +46,12 @@ it('O5: gives a handler each transaction in order, with its author and the value
     subject,
     changes: [{ collection: 'issues', id: 'i', ...change }],
   });
-  await expect
-    .poll(() => events)
-    .toEqual([
-      event('ada', { kind: 'created', paths: ['title'], before: null, after: first }),
-      event('bo', { kind: 'updated', paths: ['place.city'], before: first, after: second }),
-      event(null, { kind: 'removed', paths: [], before: second, after: null }),
-    ]);
+  await settled();
+  expect(events).toEqual([
+    event('ada', { kind: 'created', paths: ['title'], before: null, after: first }),
+    event('bo', { kind: 'updated', paths: ['place.city'], before: first, after: second }),
+    event(null, { kind: 'removed', paths: [], before: second, after: null }),
+  ]);
 });
 
 function withResolver() {
@@ -60,7 +63,7 @@ function withResolver() {
 }
 
 const counting = { ...sources, totals: collection('Total', { count: counter() }) };
-const totalAt = (site: Awaited<ReturnType<typeof openSite>>) => site.run('{ total(id: "t") { count } }');
+const totalAt = (site: Site) => site.run('{ total(id: "t") { count } }');
 
 it('O7: counts the writes of a handler once, after a failure and in a replay', async () => {
   const results: unknown[] = [];
@@ -79,11 +82,13 @@ it('O7: counts the writes of a handler once, after a failure and in a replay', a
     }),
   );
   await site.write('a', 'b');
-  await expect.poll(() => results).toEqual([1, undefined, 2]);
+  await settled();
+  expect(results).toEqual([1, undefined, 2]);
 
   await site.steer('/totals/replay');
 
-  await expect.poll(() => results).toEqual([1, undefined, 2, undefined, undefined]);
+  await settled();
+  expect(results).toEqual([1, undefined, 2, undefined, undefined]);
   expect(await totalAt(site)).toEqual({ total: { count: 2 } });
 });
 
@@ -105,14 +110,16 @@ it('O7: counts the named writes of a batch once, whichever batch an event comes 
   );
   await site.run('mutation { upsertTotal(total: { _id: "t" }) { __typename } }');
   await site.write('a');
-  await expect.poll(() => batches).toEqual(['a']);
+  await settled();
+  expect(batches).toEqual(['a']);
   await site.steer('/totals/pause');
   await site.write('b', 'c');
 
   await site.steer('/totals/replay');
   await site.steer('/totals/resume');
 
-  await expect.poll(() => batches).toEqual(['a', 'a,b,c']);
+  await settled();
+  expect(batches).toEqual(['a', 'a,b,c']);
   expect(await totalAt(site)).toEqual({ total: { count: 3 } });
 });
 
@@ -134,10 +141,12 @@ it('O32: does not give a sink the writes of its own handler, but gives them to o
   );
 
   await site.write('a');
-  await expect.poll(() => got.other).toEqual(['a', 'a!']);
+  await settled();
+  expect(got.other).toEqual(['a', 'a!']);
   await site.write('b');
 
-  await expect.poll(() => got).toEqual({ own: ['a', 'b'], other: ['a', 'a!', 'b', 'b!'] });
+  await settled();
+  expect(got).toEqual({ own: ['a', 'b'], other: ['a', 'a!', 'b', 'b!'] });
 });
 
 it('O32: ends a loop of two handlers, and says so', async () => {
@@ -158,7 +167,8 @@ it('O32: ends a loop of two handlers, and says so', async () => {
 
   await site.write('a');
 
-  await expect.poll(site.status).toMatchObject({ state: 'failing', problem: expect.stringContaining('end the loop') });
+  await settled();
+  expect(await site.status()).toMatchObject({ state: 'failing', problem: expect.stringContaining('end the loop') });
   expect(await site.run('{ copies { totalCount } }')).toEqual({ copies: { totalCount: sinkLimits.chain / 2 } });
 });
 
@@ -183,7 +193,8 @@ it('fails an event whose handler has not awaited a refused transaction, but not 
 
   await site.write('caught', 'tried', 'forgotten');
 
-  await expect.poll(site.status).toMatchObject({ deadLetters: 1, here: { delivered: 2 } });
+  await settled();
+  expect(await site.status()).toMatchObject({ deadLetters: 1, here: { delivered: 2 } });
   expect((await site.steer('/careless/dead-letters', 'GET')).deadLetters[0].problem).toContain('forgotten');
 });
 
@@ -214,12 +225,11 @@ it('O31: gives a sink with a role what the rules show to that role, and lets it 
     await site.run(`mutation { upsertPerson(person: { _id: "p", ${set} }) { __typename } }`);
 
   const change = { collection: 'people', id: 'p' };
-  await expect
-    .poll(() => events.map(({ changes }) => changes))
-    .toEqual([
-      [{ ...change, kind: 'created', paths: ['state'], after: { _id: 'p', state: 'public', salary: null } }],
-      [{ ...change, kind: 'removed', paths: [], after: null }],
-    ]);
+  await settled();
+  expect(events.map(({ changes }) => changes)).toEqual([
+    [{ ...change, kind: 'created', paths: ['state'], after: { _id: 'p', state: 'public', salary: null } }],
+    [{ ...change, kind: 'removed', paths: [], after: null }],
+  ]);
   expect(refusals).toEqual(['FORBIDDEN', 'FORBIDDEN']);
 });
 
@@ -242,7 +252,8 @@ it('O8: blocks a sink at a failing event, says why, and goes on once an operator
 
   await site.write('a', 'dull', 'bad', 'b');
 
-  await expect.poll(site.status).toMatchObject({ state: 'failing', problem: 'no address', waiting: 2 });
+  await settled();
+  expect(await site.status()).toMatchObject({ state: 'failing', problem: 'no address', waiting: 2 });
   expect(got).toEqual(['a']);
   const metrics = await site.metrics();
   expect(metrics).toContain('tideline_sink_waiting_events{sink="mail"} 2\n');
@@ -252,31 +263,34 @@ it('O8: blocks a sink at a failing event, says why, and goes on once an operator
 
   await site.steer('/mail/skip');
 
-  await expect.poll(site.status).toMatchObject({ state: 'ok', waiting: 0, lagSeconds: 0, deadLetters: 1 });
+  await settled();
+  expect(await site.status()).toMatchObject({ state: 'ok', waiting: 0, lagSeconds: 0, deadLetters: 1 });
   expect(got).toEqual(['a', 'b']);
 });
 
 it('O8: keeps a dead letter over a restart, and sends it again as it was', async () => {
   const attempts: object[] = [];
-  const open = (isBroken: boolean, variables = {}) => {
+  const definitions = (isBroken: boolean) => {
     const handle = (event: object) => {
       attempts.push(event);
       if (isBroken) throw new Error('broken');
     };
     const sinks = { mail: sink({ collections: ['notes'], deadLetterAfter: 2, handle }) };
-    return openSite(defineCollections(sources, { sinks }), variables);
+    return defineCollections(sources, { sinks });
   };
-  const broken = await open(true);
-  await broken.run('mutation { upsertNote(note: { _id: "a", views: "9007199254740993" }) { __typename } }');
-  await expect.poll(broken.status).toMatchObject({ state: 'ok', deadLetters: 1 });
-  await broken.steer('/mail/resend');
-  await expect.poll(broken.status).toMatchObject({ deadLetters: 1, resending: 0, here: { failures: 3 } });
-  await broken.close();
+  const site = await openSite(definitions(true));
+  await site.run('mutation { upsertNote(note: { _id: "a", views: "9007199254740993" }) { __typename } }');
+  await settled();
+  expect(await site.status()).toMatchObject({ state: 'ok', deadLetters: 1 });
+  await site.steer('/mail/resend');
+  await settled();
+  expect(await site.status()).toMatchObject({ deadLetters: 1, resending: 0, here: { failures: 3 } });
 
-  const mended = await open(false, { DATA_DIR: broken.dataFolder });
-  await mended.steer('/mail/resend');
+  await site.server.restart({ collections: definitions(false) });
+  await site.steer('/mail/resend');
 
-  await expect.poll(mended.status).toMatchObject({ deadLetters: 0, waiting: 0 });
+  await settled();
+  expect(await site.status()).toMatchObject({ deadLetters: 0, waiting: 0 });
   expect(attempts[0]).toMatchObject({ changes: [{ after: { views: 9007199254740993n } }] });
   expect(attempts).toEqual(Array(4).fill(attempts[0]));
 });
@@ -284,29 +298,27 @@ it('O8: keeps a dead letter over a restart, and sends it again as it was', async
 it('takes writes and stops while a handler hangs, and gives the event to the next process', async () => {
   const signals: AbortSignal[] = [];
   const got: string[] = [];
-  const open = (hangs: boolean, variables = {}) =>
-    openSite(
-      defineCollections(sources, {
-        sinks: {
-          mail: sink({
-            collections: ['notes'],
-            handle(event, { signal }) {
-              if (!hangs || idsIn([event])[0] === 'a') return got.push(...idsIn([event]));
-              signals.push(signal);
-              return new Promise(() => {});
-            },
-          }),
-        },
-      }),
-      variables,
-    );
-  const first = await open(true);
-  await first.write('a', 'b', 'c');
-  await expect.poll(() => signals).toHaveLength(1);
+  const definitions = (hangs: boolean) =>
+    defineCollections(sources, {
+      sinks: {
+        mail: sink({
+          collections: ['notes'],
+          handle(event, { signal }) {
+            if (!hangs || idsIn([event])[0] === 'a') return got.push(...idsIn([event]));
+            signals.push(signal);
+            return new Promise(() => {});
+          },
+        }),
+      },
+    });
+  const site = await openSite(definitions(true));
+  await site.write('a', 'b', 'c');
+  await settled();
+  expect(signals).toHaveLength(1);
 
-  await first.close();
-  await open(false, { DATA_DIR: first.dataFolder });
+  await site.server.restart({ collections: definitions(false) });
 
   expect(signals.map(({ aborted }) => aborted)).toEqual([true]);
-  await expect.poll(() => got).toEqual(['a', 'b', 'c']);
+  await settled();
+  expect(got).toEqual(['a', 'b', 'c']);
 });

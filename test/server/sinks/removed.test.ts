@@ -1,8 +1,12 @@
-import { expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import { eventLimits } from '../../../common/limits/sinks.ts';
 import { defineCollections, sink } from '../../../definitions/language.ts';
+import { openWorld, settled } from '../../world/present.ts';
 import { SkippingClock } from '../jobs/clock.ts';
-import { openSite, type Site, sources } from './site.ts';
+import { sources } from './site.ts';
+import { openSite } from './world-site.ts';
+
+beforeEach(openWorld);
 
 const failing = sink({
   collections: ['notes'],
@@ -12,22 +16,17 @@ const failing = sink({
 
 it('O34: keeps the dead letters and the pause of a removed sink for as long as its events, and no longer', async () => {
   const timers = new SkippingClock('2030-01-01T00:00:00Z');
-  let site: Site = await openSite(
-    defineCollections(sources, { sinks: { gone: failing, kept: failing } }),
-    {},
-    { timers },
-  );
-  const restartWith = async (sinks: Readonly<Record<string, typeof failing>>) => {
-    await site.close();
-    site = await openSite(defineCollections(sources, { sinks }), { DATA_DIR: site.dataFolder }, { timers });
-  };
+  const site = await openSite(defineCollections(sources, { sinks: { gone: failing, kept: failing } }), {}, { timers });
+  const restartWith = (sinks: Readonly<Record<string, typeof failing>>) =>
+    site.server.restart({ collections: defineCollections(sources, { sinks }) });
   const statuses = async () => (await site.steer('', 'GET')).sinks;
   const [asBefore, asNew] = [
     { state: 'paused', deadLetters: 1, resending: 1 },
     { state: 'ok', deadLetters: 0, resending: 0 },
   ];
   await site.write('a');
-  await expect.poll(statuses).toMatchObject([{ deadLetters: 1 }, { deadLetters: 1 }]);
+  await settled();
+  expect(await statuses()).toMatchObject([{ deadLetters: 1 }, { deadLetters: 1 }]);
   for (const command of ['pause', 'resend'])
     for (const name of ['gone', 'kept']) await site.steer(`/${name}/${command}`);
 
@@ -36,10 +35,9 @@ it('O34: keeps the dead letters and the pause of a removed sink for as long as i
   expect(await statuses()).toMatchObject([asBefore, asBefore]);
 
   await restartWith({ kept: failing });
-  // Each round of upkeep waits for the one before it, and each write takes a turn behind that round's.
   for (let round = 0; round < 8; round += 1) {
     timers.skip(eventLimits.undeclaredMilliseconds / 2);
-    for (const id of ['b', 'c']) await site.run(`mutation { upsertCopy(copy: { _id: "${id}" }) { __typename } }`);
+    await settled();
   }
   await restartWith({ gone: failing, kept: failing });
   expect(await statuses()).toMatchObject([asNew, asBefore]);

@@ -3,7 +3,14 @@ import { once } from 'node:events';
 import { createServer, type IncomingHttpHeaders, type Server, type ServerResponse } from 'node:http';
 import { expect, onTestFinished } from 'vitest';
 import { checkDefinitions } from '../../../definitions/check.ts';
-import { collection, int64, type SinkEvent, string } from '../../../definitions/language.ts';
+import {
+  collection,
+  defineCollections,
+  int64,
+  type SinkEvent,
+  string,
+  webhook,
+} from '../../../definitions/language.ts';
 import { readConfiguration } from '../../../server/config/configuration.ts';
 import { createListener } from '../../../server/http/listener.ts';
 import { openSystem, type System } from '../../../server/system.ts';
@@ -72,6 +79,9 @@ export const idsIn = (events: readonly { readonly changes: readonly { readonly i
 
 export const secret = `whsec_${Buffer.alloc(32, 1).toString('base64')}`;
 export const endpoint = { urlFrom: 'HOOK_URL', secretFrom: 'HOOK_SECRET' };
+
+export const hooked = (options: Readonly<Record<string, number>> = {}) =>
+  defineCollections(sources, { sinks: { crm: webhook({ collections: ['notes'], ...endpoint, ...options }) } });
 
 export interface Received {
   readonly path: string | undefined;

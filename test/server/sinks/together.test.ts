@@ -21,9 +21,12 @@ import {
 import { createTideline } from '../../../server/embedded.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';
 import { silentLogger as logger } from '../../servers/silent-logger.ts';
-import { endpoint, idsIn, openReceiver, openSite, sources, user } from './site.ts';
+import { openWorld, settled } from '../../world/present.ts';
+import { endpoint, idsIn, sources, user } from './site.ts';
+import { openReceiver, openSite } from './world-site.ts';
 
 it('shows sets, sequences, values of the server, nested integers and cascades', async () => {
+  await openWorld();
   const all = { read: signedIn, create: signedIn, update: signedIn, remove: signedIn };
   const fields = {
     team: reference('teams', { onRemove: 'removeDependents' }),
@@ -53,7 +56,8 @@ it('shows sets, sequences, values of the server, nested integers and cascades', 
   ])
     await site.run(`mutation { ${field} { __typename } }`, ada);
 
-  await expect.poll(receiver.ids).toEqual(['i', 'i', 'i']);
+  await settled();
+  expect(receiver.ids()).toEqual(['i', 'i', 'i']);
   const sizes = { all: ['1', '9007199254740993'], byName: { a: '2' } };
   const after = { _id: 'i', team: 't', number: 1, labels: [], author: 'ada', sizes };
   expect(receiver.requests.flatMap(({ events }) => events)).toMatchObject([
@@ -64,6 +68,7 @@ it('shows sets, sequences, values of the server, nested integers and cascades', 
 });
 
 it("holds a handler's writes to sequences and to beforeCommit", async () => {
+  await openWorld();
   const tickets = collection(
     'Ticket',
     { number: sequence(), note: string() },
@@ -87,7 +92,8 @@ it("holds a handler's writes to sequences and to beforeCommit", async () => {
 
   await site.write('a', 'bad', 'b');
 
-  await expect.poll(site.status).toMatchObject({ deadLetters: 1, here: { delivered: 2 } });
+  await settled();
+  expect(await site.status()).toMatchObject({ deadLetters: 1, here: { delivered: 2 } });
   expect(await site.run('{ tickets(orderBy: { number: ASC }) { nodes { number note } } }')).toEqual({
     tickets: {
       nodes: [
@@ -99,6 +105,7 @@ it("holds a handler's writes to sequences and to beforeCommit", async () => {
 });
 
 it('O10: shows a user neither a collection with api: false, nor a field that a filter hides', async () => {
+  await openWorld();
   const access = { read: signedIn };
   const people = collection('Person', { mail: string({ read: signedIn({ _id: { eq: claim('sub') } }) }) }, { access });
   const site = await openSite(

@@ -1,51 +1,9 @@
-import { Webhook } from 'standardwebhooks';
-import { expect, it } from 'vitest';
-import { defineCollections, webhook } from '../../../definitions/language.ts';
-import { timers } from '../../../replica/store/machine.ts';
-import { admin, endpoint, idsIn, openReceiver, openSite, type Received, type Site, secret, sources } from './site.ts';
+import { beforeEach, expect, it } from 'vitest';
+import { openWorld, pass, settled } from '../../world/present.ts';
+import { admin, hooked, idsIn, secret } from './site.ts';
+import { openReceiver, openSite, type Site } from './world-site.ts';
 
-const hooked = (options: Readonly<Record<string, number>> = {}) =>
-  defineCollections(sources, { sinks: { crm: webhook({ collections: ['notes'], ...endpoint, ...options }) } });
-
-const verified = ({ body, headers }: Received, key = secret) =>
-  new Webhook(key).verify(body, Object.fromEntries(Object.entries(headers).map(([name, text]) => [name, `${text}`])));
-
-it('O6: signs each request so that the library of Standard Webhooks verifies it, with either of two secrets', async () => {
-  const [second, foreign] = [2, 3].map((byte) => `whsec_${Buffer.alloc(24, byte).toString('base64')}`);
-  const receiver = await openReceiver();
-  const site = await openSite(hooked(), { ...receiver.variables, HOOK_SECRET: `${secret} ${second}` });
-
-  await site.run(
-    'mutation { upsertNote(note: { _id: "a", text: "Grüße 🌊", views: "9007199254740993" }) { __typename } }',
-  );
-
-  await expect.poll(receiver.ids).toEqual(['a']);
-  for (const request of receiver.requests) {
-    const after = { _id: 'a', text: 'Grüße 🌊', views: '9007199254740993' };
-    expect(verified(request)).toMatchObject({ id: request.headers['webhook-id'], changes: [{ after }] });
-    expect(verified(request, second)).toEqual(verified(request));
-    expect(() => verified(request, foreign)).toThrow('No matching signature');
-  }
-});
-
-it('O6: follows no redirect, and sends a failed batch again under the same id', async () => {
-  const receiver = await openReceiver((response, _, count) =>
-    response.writeHead(count === 1 ? 307 : 200, { location: '/elsewhere' }).end(),
-  );
-  const site = await openSite(hooked({ batch: 3 }), receiver.variables);
-  await site.steer('/crm/pause');
-  await site.write('a', 'b');
-  await site.steer('/crm/resume');
-  await expect.poll(receiver.ids, { interval: 5 }).not.toEqual([]);
-
-  await site.write('c');
-
-  await expect.poll(receiver.ids).toEqual(['a,b', 'a,b', 'c']);
-  expect(receiver.requests.map(({ path }) => path)).toEqual(['/hook', '/hook', '/hook']);
-  const [failed, again, next] = receiver.requests.map(({ headers }) => headers['webhook-id']);
-  expect([again === failed, next === failed]).toEqual([true, false]);
-  for (const request of receiver.requests) expect(verified(request)).toEqual({ events: request.events });
-});
+beforeEach(openWorld);
 
 /** Writes notes whose events have about 1.3 kB each while the sink is paused. @returns their ids */
 async function writeBacklog(site: Site, count: number, large?: string): Promise<readonly string[]> {
@@ -79,9 +37,11 @@ it('O6: splits the batch that an outage has made too large, and keeps the size t
 
   const ids = await writeBacklog(site, 19);
 
-  await expect.poll(() => receiver.taken).toEqual(ids);
+  await settled();
+  expect(receiver.taken).toEqual(ids);
   expect(receiver.statuses.join()).toMatch(/^503,413,413(,204){5,7}$/);
-  await expect.poll(site.status).toMatchObject({ state: 'ok', waiting: 0 });
+  await settled();
+  expect(await site.status()).toMatchObject({ state: 'ok', waiting: 0 });
 });
 
 it('O8: gives up only the event that is too large by itself', async () => {
@@ -90,7 +50,8 @@ it('O8: gives up only the event that is too large by itself', async () => {
 
   await writeBacklog(site, 5, 'n2');
 
-  await expect.poll(() => receiver.taken).toEqual(['n0', 'n1', 'n3', 'n4']);
+  await settled();
+  expect(receiver.taken).toEqual(['n0', 'n1', 'n3', 'n4']);
   expect(await site.status()).toMatchObject({ deadLetters: 1 });
 });
 
@@ -100,49 +61,40 @@ it('O6: keeps a batch within batchKibibytes, and sends a larger event alone', as
 
   await writeBacklog(site, 6, 'n3');
 
-  await expect.poll(receiver.ids).toEqual(['n0,n1', 'n2', 'n3', 'n4,n5']);
+  await settled();
+  expect(receiver.ids()).toEqual(['n0,n1', 'n2', 'n3', 'n4,n5']);
   expect(receiver.requests.map(({ body }) => Buffer.byteLength(body) <= 3_072)).toEqual([true, true, false, true]);
 });
 
 it('O6: pauses at 410, also over a restart, until an operator resumes the sink', async () => {
   const receiver = await openReceiver((response, _, count) => response.writeHead(count === 1 ? 410 : 200).end('bye'));
-  const first = await openSite(hooked({ deadLetterAfter: 1 }), receiver.variables);
-  await first.write('a', 'b');
+  const site = await openSite(hooked({ deadLetterAfter: 1 }), receiver.variables);
+  await site.write('a', 'b');
   const paused = { state: 'paused', problem: 'the receiver answered with status 410: bye', waiting: 2, deadLetters: 0 };
-  await expect.poll(first.status).toMatchObject(paused);
-  await first.close();
-  const second = await openSite(hooked(), { ...receiver.variables, DATA_DIR: first.dataFolder });
-  await expect.poll(second.status).toMatchObject({ ...paused, here: { isDelivering: true, delivered: 0 } });
+  await settled();
+  expect(await site.status()).toMatchObject(paused);
+  await site.server.restart({ collections: hooked() });
+  await settled();
+  expect(await site.status()).toMatchObject({ ...paused, here: { isDelivering: true, delivered: 0 } });
 
-  await second.steer('/crm/resume');
+  await site.steer('/crm/resume');
 
-  await expect.poll(receiver.ids).toEqual(['a', 'a', 'b']);
+  await settled();
+  expect(receiver.ids()).toEqual(['a', 'a', 'b']);
 });
 
 it('O6: waits as long as Retry-After asks, and otherwise twice as long after each failure, with jitter', async () => {
-  // The clock of the server runs ahead while the sink waits for its next attempt.
-  let ahead = 0;
-  const now = () => timers.now() + ahead;
-  const after: typeof timers.after = (milliseconds, call) => {
-    if (milliseconds > 500 || !isFailing) return timers.after(milliseconds, call);
-    const until = now() + milliseconds;
-    return timers.after(1, () => {
-      ahead += Math.max(0, until - now());
-      call();
-    });
-  };
-  let isFailing = false;
   const times: number[] = [];
   const receiver = await openReceiver((response, _, count) => {
-    times.push(now());
-    isFailing = count < 7;
-    response.writeHead(isFailing ? 503 : 200, count === 1 ? { 'retry-after': '40' } : {}).end();
+    times.push(Date.now());
+    response.writeHead(count < 7 ? 503 : 200, count === 1 ? { 'retry-after': '40' } : {}).end();
   });
-  const site = await openSite(hooked(), receiver.variables, { timers: { now, after } });
+  const site = await openSite(hooked(), receiver.variables);
 
   await site.write('a');
 
-  await expect.poll(() => times).toHaveLength(7);
+  await pass(90_000);
+  expect(times).toHaveLength(7);
   const delays = times.slice(1).map((time, index) => time - (times[index] ?? 0));
   const least = [40_000, 500, 1_000, 2_000, 4_000, 8_000];
   expect(delays.map((delay, index) => Math.min(delay, least[index] ?? 0))).toEqual(least);
@@ -158,7 +110,8 @@ it('O8: finds the event for which a batch fails, and gives up only that one', as
 
   await site.steer('/crm/resume');
 
-  await expect.poll(receiver.ids).toEqual(['a,bad,b', 'a', 'bad', 'b', 'c,d']);
+  await settled();
+  expect(receiver.ids()).toEqual(['a,bad,b', 'a', 'bad', 'b', 'c,d']);
   expect(await site.status()).toMatchObject({ state: 'ok', deadLetters: 1 });
 });
 
@@ -170,11 +123,13 @@ it('O8: skips the event for which a batch fails, not the first of the batch', as
   await site.steer('/crm/pause');
   await site.write('a', 'bad', 'b');
   await site.steer('/crm/resume');
-  await expect.poll(site.status).toMatchObject({ state: 'failing' });
+  await settled();
+  expect(await site.status()).toMatchObject({ state: 'failing' });
 
   await site.steer('/crm/skip');
 
-  await expect.poll(receiver.ids).toEqual(['a,bad,b', 'a', 'bad', 'b']);
+  await settled();
+  expect(receiver.ids()).toEqual(['a,bad,b', 'a', 'bad', 'b']);
   expect(await site.status()).toMatchObject({ state: 'ok', deadLetters: 1 });
 });
 
@@ -190,29 +145,11 @@ it('O9: tells a receiver of the events that were dropped while it was behind, an
 
   await site.steer('/crm/resume');
 
-  await expect.poll(receiver.ids).toEqual(['', ...ids.slice(missed)]);
+  await settled();
+  expect(receiver.ids()).toEqual(['', ...ids.slice(missed)]);
   expect(receiver.requests[0]?.events).toMatchObject([{ gap: missed, changes: [] }]);
   expect(await site.metrics()).toContain(`tideline_sink_missed_total{sink="crm"} ${missed}\n`);
   expect((await pull(`?after=${cursor}`)).status).toBe(410);
-});
-
-it('gives up on a receiver that does not answer, and reads no endless answer', async () => {
-  const receiver = await openReceiver((response, { events }) => {
-    const [id] = idsIn(events);
-    if (id === 'silent') return;
-    response.writeHead(id === 'refused' ? 500 : 200);
-    const flood = () => response.write(Buffer.alloc(65_536, 'x'), (error) => error || flood());
-    flood();
-  });
-  const site = await openSite(hooked({ deadLetterAfter: 1, timeoutSeconds: 2 }), receiver.variables);
-
-  await site.write('silent', 'refused', 'taken');
-
-  await expect.poll(site.status).toMatchObject({ waiting: 0, here: { delivered: 1 } });
-  expect((await site.steer('/crm/dead-letters', 'GET')).deadLetters).toMatchObject([
-    { problem: 'it took longer than 2 s' },
-    { problem: 'the receiver answered with status 500: '.padEnd(500, 'x') },
-  ]);
 });
 
 it.each([

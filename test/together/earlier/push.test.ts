@@ -1,6 +1,9 @@
 /** Writes that were made earlier, without GraphQL. */
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { openWorld } from '../../world/present.ts';
 import { type Causality, edit, longAgo, openApp } from './site.ts';
+
+beforeEach(openWorld);
 
 const seen = { _id: 't', team: 'red', title: 'first', text: 'first', labels: ['a', 'b'] };
 

@@ -1,8 +1,10 @@
 /** Removals that were made earlier: what they leave, and what they report. */
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import type { SinkEvent } from '../../../definitions/language.ts';
-import { eventually } from '../../servers/wait.ts';
+import { openWorld, settled } from '../../world/present.ts';
 import { edit, longAgo, openApp, remove, upsert } from './site.ts';
+
+beforeEach(openWorld);
 
 const removeTask = remove('tasks', 't');
 
@@ -47,7 +49,8 @@ describe('W3: a removal', () => {
     expect(await admin.unsettled('tasks')).toEqual(['t']);
     const { text, title, team, updatedBy } = await admin.read();
     expect({ text, title, team, updatedBy }).toEqual({ text: 'newer', updatedBy: 'bob' });
-    await eventually('the sink has the removal', () => events.at(-1)?.subject === 'ann');
+    await settled();
+    expect(events.at(-1)?.subject).toBe('ann');
     expect(events.at(-1)?.changes).toMatchObject([{ id: 't', kind: 'updated', after: { text: 'newer' } }]);
   });
 

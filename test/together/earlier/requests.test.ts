@@ -1,10 +1,13 @@
 /** How GraphQL requests say that a write was made earlier. */
 import { createClient } from 'graphql-ws';
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { operationLimits } from '../../../common/limits/operations.ts';
 import { sha256Of } from '../../../server/operation/persisted-documents.ts';
+import { openWorld } from '../../world/present.ts';
 import { edit, longAgo, openApp, upsert } from './site.ts';
+
+beforeEach(openWorld);
 
 const setTitle = (title: string) => edit(`set: { title: "${title}" }`);
 

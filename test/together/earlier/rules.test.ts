@@ -1,6 +1,9 @@
 /** Writes that were made earlier, together with rules and with what definitions add to a write. */
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { openWorld } from '../../world/present.ts';
 import { edit, longAgo, openApp, upsert } from './site.ts';
+
+beforeEach(openWorld);
 
 describe('A22: a write that loses', () => {
   it('is refused where it would be refused if it won', async () => {

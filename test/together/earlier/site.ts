@@ -20,7 +20,8 @@ import {
   string,
 } from '../../../definitions/language.ts';
 import type { System } from '../../../server/system.ts';
-import { admin, openSite, user } from '../../server/sinks/site.ts';
+import { admin, user } from '../../server/sinks/site.ts';
+import { openPeer, openSite, type Site } from '../../server/sinks/world-site.ts';
 import type { Environment } from '../../servers/tideline.ts';
 import { beginningMilliseconds } from '../../simulation/machine.ts';
 
@@ -118,7 +119,7 @@ export interface Causality {
   readonly client?: unknown;
 }
 
-/** Before any test ran, in a world or outside. */
+/** Before any test ran. */
 export const longAgo = beginningMilliseconds - 3_600_000;
 
 export const upsert = (collection: string, fields: string): string =>
@@ -175,13 +176,15 @@ export interface AppOptions {
   readonly events?: SinkEvent[];
 }
 
-/** A replica. It ends with the test. */
-export async function openReplica({ variables, system, events }: AppOptions = {}) {
-  const { url } = await openSite(definitionsWith(events), variables, { processorTime: () => 0, ...system });
+async function withPeople({ url, site, server }: Site) {
   const as = async (name: string) => personAt(url, await user(name));
   const [ann, bob, eve] = await Promise.all([as('ann'), as('bob'), as('eve')]);
-  return { url, ann, bob, eve, admin: personAt(url, admin), anonymous: personAt(url, {}) };
+  return { url, site, server, ann, bob, eve, admin: personAt(url, admin), anonymous: personAt(url, {}) };
 }
+
+/** The first replica of a site in the present world. */
+export const openReplica = async ({ variables, system, events }: AppOptions = {}) =>
+  withPeople(await openSite(definitionsWith(events), variables, system));
 
 /**
  * Ann and Bob are in the team `red`, Bob and Eve in `blue`. Bob has created the task `t` in `red`.
@@ -196,4 +199,9 @@ export async function openApp(options?: AppOptions) {
     'upsertTask(task: { _id: "t", team: "red", title: "first", text: "first", labels: ["a", "b"] }) { __typename }',
   );
   return { ...replica, basedOn, offline: { basedOn, writtenAt: longAgo } };
+}
+
+export async function openTwo() {
+  const a = await openApp();
+  return { a, b: await withPeople(await openPeer(a)) };
 }

@@ -1,9 +1,13 @@
 /** What the reader of a feed learns of erasures, if rules hide some documents. */
-import { expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import { claim, collection, defineCollections, feed, id, signedIn } from '../../../definitions/language.ts';
 import { signSpokeToken } from '../../../server/identity/spoke-tokens.ts';
 import { jwtSecret } from '../../server/identity/tokens.ts';
-import { openSite, type Site, user } from '../../server/sinks/site.ts';
+import { user } from '../../server/sinks/site.ts';
+import { openSite, type Site } from '../../server/sinks/world-site.ts';
+import { openWorld, settled } from '../../world/present.ts';
+
+beforeEach(openWorld);
 
 const cards = defineCollections(
   { cards: collection('Card', { owner: id() }, { access: { read: signedIn({ owner: { eq: claim('sub') } }) } }) },
@@ -26,16 +30,16 @@ const give = (site: Site, card: string, owner: string) =>
 async function erase(site: Site, card: string) {
   const asked = `(collection: "cards", id: "${card}") { state }`;
   await site.run(`mutation { erase${asked} }`);
-  await expect.poll(() => site.run(`{ erasure${asked} }`), { timeout: 90_000 }).toEqual({ erasure: { state: 'DONE' } });
+  await settled();
+  expect(await site.run(`{ erasure${asked} }`)).toEqual({ erasure: { state: 'DONE' } });
 }
 
 it('X47: names each erased document by the mark that it came with, also after a restart', async () => {
-  const first = await openSite(cards);
-  for (const card of ['held', 'moved', 'stays']) await give(first, card, 'ada');
-  const [held, moved, stays] = (await pull(first)).map(({ changes }) => changes[0]?.mark);
-  await give(first, 'moved', 'bob');
-  await first.close();
-  const site = await openSite(cards, { DATA_DIR: first.dataFolder });
+  const site = await openSite(cards);
+  for (const card of ['held', 'moved', 'stays']) await give(site, card, 'ada');
+  const [held, moved, stays] = (await pull(site)).map(({ changes }) => changes[0]?.mark);
+  await give(site, 'moved', 'bob');
+  await site.server.restart();
 
   for (const card of ['held', 'moved']) await erase(site, card);
 
@@ -52,12 +56,14 @@ it('X47: reaches the reader at a spoke', async () => {
   const HUB_TOKEN = await signSpokeToken({ name: 'east', kind: 'shop', claims: {} }, jwtSecret);
   const spoke = await openSite(cards, { HUB_URL: hub.url, HUB_TOKEN });
   await give(hub, 'held', 'ada');
-  await expect.poll(() => pull(spoke)).toHaveLength(1);
+  await settled();
+  expect(await pull(spoke)).toHaveLength(1);
   const mark = (await pull(spoke))[0]?.changes[0]?.mark;
 
   await erase(hub, 'held');
 
-  await expect.poll(() => pull(spoke)).toMatchObject([{ changes: [], erasedMarks: [mark] }]);
+  await settled();
+  expect(await pull(spoke)).toMatchObject([{ changes: [], erasedMarks: [mark] }]);
 });
 
 it('X47: tells neither the name nor the past of a hidden document, and nobody can compute its mark', async () => {
