@@ -89,7 +89,7 @@ async function openSite({ redisUrl, replicas: count = 1, ...options }: SiteOptio
 }
 
 /** Resolves once all replicas of a site have what its first one shows. */
-export async function caughtUp({ tideline, replicas }: Site): Promise<void> {
+export async function caughtUp({ tideline, replicas }: Pick<Site, 'tideline' | 'replicas'>): Promise<void> {
   const { token } = tideline.replica;
   for (const other of replicas) await other.tideline.replica.waitFor(token, 20_000);
 }

@@ -21,7 +21,7 @@ import type { Surroundings } from './surroundings.ts';
 export interface Deployment {
   /** The default export of a definitions file. Without it, the setting COLLECTIONS names the file. */
   readonly collections?: unknown;
-  /** Environment variables. The world sets DATA_DIR, REDIS_URL and HUB_URL. */
+  /** Environment variables. The world sets DATA_DIR and REDIS_URL. A HUB_URL replaces `lineToHub`. */
   readonly settings?: Environment;
   readonly system?: Partial<System>;
   /** Small caches and turns, with which a few documents take the ways of millions. */
@@ -143,10 +143,10 @@ export class WorldServer extends Host implements EmbeddedServer {
     const { collections, settings, system, lineToHub } = this.#deployment;
     const environment = {
       REPLICA_ID: this.name,
+      ...(lineToHub && { HUB_URL: network.entrance(lineToHub, process) }),
       ...settings,
       DATA_DIR: '',
       REDIS_URL: 'redis://127.0.0.1',
-      ...(lineToHub && { HUB_URL: network.entrance(lineToHub, process) }),
     };
     const configuration = readConfiguration(environment, this.name, root);
     const definitions = await this.#world.outside(async () => {

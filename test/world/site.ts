@@ -32,6 +32,7 @@ export class Site implements AsyncDisposable {
   readonly redis: SiteRedis;
   readonly replicas: WorldServer[] = [];
   readonly #world: Surroundings;
+  readonly #spokesByName = new Map<string, number>();
   #deployment: Deployment;
 
   private constructor(world: Surroundings, name: string, deployment: Deployment) {
@@ -78,7 +79,11 @@ export class Site implements AsyncDisposable {
     const line = this.#world.network.openLine(`${name}.link`);
     line.leadTo(...to);
     const linked = { collections, settings: { ...Object.fromEntries(inherited), HUB_TOKEN: token }, lineToHub: line };
-    const spoke = await Site.open(this.#world, name, { ...options, ...changed(linked, options) });
+    // A host's name seeds its random ids, and a wiped spoke must not draw those of its predecessor.
+    const count = (this.#spokesByName.get(name) ?? 0) + 1;
+    this.#spokesByName.set(name, count);
+    const siteName = count === 1 ? name : `${name}-${count}`;
+    const spoke = await Site.open(this.#world, siteName, { ...options, ...changed(linked, options) });
     return Object.assign(spoke, { line });
   }
 

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { adminSecret, bearer } from '../../server/identity/tokens.ts';
-import { openHeadOffice, task } from '../../together/sites/shops.ts';
+import { openRealHeadOffice, task } from '../../together/sites/shops.ts';
 import { faultsOf, openStage } from './stage.ts';
 
 it('S46: the page of conflicts lists documents with the same number until one is removed', async () => {
   await using stage = await openStage();
-  await using hub = await openHeadOffice();
+  await using hub = await openRealHeadOffice();
   await using shop = await hub.openSpoke('east');
   shop.link.cut();
   await hub.admin.write('handOverKeys(from: "east", force: true)');

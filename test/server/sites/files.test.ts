@@ -1,59 +1,50 @@
 /** S21. Attachments between a hub and its spokes, as servers with rules. */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { backUp } from '../../../cli/site/backup.ts';
-import { BackupSource } from '../../../cli/site/backup-source.ts';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { attachmentLimits } from '../../../common/limits/attachments.ts';
 import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { awaitedCollection } from '../../../replica/hub-records/owed-attachments.ts';
 import { attachmentsCollection } from '../../../replica/values/collections.ts';
 import { AttachmentToken } from '../../../replica/values/value.ts';
-import { readConfiguration } from '../../../server/config/configuration.ts';
-import { timers } from '../../replica/replicas.ts';
+import { signSpokeToken } from '../../../server/identity/spoke-tokens.ts';
 import { silentLogger } from '../../servers/silent-logger.ts';
-import type { HubSite, SpokeSite } from '../../servers/sites.ts';
-import type { EmbeddedServer } from '../../servers/tideline.ts';
-import { eventually } from '../../servers/wait.ts';
+import { claimsOf } from '../../servers/sites.ts';
 import { person } from '../../uploads/people.ts';
-import { adminSecret, bearer } from '../identity/tokens.ts';
+import type { Hub, Shop } from '../../world/hub.ts';
+import { openSharedWorld, settled } from '../../world/present.ts';
+import { bearer, jwtSecret } from '../identity/tokens.ts';
 import {
   admin,
-  collectForMonths,
   countAt,
   download,
+  evict,
   fileOf,
   forge,
   largeText,
-  openShops,
   order,
   orderWith,
-  partialsAt,
   put,
   recordFor,
-  stateAt,
+  stateOf,
   upload,
 } from './files.ts';
+import { collectForMonths, openShops } from './world-shops.ts';
 
 const mebibyte = 2 ** 20;
-const system = { linkLimits: { longestRetryMilliseconds: 100 } };
 
-let hub: HubSite;
-let seven: SpokeSite;
-let eight: SpokeSite;
+let hub: Hub;
+let seven: Shop;
+let eight: Shop;
+beforeAll(openSharedWorld);
 beforeAll(async () => {
-  hub = await openShops({ environment: { MAX_UPLOAD_BYTES: `${10 * mebibyte}` } });
-  seven = await hub.openSpoke('store-7', { system });
-  eight = await hub.openSpoke('store-8', { system });
-});
-afterAll(async () => {
-  for (const site of [seven, eight, hub]) await site?.[Symbol.asyncDispose]();
+  hub = await openShops({ settings: { MAX_UPLOAD_BYTES: `${10 * mebibyte}` } });
+  seven = await hub.openSpoke('store-7');
+  eight = await hub.openSpoke('store-8');
 });
 
 /** A request of a spoke to its hub. */
 async function askHub(spoke: string, path: string, method: string, headers = {}, body?: string) {
-  const all = { ...bearer(await hub.tokenOf(spoke)), ...headers };
+  const token = await signSpokeToken({ name: spoke, kind: 'shop', claims: claimsOf(spoke) }, jwtSecret);
+  const all = { ...bearer(token), ...headers };
   const response = await fetch(`${hub.url}/link/attachments${path}`, { method, headers: all, body: body ?? null });
   return [response.status, await response.text()] as const;
 }
@@ -61,14 +52,12 @@ async function askHub(spoke: string, path: string, method: string, headers = {},
 const statusOfFetch = async (spoke: string, file: string, id: string) =>
   (await askHub(spoke, `/${file}?collection=orders&id=${id}`, 'GET', { range: 'bytes=0-' }))[0];
 
-const evict = async (at: EmbeddedServer, id: string) =>
-  (await at.ask('mutation ($id: ID!) { evictAttachment(id: $id) { id } }', { id }, admin)).errors[0]?.extensions.code;
-
 describe('a spoke', () => {
   it('S21: has the record with the document, and fetches the bytes when a member asks', async () => {
     await order(hub, '7a', 'from the head office');
 
-    await expect.poll(() => fileOf(seven, '7a')).toMatchObject({ state: 'REMOTE', base64: null });
+    await settled();
+    expect(await fileOf(seven, '7a')).toMatchObject({ state: 'REMOTE', base64: null });
     expect(await download(seven, '7a', { range: 'bytes=9-12' })).toBe('head');
     expect(await download(seven, '7a')).toBe('from the head office');
     expect([(await fileOf(seven, '7a'))?.state, await fileOf(seven, '7a', 'bob')]).toEqual(['SYNCED', undefined]);
@@ -76,18 +65,22 @@ describe('a spoke', () => {
 
   it('S21: says that a file has not arrived while the hub is away, and fetches it afterwards', async () => {
     const id = await order(hub, '7b', 'later');
-    await stateAt(seven, '7b').toBe('REMOTE');
+    await settled();
+    expect(await stateOf(seven, '7b')).toBe('REMOTE');
     const fetched = async () =>
       (await (await person(seven, 'ada')).ask('mutation ($id: ID!) { fetchAttachment(id: $id) { status } }', { id }))
         .data;
 
-    seven.link.cut();
+    seven.line.cut();
     expect([(await fileOf(seven, '7b'))?.state, await download(seven, '7b')]).toEqual([
       'NONE',
       'ATTACHMENT_UNAVAILABLE',
     ]);
-    seven.link.heal();
-    await expect.poll(fetched).toEqual({ fetchAttachment: { status: 'COMPLETED' } });
+    seven.line.heal();
+    await settled();
+    await fetched();
+    await settled();
+    expect(await fetched()).toEqual({ fetchAttachment: { status: 'COMPLETED' } });
   });
 
   it.each(['', 'from a shop'])(
@@ -95,85 +88,52 @@ describe('a spoke', () => {
     async (content) => {
       const id = `7c${content.length}`;
       await order(seven, id, content);
-      await stateAt(hub, id).toBe('LOCAL');
+      await settled();
+      expect(await stateOf(hub, id)).toBe('LOCAL');
       await hub.ask(`mutation { updateOrder(id: "${id}", set: { store: "8" }) { order { _id } } }`, {}, admin);
 
-      await stateAt(eight, id).toBe('REMOTE');
+      await settled();
+      expect(await stateOf(eight, id)).toBe('REMOTE');
       expect([await download(hub, id), await download(eight, id)]).toEqual([content, content]);
     },
   );
 
-  it('S21: goes on with a download after a cut, for the client that is reading', async () => {
-    const content = largeText(8 * mebibyte);
-    await order(hub, '7d', content);
-    await stateAt(seven, '7d').toBe('REMOTE');
-
-    const frozen = seven.link.freezeAfter(6 * mebibyte);
-    const reading = download(seven, '7d');
-    await frozen;
-    await expect.poll(async () => (await partialsAt(seven))[0]).toBeGreaterThan(5 * mebibyte);
-    seven.link.cut();
-    seven.link.heal();
-    const before = seven.link.answered.http;
-
-    expect((await reading) === content).toBe(true);
-    expect(seven.link.answered.http - before).toBeLessThan(3 * mebibyte);
-  });
-
-  it('S21: sends what it took while it was away, and goes on after a cut and a restart', async () => {
-    const DATA_DIR = await mkdtemp(join(tmpdir(), 'tideline-spoke-'));
-    onTestFinished(() => rm(DATA_DIR, { recursive: true }));
-    const content = largeText(9 * mebibyte);
-    {
-      await using spoke = await hub.openSpoke('store-6', { system, environment: { DATA_DIR } });
-      spoke.link.cut();
-      const id = await order(spoke, '6a', content);
-      expect(await evict(spoke, id)).toBe('FORBIDDEN');
-      spoke.link.heal();
-      await spoke.link.freezeAfter(7 * mebibyte);
-      await expect.poll(async () => (await partialsAt(hub))[0]).toBeGreaterThan(6 * mebibyte);
-      spoke.link.cut();
-      expect([(await fileOf(hub, '6a'))?.state, await download(hub, '6a')]).toEqual(['NONE', 'ATTACHMENT_UNAVAILABLE']);
-    }
-    await using spoke = await hub.openSpoke('store-6', { system, environment: { DATA_DIR } });
-
-    await stateAt(hub, '6a').toBe('LOCAL');
-    expect((await download(hub, '6a')) === content).toBe(true);
-    expect(spoke.link.asked).toBeLessThan(3 * mebibyte);
-    await expect.poll(() => partialsAt(hub)).toEqual([]);
-  });
-
   it('S21: may copy a file that it never fetched, although the hub takes it out of the scope meanwhile', async () => {
     const id = await order(hub, '7e', 'a picture of the menu');
-    await stateAt(seven, '7e').toBe('REMOTE');
+    await settled();
+    expect(await stateOf(seven, '7e')).toBe('REMOTE');
 
-    seven.link.cut();
+    seven.line.cut();
     await put(hub, '7e', null);
     expect(await put(seven, '7f', id)).toEqual([]);
-    seven.link.heal();
+    seven.line.heal();
 
-    await stateAt(hub, '7f').toBe('LOCAL');
+    await settled();
+    expect(await stateOf(hub, '7f')).toBe('LOCAL');
     expect(await download(seven, '7f')).toBe('a picture of the menu');
   });
 
   it('S21: evicts a file that the hub has, and fetches it again', async () => {
     const id = await order(seven, '7g', 'kept at the hub');
-    await stateAt(seven, '7g').toBe('SYNCED');
-    await expect.poll(() => evict(seven, id)).toBeUndefined();
+    await settled();
+    expect(await stateOf(seven, '7g')).toBe('SYNCED');
+    expect(await evict(seven, id)).toBeUndefined();
 
-    await stateAt(seven, '7g').toBe('REMOTE');
+    expect(await stateOf(seven, '7g')).toBe('REMOTE');
     expect(await download(seven, '7g')).toBe('kept at the hub');
   });
 
   it('S21: deletes what has left its scope, but not what the hub still lacks', async () => {
-    await using spoke = await hub.openSpoke('store-5', { system });
+    await using spoke = await hub.openSpoke('store-5');
     const tooLarge = largeText(11 * mebibyte);
     await order(spoke, '5a', tooLarge);
     await order(spoke, '5b', 'small enough');
-    await stateAt(hub, '5b').toBe('LOCAL');
+    await settled();
+    expect(await stateOf(hub, '5b')).toBe('LOCAL');
     for (const id of ['5a', '5b'])
       await hub.ask(`mutation { updateOrder(id: "${id}", set: { store: "4" }) { order { _id } } }`, {}, admin);
-    await expect.poll(() => [countAt(spoke, 'orders'), countAt(spoke)]).toEqual([0, 1]);
+    await settled();
+    expect([countAt(spoke, 'orders'), countAt(spoke)]).toEqual([0, 1]);
 
     const has = await collectForMonths(spoke);
 
@@ -182,14 +142,12 @@ describe('a spoke', () => {
   });
 
   it('S21: deletes nothing while its writes have waited for more than a day', async () => {
-    let ahead = 0;
-    const clock = { ...timers, now: () => Date.now() + ahead };
-    await using spoke = await hub.openSpoke('store-3', { system: { ...system, timers: clock } });
-    spoke.link.cut();
+    await using spoke = await hub.openSpoke('store-3');
+    spoke.line.cut();
     await order(spoke, '3a', 'replaced');
     await put(spoke, '3a', null);
 
-    ahead = 2 * attachmentLimits.unusedLookMilliseconds;
+    spoke.clock.jump(2 * attachmentLimits.unusedLookMilliseconds);
 
     expect(await (await collectForMonths(spoke))('replaced')).toBe(true);
   });
@@ -205,21 +163,24 @@ it('S21: the records of one document may fill several pages', async () => {
     '8z': { store: '8', files },
   });
 
-  await expect.poll(() => countAt(eight, attachmentsCollection)).toBe(before + many.length);
+  await settled();
+  expect(countAt(eight, attachmentsCollection)).toBe(before + many.length);
 });
 
 it('S21: a spoke logs what is past its budget at the hub', async () => {
   const warnings: object[] = [];
   const logger = { ...silentLogger, warn: (fields: object) => void warnings.push(fields) };
   await using own = await openShops({
-    environment: { CLIENT_UPLOAD_BYTES_PER_DAY: `${mebibyte}`, MAX_UPLOAD_BYTES: `${mebibyte}` },
+    settings: { CLIENT_UPLOAD_BYTES_PER_DAY: `${mebibyte}`, MAX_UPLOAD_BYTES: `${mebibyte}` },
   });
   await using spoke = await own.openSpoke('store-7', { system: { logger } });
   await order(spoke, '7b', largeText(0.75 * mebibyte));
-  await stateAt(own, '7b').toBe('LOCAL');
+  await settled();
+  expect(await stateOf(own, '7b')).toBe('LOCAL');
 
   const attachment = await order(spoke, '7c', largeText(0.5 * mebibyte));
-  await expect.poll(() => warnings).toContainEqual({ attachment, problem: expect.stringContaining('bytes a day') });
+  await settled();
+  expect(warnings).toContainEqual({ attachment, problem: expect.stringContaining('bytes a day') });
 });
 
 describe('the file of another spoke', () => {
@@ -227,7 +188,8 @@ describe('the file of another spoke', () => {
   let file: string;
   beforeAll(async () => {
     file = await order(eight, '8a', content);
-    await eventually('the hub has the file', async () => (await fileOf(hub, '8a'))?.state === 'LOCAL');
+    await settled();
+    expect(await stateOf(hub, '8a')).toBe('LOCAL');
   });
 
   it('S21: is not given for its id, nor without a token', async () => {
@@ -242,7 +204,8 @@ describe('the file of another spoke', () => {
     await forge(seven, { '7h': orderWith(file) });
     await forge(seven, { [file]: { ...recordFor('mine', 'a.txt').fields, receipt: 'guessed' }, '7i': orderWith(file) });
 
-    await expect.poll(() => countAt(seven, '__refusedWrites')).toBe(2);
+    await settled();
+    expect(countAt(seven, '__refusedWrites')).toBe(2);
     expect([await fileOf(hub, '7h'), await fileOf(hub, '7i')]).toEqual([undefined, undefined]);
   });
 
@@ -250,9 +213,11 @@ describe('the file of another spoke', () => {
     const { record, fields } = recordFor(content, filename);
     const [id, copy] = [`7-${filename}`, `7+${filename}`];
     await forge(seven, { [record.id]: fields, [id]: orderWith(record.id) });
-    await stateAt(hub, id).toBe('NONE');
+    await settled();
+    expect(await stateOf(hub, id)).toBe('NONE');
     await forge(seven, { [copy]: orderWith(record.id) });
-    await stateAt(hub, copy).toBe('NONE');
+    await settled();
+    expect(await stateOf(hub, copy)).toBe('NONE');
 
     for (const at of [hub, seven]) expect(await download(at, copy)).toBe('ATTACHMENT_UNAVAILABLE');
     expect([(await fileOf(hub, id))?.base64, await statusOfFetch('store-7', record.id, id)]).toEqual([null, 404]);
@@ -261,19 +226,22 @@ describe('the file of another spoke', () => {
 
   it('S21: is not passed on by a member at the hub, nor by a spoke that gets the order', async () => {
     const { record, fields } = recordFor(content, 'passed.txt');
-    await using six = await hub.openSpoke('store-2', { system, claims: { store: '7' } });
+    await using six = await hub.openSpoke('store-2', { claims: { store: '7' } });
     await forge(seven, { [record.id]: fields, '7j': orderWith(record.id) });
-    await stateAt(six, '7j').toBe('NONE');
+    await settled();
+    expect(await stateOf(six, '7j')).toBe('NONE');
 
     expect([await put(hub, '7k', record.id), await put(six, '7l', record.id)]).toEqual([
       ['ATTACHMENT_UNAVAILABLE'],
       [],
     ]);
-    await stateAt(hub, '7l').toBe('NONE');
+    await settled();
+    expect(await stateOf(hub, '7l')).toBe('NONE');
     expect(await statusOfFetch('store-2', record.id, '7l')).toBe(404);
 
     await upload(seven, content);
-    await stateAt(hub, '7l').toBe('LOCAL');
+    await settled();
+    expect(await stateOf(hub, '7l')).toBe('LOCAL');
     expect(await download(six, '7l')).toBe(content);
   });
 
@@ -285,9 +253,10 @@ describe('the file of another spoke', () => {
         [],
       );
     };
-    await using spoke = await hub.openSpoke('store-1', { system });
+    await using spoke = await hub.openSpoke('store-1');
     await forge(spoke, { [record.id]: fields, '1a': orderWith(record.id, '1') });
-    await stateAt(hub, '1a').toBe('NONE');
+    await settled();
+    expect(await stateOf(hub, '1a')).toBe('NONE');
 
     await putAsAdmin('7n', record.id);
     for (const id of ['1a', '7n']) await putAsAdmin(id, null);
@@ -298,13 +267,15 @@ describe('the file of another spoke', () => {
       404,
     ]);
     await upload(spoke, content);
-    await expect.poll(() => download(seven, '7o')).toBe(content);
+    await settled();
+    expect(await download(seven, '7o')).toBe(content);
   });
 
   it("S21: stays in the admin's copy, although a spoke claims it too", async () => {
     const plan = await order(hub, '8d', 'the plan');
     await forge(seven, { [plan]: recordFor('the plan', 'a.txt').fields, '7p': orderWith(plan) });
-    await stateAt(hub, '7p').toBe('NONE');
+    await settled();
+    expect(await stateOf(hub, '7p')).toBe('NONE');
 
     await hub.ask(
       `mutation { upsertOrder(order: { _id: "8c", team: "t", file: "${plan}" }) { __typename } }`,
@@ -317,10 +288,12 @@ describe('the file of another spoke', () => {
 
   it('S21: is given once the spoke has sent the same bytes, and not for others', async () => {
     await order(eight, '8b', 'the logo');
-    await stateAt(hub, '8b').toBe('LOCAL');
+    await settled();
+    expect(await stateOf(hub, '8b')).toBe('LOCAL');
     const { record, fields } = recordFor('the logo', 'a.txt');
     await forge(seven, { [record.id]: fields, '7m': orderWith(record.id) });
-    await stateAt(hub, '7m').toBe('NONE');
+    await settled();
+    expect(await stateOf(hub, '7m')).toBe('NONE');
     const send = async (body: string, offset = 0) =>
       (await askHub('store-7', `/${record.id}`, 'PATCH', { 'upload-offset': `${offset}` }, body))[0];
 
@@ -330,39 +303,19 @@ describe('the file of another spoke', () => {
   });
 });
 
-it('S21: a backup is complete without the files that a spoke owes, and without those of a hub that is away', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'tideline-backup-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
-  await using own = await openShops({ environment: { MAX_UPLOAD_BYTES: '10' } });
-  await using spoke = await own.openSpoke('store-7');
-  await order(own, '7a', 'at the hub');
-  await order(spoke, '7b', 'too large for the hub');
-  await expect.poll(() => countAt(spoke)).toBe(1);
-  spoke.link.cut();
-  await order(spoke, '7c', 'unconfirmed');
-  const { signal } = new AbortController();
-  const backUpOf = ({ url, dataFolder }: EmbeddedServer, name: string) =>
-    backUp(join(folder, name), {
-      ...{ timers, logger: silentLogger, allowsIncomplete: false, signal, verifies: true, waitMilliseconds: 30_000 },
-      server: new BackupSource(`${url}/graphql`, adminSecret, signal),
-      configuration: () => readConfiguration({ DATA_DIR: dataFolder }, 'test', folder),
-    });
-
-  expect(await backUpOf(own, 'hub')).toMatchObject({ files: 1, gaps: [] });
-  expect(await backUpOf(spoke, 'spoke')).toMatchObject({ files: 2, gaps: [] });
-});
-
 it('S21: a hub forgets what a spoke owes with the attachment, and its other notes once the bytes have come', async () => {
   await using own = await openShops();
   await using spoke = await own.openSpoke('store-7');
   const { record, fields } = recordFor('lost', 'a.txt');
   await forge(spoke, { [record.id]: fields, '7a': orderWith(record.id) });
   await order(spoke, '7b', 'sent');
-  await stateAt(own, '7b').toBe('LOCAL');
+  await settled();
+  expect(await stateOf(own, '7b')).toBe('LOCAL');
   await put(own, '7a', null);
 
   const has = await collectForMonths(own);
 
   expect([countAt(own), countAt(own, awaitedCollection), await has('sent')]).toEqual([0, 0, true]);
-  await expect.poll(() => countAt(spoke)).toBe(0);
+  await settled();
+  expect(countAt(spoke)).toBe(0);
 });

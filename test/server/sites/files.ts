@@ -4,15 +4,10 @@ import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
-import { attachmentLimits } from '../../../common/limits/attachments.ts';
 import { owedCollection } from '../../../replica/hub-records/owed-attachments.ts';
 import { attachmentsCollection } from '../../../replica/values/collections.ts';
 import { AttachmentToken, type ValueObject } from '../../../replica/values/value.ts';
-import { openFolderBlobs } from '../../../uploads/blobs/folder.ts';
-import { Collector } from '../../../uploads/collector.ts';
 import { attachmentOf, UploadedFile } from '../../../uploads/records/attachments.ts';
-import { timers } from '../../replica/replicas.ts';
-import { silentLogger } from '../../servers/silent-logger.ts';
 import { type HubSite, openHub, type SiteOptions } from '../../servers/sites.ts';
 import type { EmbeddedServer, TestServer } from '../../servers/tideline.ts';
 import { sha256 } from '../../uploads/blobs/contract.ts';
@@ -22,15 +17,17 @@ import { adminSecret, bearer, jwtSecret } from '../identity/tokens.ts';
 export const admin = bearer(adminSecret);
 
 const COLLECTIONS = fileURLToPath(new URL('./file-collections.ts', import.meta.url));
+export const settings = { COLLECTIONS, JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
 
 /** Ada is the member of the only team. */
-export async function openShops(options: SiteOptions = {}): Promise<HubSite> {
-  const environment = { COLLECTIONS, JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret, ...options.environment };
-  const hub = await openHub({ ...options, environment });
+export async function withTeam<Hub extends TestServer>(hub: Hub): Promise<Hub> {
   const team = 'mutation { upsertTeam(team: { _id: "t", member: "ada" }) { team { _id } } }';
   expect((await hub.ask(team, {}, admin)).errors).toEqual([]);
   return hub;
 }
+
+export const openShops = async (options: SiteOptions = {}): Promise<HubSite> =>
+  withTeam(await openHub({ ...options, environment: { ...settings, ...options.environment } }));
 
 export const upload = async (at: TestServer, content: string): Promise<string> =>
   (await person(at, 'ada')).uploaded(content);
@@ -66,8 +63,10 @@ export async function fileOf(at: TestServer, id: string, subject = 'ada'): Promi
   return shown.order?.file;
 }
 
+export const stateOf = async (at: TestServer, id: string) => (await fileOf(at, id))?.state;
+
 export const stateAt = (at: TestServer, id: string): ReturnType<typeof expect.poll> =>
-  expect.poll(async () => (await fileOf(at, id))?.state);
+  expect.poll(() => stateOf(at, id));
 
 /** By the signed URL, without a token. @returns the content, or the code of the error */
 export async function download(at: TestServer, id: string, headers: Record<string, string> = {}): Promise<string> {
@@ -75,6 +74,9 @@ export async function download(at: TestServer, id: string, headers: Record<strin
   const text = await response.text();
   return response.ok ? text : JSON.parse(text).errors[0].extensions.code;
 }
+
+export const evict = async (at: EmbeddedServer, id: string) =>
+  (await at.ask('mutation ($id: ID!) { evictAttachment(id: $id) { id } }', { id }, admin)).errors[0]?.extensions.code;
 
 export function countAt({ tideline }: EmbeddedServer, collection = owedCollection): number {
   using view = tideline.replica.read();
@@ -91,17 +93,6 @@ export async function partialsAt({ dataFolder }: TestServer): Promise<readonly n
 /** No two of its parts are equal, so a wrong offset shows. */
 export const largeText = (bytes: number): string =>
   Array.from({ length: bytes / 1_024 }, (_, at) => `${at}`.padEnd(1_024, '.')).join('');
-
-/** Runs the collector until all that is unused would be gone. */
-export async function collectForMonths({ tideline: { replica }, dataFolder }: EmbeddedServer) {
-  let now = Date.now();
-  const blobs = await openFolderBlobs(join(dataFolder, 'blobs'), now);
-  const attachments = { deleteBlob: blobs.delete.bind(blobs) };
-  const clock = { ...timers, now: () => now };
-  const collector = new Collector({ replica, blobs, attachments, timers: clock, logger: silentLogger });
-  for (let month = 0; month < 3; month += 1, now += attachmentLimits.expiredKeepMilliseconds) await collector.collect();
-  return async (content: string) => (await blobs.size(sha256(Buffer.from(content)))) !== undefined;
-}
 
 /** Writes past the rules, as a spoke can that runs another program. */
 export async function forge({ tideline: { replica } }: EmbeddedServer, documents: Record<string, ValueObject>) {

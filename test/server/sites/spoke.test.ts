@@ -1,39 +1,30 @@
-/** The life of a spoke's server: its first start, its later ones, and the ways in which its link fails. */
-import { once } from 'node:events';
 import { createServer } from 'node:http';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { linkedFileLimits } from '../../../common/limits/linked-sites.ts';
-import type { Timers } from '../../../replica/environment/timers.ts';
-import { timers } from '../../../replica/store/machine.ts';
+import { signSpokeToken } from '../../../server/identity/spoke-tokens.ts';
 import { lacksTls } from '../../../server/sites.ts';
-import { freePort } from '../../servers/free-port.ts';
-import { type HubSite, openHub, shopDefinitions } from '../../servers/sites.ts';
-import { openServer } from '../../servers/tideline.ts';
+import { claimsOf, shopDefinitions } from '../../servers/sites.ts';
+import { type Hub, openHub } from '../../world/hub.ts';
+import { openSharedWorld, pass } from '../../world/present.ts';
+import { World } from '../../world/world.ts';
 import * as files from './files.ts';
-import {
-  asUser,
-  endSessions,
-  errorsOf,
-  healthAt,
-  idsAt,
-  order,
-  ordering,
-  quickRetries,
-  recordingLogger,
-  secrets,
-} from './shop.ts';
+import { asUser, endSessions, errorsOf, healthAt, idsAt, order, ordering, recordingLogger, secrets } from './shop.ts';
+import { openShops } from './world-shops.ts';
 
 const hubLogger = recordingLogger();
-let hub: HubSite;
+let hub: Hub;
+beforeAll(openSharedWorld);
 beforeAll(async () => {
-  const environment = { ...secrets, REPLICA_ID: 'web.spoke.example.org' };
-  hub = await openHub({ environment, system: { logger: hubLogger, linkLimits: quickRetries } });
+  const settings = { ...secrets, REPLICA_ID: 'web.spoke.example.org' };
+  hub = await openHub({ settings, system: { logger: hubLogger } });
 });
-afterAll(() => hub[Symbol.asyncDispose]());
 
-const system = { linkLimits: quickRetries };
 const unlinked = { ...secrets, COLLECTIONS: shopDefinitions };
-const nowhere = async () => `http://127.0.0.1:${await freePort()}`;
+const linkedAs = async (name: string) => ({
+  HUB_URL: hub.url,
+  HUB_TOKEN: await signSpokeToken({ name, kind: 'shop', claims: claimsOf(name) }, secrets.JWT_SECRET),
+});
+const nowhere = () => World.present.network.openLine('unused').url;
 
 it("S2: a hub's replica has no name of a spoke's", () => {
   expect(hub.tideline.replica.id).toMatch(/^web-spoke-example\.org\./);
@@ -41,16 +32,18 @@ it("S2: a hub's replica has no name of a spoke's", () => {
 
 describe('S13: a new spoke', () => {
   it('listens without its hub, serves nothing, and says why', async () => {
-    const HUB_URL = await nowhere();
-    await using spoke = await hub.openSpoke('store-1', { isReady: false, environment: { HUB_URL } });
+    const HUB_URL = nowhere();
+    await using spoke = await hub.openSpoke('store-1', { isReady: false, settings: { HUB_URL } });
     const problem = `this new spoke waits for its first documents from ${HUB_URL}, but the hub cannot be reached (ECONNREFUSED)`;
 
-    await expect.poll(() => healthAt(spoke)).toMatchObject({ ready: false, problem: expect.stringContaining(problem) });
+    // A spoke without a link keeps trying, so the world does not settle.
+    await pass(5_000);
+    expect(await healthAt(spoke)).toMatchObject({ ready: false, problem: expect.stringContaining(problem) });
     expect(await idsAt(spoke)).toContain(problem);
     expect(await errorsOf(spoke, ordering('early', '1'))).toEqual([expect.stringContaining(problem)]);
     expect(await errorsOf(spoke, '{ replica { id } }')).toEqual([]);
 
-    await spoke.tideline.close();
+    await spoke.stop();
     await expect(spoke.tideline.ready).rejects.toThrow('this replica is stopping');
   });
 
@@ -67,14 +60,13 @@ describe('S13: a new spoke', () => {
         targets.push(request.url);
         response.writeHead(status, headers).end('something else');
       });
-      const port = await freePort();
-      await once(other.listen(port, '127.0.0.1'), 'listening');
-      onTestFinished(() => void other.close());
+      const { port } = World.present.listen(other);
       const logger = recordingLogger();
-      const environment = { HUB_URL: `ws://127.0.0.1:${port}/api` };
-      await using _ = await hub.openSpoke('store-1', { isReady: false, environment, system: { ...system, logger } });
+      const settings = { HUB_URL: `ws://127.0.0.1:${port}/api` };
+      await using _ = await hub.openSpoke('store-1', { isReady: false, settings, system: { logger } });
 
-      await expect.poll(() => targets.length).toBeGreaterThan(3);
+      await pass(45_000);
+      expect(targets.length).toBeGreaterThan(3);
 
       expect(new Set(targets)).toEqual(new Set(['/api/link']));
       expect(logger.about(remedy)).toHaveLength(1);
@@ -86,11 +78,9 @@ describe('S13: a new spoke', () => {
 describe('S2: a spoke that was linked', () => {
   it('starts and serves without its hub', async () => {
     await order(hub, 'of-hub', '2');
-    await using first = await hub.openSpoke('store-2');
-    await first.tideline.close();
+    await using spoke = await hub.openSpoke('store-2');
 
-    const environment = { DATA_DIR: first.dataFolder, HUB_URL: await nowhere() };
-    await using spoke = await hub.openSpoke('store-2', { environment });
+    await spoke.restart({ settings: { HUB_URL: nowhere() } });
     await order(spoke, 'of-spoke', '2');
 
     expect(await healthAt(spoke)).toMatchObject({ ready: true, problem: null });
@@ -101,13 +91,12 @@ describe('S2: a spoke that was linked', () => {
     ['without HUB_URL', 'store-3', { HUB_URL: '', HUB_TOKEN: '' }, 'HUB_URL is not set'],
     ['with the token of another', 'store-4', {}, 'HUB_TOKEN is one of store-4'],
   ])('%s reads, refuses shared writes, and loses nothing', async (what, name, variables, cause) => {
-    await using first = await hub.openSpoke('store-3');
-    first.link.cut();
-    await order(first, what, '3');
-    await first.tideline.close();
-    const [logger, DATA_DIR] = [recordingLogger(), first.dataFolder];
+    await using misfit = await hub.openSpoke('store-3');
+    misfit.line.cut();
+    await order(misfit, what, '3');
+    const logger = recordingLogger();
 
-    await using misfit = await hub.openSpoke(name, { environment: { ...variables, DATA_DIR }, system: { logger } });
+    await misfit.restart({ settings: { ...(await linkedAs(name)), ...variables }, system: { logger } });
 
     const problem = `this site is the spoke store-3, but ${cause}`;
     expect(logger.about(`error: ${problem}`)).toHaveLength(1);
@@ -115,24 +104,26 @@ describe('S2: a spoke that was linked', () => {
     expect(await idsAt(misfit)).toContain(what);
     expect(await errorsOf(misfit, ordering('refused', '3'))).toEqual([expect.stringContaining('the spoke store-3')]);
     expect(await errorsOf(misfit, 'mutation { upsertNote(note: { text: "a" }) { note { text } } }')).toEqual([]);
-    await misfit.tideline.close();
-    await using _ = await hub.openSpoke('store-3', { environment: { DATA_DIR } });
-    await expect.poll(() => idsAt(hub)).toContain(what);
+    await misfit.restart({ settings: await linkedAs('store-3') });
+    await pass(5_000);
+    expect(await idsAt(hub)).toContain(what);
   });
 
   it('finds a link that is half dead, and connects again', async () => {
     const logger = recordingLogger();
-    const linkLimits = { ...quickRetries, pingMilliseconds: 100, silentPings: 5, handshakeMilliseconds: 200 };
+    const linkLimits = { pingMilliseconds: 100, silentPings: 5, handshakeMilliseconds: 200 };
     await using own = await openHub({ system: { logger, linkLimits } });
     await using spoke = await own.openSpoke('store-5', { system: { logger, linkLimits } });
 
-    spoke.link.freeze();
+    spoke.line.freeze();
     await order(spoke, 'frozen', '5');
 
-    await expect.poll(() => logger.about('the hub was silent for 0.5 seconds')).toHaveLength(1);
-    await expect.poll(() => own.tideline.replica.spokes.connected).toEqual([]);
-    spoke.link.heal();
-    await expect.poll(() => idsAt(own)).toEqual(['frozen']);
+    await pass(5_000);
+    expect(logger.about('the hub was silent for 0.5 seconds')).toHaveLength(1);
+    expect(own.tideline.replica.spokes.connected).toEqual([]);
+    spoke.line.heal();
+    await pass(5_000);
+    expect(await idsAt(own)).toEqual(['frozen']);
   });
 
   it('gets its documents compressed', async () => {
@@ -145,37 +136,39 @@ describe('S2: a spoke that was linked', () => {
     await using spoke = await hub.openSpoke('store-6');
 
     expect(await idsAt(spoke)).toEqual(['long']);
-    expect(spoke.link.answered.webSocket).toBeLessThan(item.length / 10);
+    expect(spoke.line.answered.webSocket).toBeLessThan(item.length / 10);
   });
 
   it('closes its link in order, as its hub does', async () => {
     const logger = recordingLogger();
     await using own = await openHub({ system: { logger } });
     await using leaving = await own.openSpoke('store-7');
-    await using _ = await own.openSpoke('store-8', { environment: { HUB_URL: own.url }, system: { logger } });
+    await using _ = await own.openSpoke('store-8', { settings: { HUB_URL: own.url }, system: { logger } });
 
-    await leaving.tideline.close();
-    await expect.poll(() => logger.about('"store-7"').at(-1)).toContain('info: the link of a spoke was closed');
-    await own.tideline.close();
+    await leaving.stop();
+    await pass(5_000);
+    expect(logger.about('"store-7"').at(-1)).toContain('info: the link of a spoke was closed');
+    await own.stop();
 
-    await expect.poll(() => logger.about('info: the link to the hub was closed')).toHaveLength(1);
+    await pass(5_000);
+    expect(logger.about('info: the link to the hub was closed')).toHaveLength(1);
   });
 });
 
 it('S16: a site with documents in a shared collection becomes a spoke only if it adopts them', async () => {
-  await using former = await openServer(unlinked);
+  await using spoke = await World.present.openServer(unlinked);
   const eve = await asUser('eve');
-  await order(former, 'from-before', '9');
-  await endSessions(former, 'eve');
-  await former.tideline.close();
-  const environment = { DATA_DIR: former.dataFolder };
+  await order(spoke, 'from-before', '9');
+  await endSessions(spoke, 'eve');
+  await spoke.stop();
 
-  await using refused = await hub.openSpoke('store-9', { environment, isReady: false, system });
-  await expect.poll(() => healthAt(refused)).toMatchObject({ problem: expect.stringContaining('--adopt') });
-  await refused.tideline.close();
-  await using spoke = await hub.openSpoke('store-9', { environment: { ...environment, HUB_ADOPT: 'true' } });
+  await spoke.listen({ settings: await linkedAs('store-9') });
+  await pass(5_000);
+  expect(await healthAt(spoke)).toMatchObject({ problem: expect.stringContaining('--adopt') });
+  await spoke.restart({ settings: { HUB_ADOPT: 'true' } });
 
-  await expect.poll(() => idsAt(hub)).toContain('from-before');
+  await pass(5_000);
+  expect(await idsAt(hub)).toContain('from-before');
   expect(await idsAt(spoke)).toEqual(['from-before']);
   expect(await idsAt(spoke, 'orders', eve)).toContain('the sessions of this subject ended');
   expect(hubLogger.about('the hub shares orders, of which this site has documents of its own')).toHaveLength(1);
@@ -183,30 +176,25 @@ it('S16: a site with documents in a shared collection becomes a spoke only if it
 
 it('S21: only the first query for the state of a file waits for a hub that is silent', async () => {
   const { questionMilliseconds } = linkedFileLimits;
-  let [ahead, questions] = [0, 0];
-  const clock: Timers = {
-    ...timers,
-    now: () => timers.now() + ahead,
-    after(milliseconds, callback) {
-      if (milliseconds === questionMilliseconds) questions += 1;
-      return timers.after(milliseconds, callback);
-    },
-  };
-  const linkLimits = { ...quickRetries, pingMilliseconds: 100, silentPings: 5, handshakeMilliseconds: 200 };
-  await using own = await files.openShops();
+  const linkLimits = { pingMilliseconds: 100, silentPings: 5, handshakeMilliseconds: 200 };
+  await using own = await openShops();
   await files.order(own, '7a', 'at the hub');
-  await using spoke = await own.openSpoke('store-7', { system: { timers: clock, linkLimits } });
+  await using spoke = await own.openSpoke('store-7', { system: { linkLimits } });
   const link = async () => JSON.stringify((await spoke.ask('{ replica { hub { state } } }', {}, files.admin)).data);
-  await expect.poll(link).toContain('FOLLOWING');
+  await pass(5_000);
+  expect(await link()).toContain('FOLLOWING');
 
-  spoke.link.freeze();
+  spoke.line.freeze();
+  const first = World.present.now;
   expect(await files.fileOf(spoke, '7a')).toMatchObject({ state: 'NONE' });
-  await expect.poll(link).toContain('OFFLINE');
-  ahead = questionMilliseconds;
+  expect(World.present.now - first).toBeGreaterThanOrEqual(questionMilliseconds);
+  await pass(5_000);
+  expect(await link()).toContain('OFFLINE');
 
-  expect([(await files.fileOf(spoke, '7a'))?.state, questions]).toEqual(['NONE', 1]);
-  spoke.link.heal();
-  await files.stateAt(spoke, '7a').toBe('REMOTE');
+  expect(await World.present.within(100, files.stateOf(spoke, '7a'))).toBe('NONE');
+  spoke.line.heal();
+  await pass(5_000);
+  expect(await files.stateOf(spoke, '7a')).toBe('REMOTE');
 });
 
 it('S22: a spoke warns of a hub on another machine without TLS', () => {

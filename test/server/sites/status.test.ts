@@ -1,28 +1,31 @@
-/** What operators and members see of links: a hub and a shop of two replicas each, and an embedded shop. */
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { admin, user, watch } from '../../access/closed-site.ts';
+/** What operators and members see of links: a hub and a shop of two replicas each, and a shop of one. */
+
+import { createClient } from 'graphql-ws';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { WebSocket } from 'ws';
+import { signSpokeToken } from '../../../server/identity/spoke-tokens.ts';
 import { blocksOf } from '../../guide/pages.ts';
-import { startProxy } from '../../servers/proxy.ts';
-import { type RedisServer, startRedis } from '../../servers/redis.ts';
-import { type HubSite, openHub, type SpokeSite } from '../../servers/sites.ts';
-import { listenServer, type TestServer } from '../../servers/tideline.ts';
-import { closed, metricsOf, ordering, replicaAt, restoredHub, run, soon, writeInVain } from './watched.ts';
+import type { TestServer } from '../../servers/tideline.ts';
+import { beginningMilliseconds } from '../../simulation/machine.ts';
+import { type Hub, openHub, type Shop } from '../../world/hub.ts';
+import { openSharedWorld, pass, settled } from '../../world/present.ts';
+import { admin, user } from '../sinks/site.ts';
+import { closed, metricsOf, ordering, replicaAt, run, writeInVain } from './watched.ts';
 
-let redis: RedisServer;
-let hub: HubSite;
-let seven: SpokeSite;
-let eight: SpokeSite;
-const expiry = Math.floor(Date.now() / 1_000) + 3 * 24 * 60 * 60;
+let hub: Hub;
+let seven: Shop;
+let eight: Shop;
+const expiry = beginningMilliseconds / 1_000 + 3 * 24 * 60 * 60;
 
+beforeAll(openSharedWorld);
 beforeAll(async () => {
-  redis = await startRedis({ appendOnly: false });
-  const site = { redisUrl: redis.url, replicas: 2 };
-  hub = await openHub({ ...site, environment: closed });
+  const site = { replicas: 2 };
+  hub = await openHub({ ...site, settings: closed });
   seven = await hub.openSpoke('store-7', site);
-  eight = await hub.openSpoke('store-8', { at: 1, claims: { store: '8', exp: expiry } });
-}, 60_000);
-afterAll(async () => {
-  for (const part of [eight, seven, hub, redis]) await part?.[Symbol.asyncDispose]();
+  eight = await hub.openSpoke('store-8', {
+    settings: { HUB_URL: hub.site.at(1).url },
+    claims: { store: '8', exp: expiry },
+  });
 });
 
 /** An operation of the guide, by its name. */
@@ -43,23 +46,32 @@ const codeOf = async (at: TestServer, query: string, who = admin) =>
 describe('the status of a link', () => {
   it('is the same at all replicas of both sites, while the link works, is cut, and is back', async () => {
     const following = { state: 'FOLLOWING', backlog: 0, lagSeconds: 0 };
+    await settled();
     for (const at of hub.replicas)
-      await soon(() => spokesAt(at)).toMatchObject([
+      expect(await spokesAt(at)).toMatchObject([
         { name: 'store-7', ...following, problem: null },
         { name: 'store-8', ...following },
       ]);
     const ada = await user('ada');
-    await using app = watch(seven, ada, guide('Link'));
-    const shows = (link: Link) => soon(() => app.next()).toMatchObject({ replica: { hub: link } });
+    const app = createClient({ url: seven.socketUrl, webSocketImpl: WebSocket, connectionParams: ada });
+    onTestFinished(() => app.dispose());
+    const events: unknown[] = [];
+    const note = (event: unknown) => events.push(event);
+    app.subscribe({ query: guide('Link') }, { next: note, error: note, complete() {} });
+    const shows = async (link: Link) => {
+      await settled(15_000);
+      expect(events.at(-1)).toMatchObject({ data: { replica: { hub: link } } });
+    };
     await shows({ state: 'FOLLOWING', backlog: 0 });
 
     const cutAt = new Date().toISOString();
-    seven.link.cut();
+    seven.line.cut();
     for (const id of ['a', 'b', 'c']) await run(seven, ordering(id, '7'), {}, ada);
 
     await shows({ state: 'OFFLINE', backlog: 3 });
+    await settled();
     for (const at of seven.replicas)
-      await soon(() => replicaAt(at, 'hub { name state backlog problem replica }')).toEqual({
+      expect(await replicaAt(at, 'hub { name state backlog problem replica }')).toEqual({
         hub: {
           name: 'store-7',
           state: 'OFFLINE',
@@ -69,7 +81,7 @@ describe('the status of a link', () => {
         },
       });
     for (const at of hub.replicas)
-      await soon(() => spokesAt(at)).toMatchObject([
+      expect(await spokesAt(at)).toMatchObject([
         { state: 'OFFLINE', backlog: null, problem: 'the connection to the spoke was lost' },
         following,
       ]);
@@ -92,9 +104,10 @@ describe('the status of a link', () => {
       'tideline_spokes{state="following"} 1',
     ]);
 
-    seven.link.heal();
+    seven.line.heal();
     await shows({ state: 'FOLLOWING', backlog: 0 });
-    await soon(() => spokesAt(hub)).toMatchObject([{ state: 'FOLLOWING', problem: away?.problem }, following]);
+    await settled();
+    expect(await spokesAt(hub)).toMatchObject([{ state: 'FOLLOWING', problem: away?.problem }, following]);
   });
 
   it('tells a member nothing of problems, addresses, other spokes or refused writes', async () => {
@@ -103,7 +116,7 @@ describe('the status of a link', () => {
     const hidden = { address: null, problem: null, replica: null, tokenExpiresAt: null, backlogBytes: null };
 
     expect(await replicaAt(eight, selection, ada)).toEqual({ hub: { name: 'store-8', ...hidden } });
-    expect(await replicaAt(eight, selection)).toMatchObject({ hub: { address: eight.environment.HUB_URL } });
+    expect(await replicaAt(eight, selection)).toMatchObject({ hub: { address: hub.site.at(1).url } });
     expect(await replicaAt(eight, 'hub { comparedAt differences waitingAttachments }')).toEqual({
       hub: { comparedAt: expect.any(String), differences: 0, waitingAttachments: 0 },
     });
@@ -118,8 +131,10 @@ describe('refused writes', () => {
   type Page = { totalCount: number; nodes: readonly Link[]; pageInfo: { hasNextPage: boolean; endCursor: string } };
   const pageAt = async (at: TestServer, after?: string) =>
     (await run<{ replica: { refusedWrites: Page } }>(at, guide('Refused'), { after })).replica.refusedWrites;
-  const countsAre = (...counts: readonly number[]) =>
-    soon(() => Promise.all([hub, seven, eight].map(async (at) => (await pageAt(at)).totalCount))).toEqual(counts);
+  const countsAre = async (...counts: readonly number[]) => {
+    await settled();
+    expect(await Promise.all([hub, seven, eight].map(async (at) => (await pageAt(at)).totalCount))).toEqual(counts);
+  };
   const dismiss = async (at: TestServer, args: string) =>
     (await run<{ count: number }>(at, `mutation { count: dismissRefusedWrites(${args}) }`)).count;
 
@@ -169,52 +184,67 @@ describe('refused writes', () => {
 });
 
 it('names a revoked token at both sites, and leaves a forgotten spoke off the list although it keeps trying', async () => {
+  const HUB_TOKEN = await signSpokeToken({ name: 'store-7', kind: 'shop', claims: { store: '7' } }, closed.JWT_SECRET);
+  await pass(1_000);
   await run(hub, 'mutation { endSessions(subject: "store-7") }');
   const revoked = expect.stringMatching(/the token of store-7 was revoked .* make a new HUB_TOKEN/);
-  await soon(() => findingsAt(seven)).toEqual([revoked]);
-  await soon(() => spokesAt(hub)).toMatchObject([{ state: 'OFFLINE', problem: revoked }, {}]);
+  await settled();
+  expect(await findingsAt(seven)).toEqual([revoked]);
+  expect(await spokesAt(hub)).toMatchObject([{ state: 'OFFLINE', problem: revoked }, {}]);
 
   expect([await run(hub, guide('Forget')), await run(hub, guide('Forget'))]).toEqual([
     ...[{ forgetSpoke: true }, { forgetSpoke: false }],
   ]);
-  await using again = await listenServer({ ...seven.environment, NAMESPACE: 'another' });
-  await soon(() => findingsAt(again)).toEqual([revoked]);
+  await using again = await hub.openSpoke('store-7', { settings: { HUB_TOKEN }, isReady: false });
+  await settled();
+  expect(await findingsAt(again)).toEqual([revoked]);
   // The hub stores this after the refusal.
   await using nine = await hub.openSpoke('store-9', { kind: 'kiosk', isReady: false });
 
   const unknownKind = { state: 'OFFLINE', problem: expect.stringContaining('kiosk') };
-  await soon(() => spokesAt(hub)).toMatchObject([{ name: 'store-8' }, { name: 'store-9', ...unknownKind }]);
-  await soon(() => replicaAt(nine, 'hub { state problem }')).toEqual({ hub: unknownKind });
+  await settled();
+  expect(await spokesAt(hub)).toMatchObject([{ name: 'store-8' }, { name: 'store-9', ...unknownKind }]);
+  expect(await replicaAt(nine, 'hub { state problem }')).toEqual({ hub: unknownKind });
   expect(await metricsOf(nine)).toContain('\ntideline_ready 0\n');
 });
 
 it('shows a spoke as offline once the replica with its connection is not heard, which cannot store that', async () => {
-  await using proxy = await startProxy(redis);
-  const system = { timing: { heartbeatMilliseconds: 100 } };
-  await using watcher = await openHub({ environment: closed, redisUrl: redis.url, system });
-  const environment = { ...watcher.environment, REPLICA_ID: 'far', REDIS_URL: `redis://127.0.0.1:${proxy.port}` };
-  await using far = await openHub({ environment, system });
-  await using _ = await far.openSpoke('store-7');
-  await soon(() => spokesAt(watcher)).toMatchObject([{ state: 'FOLLOWING' }]);
+  await using watcher = await openHub({ settings: closed });
+  const far = watcher.site.addHost();
+  await far.start({ settings: { REPLICA_ID: 'far' } });
+  await using _ = await watcher.openSpoke('store-7', { at: 1 });
+  // Refused and paused spokes keep trying, so the world does not settle.
+  await pass(15_000);
+  expect(await spokesAt(watcher)).toMatchObject([{ state: 'FOLLOWING' }]);
 
-  proxy.cut();
+  far.cutFromRedis();
 
   const unheard = expect.stringMatching(/^the replica far\.\w+, which had the connection, has stopped/);
-  await soon(() => spokesAt(watcher)).toMatchObject([{ state: 'OFFLINE', problem: unheard }]);
-  await soon(() => spokesAt(far)).toMatchObject([{ state: 'OFFLINE', problem: expect.stringMatching(/cut off/) }]);
-  proxy.heal();
-  for (const at of [watcher, far]) await soon(() => spokesAt(at)).toMatchObject([{ state: 'FOLLOWING' }]);
+  await pass(15_000);
+  expect(await spokesAt(watcher)).toMatchObject([{ state: 'OFFLINE', problem: unheard }]);
+  expect(await spokesAt(far)).toMatchObject([{ state: 'OFFLINE', problem: expect.stringMatching(/cut off/) }]);
+  far.healRedis();
+  await pass(15_000);
+  for (const at of [watcher, far]) expect(await spokesAt(at)).toMatchObject([{ state: 'FOLLOWING' }]);
 });
 
 it('S15: shows a paused link at both sites, until the operator of the spoke accepts the loss', async () => {
-  const { hub, spoke } = await restoredHub();
+  const hub = await openHub({ settings: closed });
+  const spoke = await hub.openSpoke('store-7');
+  const backup = await hub.site.backup();
+  await run(hub, 'mutation { upsertDish(dish: { _id: "rum" }) { __typename } }');
+  await pass(15_000);
+  expect(await run(spoke, '{ menu { totalCount } }')).toEqual({ menu: { totalCount: 1 } });
+  await hub.site.restore(backup);
+  await pass(15_000);
   for (const at of [hub, spoke])
-    await soon(() => findingsAt(at)).toContainEqual(expect.stringMatching(/^fault.*acceptLoss/));
+    expect(await findingsAt(at)).toContainEqual(expect.stringMatching(/^fault.*acceptLoss/));
   expect(await spokesAt(hub)).toMatchObject([{ state: 'PAUSED' }]);
   expect(await codeOf(hub, guide('Accept'))).toBe('BAD_USER_INPUT');
 
   await run(spoke, guide('Accept'));
 
-  await soon(() => replicaAt(spoke, 'hub { state }')).toEqual({ hub: { state: 'FOLLOWING' } });
-  await soon(() => run(spoke, '{ menu { totalCount } }')).toEqual({ menu: { totalCount: 0 } });
+  await pass(15_000);
+  expect(await replicaAt(spoke, 'hub { state }')).toEqual({ hub: { state: 'FOLLOWING' } });
+  expect(await run(spoke, '{ menu { totalCount } }')).toEqual({ menu: { totalCount: 0 } });
 });

@@ -3,11 +3,11 @@ import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import { admin, user } from '../../access/closed-site.ts';
 import { freePort } from '../../servers/free-port.ts';
 import { caughtUp, openHub, type Site } from '../../servers/sites.ts';
-import type { TestServer } from '../../servers/tideline.ts';
+import type { EmbeddedServer, TestServer } from '../../servers/tideline.ts';
 import { adminSecret, jwtSecret } from '../identity/tokens.ts';
+import { admin, user } from '../sinks/site.ts';
 
 export const closed = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
 
@@ -32,7 +32,13 @@ export const ordering = (id: string, store: string, item = 'tea') =>
   `mutation { upsertOrder(order: { _id: "${id}", store: "${store}", item: "${item}" }) { __typename } }`;
 
 /** Makes the hub refuse a write of a shop: the order is that of another one, which the shop cannot know. */
-export async function writeInVain(hub: Site, shop: TestServer, id: string, store: string, item?: string) {
+export async function writeInVain(
+  hub: Pick<Site, 'replicas'> & EmbeddedServer,
+  shop: TestServer,
+  id: string,
+  store: string,
+  item?: string,
+) {
   await run(hub, ordering(id, 'another'));
   // The replica with the shop's link judges by what it has.
   await caughtUp(hub);

@@ -1,51 +1,36 @@
-/** Unique values and sequences at linked servers. The hub has two replicas, and each test has stores of its own. */
-import { once } from 'node:events';
-import { type AddressInfo, connect, createServer } from 'node:net';
-import { pipeline } from 'node:stream';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { deciderLimits } from '../../../common/limits/unique-values.ts';
 import { decidesHeader, erasesHeader } from '../../../server/sites/hub-settings.ts';
-import { startProxy } from '../../servers/proxy.ts';
-import { type RedisServer, startRedis } from '../../servers/redis.ts';
-import type { Site, SpokeOptions } from '../../servers/sites.ts';
-import { openHeadOffice, system, withPeople } from '../sites/shops.ts';
+import { type ShopOptions, withoutHeaders } from '../../world/hub.ts';
+import { openSharedWorld, settled } from '../../world/present.ts';
+import { openHeadOffice, withPeople } from '../sites/shops.ts';
 
-let redis: RedisServer;
 let hub: Awaited<ReturnType<typeof openHeadOffice>>;
 type Person = typeof hub.ann;
 
+beforeAll(openSharedWorld);
 beforeAll(async () => {
-  redis = await startRedis({ appendOnly: false });
-  const environment = { COLLECTIONS: fileURLToPath(new URL('./collections.ts', import.meta.url)) };
-  hub = await openHeadOffice({ replicas: 2, redisUrl: redis.url, environment });
+  const settings = { COLLECTIONS: fileURLToPath(new URL('./collections.ts', import.meta.url)) };
+  hub = await openHeadOffice({ replicas: 2, settings });
 });
-afterAll(async () => {
-  for (const part of [hub, redis]) await part?.[Symbol.asyncDispose]();
-});
-
-const soon = <Value>(read: () => Promise<Value>) => expect.poll(read, { timeout: 20_000 });
 
 /** Ann and Bob work at the store that ends the name. */
-async function openShop(name: string, options?: SpokeOptions) {
+async function openShop(name: string, options?: ShopOptions) {
   const store = name.replace(/^.*-/, '');
   const staff = ['ann', 'bob'].map((user) => `{ _id: "${store}-${user}", store: "${store}", user: "${user}" }`);
   await hub.admin.write(`upsertStore(store: { _id: "${store}" }) { __typename }
     upsertMany(collection: "staff", documents: [${staff}]) { __typename }`);
-  return withPeople(await hub.openSpoke(name, { system, ...options }));
-}
-
-async function settle(...shops: readonly Site[]): Promise<void> {
-  const replicas = [hub, ...shops].flatMap((site) => site.replicas.map(({ tideline }) => tideline.replica));
-  for (const { token } of replicas) await Promise.all(replicas.map((replica) => replica.waitFor(token, 20_000)));
+  return withPeople(await hub.openSpoke(name, options));
 }
 
 async function cut(shop: Awaited<ReturnType<typeof openShop>>): Promise<void> {
   const name = shop.tideline.replica.hub.status?.name;
-  shop.link.cut();
+  shop.line.cut();
   const spokes = async () => (await hub.admin.query('{ replica { spokes { name state } } }')).replica.spokes;
-  await soon(spokes).toContainEqual({ name, state: 'OFFLINE' });
-  await soon(async () => (await shop.ann.query('{ replica { hub { state } } }')).replica.hub.state).toBe('OFFLINE');
+  await settled();
+  expect(await spokes()).toContainEqual({ name, state: 'OFFLINE' });
+  expect((await shop.ann.query('{ replica { hub { state } } }')).replica.hub.state).toBe('OFFLINE');
 }
 
 /** @returns the field `it { it { it } }`, or the code of the error */
@@ -81,7 +66,7 @@ const duplicatesAt = async (admin: Person) =>
   (await admin.query('{ replica { duplicates { collection fields ids } } }')).replica.duplicates;
 
 it('S40, S42: two shops sell through cuts beside web orders, and each sale keeps a number of its own', async () => {
-  await using east = await openShop('east', { replicas: 2, redisUrl: redis.url });
+  await using east = await openShop('east', { replicas: 2 });
   await using west = await openShop('west', { at: 1 });
   const answered: Record<string, number | string>[] = [];
 
@@ -95,17 +80,17 @@ it('S40, S42: two shops sell through cuts beside web orders, and each sale keeps
       }
     };
     for (let cuts = 0; cuts < 2; cuts += 1) {
-      await settle(shop);
+      await settled();
       await Promise.all([shop.ann, shop.bob, hub.ann, hub.bob].map(trade));
       await cut(shop);
       const [web] = await Promise.all([sell(hub.bob, store), trade(shop.ann), trade(shop.bob)]);
       expect(web).toBe('STORE_UNAVAILABLE');
-      shop.link.heal();
+      shop.line.heal();
     }
     answered[place] = sales;
   });
   await Promise.all(trading);
-  await settle(east, west);
+  await settled();
 
   for (const [place, [store, shop]] of Object.entries({ east, west }).entries())
     for (const { ann, admin } of [hub, shop]) {
@@ -114,15 +99,15 @@ it('S40, S42: two shops sell through cuts beside web orders, and each sale keeps
       expect(Object.values(receipts).sort((a, b) => a - b)).toEqual(Array.from({ length: 36 }, (_, at) => at + 1));
       expect([(await ann.read('stores', store)).sold, await admin.refused()]).toEqual([36, []]);
     }
-}, 90_000);
+});
 
 it('S41, S44: a wiped shop goes on after archived and removed receipts, and knows the archived codes', async () => {
   {
     await using shop = await openShop('north');
     for (const id of ['n1', 'n2', 'n3']) await sell(shop.ann, 'north', `_id: "${id}", code: "${id}"`);
-    await settle(shop);
+    await settled();
     await hub.ann.write(['n1', 'n2', 'n3'].map((id) => change(id, 'archived: true')).join(' '));
-    await settle(shop);
+    await settled();
     expect([await receiptsOf(shop.ann, 'north'), await sell(shop.ann, 'north', 'code: "n1"')]).toEqual([
       {},
       'NOT_UNIQUE',
@@ -130,17 +115,17 @@ it('S41, S44: a wiped shop goes on after archived and removed receipts, and know
   }
   {
     await using shop = await openShop('north');
-    shop.link.cut();
+    shop.line.cut();
     expect(await sell(shop.ann, 'north', 'code: "n2"')).toBe('NOT_UNIQUE');
     expect(await sell(shop.ann, 'north', '_id: "n2"')).toBe('FORBIDDEN');
     expect(await sell(shop.ann, 'north', '_id: "n4"')).toBe(4);
     await shop.ann.write('removeOrder(id: "n4") { __typename }');
     await hub.ann.write(change('n2', 'code: null'));
-    shop.link.heal();
-    await settle(shop);
+    shop.line.heal();
+    await settled();
   }
   await using shop = await openShop('north');
-  shop.link.cut();
+  shop.line.cut();
   expect(await sell(shop.ann, 'north', 'code: "n2"')).toBe(5);
 });
 
@@ -168,7 +153,7 @@ it('S42: a second spoke of a store asks the first, swaps values, and uses no num
   expect(await sell(kiosk.ann, 'south', '_id: "s2", code: "b"')).toBe(2);
   await kiosk.ann.write(`${change('s1', 'code: "b"')} ${change('s2', 'code: "a"')}`);
 
-  await settle(till, kiosk);
+  await settled();
   expect(await till.ann.read('orders', 's1')).toMatchObject({ code: 'b' });
 });
 
@@ -185,16 +170,17 @@ it('S42: a shop goes on after the numbers that the admin imports at the hub', as
 it('S45: a hand-over waits for the sales of a shop that is away, and a forgotten shop leaves its keys', async () => {
   await using till = await openShop('till-port');
   await using kiosk = await openShop('kiosk-port');
-  till.link.cut();
+  till.line.cut();
 
   await hub.admin.write('handOverKeys(from: "till-port", to: "kiosk-port")');
   expect(await decidersOf('port')).toEqual(['till-port leaves', 'till-port leaves']);
   expect(await sell(till.ann, 'port')).toBe(1);
-  till.link.heal();
-  await soon(() => decidersOf('port')).toEqual(['kiosk-port', 'kiosk-port']);
+  till.line.heal();
+  await settled();
+  expect(await decidersOf('port')).toEqual(['kiosk-port', 'kiosk-port']);
   expect(await sell(kiosk.ann, 'port')).toBe(2);
-  await settle(till, kiosk);
-  kiosk.link.cut();
+  await settled();
+  kiosk.line.cut();
   await hub.admin.write('forgetSpoke(name: "kiosk-port")');
 
   expect(await decidersOf('port')).toEqual(['till-port', 'till-port']);
@@ -207,7 +193,7 @@ it('S40: a spoke that fixes another field of a key asks the shop whose part over
   await using shop = await openShop('mall');
   await using campaign = await openShop('gifts', { kind: 'campaign' });
   await hub.admin.write('upsertOrder(order: { _id: "m1", store: "mall" }) { __typename }');
-  await settle(shop, campaign);
+  await settled();
 
   const [given, sold] = await Promise.all([
     shop.ann.send(change('m1', 'code: "gift"')),
@@ -226,27 +212,29 @@ it('S45: a spoke whose token names another store lets go of the former one', asy
   {
     await using van = await openShop('van-fair');
     await sell(van.ann, 'fair');
-    await settle(van);
+    await settled();
   }
 
   await using _ = await openShop('van-fair', { claims: { store: 'beach' } });
 
-  await soon(() => decidersOf('fair')).toEqual(['null', 'null']);
+  await settled();
+  expect(await decidersOf('fair')).toEqual(['null', 'null']);
   expect([await decidersOf('beach'), await sell(hub.bob, 'fair')]).toEqual([['van-fair', 'van-fair'], 2]);
 });
 
 it('S46: after a forced hand-over both documents with a value stay, can be edited, and are listed', async () => {
   await using shop = await openShop('isle');
-  shop.link.cut();
+  shop.line.cut();
   await hub.admin.write('handOverKeys(from: "isle", force: true)');
 
   expect([await sell(hub.bob, 'isle', '_id: "i1"'), await sell(shop.ann, 'isle', '_id: "i2"')]).toEqual([1, 1]);
-  shop.link.heal();
-  await settle(shop);
+  shop.line.heal();
+  await settled();
 
   for (const { ann, admin } of [hub, shop]) {
     const duplicate = { collection: 'orders', fields: ['store', 'receipt'], ids: ['i1', 'i2'] };
-    await soon(() => duplicatesAt(admin)).toEqual([duplicate]);
+    await settled();
+    expect(await duplicatesAt(admin)).toEqual([duplicate]);
     const findings = await admin.query('{ replica { inspection { linkFindings { text } } } }');
     expect(JSON.stringify(findings)).toContain('share unique values in store and receipt of orders');
     await ann.write(`${change('i1', 'note: "x", store: "isle"')} ${change('i2', 'note: "y"')}`);
@@ -257,23 +245,13 @@ it('S46: after a forced hand-over both documents with a value stay, can be edite
 
 it('S23: sites that do not both know deciders link, and each gives numbers by itself', async () => {
   // The handshake of the release 1d97a457 lacks only these headers.
-  const door = createServer((socket) =>
-    socket.once('data', (request) => {
-      const onward = connect(Number(new URL(hub.url).port), '127.0.0.1');
-      onward.write(String(request).replace(`${decidesHeader}: 1\r\n`, '').replace(`${erasesHeader}: 1\r\n`, ''));
-      pipeline(socket, onward, socket, () => {});
-    }),
-  );
-  onTestFinished(() => void door.close());
-  await once(door.listen(0, '127.0.0.1'), 'listening');
-  await using link = await startProxy({ port: (door.address() as AddressInfo).port });
-  await using shop = await openShop('past', { environment: { HUB_URL: `http://127.0.0.1:${link.port}` } });
-  link.cut();
+  await using shop = await openShop('past', { to: [withoutHeaders(hub, decidesHeader, erasesHeader)] });
+  shop.line.cut();
 
   await sell(hub.ann, 'past', '_id: "p1"');
   await sell(shop.ann, 'past', '_id: "p2"');
-  link.heal();
-  await settle(shop);
+  shop.line.heal();
+  await settled();
 
   expect(await receiptsOf(shop.ann, 'past')).toEqual({ p1: 1, p2: 1 });
   expect([await decidersOf('past'), await register(shop.ann, 'tom')]).toEqual([[], 'FORBIDDEN']);

@@ -1,7 +1,7 @@
 /** What the history and the feeds of a clinic keep from visitors, from nurses and from the next ward. */
 import fc from 'fast-check';
 import { createClient } from 'graphql-ws';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import {
@@ -21,8 +21,9 @@ import {
 } from '../../../definitions/language.ts';
 import { judgeHistoryRules } from '../../../server/inspection/history-findings.ts';
 import { scaled } from '../../seed.ts';
-import { admin, openSite, type Site, user } from '../../server/sinks/site.ts';
-import { startRedisWithLog } from '../../servers/redis-with-log.ts';
+import { admin, user } from '../../server/sinks/site.ts';
+import { openPeer, openSite, type Site } from '../../server/sinks/world-site.ts';
+import { openWorld } from '../../world/present.ts';
 
 const me = { eq: claim('sub') };
 const inMyWard = { ward: { is: { posts: { some: { user: me } } } } };
@@ -52,8 +53,13 @@ const sources = {
 };
 const history = { days: 30 };
 const sinks = { all: feed({ collections: ['notes', 'visits', 'letters', 'bills'], before: true, read: signedIn }) };
-const ann = await user('ann');
-const bob = await user('bob');
+let ann: typeof admin;
+let bob: typeof admin;
+beforeEach(async () => {
+  await openWorld();
+  ann = await user('ann');
+  bob = await user('bob');
+});
 const visitor = {} as typeof ann;
 
 function put(name: string, fields = '') {
@@ -97,8 +103,8 @@ function watch(site: Site, query: string, connectionParams: typeof ann) {
 }
 
 /** Ann is a nurse of ward `a`, which has the chart `c`. Bob is a nurse of ward `b`. */
-async function openClinic(options: object = { history }, variables = {}) {
-  const site = await openSite(defineCollections(sources, options), variables);
+async function openClinic(options: object = { history }) {
+  const site = await openSite(defineCollections(sources, options));
   await write(
     site,
     put('wards/a'),
@@ -115,9 +121,7 @@ describe.each([
   ['a feed on a site without history', { sinks }, textsInFeed],
 ])('%s', (_, options, texts) => {
   it('H10, O35: hides from the next ward what the dependents of a chart said before its move, at any replica', async () => {
-    const redis = await startRedisWithLog();
-    onTestFinished(async () => await redis[Symbol.asyncDispose]());
-    const site = await openClinic(options, { REDIS_URL: redis.url });
+    const site = await openClinic(options);
     const names = ['notes/edited', 'notes/removed', 'bills/masked'];
     await write(site, ...names.map((name) => put(name, 'chart: "c", text: "internal"')));
     await write(site, put('bills/masked', 'text: "clean"'), remove('notes/removed'));
@@ -126,7 +130,7 @@ describe.each([
     await write(site, put('charts/c', 'ward: "b"'), put('notes/edited', 'text: "clean"'));
     await write(site, put('notes/edited', 'text: "later"'));
 
-    const other = await openSite(defineCollections(sources, options), { REDIS_URL: redis.url, REPLICA_ID: 'b' });
+    const other = await openPeer(site);
     for (const replica of [site, other]) {
       expect(await texts(replica, 'notes/edited', bob)).toEqual(['>clean', 'clean>later']);
       expect(await texts(replica, 'notes/removed', bob)).toEqual([]);
@@ -174,13 +178,11 @@ describe.each([
   });
 
   it('neither shows nor hides the past for a write that waits in the journal', async () => {
-    const redis = await startRedisWithLog();
-    onTestFinished(async () => await redis[Symbol.asyncDispose]());
-    const site = await openClinic(options, { REDIS_URL: redis.url });
+    const site = await openClinic(options);
     await write(site, put('charts/s', 'isSealed: true'), put('letters/l', 'chart: "s", text: "internal"'));
     await write(site, put('notes/n', 'chart: "c", text: "own"'));
 
-    await redis.stop();
+    site.server.cutFromRedis();
     await write(site, unseal.replace('"c"', '"s"'), 'updateChart(id: "c", set: { ward: "a" }) { __typename }');
 
     expect([await texts(site, 'letters/l', bob), await texts(site, 'notes/n', ann)]).toEqual([[], ['>own']]);
@@ -214,10 +216,10 @@ describe('O36: a feed that began to store the charts later', () => {
   const unjudged = { all: feed({ collections: ['notes', 'letters'], before: true }) };
 
   async function afterDeploy(...transactions: string[][]) {
-    const former = await openClinic({ sinks: unjudged });
-    for (const fields of transactions) await write(former, ...fields);
-    await former.close();
-    return openSite(defineCollections(sources, { sinks }), { DATA_DIR: former.dataFolder });
+    const site = await openClinic({ sinks: unjudged });
+    for (const fields of transactions) await write(site, ...fields);
+    await site.server.restart({ collections: defineCollections(sources, { sinks }) });
+    return site;
   }
 
   it('hides the events before a move, and not those before another edit', async () => {

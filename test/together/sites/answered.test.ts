@@ -1,31 +1,32 @@
 /** Members' writes at a shop stay, whatever the head office has done meanwhile. Both sites have two replicas. */
-import { expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { timers } from '../../../replica/store/machine.ts';
 import { neverLinked, statusOf } from '../../../server/inspection/link-records.ts';
 import { dropOldDepartures } from '../../../server/sites/departure-sweep.ts';
-import { startRedis } from '../../servers/redis.ts';
-import { caughtUp, type Site } from '../../servers/sites.ts';
 import { lowered } from '../../simulation/sites/limits.ts';
-import { edit, openHeadOffice, system, task, team, withPeople } from './shops.ts';
+import type { FirstReplica } from '../../world/hub.ts';
+import { openWorld, pass, settled } from '../../world/present.ts';
+import { edit, openHeadOffice, task, team, withPeople } from './shops.ts';
+
+beforeEach(openWorld);
 
 const comment = (id: string, of: string, store = 'east') =>
   `${id}: upsertComment(comment: { _id: "${id}", store: "${store}", task: "${of}" }) { __typename }`;
 
-function idsAt({ tideline }: Site, collection: string) {
+function idsAt({ tideline }: FirstReplica, collection: string) {
   using view = tideline.replica.read();
   return Array.from(view.all(collection), ({ id }) => id).sort();
 }
 
 it('S7, S33: a sale stays although its booking has expired, was removed or has gone to another store', async () => {
-  await using redis = await startRedis();
-  const two = { redisUrl: redis.url, replicas: 2 };
-  await using hub = await openHeadOffice(two);
+  const two = { replicas: 2 };
+  const hub = await openHeadOffice(two);
   const bookings = ['expired', 'moved', 'removed'];
   await hub.admin.write(`${team('red', 'east')} ${bookings.map((id) => task(id)).join(' ')}`);
-  await using spoke = await withPeople(await hub.openSpoke('east', { system, ...two, at: 1 }));
+  const spoke = await withPeople(await hub.openSpoke('east', { ...two, at: 1 }));
   await spoke.ann.write(task('first'));
-  spoke.link.cut();
+  spoke.line.cut();
 
   let token = '';
   for (const id of bookings) {
@@ -34,37 +35,39 @@ it('S7, S33: a sale stays although its booking has expired, was removed or has g
   }
   await hub.admin.write(`a: ${edit('expired', 'set: { until: "2001-01-01T00:00:00Z" }')} b: ${edit('moved', 'set: { store: "west" }')}
     removeTask(id: "removed") { __typename }`);
-  await expect.poll(() => idsAt(hub, 'tasks'), { timeout: 60_000 }).not.toContain('expired');
-  spoke.link.heal();
+  await pass(15_000);
+  expect(idsAt(hub, 'tasks')).not.toContain('expired');
+  spoke.line.heal();
 
   for (const id of bookings) {
     expect(await hub.ann.read('tasks', `${id}Sale`, token)).toMatchObject({ createdBy: 'ann' });
     expect(await hub.admin.read('tasks', id, token)).toMatchObject({ votes: 1 });
   }
-  await expect.poll(() => idsAt(spoke, 'tasks')).toEqual(['expiredSale', 'first', 'movedSale', 'removedSale']);
+  await settled();
+  expect(idsAt(spoke, 'tasks')).toEqual(['expiredSale', 'first', 'movedSale', 'removedSale']);
   expect([await hub.admin.refused(), idsAt(hub, 'comments')]).toEqual([[], bookings.map((id) => `${id}Line`)]);
 });
 
 it('S35: the hub removes the dependents that a spoke lacked, in parts, and keeps one that was written later', async () => {
   using _ = lowered({ cascadeDocuments: 2 });
-  await using redis = await startRedis();
-  await using hub = await openHeadOffice({ redisUrl: redis.url, replicas: 2 });
+  const hub = await openHeadOffice({ replicas: 2 });
   const far = ['a', 'b', 'c', 'd', 'e'].map((id) => comment(id, 't', 'west')).join(' ');
   await hub.admin.write(`${team('red', 'east')} ${task('t')} ${task('u')} ${far} ${comment('other', 'u', 'west')}`);
-  await caughtUp(hub);
-  await using east = await withPeople(await hub.openSpoke('east', { system, at: 1 }));
-  await using west = await hub.openSpoke('west', { system });
-  east.link.cut();
+  await settled();
+  const east = await withPeople(await hub.openSpoke('east', { at: 1 }));
+  const west = await hub.openSpoke('west');
+  east.line.cut();
 
   await east.ann.write('removeTask(id: "t") { __typename }');
   await hub.ann.write(comment('later', 't', 'west'));
-  east.link.heal();
+  east.line.heal();
 
-  await expect.poll(() => [idsAt(west, 'comments'), idsAt(hub, '__cascades')]).toEqual([['later', 'other'], []]);
+  await settled();
+  expect([idsAt(west, 'comments'), idsAt(hub, '__cascades')]).toEqual([['later', 'other'], []]);
 });
 
 it('S33: the hub forgets a departure a week after its slowest spoke has heard of it', async () => {
-  await using hub = await openHeadOffice();
+  const hub = await openHeadOffice();
   await hub.admin.write(`${team('red', 'east')} ${task('t')} ${task('u')}`);
   await hub.admin.write(`a: ${edit('t', 'set: { store: "west" }')} b: ${edit('u', 'set: { text: "stays" }')}`);
   const now = timers.now() + 2 * siteLimits.departureMilliseconds;

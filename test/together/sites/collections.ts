@@ -87,7 +87,7 @@ export default defineCollections(
     schedules: {
       report: schedule('@yearly', () => undefined),
       count: schedule(
-        '* * * * * *',
+        '* * * * *',
         ({ dueAt, transaction }) =>
           transaction(({ upsert, update }) => {
             upsert('runs', { _id: dueAt });

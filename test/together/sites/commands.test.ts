@@ -13,13 +13,14 @@ import { recordingLogger } from '../../server/sites/shop.ts';
 import { freePort } from '../../servers/free-port.ts';
 import type { Site } from '../../servers/sites.ts';
 import { restoredCopyOf } from './restored-copy.ts';
-import { edit, openHeadOffice, system, task, team, withPeople } from './shops.ts';
+import { edit, openRealHeadOffice, task, team, withPeople } from './shops.ts';
 
+const system = { linkLimits: { firstRetryMilliseconds: 10, longestRetryMilliseconds: 50 } };
 const vote = edit('t', 'increment: { votes: 1 }');
 
 it('S7: an import at a spoke reaches the hub, but not past the scope, and an export has the scope', async () => {
   await using folder = await temporaryFolder();
-  await using hub = await openHeadOffice();
+  await using hub = await openRealHeadOffice();
   await hub.admin.write(`${task('ofHub')} ${task('far', 'title: "far"', 'west')}`);
   await using spoke = await hub.openSpoke('east');
   vi.stubEnv('ADMIN_SECRET', adminSecret);
@@ -47,7 +48,7 @@ it('S7: an import at a spoke reaches the hub, but not past the scope, and an exp
 
 it('S14: a restored spoke sends what it had not, counts nothing twice, and gets its later writes back', async () => {
   await using folder = await temporaryFolder();
-  await using hub = await openHeadOffice();
+  await using hub = await openRealHeadOffice();
   await hub.admin.write(`${team('red', 'east')} ${task('t')}`);
   const lose = async () => {
     await using spoke = await withPeople(await hub.openSpoke('east', { system }));
@@ -75,7 +76,7 @@ it('S14: a restored spoke sends what it had not, counts nothing twice, and gets 
 it("S15: a restored hub gets a spoke's later writes back, and knows the tokens from before its backup", async () => {
   await using folder = await temporaryFolder();
   const PORT = `${await freePort()}`;
-  const first = await openHeadOffice({ environment: { PORT } });
+  const first = await openRealHeadOffice({ PORT });
   await first.admin.write(`${team('red', 'east')} ${task('t')}`);
   await using spoke = await withPeople(await first.openSpoke('east', { system }));
   const before = await spoke.ann.write(vote);
@@ -85,7 +86,7 @@ it("S15: a restored hub gets a spoke's later writes back, and knows the tokens f
   await first.ann.read('tasks', 't', after);
   await first[Symbol.asyncDispose]();
 
-  await using hub = await openHeadOffice({ environment: { PORT, DATA_DIR } });
+  await using hub = await openRealHeadOffice({ PORT, DATA_DIR });
 
   await expect
     .poll(() => spoke.admin.query('{ replica { hub { state } } }'))

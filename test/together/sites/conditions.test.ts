@@ -1,34 +1,32 @@
 /** Unique values, sequences and `ifUnchangedSince`, when two sites decide while they are apart. */
-import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { SpokeSite } from '../../servers/sites.ts';
-import { edit, openHeadOffice, system, task, team, withPeople } from './shops.ts';
+import { beforeAll, expect, it } from 'vitest';
+import type { Shop } from '../../world/hub.ts';
+import { openSharedWorld, settled } from '../../world/present.ts';
+import { edit, openHeadOffice, task, team, withPeople } from './shops.ts';
 
 let hub: Awaited<ReturnType<typeof openHeadOffice>>;
-let east: Awaited<ReturnType<typeof withPeople<SpokeSite>>>;
+let east: Awaited<ReturnType<typeof withPeople<Shop>>>;
 
+beforeAll(openSharedWorld);
 beforeAll(async () => {
   hub = await openHeadOffice();
   await hub.admin.write(team('red', 'east'));
-  east = await withPeople(await hub.openSpoke('east', { system }));
-});
-afterAll(async () => {
-  for (const site of [east, hub]) await site?.[Symbol.asyncDispose]();
+  east = await withPeople(await hub.openSpoke('east'));
 });
 
-async function settle(): Promise<void> {
-  east.link.heal();
-  await hub.tideline.replica.waitFor(east.tideline.replica.token, 20_000);
-  await east.tideline.replica.waitFor(hub.tideline.replica.token, 20_000);
+async function reconnect(): Promise<void> {
+  east.line.heal();
+  await settled();
 }
 
 it('S8, S31: a retry at a second site is no refused write, although both sites have numbered its task', async () => {
-  await settle();
-  east.link.cut();
+  await reconnect();
+  east.line.cut();
   await hub.admin.write('handOverKeys(from: "east", force: true)');
   const create = 'upsertTask(task: { store: "east", team: "red", title: "retried" }) { __typename }';
 
   for (const { ann } of [hub, east]) await ann.send(create, {}, { 'idempotency-key': 'create' });
-  await settle();
+  await reconnect();
 
   const query = '{ tasks(where: { title: { eq: "retried" } }) { totalCount } }';
   for (const site of [hub, east])
@@ -37,12 +35,12 @@ it('S8, S31: a retry at a second site is no refused write, although both sites h
 
 it('S31: a write of the spoke that comes back from the hub is no change for `ifUnchangedSince`', async () => {
   await east.ann.write(task('voted'));
-  await settle();
-  east.link.cut();
+  await reconnect();
+  east.line.cut();
   await east.ann.send(edit('voted', 'increment: { votes: 1 }'), {}, { 'idempotency-key': 'voted' });
   const token = await east.ann.write('__typename');
 
-  await settle();
+  await reconnect();
 
   expect((await east.ann.send(edit('voted', `set: { title: "new" }, ifUnchangedSince: "${token}"`))).outcome).toBe(
     'ok',

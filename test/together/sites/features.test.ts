@@ -1,37 +1,29 @@
 /** The features of a server at linked sites, for members under a rule through references. Two sites have two replicas. */
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { type RedisServer, startRedis } from '../../servers/redis.ts';
-import type { SpokeSite } from '../../servers/sites.ts';
-import { eventually } from '../../servers/wait.ts';
+import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { lowered } from '../../simulation/sites/limits.ts';
+import type { Shop } from '../../world/hub.ts';
+import { openSharedWorld, pass, settled } from '../../world/present.ts';
 import { remove } from '../earlier/site.ts';
-import { edit, openHeadOffice, system, task, team, withPeople } from './shops.ts';
+import { edit, openHeadOffice, task, team, withPeople } from './shops.ts';
 
-let redis: RedisServer;
 let hub: Awaited<ReturnType<typeof openHeadOffice>>;
-let east: Awaited<ReturnType<typeof withPeople<SpokeSite>>>;
+let east: Awaited<ReturnType<typeof withPeople<Shop>>>;
 let west: typeof east;
 
+beforeAll(openSharedWorld);
 beforeAll(async () => {
-  redis = await startRedis({ appendOnly: false });
-  const twice = { system, replicas: 2, redisUrl: redis.url };
+  const twice = { replicas: 2 };
   hub = await openHeadOffice(twice);
   await hub.admin.write(team('red', 'east'));
   east = await withPeople(await hub.openSpoke('east', twice));
-  west = await withPeople(await hub.openSpoke('west', { system, at: 1 }));
+  west = await withPeople(await hub.openSpoke('west', { at: 1 }));
 });
-afterEach(() => east.link.heal());
-afterAll(async () => {
-  for (const part of [west, east, hub, redis]) await part?.[Symbol.asyncDispose]();
-});
+afterEach(() => east.line.heal());
 
 /** Resolves once every replica of the hub and of the east has all writes. */
-async function settle(): Promise<void> {
-  east.link.heal();
-  const replicas = [...hub.replicas, ...east.replicas].map(({ tideline }) => tideline.replica);
-  for (const { token } of [...replicas]) for (const replica of replicas) await replica.waitFor(token, 20_000);
-  const { token } = hub.tideline.replica;
-  for (const replica of replicas) await replica.waitFor(token, 20_000);
+async function reconnect(): Promise<void> {
+  east.line.heal();
+  await settled();
 }
 
 const idsIn = (nodes: readonly { _id: string }[]) => nodes.map(({ _id }) => _id);
@@ -69,7 +61,7 @@ describe('reading', () => {
     ];
     expect(idsIn(nodes)).toEqual(['goes', 'moves']);
     expect((await next()).removed).toEqual(expect.arrayContaining(removed));
-    await settle();
+    await reconnect();
     const resumed = await (await east.ann.subscribe(live(token)))();
     expect(resumed).toMatchObject({ initial: false, removed: expect.arrayContaining(removed) });
     expect(await (await hub.ann.subscribe(live(token)))()).toMatchObject({ initial: true, nodes: [{ _id: 'moves' }] });
@@ -84,7 +76,7 @@ describe('reading', () => {
     await hub.admin.write(
       `${team('blue', 'east')} ${task('seated', 'title: "seated"', 'east', 'blue')} ${task('leaves')}`,
     );
-    await settle();
+    await reconnect();
     const next = await east.ann.subscribe('tasks(where: { title: { eq: "seated" } }) { removed { _id reason } }');
     await next();
     const { token } = await changes(east.ann);
@@ -106,10 +98,10 @@ describe('reading', () => {
     const selection = 'tasks(where: { title: { eq: "large" } }) { totalCount }';
     const next = await east.ann.subscribe(selection);
     await next();
-    east.link.cut();
+    east.line.cut();
     await hub.bob.write(ids.map((id) => task(id, 'title: "large"')).join(' '));
 
-    east.link.heal();
+    east.line.heal();
     const counts = new Set([0]);
     while (!counts.has(20)) counts.add((await east.ann.query(`{ ${selection} }`)).tasks.totalCount);
 
@@ -119,19 +111,19 @@ describe('reading', () => {
   it('S30: `transactions` and sinks get what a refresh changed, once, and nothing that rules hide', async () => {
     const stream = (after: string) =>
       `transactions(collections: ["tasks"], after: "${after}") { changes { _id kind paths } }`;
-    await settle();
+    await reconnect();
     const before = await east.ann.write('__typename');
     const live = await east.ann.subscribe(stream(before));
 
     await east.bob.write(task('told', 'title: "first", text: "first"'));
-    await settle();
+    await reconnect();
     for (const changes of [
       'set: { text: "second", secret: "s" }',
       'increment: { votes: 1 }, add: { labels: ["a"] }',
       'set: { store: "west" }',
     ]) {
       await hub.admin.write(edit('told', changes));
-      await settle();
+      await reconnect();
     }
 
     const created = 'createdBy,number,store,team,text,title,updatedAt';
@@ -154,14 +146,14 @@ describe('reading', () => {
 describe('writing', () => {
   it('S3: counters, sets and server-set values merge, and either end lists and settles a conflict', async () => {
     await hub.bob.write(task('merged', 'title: "first", text: "first", labels: ["a", "b"]'));
-    await settle();
-    east.link.cut();
+    await reconnect();
+    east.line.cut();
 
     const changes = (by: string) =>
       `set: { title: "${by}", text: "${by}" }, add: { labels: ["${by}"] }, increment: { votes: 2 }`;
     await hub.bob.write(edit('merged', `${changes('hub')}, discard: { labels: ["a"] }`));
     await east.ann.write(edit('merged', changes('east')));
-    await settle();
+    await reconnect();
 
     for (const { ann } of [hub, east]) {
       const conflicts = { title: ['east', 'hub'], text: ['east', 'hub'] };
@@ -170,9 +162,9 @@ describe('writing', () => {
       expect(await ann.unsettled('tasks')).toContain('merged');
     }
     await east.ann.write(edit('merged', 'set: { title: "hub" }'));
-    await settle();
+    await reconnect();
     await hub.ann.write(edit('merged', 'set: { text: "east" }'));
-    await settle();
+    await reconnect();
     for (const { ann } of [hub, east]) expect(await ann.unsettled('tasks')).not.toContain('merged');
   });
 
@@ -180,12 +172,12 @@ describe('writing', () => {
     const comment = (id: string, store: string) =>
       `${id}: upsertComment(comment: { _id: "${id}", store: "${store}", task: "gone" }) { __typename }`;
     await hub.bob.write(`${task('gone')} ${comment('near', 'east')} ${comment('far', 'north')}`);
-    await settle();
-    east.link.cut();
+    await reconnect();
+    east.line.cut();
 
     await hub.bob.write(edit('gone', 'set: { text: "late" }'));
     await east.ann.write('removeTask(id: "gone") { ids }');
-    await settle();
+    await reconnect();
 
     for (const { ann } of [hub, east]) expect(await ann.read('tasks', 'gone')).toBeUndefined();
     expect(await hub.admin.read('tasks', 'gone')).toEqual({
@@ -197,17 +189,18 @@ describe('writing', () => {
     expect(await hub.admin.unsettled('tasks')).toContain('gone');
     // The hub removes the dependent that the spoke never had, in a transaction of its own.
     const left = () => hub.admin.query('{ comments(where: { taskId: { eq: "gone" } }) { nodes { _id } } }');
-    await expect.poll(left).toEqual({ comments: { nodes: [] } });
+    await settled();
+    expect(await left()).toEqual({ comments: { nodes: [] } });
   });
 
   it('S8: a retry with its key counts once, at whichever sites it arrives', async () => {
     await hub.bob.write(task('keyed'));
-    await settle();
-    east.link.cut();
+    await reconnect();
+    east.line.cut();
 
     for (const { ann } of [east, east, hub])
       await ann.send(edit('keyed', 'increment: { votes: 1 }'), {}, { 'idempotency-key': 'vote' });
-    await settle();
+    await reconnect();
 
     for (const { ann } of [hub, east]) expect(await ann.read('tasks', 'keyed')).toMatchObject({ votes: 1 });
   });
@@ -218,14 +211,14 @@ describe('writing', () => {
       const [seenAt, editedAt] = from === 'hub' ? [hub, east] : [east, hub];
       const [here, there] = [`${from}Here`, `${from}There`];
       await seenAt.bob.write(`${task(here, 'title: "first", text: "first"')} ${task(there)}`);
-      await settle();
+      await reconnect();
       const offline = { basedOn: await seenAt.ann.write('__typename'), client: 'phone' };
       for (const id of [here, there]) await editedAt.bob.write(edit(id, 'set: { title: "unseen" }'));
-      await settle();
+      await reconnect();
 
       await seenAt.ann.write(edit(here, 'set: { title: "phone", text: "phone" }'), offline);
       await editedAt.ann.write(edit(there, 'set: { title: "phone" }'), offline);
-      await settle();
+      await reconnect();
 
       for (const { ann } of [hub, east])
         for (const id of [here, there])
@@ -235,15 +228,15 @@ describe('writing', () => {
 
   it('S19: a spoke does not refuse for good an edit of what it has not got yet', async () => {
     await east.ann.write(task('ahead'));
-    await settle();
-    east.link.cut();
+    await reconnect();
+    east.line.cut();
     const comment = 'upsertComment(comment: { _id: "ahead", store: "east", task: "ahead" }) { __typename }';
     const offline = { basedOn: await hub.ann.write(comment) };
     const rename = 'updateComment(id: "ahead", set: { text: "new" }) { __typename }';
 
     expect((await east.ann.send(rename, offline)).outcome).toBe('REPLICA_BEHIND');
-    east.link.heal();
-    await settle();
+    east.line.heal();
+    await reconnect();
 
     expect((await east.ann.send(rename, offline)).outcome).toBe('ok');
   });
@@ -251,22 +244,23 @@ describe('writing', () => {
   it('S31: a shop numbers its own tasks while it is cut off, and leaves other unique values to the hub', async () => {
     const numberOf = async (at: typeof east.ann, id: string) => (await at.read('tasks', id)).number;
     await hub.bob.write(task('n1', 'title: "n", code: "taken"'));
-    await settle();
+    await reconnect();
     const first = await numberOf(hub.bob, 'n1');
-    east.link.cut();
+    east.line.cut();
 
     await east.bob.write(task('n2'));
     await east.ann.write(`${task('n3')} ${edit('n1', 'set: { code: "taken", text: "kept" }')}`);
     const refusals = [edit('n2', 'set: { code: "free" }'), edit('n2', 'set: { store: "west" }')];
     const stateOfLink = async () => (await east.ann.query('{ replica { hub { state } } }')).replica.hub.state;
-    await eventually('the shop knows of the cut', async () => (await stateOfLink()) === 'OFFLINE');
+    await settled();
+    expect(await stateOfLink()).toBe('OFFLINE');
     for (const { errors } of await Promise.all(refusals.map((write) => east.ann.send(write))))
       expect(errors[0]).toMatchObject({
         message: expect.stringContaining('another site decides'),
         extensions: { code: 'STORE_UNAVAILABLE' },
       });
     await east.ann.write(edit('n1', 'set: { code: null }'));
-    await settle();
+    await reconnect();
     await hub.bob.write(task('n4', 'title: "n", code: "taken"'));
 
     for (const [index, id] of ['n2', 'n3', 'n4'].entries()) expect(await numberOf(hub.bob, id)).toBe(first + index + 1);
@@ -275,20 +269,20 @@ describe('writing', () => {
   it('S31: `ifUnchangedSince` takes only tokens of its own site, and sees the writes that came from others', async () => {
     const token = await east.ann.write(task('checked'));
     const rename = (since: string) => edit('checked', `set: { title: "new" }, ifUnchangedSince: "${since}"`);
-    await settle();
+    await reconnect();
 
     const next = await east.ann.write(rename(token));
-    await settle();
+    await reconnect();
     expect((await hub.ann.send(rename(next))).outcome).toBe('TOKEN_UNREACHABLE');
     await hub.bob.write(edit('checked', 'set: { text: "changed" }'));
-    await settle();
+    await reconnect();
 
     expect((await east.ann.send(rename(next))).outcome).toBe('PRECONDITION_FAILED');
   });
 
   it('S7: a spoke refuses at once what its hub would refuse', async () => {
     await east.ann.write(task('commented'));
-    east.link.cut();
+    east.line.cut();
 
     const writes = [
       'updateTeam(id: "red", set: { name: "x" })',
@@ -303,10 +297,10 @@ describe('writing', () => {
 
   it('S17: `evict` hides a document at one replica, until a write of another site touches it', async () => {
     await hub.bob.write(task('evicted'));
-    await settle();
+    await reconnect();
 
     await east.admin.write('evict(collection: "tasks", id: "evicted") { ids }');
-    await settle();
+    await reconnect();
     expect([await east.bob.read('tasks', 'evicted'), await hub.bob.read('tasks', 'evicted')]).toEqual([
       undefined,
       expect.anything(),
@@ -326,7 +320,8 @@ describe('S32: jobs', () => {
 
     await east.bob.write(`${task('mailed')} upsertComment(comment: { store: "east", task: "mailed" }) { __typename }`);
 
-    await expect.poll(() => Promise.all([hub, east].map(jobsAt))).toEqual([['mail'], ['print']]);
+    await settled();
+    expect(await Promise.all([hub, east].map(jobsAt))).toEqual([['mail'], ['print']]);
     const run = ({ url, admin }: typeof hub | typeof east) =>
       fetch(`${url}/schedules/report/run`, { method: 'POST', headers: admin.headers });
     expect([(await run(hub)).ok, (await run(east)).status]).toEqual([true, 404]);
@@ -335,20 +330,24 @@ describe('S32: jobs', () => {
   it('count once for each site that runs them', async () => {
     const query = '{ runs(where: { times: { eq: 3 } }) { totalCount } }';
 
-    await expect.poll(async () => (await hub.admin.query(query)).runs.totalCount).toBeGreaterThan(0);
+    await pass(60_000);
+    await settled();
+    expect((await hub.admin.query(query)).runs.totalCount).toBeGreaterThan(0);
   });
 
   it('leave the expiry of shared documents to the hub', async () => {
     const until = 'until: "2001-01-01T00:00:00Z"';
-    east.link.cut();
+    east.line.cut();
 
     await east.admin.write(
       `${task('expires', `title: "old", ${until}`)} upsertDraft(draft: { _id: "old", ${until} }) { __typename }`,
     );
 
-    await eventually('the local document has expired', async () => !(await east.admin.read('drafts', 'old')));
+    await settled();
+    expect(await east.admin.read('drafts', 'old')).toBeUndefined();
     expect(await east.admin.read('tasks', 'expires')).toBeDefined();
-    east.link.heal();
-    await eventually('the hub has removed the shared one', async () => !(await east.admin.read('tasks', 'expires')));
+    east.line.heal();
+    await settled();
+    expect(await east.admin.read('tasks', 'expires')).toBeUndefined();
   });
 });

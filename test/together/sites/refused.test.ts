@@ -1,5 +1,5 @@
 /** `tideline refused` at the head office of the team app. */
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
 import { command } from '../../../cli/commands/refused.ts';
 import { documentLimits } from '../../../common/limits/documents.ts';
 import { documentValue } from '../../../replica/crdt/document.ts';
@@ -10,27 +10,29 @@ import { refusedCollection } from '../../../replica/values/collections.ts';
 import { runCommand } from '../../cli/start-script.ts';
 import { adminSecret } from '../../server/identity/tokens.ts';
 import { countAt } from '../../server/sites/files.ts';
-import { run, soon } from '../../server/sites/watched.ts';
-import { startRedis } from '../../servers/redis.ts';
-import { caughtUp, type Site } from '../../servers/sites.ts';
-import { edit, openHeadOffice, system, task, team, withPeople } from './shops.ts';
+import { run } from '../../server/sites/watched.ts';
+import type { FirstReplica } from '../../world/hub.ts';
+import { openWorld, settled } from '../../world/present.ts';
+import { edit, openHeadOffice, task, team, withPeople } from './shops.ts';
+
+beforeEach(openWorld);
 
 beforeAll(() => void vi.stubEnv('ADMIN_SECRET', adminSecret));
 afterAll(() => void vi.unstubAllEnvs());
 
-const refused = ({ url }: Site, ...args: string[]) => runCommand(command, ...args, '--url', `${url}/graphql`);
+const refused = ({ url }: FirstReplica, ...args: string[]) => runCommand(command, ...args, '--url', `${url}/graphql`);
 
-function stateAt({ tideline }: Site, collection: string, id: string) {
+function stateAt({ tideline }: FirstReplica, collection: string, id: string) {
   using view = tideline.replica.read();
   return view.get(collection, id)?.state;
 }
 
-function valueAt(site: Site, collection: string, id: string) {
+function valueAt(site: FirstReplica, collection: string, id: string) {
   const state = stateAt(site, collection, id);
   return state && documentValue(state);
 }
 
-async function commit({ tideline: { replica } }: Site, write: (writer: DocumentWriter) => void): Promise<void> {
+async function commit({ tideline: { replica } }: FirstReplica, write: (writer: DocumentWriter) => void): Promise<void> {
   const transaction = replica.begin();
   transaction.request((writer) => {
     write(writer);
@@ -41,7 +43,7 @@ async function commit({ tideline: { replica } }: Site, write: (writer: DocumentW
 }
 
 /** Stores a record as release 1d97a457 does. All have the same times. */
-function storeReleased(hub: Site, spoke: string, number: number, writes: readonly object[] | null) {
+function storeReleased(hub: FirstReplica, spoke: string, number: number, writes: readonly object[] | null) {
   const times = { writtenAt: Date.UTC(2026, 0), refusedAt: Date.UTC(2026, 0) };
   const fields = {
     spoke,
@@ -59,17 +61,18 @@ const comment = (id: string, store: string, task: string) =>
   `${id}: upsertComment(comment: { _id: "${id}", store: "${store}", task: "${task}" }) { __typename }`;
 
 it('S50: gives both sites what a member had written, and keeps what was written later', async () => {
-  await using hub = await openHeadOffice();
+  const hub = await openHeadOffice();
   await hub.admin.write(`${team('red', 'east')} ${task('t', 'title: "t", labels: ["old", "kept"], text: "x"')} ${task('gone')}
     ${comment('taken', 'west', 't')} ${comment('far', 'west', 'gone')}`);
-  await using spoke = await withPeople(await hub.openSpoke('east', { system }));
-  spoke.link.cut();
+  const spoke = await withPeople(await hub.openSpoke('east'));
+  spoke.line.cut();
   await spoke.ann.write(`${comment('taken', 'east', 't')} ${task('sale', 'title: "sale", labels: ["a.b"]')}
     ${edit('t', 'set: { title: "early" }, increment: { votes: -3 }, add: { labels: ["new"] }, discard: { labels: ["old"] }')}
     removeTask(id: "gone") { __typename }`);
   const sale = valueAt(spoke, 'tasks', 'sale');
-  spoke.link.heal();
-  await soon(() => spoke.admin.refused()).toHaveLength(1);
+  spoke.line.heal();
+  await settled();
+  expect(await spoke.admin.refused()).toHaveLength(1);
   await hub.bob.write(edit('t', 'set: { title: "late" }, increment: { votes: 10 }'));
 
   expect((await refused(hub)).stdout).toMatch(
@@ -84,7 +87,8 @@ it('S50: gives both sites what a member had written, and keeps what was written 
   expect(await refused(hub, 'apply', id)).toMatchObject({ code: 0, stdout: 'Applied 1 refused write.\n' });
   expect(await refused(hub, 'apply', id)).toMatchObject({ code: 1, stdout: 'Applied 0 refused writes.\n' });
 
-  await soon(() => spoke.admin.refused()).toEqual([]);
+  await settled();
+  expect(await spoke.admin.refused()).toEqual([]);
   expect(sale).toMatchObject({ number: 3, createdBy: 'ann' });
   for (const site of [hub, spoke]) {
     expect(valueAt(site, 'tasks', 'sale')).toEqual(sale);
@@ -98,8 +102,7 @@ it('S50: gives both sites what a member had written, and keeps what was written 
 });
 
 it('S50: applies the records of release 1d97a457 in their order, and each once, at two replicas at a time', async () => {
-  await using redis = await startRedis();
-  await using hub = await openHeadOffice({ redisUrl: redis.url, replicas: 2 });
+  const hub = await openHeadOffice({ replicas: 2 });
   const longKey = 'k'.repeat(documentLimits.keypathCharacters + 1);
   await storeReleased(
     hub,
@@ -122,7 +125,7 @@ it('S50: applies the records of release 1d97a457 in their order, and each once, 
       toNote(last, { kind: 'increment', path: 'count', by: 1 }, { kind: 'remove', path: 'text' }),
     );
   }
-  await caughtUp(hub);
+  await settled();
 
   const mutation = 'mutation { it: applyRefusedWrites(until: "2026-01-01T00:00:00Z") { applied problem } }';
   const answers = await Promise.all(hub.replicas.map((at) => run<{ it: { applied: number } }>(at, mutation)));
@@ -138,7 +141,7 @@ it('S50: applies the records of release 1d97a457 in their order, and each once, 
 });
 
 it('S50: stops at a write that cannot be applied, and keeps it with those after it', async () => {
-  await using hub = await openHeadOffice();
+  const hub = await openHeadOffice();
   const count = toNote({ kind: 'increment', path: 'count', by: 1 });
   const forged = [{ collection: '__endedSessions', id: 'bob', operations: [{ kind: 'makeMap', path: '' }] }];
   for (const [number, writes] of [count, null, forged, count].entries())
@@ -160,9 +163,9 @@ it('S50: stops at a write that cannot be applied, and keeps it with those after 
 });
 
 it('S7: keeps all of a large write until it is applied or dismissed', async () => {
-  await using hub = await openHeadOffice();
+  const hub = await openHeadOffice();
   await hub.admin.write(comment('taken', 'west', 't'));
-  await using spoke = await hub.openSpoke('east', { system });
+  const spoke = await hub.openSpoke('east');
   // JSON spells each of these characters with six.
   const text = '\u0001'.repeat(documentLimits.documentBytes / 8);
   for (const round of ['a', 'b'])
@@ -171,7 +174,8 @@ it('S7: keeps all of a large write until it is applied or dismissed', async () =
       for (const id of [`${round}1`, `${round}2`])
         writer.upsert('notes', id, { text: text + id }, 'MERGE', () => false);
     });
-  await soon(async () => countAt(spoke, refusedCollection)).toBe(2);
+  await settled();
+  expect(countAt(spoke, refusedCollection)).toBe(2);
 
   const [newest = ''] = (await refused(hub, 'list', '--json')).stdout.split('\n');
   await refused(hub, 'apply', JSON.parse(newest).id);

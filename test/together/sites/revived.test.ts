@@ -2,11 +2,11 @@
 import { expect, it } from 'vitest';
 import { temporaryFolder } from '../../replica/replicas.ts';
 import { admin, fileOf, openShops, put } from '../../server/sites/files.ts';
+import { quickRetries } from '../../server/sites/shop.ts';
 import { freePort } from '../../servers/free-port.ts';
 import { startRedis } from '../../servers/redis.ts';
 import { openServer } from '../../servers/tideline.ts';
 import { restoredCopyOf } from './restored-copy.ts';
-import { system } from './shops.ts';
 
 it.each(['embedded', 'in Redis'])(
   'S37: a shop that opened after a removal pauses for it, at a hub %s',
@@ -23,7 +23,7 @@ it.each(['embedded', 'in Redis'])(
     const moved = newRedis ? { REDIS_URL: newRedis.url } : undefined;
     const DATA_DIR = await restoredCopyOf(first, folder.path, moved);
     await first.ask('mutation { removeTeam(id: "t") { __typename } }', {}, admin);
-    await using spoke = await first.openSpoke('store-7', { system });
+    await using spoke = await first.openSpoke('store-7', { system: { linkLimits: quickRetries } });
     spoke.link.cut();
     await first[Symbol.asyncDispose]();
 

@@ -4,19 +4,16 @@ import { expect, onTestFinished } from 'vitest';
 import type { SinkEvent } from '../../../definitions/language.ts';
 import { adminSecret, jwtSecret } from '../../server/identity/tokens.ts';
 import { admin, user } from '../../server/sinks/site.ts';
-import { openHub, type Site, type SiteOptions } from '../../servers/sites.ts';
+import { openHub as openRealHub, type Site } from '../../servers/sites.ts';
 import type { Environment } from '../../servers/tideline.ts';
+import { openHub } from '../../world/hub.ts';
+import type { SiteOptions } from '../../world/site.ts';
 import { personAt } from '../earlier/site.ts';
 
-export const environment = {
+const settings = {
   COLLECTIONS: fileURLToPath(new URL('./collections.ts', import.meta.url)),
   ADMIN_SECRET: adminSecret,
   JWT_SECRET: jwtSecret,
-};
-
-export const system = {
-  processorTime: () => 0,
-  linkLimits: { firstRetryMilliseconds: 10, longestRetryMilliseconds: 50 },
 };
 
 function clientAt(url: string, headers: Environment) {
@@ -73,14 +70,18 @@ function clientAt(url: string, headers: Environment) {
 }
 
 /** Ann uses the last replica of a site, the others its first. */
-export async function withPeople<One extends Site>(site: One) {
+export async function withPeople<One extends Pick<Site, 'url' | 'replicas'>>(site: One) {
   const ann = clientAt(site.replicas.at(-1)?.url ?? site.url, await user('ann'));
   const [bob, eve] = [clientAt(site.url, await user('bob')), clientAt(site.url, await user('eve'))];
-  return { ...site, ann, bob, eve, admin: clientAt(site.url, admin) };
+  return Object.assign(site, { ann, bob, eve, admin: clientAt(site.url, admin) });
 }
 
+/** In the present world. */
 export const openHeadOffice = async (options?: SiteOptions) =>
-  withPeople(await openHub({ system, ...options, environment: { ...environment, ...options?.environment } }));
+  withPeople(await openHub({ ...options, settings: { ...settings, ...options?.settings } }));
+
+export const openRealHeadOffice = async (environment?: Environment) =>
+  withPeople(await openRealHub({ environment: { ...settings, ...environment } }));
 
 /** The fields of a mutation that makes a team of Ann and Bob in a store. */
 export const team = (name: string, store: string): string => `

@@ -54,7 +54,7 @@ const story = fc.record({
 });
 
 describe.each(Object.entries(layouts))('H35: a removal at %s', (at, open) => {
-  it('takes what it would have taken without the mistakes and their undos', { timeout: scaled(120_000) }, async () => {
+  it('takes what it would have taken without the mistakes and their undos', async () => {
     const { near, far, link } = await open();
     const stories = fc.sample(story, { seed, numRuns: scaled(25) }).map((one, index) => ({ ...one, id: `${index}` }));
     const made = new Map<string, string[]>();

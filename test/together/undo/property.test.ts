@@ -93,68 +93,59 @@ async function openPlayer(isSpoke = false) {
   };
 }
 
-it(
-  'H20, H21: without later writes in effect, each undo and each redo restores exactly what was shown',
-  async () => {
-    const play = await openPlayer();
-    const property = fc.asyncProperty(transactions, async (given) => {
-      const { made, shown, undo } = await play(given);
-      const undone = [];
-      for (const { id, before, after } of made.toReversed()) {
-        undone.unshift({ id: await undo(id), after });
-        expect(shown()).toEqual(before);
-      }
-      for (const { id, after } of undone) {
-        if (id) await undo(id);
-        expect(shown()).toEqual(after);
-      }
-    });
-    await fc.assert(property, { seed, numRuns: scaled(60) });
-  },
-  scaled(60_000),
-);
+it('H20, H21: without later writes in effect, each undo and each redo restores exactly what was shown', async () => {
+  const play = await openPlayer();
+  const property = fc.asyncProperty(transactions, async (given) => {
+    const { made, shown, undo } = await play(given);
+    const undone = [];
+    for (const { id, before, after } of made.toReversed()) {
+      undone.unshift({ id: await undo(id), after });
+      expect(shown()).toEqual(before);
+    }
+    for (const { id, after } of undone) {
+      if (id) await undo(id);
+      expect(shown()).toEqual(after);
+    }
+  });
+  await fc.assert(property, { seed, numRuns: scaled(60) });
+});
 
-it(
-  'H20, H23: an undo changes no later write, and a second undo changes nothing',
-  async () => {
-    const play = await openPlayer();
-    const property = fc.asyncProperty(transactions, async (given) => {
-      const {
-        made: [mistake, ...later],
-        shown,
-        undo,
-      } = await play(given);
-      if (mistake === undefined) return;
-      const was = shown();
+it('H20, H23: an undo changes no later write, and a second undo changes nothing', async () => {
+  const play = await openPlayer();
+  const property = fc.asyncProperty(transactions, async (given) => {
+    const {
+      made: [mistake, ...later],
+      shown,
+      undo,
+    } = await play(given);
+    if (mistake === undefined) return;
+    const was = shown();
 
-      await undo(mistake.id);
+    await undo(mistake.id);
 
-      const is = shown();
-      for (const { writes, before, after } of later) {
-        const set = writes.flatMap(({ kind, id, path }) => (kind === 'set' || kind === 'whole' ? `${id}.${path}` : []));
-        const changed = Object.keys({ ...before, ...after }).filter(
-          (path) => JSON.stringify(before[path]) !== JSON.stringify(after[path]),
-        );
-        for (const path of [...set, ...changed]) {
-          if (was[path]?.type !== 'COUNTER' || set.includes(path) || is[path]?.value === was[path].value)
-            expect(is[path]).toEqual(was[path]);
-          else
-            expect(Number(was[path].value) - Number(is[path]?.value)).toBeCloseTo(
-              Number(mistake.after[path]?.value) - Number(mistake.before[path]?.value ?? 0),
-            );
-        }
+    const is = shown();
+    for (const { writes, before, after } of later) {
+      const set = writes.flatMap(({ kind, id, path }) => (kind === 'set' || kind === 'whole' ? `${id}.${path}` : []));
+      const changed = Object.keys({ ...before, ...after }).filter(
+        (path) => JSON.stringify(before[path]) !== JSON.stringify(after[path]),
+      );
+      for (const path of [...set, ...changed]) {
+        if (was[path]?.type !== 'COUNTER' || set.includes(path) || is[path]?.value === was[path].value)
+          expect(is[path]).toEqual(was[path]);
+        else
+          expect(Number(was[path].value) - Number(is[path]?.value)).toBeCloseTo(
+            Number(mistake.after[path]?.value) - Number(mistake.before[path]?.value ?? 0),
+          );
       }
-      await undo(mistake.id);
-      expect(shown()).toEqual(is);
-    });
-    await fc.assert(property, { seed, numRuns: scaled(60) });
-  },
-  scaled(60_000),
-);
+    }
+    await undo(mistake.id);
+    expect(shown()).toEqual(is);
+  });
+  await fc.assert(property, { seed, numRuns: scaled(60) });
+});
 
 it.for(['hub', 'spoke'])(
   'H35: at a %s, writes that have seen each other need no completion, in whichever order they are undone and redone',
-  { timeout: scaled(60_000) },
   async (site) => {
     const play = await openPlayer(site === 'spoke');
     const property = fc.asyncProperty(transactions, fc.array(fc.nat(4), { minLength: 6 }), async (given, picks) => {

@@ -1,6 +1,6 @@
 /** A hub that is restored from an older backup lacks originals that nobody has removed. */
 import { beforeEach, expect, it } from 'vitest';
-import { openWorld, settled } from '../../world/present.ts';
+import { openWorld, pass } from '../../world/present.ts';
 import { checkEncodings, openEmpty, type People, withPeople } from './site.ts';
 import { change, completions, reach, removal, sale, unset } from './two-sides.ts';
 
@@ -21,10 +21,11 @@ it("H35: a hub keeps what a spoke's undo has restored if it had only lost the or
 
   await near.site.restore(backup);
   checkEncodings(near);
-  await settled();
+  // A paused link keeps talking, so the world does not settle.
+  await pass(15_000);
   expect((await near.admin.send('takeBackCopies(spoke: "store-7")')).outcome).toBe('ok');
 
-  await settled();
+  await pass(15_000);
   await completions({ near, far, link: far.line });
   expect([await shown(near), await shown(far)]).toEqual([before, before]);
 });
