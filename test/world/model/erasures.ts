@@ -28,7 +28,16 @@ export function isErased({ past, moment }: State, fact: Fact): Truth {
     const isDone = moment.isSettled && moment.receipts.has(erasure.write.number);
     return all(covers(past, erasure, fact), isDone ? yes : maybe);
   });
-  return any(...truths);
+  return any(...truths, mayNameErasedFile(past, fact) ? maybe : no);
+}
+
+/** "If a replica that is cut off attaches an erased file to another document, the file stays erased". */
+function mayNameErasedFile(past: Past, { field, value, write }: Fact): boolean {
+  if (field !== 'photo') return false;
+  const erasures = past.facts
+    .filter((use) => use.value === value && use.write !== write)
+    .flatMap((use) => erasuresOf(past, use));
+  return erasures.some((erasure) => past.met(erasure.write, write) !== yes && past.met(write, erasure.write) !== yes);
 }
 
 /** A file stays if "another document or its history has" it at the erasure, or its upload begins later. */

@@ -15,7 +15,7 @@ function* keptOnDevices(end: State): Generator<Fault> {
     for (const value of values) {
       const facts = end.past.facts.filter((fact) => fact.value === value);
       // files.md: an added file "stays for at least a day".
-      if (facts.some(({ field, write }) => field === 'photo' && write.user === user)) continue;
+      if (end.past.journal.addersByFile.get(value) === user) continue;
       if (facts.every((fact) => all(end.holds(fact), mayRead(end, user, fact.document, fact.field)) === no))
         yield { kind: 'leak', text: `${place} has ${value}, which ${user} cannot read` };
     }

@@ -129,6 +129,7 @@ export class People {
   }
 
   async #addFile(by: Actor, content: string): Promise<string | undefined> {
+    this.#stage.recorder.journal.addersByFile.set(content, by.user);
     const file = new File([content], 'photo.txt', { type: 'text/plain' });
     const form = new FormData();
     form.set('file', file);

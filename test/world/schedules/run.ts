@@ -50,7 +50,7 @@ function take(step: Step, stage: Stage, people: People, operator: Operator): unk
     case 'route':
       return stage.seat(step.device).device.line.leadTo(...step.to.map((name) => stage.server(name)));
     case 'clock':
-      return stage.seat(step.device).setClock(step.hoursAhead);
+      return stage.seat(step.device).setClock(step.hoursAhead, stage.world.now);
     case 'scope':
       return stage.seat(step.device).toggleScope(step.scope);
     case 'scroll':

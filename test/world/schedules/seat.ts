@@ -21,7 +21,8 @@ export class Seat {
   #back: AppTab | undefined;
   readonly #recorder: Recorder;
   #hoursAhead = 0;
-  #wasClockSet = false;
+  /** Undefined once a server has answered since then. */
+  #clockSetAt: number | undefined;
   /** Their writer may not have known its clock's offset. */
   readonly #writesAfterClockSet: Write[] = [];
 
@@ -65,18 +66,22 @@ export class Seat {
     for (const tab of this.tabs) tab.watchList(name);
   }
 
-  /** A device knows the time of a write if its clock stood still since its last connection, or until the sending. */
-  setClock(hoursAhead: number): boolean {
+  /** A device knows the time of a write unless its clock was set both before and after, without a contact. */
+  setClock(hoursAhead: number, now: number): boolean {
     if (hoursAhead === this.#hoursAhead) return false;
     this.device.clock.jump((hoursAhead - this.#hoursAhead) * 3_600_000);
     this.#hoursAhead = hoursAhead;
-    this.#wasClockSet = true;
+    this.#clockSetAt = now;
     for (const write of this.#writesAfterClockSet) if (write.arrivals.length === 0) write.hasTrueTime = false;
     return true;
   }
 
   queues(write: Write): void {
-    if (this.#wasClockSet) this.#writesAfterClockSet.push(write);
+    const setAt = this.#clockSetAt;
+    if (setAt === undefined) return;
+    const hasSent = this.#writesAfterClockSet.some(({ at, arrivals }) => at >= setAt && arrivals.length > 0);
+    if (hasSent && this.front.client.status.get().waiting === 0) this.#clockSetAt = undefined;
+    else this.#writesAfterClockSet.push(write);
   }
 
   /** Notes the refused writes, and dismisses them. @returns whether there were any */
