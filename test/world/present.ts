@@ -1,5 +1,5 @@
 /** For test files whose helpers open their servers in `World.present`. */
-import { onTestFinished } from 'vitest';
+import { afterAll, beforeAll, onTestFinished } from 'vitest';
 import { World } from './world.ts';
 
 /** For `beforeEach`, or the first line of a test. The world ends after the test's own cleanup. */
@@ -8,10 +8,10 @@ export async function openWorld(): Promise<void> {
   onTestFinished(() => world[Symbol.asyncDispose]());
 }
 
-/** For `beforeAll`, which calls the returned function after the last test. */
-export async function openSharedWorld(): Promise<() => Promise<void>> {
-  const world = await World.open();
-  return () => world[Symbol.asyncDispose]();
+/** Gives all tests of a file one world. Call it before the file's other hooks. */
+export function shareWorld(): void {
+  beforeAll(async () => void (await World.open()));
+  afterAll(() => World.present[Symbol.asyncDispose]());
 }
 
 /** The default outlasts a spoke's longest pause between two attempts to link. */

@@ -1,7 +1,7 @@
 /** Presence at one server, for members under a rule that follows references. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { eventReader } from '../../servers/event-reader.ts';
-import { openSharedWorld, settled } from '../../world/present.ts';
+import { settled, shareWorld } from '../../world/present.ts';
 import type { WorldServer } from '../../world/server.ts';
 import { bearer, tokenOf } from '../identity/tokens.ts';
 import { admin, user } from '../sinks/site.ts';
@@ -9,7 +9,7 @@ import { addIssue, definitions, onlyChanges, Page, presence, setPresence, wholeR
 import { openInWorld } from './site.ts';
 
 let server: WorldServer;
-beforeAll(openSharedWorld);
+shareWorld();
 beforeAll(async () => {
   server = await openInWorld(definitions);
 });

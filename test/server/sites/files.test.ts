@@ -10,7 +10,7 @@ import { silentLogger } from '../../servers/silent-logger.ts';
 import { claimsOf } from '../../servers/sites.ts';
 import { person } from '../../uploads/people.ts';
 import type { Hub, Shop } from '../../world/hub.ts';
-import { openSharedWorld, settled } from '../../world/present.ts';
+import { settled, shareWorld } from '../../world/present.ts';
 import { bearer, jwtSecret } from '../identity/tokens.ts';
 import {
   admin,
@@ -34,7 +34,7 @@ const mebibyte = 2 ** 20;
 let hub: Hub;
 let seven: Shop;
 let eight: Shop;
-beforeAll(openSharedWorld);
+shareWorld();
 beforeAll(async () => {
   hub = await openShops({ settings: { MAX_UPLOAD_BYTES: `${10 * mebibyte}` } });
   seven = await hub.openSpoke('store-7');

@@ -5,7 +5,7 @@ import { signSpokeToken } from '../../../server/identity/spoke-tokens.ts';
 import { lacksTls } from '../../../server/sites.ts';
 import { claimsOf, shopDefinitions } from '../../servers/sites.ts';
 import { type Hub, openHub } from '../../world/hub.ts';
-import { openSharedWorld, pass } from '../../world/present.ts';
+import { pass, shareWorld } from '../../world/present.ts';
 import { World } from '../../world/world.ts';
 import * as files from './files.ts';
 import { asUser, endSessions, errorsOf, healthAt, idsAt, order, ordering, recordingLogger, secrets } from './shop.ts';
@@ -13,7 +13,7 @@ import { openShops } from './world-shops.ts';
 
 const hubLogger = recordingLogger();
 let hub: Hub;
-beforeAll(openSharedWorld);
+shareWorld();
 beforeAll(async () => {
   const settings = { ...secrets, REPLICA_ID: 'web.spoke.example.org' };
   hub = await openHub({ settings, system: { logger: hubLogger } });

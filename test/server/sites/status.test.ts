@@ -8,7 +8,7 @@ import { blocksOf } from '../../guide/pages.ts';
 import type { TestServer } from '../../servers/tideline.ts';
 import { beginningMilliseconds } from '../../simulation/machine.ts';
 import { type Hub, openHub, type Shop } from '../../world/hub.ts';
-import { openSharedWorld, pass, settled } from '../../world/present.ts';
+import { pass, settled, shareWorld } from '../../world/present.ts';
 import { admin, user } from '../sinks/site.ts';
 import { closed, metricsOf, ordering, replicaAt, run, writeInVain } from './watched.ts';
 
@@ -17,7 +17,7 @@ let seven: Shop;
 let eight: Shop;
 const expiry = beginningMilliseconds / 1_000 + 3 * 24 * 60 * 60;
 
-beforeAll(openSharedWorld);
+shareWorld();
 beforeAll(async () => {
   const site = { replicas: 2 };
   hub = await openHub({ ...site, settings: closed });

@@ -3,13 +3,13 @@ import { beforeAll, expect, it } from 'vitest';
 import { deciderLimits } from '../../../common/limits/unique-values.ts';
 import { decidesHeader, erasesHeader } from '../../../server/sites/hub-settings.ts';
 import { type ShopOptions, withoutHeaders } from '../../world/hub.ts';
-import { openSharedWorld, settled } from '../../world/present.ts';
+import { settled, shareWorld } from '../../world/present.ts';
 import { openHeadOffice, withPeople } from '../sites/shops.ts';
 
 let hub: Awaited<ReturnType<typeof openHeadOffice>>;
 type Person = typeof hub.ann;
 
-beforeAll(openSharedWorld);
+shareWorld();
 beforeAll(async () => {
   const settings = { COLLECTIONS: fileURLToPath(new URL('./collections.ts', import.meta.url)) };
   hub = await openHeadOffice({ replicas: 2, settings });

@@ -7,12 +7,12 @@ import type { ClientOptions } from '../../../clients/client/types.ts';
 import { asAdmin, closedSite, type Member, upsert } from '../../clients/adapters/members.ts';
 import { Device, newMember, replicated } from '../../clients/device/site.ts';
 import { bearer } from '../../server/identity/tokens.ts';
-import { openSharedWorld, settled } from '../../world/present.ts';
+import { settled, shareWorld } from '../../world/present.ts';
 import type { Site } from '../../world/site.ts';
 import { World } from '../../world/world.ts';
 
 let site: Site;
-beforeAll(openSharedWorld);
+shareWorld();
 beforeAll(async () => {
   const settings = { ...closedSite, COLLECTIONS: join(import.meta.dirname, 'collections.ts') };
   site = await World.present.openSite({ settings, replicas: 2 });

@@ -1,13 +1,13 @@
 /** Unique values, sequences and `ifUnchangedSince`, when two sites decide while they are apart. */
 import { beforeAll, expect, it } from 'vitest';
 import type { Shop } from '../../world/hub.ts';
-import { openSharedWorld, settled } from '../../world/present.ts';
+import { settled, shareWorld } from '../../world/present.ts';
 import { edit, openHeadOffice, task, team, withPeople } from './shops.ts';
 
 let hub: Awaited<ReturnType<typeof openHeadOffice>>;
 let east: Awaited<ReturnType<typeof withPeople<Shop>>>;
 
-beforeAll(openSharedWorld);
+shareWorld();
 beforeAll(async () => {
   hub = await openHeadOffice();
   await hub.admin.write(team('red', 'east'));

@@ -2,7 +2,7 @@
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { lowered } from '../../simulation/sites/limits.ts';
 import type { Shop } from '../../world/hub.ts';
-import { openSharedWorld, pass, settled } from '../../world/present.ts';
+import { pass, settled, shareWorld } from '../../world/present.ts';
 import { remove } from '../earlier/site.ts';
 import { edit, openHeadOffice, task, team, withPeople } from './shops.ts';
 
@@ -10,7 +10,7 @@ let hub: Awaited<ReturnType<typeof openHeadOffice>>;
 let east: Awaited<ReturnType<typeof withPeople<Shop>>>;
 let west: typeof east;
 
-beforeAll(openSharedWorld);
+shareWorld();
 beforeAll(async () => {
   const twice = { replicas: 2 };
   hub = await openHeadOffice(twice);
