@@ -38,11 +38,16 @@ const memory = {
   retainList: uncounted,
 };
 
+const unknownFile = () => needsServer('an attachment that the device does not know');
+
 export const hasId = (id: string): Filter => ({ kind: 'eq', path: idPath, value: id });
 
-export interface Shortage extends Growth {
+/** What a query lacks, although it has run to its end. */
+export interface Shortage {
+  /** Undefined unless a larger window would help. */
+  readonly growth?: Growth;
   readonly error: NotSyncedError;
-  /** Whether the result has a right beginning of the page, and tells that more follows. */
+  /** Whether the result serves offline, as a page does that begins right and tells that more follows. */
   isTold?: boolean;
 }
 
@@ -119,12 +124,17 @@ export class LocalReader implements SharedReader, Evidence {
 
   /** The device has only the records of files that its user sees, or has added. */
   accessTo(id: string): AttachmentAccess {
-    this.system(attachmentsCollection, id);
+    if (!this.slot(attachmentsCollection, id)) this.miss(unknownFile());
     return { through: undefined };
   }
 
-  system(collection: string, id: string): Row {
-    return this.slot(collection, id) ?? this.miss(needsServer('an attachment that the device does not know'));
+  /** The server sends no record of an erased file. Only the server knows whether somebody has uploaded it again. */
+  system(collection: string, id: string): Row | undefined {
+    const record = this.slot(collection, id);
+    if (record) return record;
+    if (this.shortages === undefined) return this.miss(unknownFile());
+    this.shortages.push({ error: unknownFile(), isTold: true });
+    return undefined;
   }
 
   /** S21. Only the fields that the server answers depend on it. */
@@ -165,7 +175,7 @@ export class LocalReader implements SharedReader, Evidence {
     const [{ scope }, size] = [edge.window, edge.size + least.rows];
     const window = JSON.stringify({ collection, where: scope.where, orderBy: scope.orderBy, first: size });
     if (this.shortages === undefined) return miss(window);
-    const shortage: Shortage = { scope, size, error: coverage.missing(collection, filter, window) };
+    const shortage: Shortage = { growth: { scope, size }, error: coverage.missing(collection, filter, window) };
     this.shortages.push(shortage);
     const short = shortPage(least.read, miss, () => {
       shortage.isTold = true;

@@ -51,9 +51,9 @@ export class Watch {
     const [shortage] = reader.shortages;
     if (shortage === undefined || answer.kind === 'uncovered') return answer;
     this.#former = undefined;
-    const growths = reader.shortages.map(({ scope, size }) => ({ scope, size }));
+    const growths = reader.shortages.flatMap(({ growth }) => growth ?? []);
     const isTold = reader.shortages.every((one) => one.isTold);
-    return { ...uncovered(isTold ? answer.result : notSynced(shortage.error)), growths };
+    return { ...uncovered(isTold ? answer.result : notSynced(shortage.error)), ...(growths.length > 0 && { growths }) };
   }
 
   #run(plan: Plan, reader: LocalReader): LocalAnswer {
