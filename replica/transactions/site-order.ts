@@ -114,6 +114,10 @@ export class SiteOrder implements StateWatcher, LinkWatcher {
     this.#turns.applied(delta, isVoid);
   }
 
+  get isCutOff(): boolean {
+    return this.#options.link.kind !== 'attached';
+  }
+
   linkChanged(): void {
     this.#release();
   }

@@ -19,13 +19,14 @@ import { observedAtSpoke } from './spoke-writes.ts';
 export interface WritingSite {
   readonly state: ReplicaState;
   readonly standing: TokenPlacer;
+  readonly order: { readonly isCutOff: boolean };
   readonly hubCollections: () => HubCollections | undefined;
   readonly ownersOf?: OwnersOf | undefined;
 }
 
 /** @throws {PayloadTooLargeError} @throws {ForbiddenError} @throws {StoreUnavailableError} */
 export function* writesOf(
-  { state, standing, hubCollections, ownersOf }: WritingSite,
+  { state, standing, order, hubCollections, ownersOf }: WritingSite,
   view: PrivateView,
   earlier: EarlierWrite | undefined,
 ): Steps<Pick<Delta, 'operations' | 'observed'>> {
@@ -38,6 +39,9 @@ export function* writesOf(
   const operations = shared ? yield* withDepartures(shared, prefix, view, written) : written;
   const observed = yield* observedAtSpoke(prefix, view, operations);
   if (!observed && earlier) return { operations, observed: tokenForUndos({ state, standing }, view, earlier, written) };
+  // H43. Only a delta with such numbers leaves its causal context in its versions.
+  if (!observed && order.isCutOff && prefix.events.sinks.has(historySink))
+    return { operations, observed: recordOfToken(prefix.head) };
   return { operations, observed: erased && observed ? yield* erased.withSeenTombstones(written, observed) : observed };
 }
 

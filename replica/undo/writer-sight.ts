@@ -9,6 +9,7 @@ import { isRestored } from '../crdt/originals.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import type { Writer } from '../crdt/version.ts';
 import type { Write } from '../crdt/written-paths.ts';
+import { spokeOf } from '../names/spoke-names.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import type { DocumentVersion } from '../versions.ts';
 import { isShownByToken } from './recorded-token.ts';
@@ -50,7 +51,15 @@ export class WriterSight {
     if (isSeenByAll(stamp, this.before)) return true;
     // S3. A spoke's write covers each entry that it has dropped there.
     if (this.#writer && !this.#writer.earlier && !isRestored(stamp)) return this.#writer.covers(stamp);
+    if (this.#hasDroppedNothing) return false;
     return this.#recorded(stamp) ?? millisecondsOf(stamp.time) <= this.version.writtenAt;
+  }
+
+  /** S3. An ordinary write of a spoke lacks its context only if it has dropped no entry there. */
+  get #hasDroppedNothing(): boolean {
+    const { isFromHub, undoes, time, writtenAt } = this.version;
+    const isOrdinary = !isFromHub && undoes === undefined && writtenAt === time;
+    return isOrdinary && !this.#writer && Boolean(this.dot && spokeOf(this.dot.origin));
   }
 
   /** Whether the writer made a write without knowing of an earlier version. */
@@ -76,7 +85,7 @@ export class WriterSight {
   /** Undefined unless the version has a causal context that can tell. */
   #recorded(stamp: Stamp): boolean | undefined {
     const writer = this.#writer;
-    if (writer?.earlier === undefined) return writer?.covers(stamp) ? true : undefined;
+    if (writer?.earlier === undefined) return writer && (writer.covers(stamp) || isShownByToken(writer, stamp));
     const { client } = writer.earlier;
     // W1. A client has seen its own former writes.
     return (client !== undefined && isOfClient(stamp, client)) || isShownByToken(writer, stamp);

@@ -107,13 +107,13 @@ describe.each(['before', 'after'])('H39: an offline edit that was made %s the mi
 });
 
 describe.each(['a replica that is cut off', 'a spoke', 'the hub'])('H39: an edit at %s', (place) => {
-  async function openSides() {
+  async function openSides(seen = 'set: { note: "second" }') {
     const isReplica = place.includes('replica');
     const clinic = await openClinic(undefined, isReplica ? 2 : 1);
     const { site, world } = clinic;
     const spoke = isReplica ? undefined : await site.openSpoke('branch-1', { kind: 'branch' });
     const other = spoke?.at(0) ?? site.at(1);
-    await clinic.bob.did(edit('set: { note: "second" }'));
+    await clinic.bob.did(edit(seen));
     await world.settled();
     if (spoke) spoke.line.cut();
     else other.cutFromRedis();
@@ -139,6 +139,20 @@ describe.each(['a replica that is cut off', 'a spoke', 'the hub'])('H39: an edit
     expect.soft(await bob.undo(mistake)).toEqual([1]);
 
     expect(await read()).toEqual({ ...former, title: 'off', note: 'off', tags: { ...former.tags, ':off': true } });
+  });
+
+  // A refresh does not tell a spoke what the hub's writers had seen.
+  const formerTitles = place === 'the hub' ? [] : ['a title', 'no title'];
+
+  it.each(formerTitles)('H43: over %s meets an older value that only the mistake had replaced', async (former) => {
+    const { ann, bob, heal, read } = await openSides(former === 'no title' ? 'remove: [title]' : undefined);
+    await bob.did(edit(title('second')));
+    const mistake = await bob.did(edit(title('mistake')));
+    await ann.did(edit(title('off')));
+    await heal();
+
+    expect(await bob.undo(mistake)).toEqual([1]);
+    expect(await read()).toMatchObject({ title: 'off', lost: ['second'] });
   });
 
   it('keeps a document that both have created', async () => {
