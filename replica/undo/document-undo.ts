@@ -118,7 +118,8 @@ export class DocumentUndo {
     const asked = isUpdate ? this.#doubts : wholeDocument;
     const mayPass = isAlone && !this.#hasNewRival();
     this.#later = yield* LaterWrites.since(this.version, lineages, this.#server, mayPass ? asked : undefined);
-    this.#merges = new MergedUndo(storedRoot(this.present), this.#later, this.#server.migrated(this.before));
+    const migrated = this.#server.migrated(this.before);
+    this.#merges = new MergedUndo(storedRoot(this.present), this.#later, storedRoot(this.before), migrated);
     this.#decide();
     if (!this.#hasMerged) return;
     if (isAlone && this.#isEmpty) this.changes.push(emptyChange);

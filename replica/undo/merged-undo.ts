@@ -26,14 +26,17 @@ export type Merge =
 export class MergedUndo {
   readonly #root: MaybeNode;
   readonly #migrated: MaybeNode;
+  readonly #former: MaybeNode;
   readonly #later: LaterWrites | undefined;
 
   /**
    * @param root the document as it is stored now
    * @param later undefined for a first look, without the history
-   * @param migrated the document before the transaction, as `migrate` would leave it
+   * @param former the document before the transaction
+   * @param migrated that document as `migrate` would leave it
    */
-  constructor(root: MaybeNode, later?: LaterWrites, migrated?: MaybeNode) {
+  constructor(root: MaybeNode, later?: LaterWrites, former?: MaybeNode, migrated?: MaybeNode) {
+    this.#former = former;
     this.#migrated = migrated;
     this.#root = root;
     this.#later = later;
@@ -62,7 +65,11 @@ export class MergedUndo {
     const crossing = later.crossing(path);
     if (crossing === undefined) return undefined;
     const { before, after, present } = nodes;
-    if (!crossing.hasEdits && later.isMigrated(path)) return { kind: 'replace', node: nodeAt(this.#migrated, path) };
+    if (!crossing.hasEdits && later.isMigrated(path)) {
+      const migrated = nodeAt(this.#migrated, path);
+      // D19. Only `before` has what a set showed of its default.
+      return { kind: 'replace', node: sameNode(migrated, nodeAt(this.#former, path)) ? before : migrated };
+    }
     // H23. A reset has taken the increments away already.
     if (countedBetween(before, after)) return undefined;
     if (!later.isReplaced(path)) {

@@ -1,4 +1,5 @@
 /** H42. What migrations have made of a transaction's writes. */
+import { isFill } from '../crdt/backfill.ts';
 import { isImpliedSet } from '../crdt/implied-sets.ts';
 import { isLive, nodeAt, sameNode } from '../crdt/node.ts';
 import { shownValue } from '../crdt/shown.ts';
@@ -31,13 +32,23 @@ export class Backfills {
     const { version } = sight;
     if (version.undoes !== undefined || kind === 'increment' || path.length === 0) return false;
     const left = stampsIn(nodeAt(sight.after, path));
-    if (!this.#rewritten.has(formatKeypath(path))) return left.length === 0 && this.#clears(path);
+    if (!this.#rewritten.has(formatKeypath(path)))
+      return left.length === 0 && (this.#storesSetOf(path) || this.#clears(path));
     // An edit leaves an entry of its own transaction. A refresh has none, so its entries must be known ones.
     const isEdit = (stamp: Stamp) =>
       !stamp.isDefault && (version.isFromHub ? !undone.wrote(stamp) : sight.wrote(stamp));
     if (left.length === 0 || left.some(isEdit)) return false;
     // D19. A user's discard of a default's member is default data too.
     return path.length === 1 || !isImpliedSet(sight.document?.state, path.slice(0, -1));
+  }
+
+  /** D19. `tideline migrate --defaults` gives a set presence, and drops the marks of its discarded members. */
+  #storesSetOf(member: Path): boolean {
+    const sight = this.#sight;
+    const presence = nodeAt(sight.after, member.slice(0, -1))?.map?.presence ?? [];
+    const isDiscarded = nodeAt(sight.before, member)?.registers[0]?.value === false;
+    const wasImplied = nodeAt(sight.before, member.slice(0, -1))?.map?.hasPresence === false;
+    return isDiscarded && wasImplied && presence.some(isFill);
   }
 
   /** A removal leaves no stamp, so only the function can tell whether it removes a node. */

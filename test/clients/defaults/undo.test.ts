@@ -27,6 +27,11 @@ const replacements = (fields: string) => [
 ];
 const edits = (path: string) =>
   ['add', 'discard'].flatMap((kind) => ['a', 'b', 'x'].map((tag) => update(kind, path, `["${tag}"]`)));
+const storing = 'migrateDocuments(collection: "notes", ids: [$id], defaults: true)';
+const aroundStoring = (write: string): Step[][] => [
+  [write, storing, 0, 2],
+  [write, 0, storing, 1, 3],
+];
 const lists = ['[]', '["a", "x"]', '["a", "b"]'];
 
 const subjects: readonly { field: string; writes: readonly string[]; examples: readonly Step[][] }[] = [
@@ -34,12 +39,13 @@ const subjects: readonly { field: string; writes: readonly string[]; examples: r
     field: 'tags',
     writes: [...edits('tags'), ...lists.flatMap((list) => replacements(`tags: ${list}`))],
     examples: [
+      ...edits('tags').flatMap(aroundStoring),
       ...edits('tags').map((edit) => [set('tags: ["z"]'), edit, 0, 2]),
       ...replacements('tags: ["a", "x"]').map((write) => [update('discard', 'tags', '["a"]'), 0, write, 1]),
       [update('add', 'tags', '["x"]'), update('discard', 'tags', '["x"]'), set('tags: ["z"]'), 1],
     ],
   },
-  { field: 'rank', writes: ['rank: 3', 'rank: 4'].flatMap(replacements), examples: [] },
+  { field: 'rank', writes: ['rank: 3', 'rank: 4'].flatMap(replacements), examples: aroundStoring(set('rank: 4')) },
   {
     field: 'look { rank tags }',
     writes: [
@@ -47,7 +53,10 @@ const subjects: readonly { field: string; writes: readonly string[]; examples: r
       update('set', 'look.rank', '5'),
       ...lists.flatMap((list, index) => replacements(`look: { rank: ${index + 2}, tags: ${list} }`)),
     ],
-    examples: edits('look.tags').map((edit) => [set('look: { rank: 4, tags: [] }'), edit, 0, 2]),
+    examples: [
+      ...aroundStoring(update('discard', 'look.tags', '["a"]')),
+      ...edits('look.tags').map((edit) => [set('look: { rank: 4, tags: [] }'), edit, 0, 2]),
+    ],
   },
   {
     field: 'extra',
