@@ -38,7 +38,7 @@ export function backfillStamp(root: DocumentNode | undefined, backfill: Backfill
     const isReplaced = unseen.some((other) => !siblings.some((sibling) => isSameDot(sibling, other)));
     if (isCopied || isReplaced) return undefined;
   }
-  return present.some((other) => isEdit(other) && writer.covers(other)) ? stamp : derivedFrom(stamp);
+  return present.some((other) => isEdit(other) && writer.covers(other)) ? stamp : derivedFrom(stamp, kind);
 }
 
 /** A removed document and a remnant get no fill. */

@@ -40,12 +40,14 @@ export const withoutBackfills = <Operation extends Backfilling>(
 
 /** Takes the place of the last digit of the client's hash, so documents keep their format. */
 const derivedSign = '+';
+const copiedSign = '=';
 const noClient = '0'.repeat(16);
 
-export const derivedClient = (client = noClient): string => client.slice(0, -1) + derivedSign;
+/** Whether a migration has computed an entry from a field that it has left in place. */
+export const isCopy = ({ client }: Stamp): boolean => client?.endsWith(copiedSign) ?? false;
 
 /** Whether a migration has computed an entry from another node, or from nothing. */
-export const isDerived = ({ client }: Stamp): boolean => client?.endsWith(derivedSign) ?? false;
+export const isDerived = (stamp: Stamp): boolean => stamp.client?.endsWith(derivedSign) || isCopy(stamp);
 
 /** Whether somebody wrote an entry into its field, in whatever spelling. */
 export const isEdit = (stamp: Stamp): boolean => !stamp.isDefault && !isDerived(stamp);
@@ -54,8 +56,9 @@ export const isEdit = (stamp: Stamp): boolean => !stamp.isDefault && !isDerived(
 export const isFill = (dot: Pick<Dot, 'origin'>): boolean => dot instanceof Stamp && dot.isDefault && isDerived(dot);
 
 /** The mark of a restored entry has no room for the sign. */
-export function derivedFrom(stamp: Stamp): Stamp {
+export function derivedFrom(stamp: Stamp, kind?: Backfill['kind']): Stamp {
   if (isRestored(stamp)) return stamp;
-  const { log, position, origin, number, time, isDefault, client, isEarlier } = stamp;
-  return makeStamp(log, position, origin, number, time, isDefault, { client: derivedClient(client), isEarlier });
+  const { log, position, origin, number, time, isDefault, client = noClient, isEarlier } = stamp;
+  const signed = client.slice(0, -1) + (kind === 'copy' ? copiedSign : derivedSign);
+  return makeStamp(log, position, origin, number, time, isDefault, { client: signed, isEarlier });
 }

@@ -2,7 +2,7 @@
  * S37, S38. A backfill leaves no dot of its own (M39). So only a comparison tells that one site has migrated a
  * document, and the other has not.
  */
-import { isDerived } from '../crdt/backfill.ts';
+import { isCopy, isDerived } from '../crdt/backfill.ts';
 import type { DotName } from '../crdt/delta.ts';
 import type { DocumentNode } from '../crdt/document-node.ts';
 import { liveEntries, stampsAt } from '../crdt/live-entries.ts';
@@ -27,6 +27,20 @@ export function movedIn(root: MaybeNode, other: MaybeNode): (entry: DotName) => 
     sources ??= distinctDots(surplusOf(other, root));
     return isAmong(sources, entry);
   };
+}
+
+/**
+ * The keys of the fields that a migration has copied from entries that the other document has too, if nobody has
+ * written these fields there. The removal of such a copy would have left a null (D32).
+ */
+export function copiedIn(root: MaybeNode, other: MaybeNode): ReadonlySet<string> {
+  const copies = liveEntries(root, []).filter(({ stamp }) => isCopy(stamp));
+  if (copies.length === 0) return new Set();
+  const written = liveEntries(other, []).filter(({ path, stamp }) => path.length > 0 && !stamp.isDefault);
+  const sources = distinctDots(written.map(({ stamp }) => stamp));
+  const keys = new Set(copies.flatMap(({ path, stamp }) => (isAmong(sources, stamp) ? path.slice(0, 1) : [])));
+  for (const { path } of written) keys.delete(path[0] ?? '');
+  return keys;
 }
 
 /** The dots of the other node's registers that have another value or another type in the node. */

@@ -1,7 +1,7 @@
 /** H24. Makes and reads the marks by which restored entries stand for their originals. */
 
 import { undoLimits } from '../../common/limits/history.ts';
-import { derivedClient, isDerived } from '../crdt/backfill.ts';
+import { isDerived } from '../crdt/backfill.ts';
 import type { DocumentName } from '../crdt/delta.ts';
 import { stampsInNode } from '../crdt/document.ts';
 import { isRestored, markSign, type Original } from '../crdt/originals.ts';
@@ -53,7 +53,7 @@ export function originalOf(stamps: readonly Stamp[]): Original {
 export const isOfClient = (stamp: Stamp, client: string): boolean =>
   isRestored(stamp)
     ? client.startsWith(markOf(stamp).client)
-    : stamp.client === (isDerived(stamp) ? derivedClient(client) : client);
+    : stamp.client === client || (isDerived(stamp) && stamp.client?.slice(0, -1) === client.slice(0, -1));
 
 /** Whether a client had seen the original with a time. Undefined if that is too many versions back. */
 export type SeenTimes = (time: Time) => boolean | undefined;

@@ -16,7 +16,7 @@ import type { Origin, Time } from '../../crdt/version.ts';
 import { hasReached, sumOf } from '../../crdt/voided.ts';
 import { sha1 } from '../../log/sealed.ts';
 import type { Path } from '../../values/keypath.ts';
-import { hasDot, movedIn, rewrittenIn, surplusOf } from '../migrated-entries.ts';
+import { copiedIn, hasDot, movedIn, rewrittenIn, surplusOf } from '../migrated-entries.ts';
 
 export interface Histories {
   /** Whether the state of the hub that the spoke shows had this write. */
@@ -37,6 +37,8 @@ export interface LostOperation {
 interface Comparison extends Histories {
   /** Whether the copy has the newer spelling of the values that both sites have. */
   readonly isCopyAhead: boolean;
+  /** The keys of the fields that only a migration at the hub has written. */
+  readonly newFields: ReadonlySet<string>;
   /** Whether only a migration has given the copy an entry. */
   isMigrated(stamp: Stamp): boolean;
 }
@@ -53,6 +55,7 @@ export function lostPart(
     ...histories,
     isKnownToSpoke: (dot) => histories.isKnownToSpoke(dot) && (isUnchanged || !isMovedAtHub(dot)),
     isCopyAhead: isUnchanged || surplusOf(copy?.root, held?.root).some(isDerived),
+    newFields: isUnchanged ? new Set() : copiedIn(held?.root, copy?.root),
     isMigrated: movedIn(copy?.root, held?.root),
   });
 }
@@ -106,7 +109,8 @@ function* lostAt(
     isMigrated: (stamp: Stamp) => isAmong(rewritten, stamp) || histories.isMigrated(stamp),
   };
   for (const key of new Set([...copy.map, ...(held.map ?? [])].map(([name]) => name)))
-    yield* lostAt(copy.map.get(key), held.map?.get(key), below, [...path, key]);
+    if (path.length > 0 || !histories.newFields.has(key))
+      yield* lostAt(copy.map.get(key), held.map?.get(key), below, [...path, key]);
 }
 
 interface Entry {

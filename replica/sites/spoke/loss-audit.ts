@@ -105,13 +105,13 @@ export class LossAudit {
   #isRevived(name: DocumentName, theirs: DocumentState, own: DocumentState | undefined): boolean {
     const { hub, unsettled } = this.#prefix;
     // A replay only takes known entries away, and a busy counter has a record for each write of the backlog.
-    if (!revives(theirs.root, own?.root, this.#isKnown)) return false;
+    if (!revives(theirs, own?.root, this.#isKnown)) return false;
     let merged: DocumentState | undefined = theirs;
     for (const [count, index] of unsettled.touches(name)) {
       const record = count > hub.settled ? hub.record(count) : undefined;
       if (record) merged = replayed(merged, record, index);
     }
-    if (merged === undefined || !revives(merged.root, own?.root, this.#isKnown)) return false;
+    if (merged === undefined || !revives(merged, own?.root, this.#isKnown)) return false;
     if (!this.#lacksCursor && documentExists(own)) return true;
     return (own !== undefined && stampsInNode(own.root).some(this.#isKnown)) || this.#wasInScope(name, theirs);
   }

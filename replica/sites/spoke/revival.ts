@@ -2,21 +2,28 @@
 
 import type { Cell, Counter } from '../../crdt/counter.ts';
 import type { DotName } from '../../crdt/delta.ts';
-import type { DocumentNode } from '../../crdt/document-node.ts';
+import type { DocumentNode, DocumentState } from '../../crdt/document-node.ts';
 import { counterIsLive, isLive } from '../../crdt/node.ts';
 import { compareDots, distinctDots, isAmong } from '../../crdt/observed.ts';
 import type { Entry } from '../../crdt/stamp.ts';
-import { movedIn, rewrittenIn } from '../migrated-entries.ts';
+import { copiedIn, movedIn, rewrittenIn } from '../migrated-entries.ts';
 
 /** Whether the hub had this write at the spoke's cursor. */
 type IsKnown = (dot: DotName) => boolean;
 
-export function revives(theirs: DocumentNode, own: DocumentNode | undefined, isKnown: IsKnown): boolean {
-  const isMoved = movedIn(theirs, own);
-  return revivesAt(theirs, own, (dot) => isKnown(dot) && !isMoved(dot));
+export function revives({ root, lastWriter }: DocumentState, own: DocumentNode | undefined, isKnown: IsKnown): boolean {
+  const isMoved = movedIn(root, own);
+  const copied = isKnown(lastWriter) ? undefined : copiedIn(root, own);
+  return revivesAt(root, own, (dot) => isKnown(dot) && !isMoved(dot), copied);
 }
 
-function revivesAt(theirs: DocumentNode, own: DocumentNode | undefined, isKnown: IsKnown): boolean {
+/** @param copied the keys of the members to pass over */
+function revivesAt(
+  theirs: DocumentNode,
+  own: DocumentNode | undefined,
+  isKnown: IsKnown,
+  copied?: ReadonlySet<string>,
+): boolean {
   // A migration has turned the spoke's register into a map or a counter.
   if (theirs.registers.length === 0 && rewrittenIn(theirs, own).length > 0) return false;
   const { registers, map, counter } = theirs;
@@ -26,7 +33,7 @@ function revivesAt(theirs: DocumentNode, own: DocumentNode | undefined, isKnown:
   if (own?.map?.hasPresence === false && map?.presence.some(isKnown)) return true;
   if (showsDropped(registers, own?.registers ?? [], isKnown)) return true;
   if (counterIsLive(counter) && countsReset(counter, own?.counter, isKnown)) return true;
-  return [...(map ?? [])].some(([key, child]) => revivesAt(child, own?.map?.get(key), isKnown));
+  return [...(map ?? [])].some(([key, child]) => !copied?.has(key) && revivesAt(child, own?.map?.get(key), isKnown));
 }
 
 function showsDropped([shown]: readonly Entry<unknown>[], own: readonly Entry<unknown>[], isKnown: IsKnown): boolean {
