@@ -37,7 +37,7 @@ export function* writesOf(
   if (erased && earlier) written = yield* erased.withoutLate(written, new ClientSight(earlier, prefix, standing));
   const shared = hubCollections();
   const operations = shared ? yield* withDepartures(shared, prefix, view, written) : written;
-  const observed = yield* observedAtSpoke(prefix, view, operations);
+  const observed = yield* observedAtSpoke(prefix, view, operations, earlier !== undefined);
   if (!observed && earlier) return { operations, observed: tokenForUndos({ state, standing }, view, earlier, written) };
   // H43. Only a delta with such numbers leaves its causal context in its versions.
   if (!observed && order.isCutOff && prefix.events.sinks.has(historySink))

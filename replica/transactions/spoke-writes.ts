@@ -24,6 +24,7 @@ export function* observedAtSpoke(
   logged: StateReader & { readonly hub: HubRecords },
   view: Pick<PrivateView, 'origin' | 'number' | 'time' | 'formerOf'>,
   operations: readonly DocumentOperations[],
+  isEarlier: boolean,
 ): Steps<Numbers | undefined> {
   const { hub } = logged;
   const { name, shared, writable } = hub.settings;
@@ -40,6 +41,8 @@ export function* observedAtSpoke(
   const writer = new ObservingWriter(origin, number, time);
   for (const touched of judgedOperations) {
     const former = view.formerOf(touched.collection, touched.id);
+    // H35. The last write may have left no entry to drop. The client of an earlier write may not have seen it.
+    if (documentExists(former) && !isEarlier) writer.covers(former.lastStamp);
     const filter = filterOf(hub.settings, touched.collection);
     const state = former || filter ? applyOperations(former, touched.operations, writer) : undefined;
     // S7

@@ -22,6 +22,8 @@ export interface Completion {
   readonly removal: { readonly transaction: string; readonly writer: Writer } | undefined;
 }
 
+type HadSeen = (stamp: Stamp) => boolean;
+
 const concerns = ({ undo }: Pair, path: Path): boolean =>
   undo.kind === 'created' || undo.writes.some((write) => overlaps(write.path, path));
 
@@ -93,17 +95,17 @@ export class ConcurrentRemovals {
   *#completions(version: DocumentVersion, sight: VersionSight, all: readonly Pair[]): Steps<readonly Completion[]> {
     const { writer, removals } = sight;
     const completions: Completion[] = [];
-    let writers: readonly Writer[] | undefined;
+    let hadSeen: HadSeen | undefined;
     for (const removal of removals) {
       const { path, floors, observed } = removal;
       const pairs = all.filter((pair) => concerns(pair, path));
       yield;
       if (!pairs.some(({ undone }) => undone.number < version.number)) continue;
-      writers ??= yield* this.#writersUpTo(version, writer, all);
+      hadSeen ??= yield* this.#sightOf(version, writer, all);
       // What the transaction wrote after its removal stays.
       const covers = (stamp: Stamp) =>
         compareDots(stamp, writer) !== 0 &&
-        (observed ? isSeenByClient(removal, writer, stamp) : !!writers?.some((one) => one.covers(stamp)));
+        (observed ? isSeenByClient(removal, writer, stamp) : hadSeen?.(stamp) === true);
       const leftovers = new Leftovers({ path, floors, covers });
       yield* each(pairs, (pair) => isSecondRemoval(pair) || leftovers.add(pair.undo, pair.undone));
       completions.push({ leftovers, removal: { transaction: version.transaction, writer } });
@@ -111,18 +113,26 @@ export class ConcurrentRemovals {
     return completions;
   }
 
-  /** S3. A spoke's write names only the dots that it drops. Its former writes tell what else it had seen. */
-  *#writersUpTo(removal: DocumentVersion, writer: Writer, pairs: readonly Pair[]): Steps<readonly Writer[]> {
+  /**
+   * S3. A spoke's write names only a few dots. Its former writes tell what else it had seen. A spoke shows one state of
+   * its hub, so it had also seen all that the hub had logged before any of these dots.
+   */
+  *#sightOf(removal: DocumentVersion, writer: Writer, pairs: readonly Pair[]): Steps<HadSeen> {
+    const spoke = spokeOf(writer.origin);
     const writers = [writer];
-    if (spokeOf(writer.origin) === undefined) return writers;
+    const isNamed = (stamp: Stamp) => writers.some((one) => one.covers(stamp));
+    if (spoke === undefined) return isNamed;
     const oldest = pairs.reduce((least, { undone }) => Math.min(least, undone.number), removal.number);
-    for (const version of this.#versions.withSight(removal, removal.number)) {
-      if (version.number <= oldest) break;
+    for (const version of this.#versions.ofDocument(removal, removal.number)) {
+      if (version.number < oldest) break;
       const former = version.sight()?.writer;
       if (former && writer.covers(former)) writers.push(former);
+      const last = version.stateAfter()?.lastStamp;
+      if (last && spokeOf(last.origin) !== spoke && isNamed(last))
+        return (stamp) => isNamed(stamp) || (stamp.log === last.log && stamp.position <= last.position);
       yield;
     }
-    return writers;
+    return isNamed;
   }
 
   /** A hub that was restored from a backup lacks entries that nobody has removed. Its history lacks their times too. */
