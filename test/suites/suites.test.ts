@@ -126,7 +126,8 @@ describe('the suites of this repository', () => {
         ...Object.keys({ ...dependencies, ...devDependencies, ...optionalDependencies }),
       ];
       const faults = used.flatMap((file) =>
-        importsOf(file)
+        // An import of types loads nothing.
+        importsOf({ ...file, text: file.text.replaceAll(/^import type [^;]*;/gm, '') })
           .packages.filter((imported) => !isBuiltin(imported) && !installed.includes(imported))
           .map((imported) => `${file.path} imports ${imported}: move the test that reaches it to test/clients/`),
       );
