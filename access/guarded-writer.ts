@@ -67,6 +67,7 @@ type Check = (outcome: StoredDocument, referred: Referred) => void;
 const noPaths: readonly Path[] = [];
 
 export class GuardedWriter extends GuardedReader {
+  #migrations: MigratedWrites | undefined;
   readonly #writer: DocumentWriter;
   readonly #touched: Touched | undefined;
   readonly #observer: RuleObserver | undefined;
@@ -92,7 +93,8 @@ export class GuardedWriter extends GuardedReader {
 
   /** No rule judges these writes. */
   get migrations(): MigratedWrites {
-    return new MigratedWrites(this.#writer, this.isUnlimited, () => this.forgetSearches());
+    this.#migrations ??= new MigratedWrites(this.#writer, this.isUnlimited, () => this.forgetSearches());
+    return this.#migrations;
   }
 
   get shownRows(): ShownRows {

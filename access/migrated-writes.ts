@@ -8,7 +8,7 @@ import { memoized } from '../common/memoized.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
 import { limitedFields, overfullField, valueGivenBy } from '../definitions/index-entries.ts';
 import { readAs } from '../definitions/kinds.ts';
-import { migrated } from '../definitions/migrate.ts';
+import { isOld, migrated } from '../definitions/migrate.ts';
 import {
   type BackfillOptions,
   backfillOf,
@@ -19,6 +19,7 @@ import {
   sequelOf,
 } from '../definitions/migrated-fields.ts';
 import { renamedDiscards } from '../definitions/migrated-inputs.ts';
+import { MovedRemovals } from '../definitions/migrated-removals.ts';
 import { fieldLost } from '../definitions/required.ts';
 import { uniqueKeysOf } from '../definitions/unique-keys.ts';
 import { failureOf } from '../definitions/value-checks.ts';
@@ -40,7 +41,7 @@ import type { Value } from '../replica/values/value.ts';
 export interface MigratedWrite {
   readonly definition: CollectionDefinition;
   /** The keypaths that it names, each with the value that it gives, unchecked. */
-  readonly given: readonly { readonly path: Path; readonly value?: Value }[];
+  readonly given: readonly { readonly kind?: UpdateOperation['kind']; readonly path: Path; readonly value?: Value }[];
   /** The keys of the fields that it replaces as a whole. */
   readonly replaced: readonly string[];
   argumentOf(path: Path): string;
@@ -66,6 +67,8 @@ export class MigratedWrites {
   readonly #writer: DocumentWriter;
   readonly #isUnlimited: boolean;
   readonly #changed: () => void;
+  /** The document of the last write, before its backfill. */
+  #prepared: { readonly write: MigratedWrite; readonly found: StoredDocument } | undefined;
 
   /** @param changed is called after each write */
   constructor(writer: DocumentWriter, isUnlimited: boolean, changed: () => void) {
@@ -74,12 +77,12 @@ export class MigratedWrites {
     this.#changed = changed;
   }
 
-  /** D36. The work of `tideline migrate`. Unlike an undo, the command can wait until all replicas are upgraded. */
+  /** D36. The work of `tideline migrate`. */
   migrateByCommand(definition: CollectionDefinition, id: string): Outcome {
-    this.#writer.requireBackfills();
+    const hasBackfills = this.#writer.tryBackfills();
     const found = this.#writer.get(definition.name, id);
     // A spoke decides nothing in a shared collection, and its hub may skip backfills.
-    return found && this.migrate(definition, id, this.#writer.decides(found, []));
+    return found && this.migrate(definition, id, hasBackfills && this.#writer.decides(found, []));
   }
 
   /** D36. Brings a document up to date, under a condition. Undefined if the document stays as it is. */
@@ -124,8 +127,10 @@ export class MigratedWrites {
   }
 
   /** D31. Brings a document up to date before a write, unless that could make the write fail. */
-  prepare({ definition, replaced }: MigratedWrite, document: StoredDocument): void {
+  prepare(write: MigratedWrite, document: StoredDocument): void {
+    const { definition, replaced } = write;
     const stored = asStored(document);
+    this.#prepared = { write, found: stored };
     const isConstrained = (path: Path) => constrainedPaths(definition).some((one) => overlaps(one, path));
     // A new field is backfilled all the same: its value may come from an edit that the write had not seen.
     const skipped = replaced.filter((key) => isLive(nodeAt(stored.state.root, [key])) || isConstrained([key]));
@@ -143,7 +148,9 @@ export class MigratedWrites {
    */
   complete(write: MigratedWrite, before: StoredDocument | undefined, made: StoredDocument) {
     const { definition, given } = write;
-    const written = before ? this.#update(definition, made, discardsOf(write, asStored(before))) : made;
+    const removals = before && this.#removalsOf(write, asStored(before));
+    if (removals?.refusal) return { after: made, refusal: removals.refusal };
+    const written = this.#update(definition, made, removals?.operations ?? []);
     const keys = [...new Set(given.flatMap(({ path }) => path.slice(0, 1)))];
     const change = { before: before && asStored(before), after: asStored(written) };
     const { operations, backfills = [], problem } = sequelOf(definition, change, keys);
@@ -158,6 +165,23 @@ export class MigratedWrites {
       return { after, refusal: refusalOf(misfit, argument.endsWith(name) ? argument : `${argument}.${name}`) };
     }
     return { after, refusal: problem === undefined ? undefined : this.#refusal(write, problem) };
+  }
+
+  /** D40, D42. Follows the values that a write removes to their new places. */
+  #removalsOf(write: MigratedWrite, before: StoredDocument) {
+    const { definition, given } = write;
+    const { sight } = this.#writer;
+    const discards = discardsOf(write, before);
+    const isDiscard = (path: Path) =>
+      !isOld(definition, path[0] ?? '') && fieldBelow(rootOf(definition), path.slice(0, -1))?.kind === 'setOf';
+    const cleared = given.filter(({ kind, path, value }) => (kind === 'remove' || value === null) && !isDiscard(path));
+    if (!sight || this.#prepared?.write !== write || cleared.length === 0) return { operations: discards };
+    const { found } = this.#prepared;
+    const named = new Set(given.map(({ path }) => formatKeypath(path)));
+    const isNamed = (path: Path) => path.some((_, depth) => named.has(formatKeypath(path.slice(0, depth + 1))));
+    const moved = new MovedRemovals({ definition, found, before, seen: sight.seenOf(found), isNamed });
+    const operations = [...discards, ...moved.follow(cleared)];
+    return { operations, refusal: moved.refusal };
   }
 
   /** D35. A value of a former kind that has lost to an unseen write stays as a conflict, in its new kind. */

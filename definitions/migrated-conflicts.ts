@@ -39,8 +39,11 @@ export function rewrittenLosers(
   return rewrites;
 }
 
-function withMember(whole: Value | undefined, [key, ...below]: Path, member: Value): Value {
-  if (key === undefined) return member;
-  const object = isValueObject(whole) ? whole : emptyObject();
-  return Object.assign(emptyObject(), object, { [key]: withMember(object[key], below, member) });
+/** @param member undefined to leave it out */
+export function withMember(whole: Value | undefined, [key, ...below]: Path, member: Value | undefined): Value {
+  if (key === undefined) return member ?? null;
+  const object: Record<string, Value> = Object.assign(emptyObject(), isValueObject(whole) ? whole : {});
+  if (member === undefined && below.length === 0) delete object[key];
+  else object[key] = withMember(object[key], below, member);
+  return object;
 }

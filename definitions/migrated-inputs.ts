@@ -1,8 +1,6 @@
 /** D38. Finds out what each result of `migrate` comes from, by calling the function with parts of the document. */
 import { migrationLimits } from '../common/limits/migrations.ts';
-import { isEdit } from '../replica/crdt/backfill.ts';
 import { valueAt } from '../replica/crdt/document.ts';
-import { liveEntries } from '../replica/crdt/live-entries.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
@@ -47,18 +45,9 @@ export function withBackfills(
     const neighbour = valueAt(document.state, path) === undefined && lastByMap.get(formatKeypath(path.slice(0, -1)));
     return { path, value, inputs: neighbour ? [...inputs, neighbour] : inputs };
   });
-
-  // An edit that becomes no value stays as null, so it still wins over older edits.
-  const moved = new Set([...inputsByKey.values()].flat().map(({ path }) => path[0]));
-  const isNulled = ([key = '', member]: Path) =>
-    member === undefined &&
-    !isOld(definition, key) &&
-    !moved.has(key) &&
-    liveEntries(root, [key]).some(({ stamp }) => isEdit(stamp));
-  const nulls = removed.filter(isNulled).map((path) => ({ path, value: null, inputs: [] }));
   return [
-    ...[...renamed, ...stampedSets(root, [...targets, ...nulls])].flatMap((set) => withReset(definition, set)),
-    ...removed.filter((path) => !isNulled(path)).map((path) => ({ kind: 'remove', path }) as const),
+    ...[...renamed, ...stampedSets(root, targets)].flatMap((set) => withReset(definition, set)),
+    ...removed.map((path) => ({ kind: 'remove', path }) as const),
   ];
 }
 

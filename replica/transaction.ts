@@ -4,6 +4,8 @@ import type { WithAdded } from '../common/added-members.ts';
 import { type NotUniqueError, PayloadTooLargeError, TransactionConflictError } from '../common/errors.ts';
 import { documentLimits } from '../common/limits/documents.ts';
 import type { DocumentName, Intent } from './crdt/delta.ts';
+import type { DocumentState } from './crdt/document-node.ts';
+import type { Stamp } from './crdt/stamp.ts';
 import type { Earlier, Time } from './crdt/version.ts';
 import type { UpdateOperation, WriteStrategy } from './crdt/writes.ts';
 import type { Timers } from './environment/timers.ts';
@@ -37,7 +39,16 @@ export interface EarlierWrite {
   readonly onRead?: (collection: string, id: string) => void;
 }
 
-/** Answers for the client of an earlier write about documents that the transaction does not find. */
+/** What the client of an earlier write knew of a document. */
+export interface SeenDocument {
+  has(stamp: Stamp): boolean;
+  /** Whether the client has written an entry, but had not got it back from the server. */
+  isUnconfirmed(stamp: Stamp): boolean;
+  /** Without such entries. Undefined if no history reaches back. */
+  state(): DocumentState | undefined;
+}
+
+/** Answers for the client of an earlier write about documents and values that the transaction does not find. */
 export interface MissedRemovals {
   /** Whether the document was erased before the client heard of that. */
   hasMissedErasure(name: DocumentName): boolean;
@@ -45,6 +56,7 @@ export interface MissedRemovals {
   hasMissedRemoval(name: DocumentName, subject: string | undefined): boolean;
   /** The document as its last removal found it. Undefined if there was none, or if no history reaches back. */
   removedDocument(name: DocumentName): StoredDocument | undefined;
+  seenOf(document: StoredDocument): SeenDocument;
 }
 
 export interface RemoveOptions {
@@ -161,6 +173,8 @@ export interface WholeWriter extends DocumentReader {
   noteAdmin(): void;
   /** M42. The commit asks for the site format of backfills. Otherwise a site without it gets default data. */
   requireBackfills(): void;
+  /** M42. Whether the site has that format. If not, and if the site can get it, the transaction runs again. */
+  tryBackfills(): boolean;
   /** Whether this run has removed the document, whatever is left of it. */
   isRemoved(collection: string, id: string): boolean;
   /** Takes effect after commit, on this replica only. False if the document does not exist. */

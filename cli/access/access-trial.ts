@@ -193,6 +193,10 @@ export class SampleDocuments implements WholeWriter {
 
   requireBackfills(): void {}
 
+  tryBackfills(): boolean {
+    return true;
+  }
+
   require(): void {}
 
   requireUnchanged(): void {}

@@ -23,7 +23,7 @@ export interface SiteFormatOptions {
 const featuresByFormat: ReadonlyMap<number, string> = new Map([
   [orderedFormat, 'basedOn, writtenAt, unique, sequence, ifUnchangedSince, expires, sinks'],
   [historyFormat, 'history, undo, erase'],
-  [backfillFormat, 'tideline migrate'],
+  [backfillFormat, 'tideline migrate --defaults'],
 ]);
 
 export class SiteFormat implements LinkWatcher {

@@ -20,7 +20,7 @@ import type { StoredDocument } from '../query/stored-document.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import type { Formers } from '../state/prefix/recent-history.ts';
 import type { FormerState } from '../state/views.ts';
-import type { EarlierWrite, MissedRemovals } from '../transaction.ts';
+import type { EarlierWrite, MissedRemovals, SeenDocument } from '../transaction.ts';
 import { digitsOfLog, isOfClient, markOf, type SeenTimes, seenTimes } from '../undo/restored-stamps.ts';
 import type { Path } from '../values/keypath.ts';
 import { compareStrings } from '../values/value.ts';
@@ -88,6 +88,16 @@ export class ClientSight implements MissedRemovals {
       seenVersion: this.#versionBy({ collection, id }, (stamp) =>
         covers({ ...context, others: noOthers }, nobody, this.#prefix.ancestry, stamp),
       ),
+    };
+  }
+
+  seenOf({ collection, id, state }: StoredDocument): SeenDocument {
+    const sight = this.of(collection, id, { state, hidden: false });
+    const isShown = (stamp: Stamp) => this.hasSeen(collection, stamp, stamp.time);
+    return {
+      has: sight.has,
+      isUnconfirmed: (stamp) => this.#isOwn(stamp) && !isShown(stamp),
+      state: () => (isShown(state.lastStamp) ? state : (sight.stateThen() ?? sight.seenVersion?.())),
     };
   }
 

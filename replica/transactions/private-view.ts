@@ -73,6 +73,7 @@ export class PrivateView extends RunNotes implements WholeWriter {
     super();
     this.sight = sight;
     this.#logged = logged;
+    this.takesBackfills = logged?.takesBackfills ?? false;
     this.#beside = beside;
     this.#base = base;
     this.#indexes = new OverlaidIndexes(base, this, (collection) => this.#drafts.idsOf(collection));
@@ -359,8 +360,7 @@ export class PrivateView extends RunNotes implements WholeWriter {
   ): StoredDocument {
     if (!this.get(collection, id)) throw new DocumentNotFoundError(collection, id);
     const { draft } = this.#draft(collection, id);
-    const taken = this.#logged?.takesBackfills ? operations : this.inOlderFormat(operations);
-    updateOverImplied(draft, this.#base.implied.fieldsOf(collection), taken, isCounter);
+    updateOverImplied(draft, this.#base.implied.fieldsOf(collection), this.inSiteFormat(operations), isCounter);
     return this.#written(collection, id);
   }
 

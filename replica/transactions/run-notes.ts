@@ -13,6 +13,7 @@ export class RunNotes {
   asAdmin: true | undefined;
   /** M42. Whether the run must keep its backfills, or has left out some that have a source. */
   backfills: 'required' | 'skipped' | undefined;
+  protected takesBackfills = false;
 
   atEnd(work: () => Steps<void>): void {
     this.#ends ??= [];
@@ -41,8 +42,13 @@ export class RunNotes {
     this.backfills = 'required';
   }
 
-  protected inOlderFormat<Operation extends Backfilling>(operations: readonly Operation[]): readonly Operation[] {
-    if (this.backfills === 'required') return operations;
+  tryBackfills(): boolean {
+    if (!this.takesBackfills) this.backfills ??= 'skipped';
+    return this.takesBackfills;
+  }
+
+  protected inSiteFormat<Operation extends Backfilling>(operations: readonly Operation[]): readonly Operation[] {
+    if (this.takesBackfills || this.backfills === 'required') return operations;
     if (operations.some(({ backfill }) => backfill && backfill.kind !== 'fill')) this.backfills = 'skipped';
     return withoutBackfills(operations);
   }

@@ -30,10 +30,10 @@ const stories: Readonly<Record<string, Story>> = {
     queued: 'set: { title: "offline", phone: "2" }',
     job: { title: 'offline', number: '2', conflicts: [] },
   },
-  'a newer edit that became null wins': {
+  'a newer edit that the function clears merges like a removal': {
     queued: 'set: { title: "offline" }',
     unseen: 'set: { title: " " }',
-    job: { title: null, conflicts: conflict('title', 'offline') },
+    job: { title: 'offline', conflicts: [] },
   },
   'a moved value wins over an older edit of the old field': {
     queued: 'set: { phone: "offline" }',

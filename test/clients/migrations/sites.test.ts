@@ -2,7 +2,6 @@
 
 import { describe, expect, it } from 'vitest';
 import { isDefaultAt } from '../../../definitions/migrated-fields.ts';
-import { adminSecret, bearer } from '../../server/identity/tokens.ts';
 import type { WorldServer } from '../../world/server.ts';
 import { World } from '../../world/world.ts';
 import { asAdmin, migrating, release, settings } from './releases.ts';
@@ -86,7 +85,7 @@ function isDefaultTitle({ tideline }: WorldServer): boolean {
   return job !== undefined && isDefaultAt(job, 'title');
 }
 
-it('M42: beside an older replica, writes migrate, and the command waits for the upgrade', async () => {
+it('M42: beside an older replica, writes and the command migrate in its format', async () => {
   await using world = await World.open();
   const site = await world.openSite({ collections: release(false), settings, replicas: 2, system: { reads: [1, 4] } });
   const upgrade = { collections: release(true), system: { reads: [1, 5] } } as const;
@@ -96,18 +95,62 @@ it('M42: beside an older replica, writes migrate, and the command waits for the 
   await young.restart(upgrade);
   await world.settled(10_000);
 
-  const { errors } = await young.ask(migrating, { ids: ['j'] }, bearer(adminSecret));
+  await set(old, 'phone: "1"');
+  await world.settled();
+  expect(await migrate(young)).toEqual({ migrateDocuments: [{ _id: 'j', problem: null }] });
   await set(old, 'title: "old "');
   await world.settled();
   await set(young, 'note: "n"');
   await world.settled();
 
-  expect(errors).toMatchObject([{ message: expect.stringContaining('upgrade all replicas') }]);
-  expect(await read(old, 'title')).toEqual({ job: { title: 'old', conflicts: [] } });
+  expect(await read(old, 'title number')).toEqual({ job: { title: 'old', number: '1', conflicts: [] } });
   await set(old, 'title: "again "');
   await old.restart(upgrade);
-  await world.settled(10_000);
   expect(await migrate(young)).toEqual({ migrateDocuments: [{ _id: 'j', problem: null }] });
+  expect(isDefaultTitle(young)).toBe(false);
+});
+
+it('D31: a field that the command clears does not exist', async () => {
+  await using world = await World.open();
+  const site = await world.openSite({ collections: release(false), settings });
+  await asAdmin(site.at(0), create);
+  await set(site.at(0), 'title: " "');
+  await site.deploy({ collections: release(true) });
+
+  await migrate(site.at(0));
+
+  expect(await asAdmin(site.at(0), '{ document(collection: "jobs", id: "j") { value } }')).toEqual({
+    document: { value: { _id: 'j', team: 'a', state: 'open' } },
+  });
+});
+
+it.each([
+  { does: 'follows', job: { note: 'n', name: 'c', number: '1' } },
+  { does: 'pauses for the lost removal at', removed: 'contact', job: { note: null, name: null, number: null } },
+  { does: 'pauses for the lost removal at', removed: 'phone', job: { note: null, name: null, number: null } },
+])('S37: a spoke $does a restored hub that has copied a field ($removed)', async ({ removed, job }) => {
+  await using world = await World.open();
+  const site = await world.openSite({ collections: release(false), settings });
+  const hub = site.at(0);
+  await asAdmin(hub, create);
+  await set(hub, 'title: "t", contact: "c"');
+  await set(hub, 'phone: "1"');
+  const spoke = await site.openSpoke('shop', { kind: 'shop' });
+  await world.settled(10_000);
+  const backup = await site.backup();
+  await asAdmin(spoke.at(0), 'mutation { upsertTwin(twin: { team: "a" }) { __typename } }');
+  if (removed) await asAdmin(hub, `mutation { updateJob(id: "j", remove: [${removed}]) { __typename } }`);
+  await world.settled(35_000);
+  spoke.line.cut();
+  await site.restore(backup);
+  await site.deploy({ collections: release(true) });
+  await world.settled(10_000);
+
+  await set(hub, 'note: "n"');
+  spoke.line.heal();
+  await world.pass(60_000);
+
+  expect(await read(spoke.at(0), 'note name number')).toMatchObject({ job });
 });
 
 it.each(['before', 'after'])('S38: a recall keeps what the hub has migrated %s its restore', async (when) => {
@@ -116,6 +159,7 @@ it.each(['before', 'after'])('S38: a recall keeps what the hub has migrated %s i
   const hub = site.at(0);
   await asAdmin(hub, create);
   await set(hub, 'title: "t ", phone: "1", tags: ["a "]');
+  await set(hub, 'contact: "c"');
   const spoke = await site.openSpoke('shop', { kind: 'shop' });
   await world.settled(10_000);
   const backup = await site.backup();
@@ -134,6 +178,7 @@ it.each(['before', 'after'])('S38: a recall keeps what the hub has migrated %s i
 
   const job = { title: 't', note: 'lost', phone: null, number: '1', tags: ['a'], conflicts: [] };
   for (const server of [hub, spoke.at(0)]) expect(await read(server, 'title note phone number tags')).toEqual({ job });
+  if (when === 'after') expect(await read(hub, 'name')).toMatchObject({ job: { name: 'c' } });
 });
 
 it.each([
@@ -154,4 +199,25 @@ it.each([
   await asAdmin(server, `mutation { undo(transaction: "${mistake?.transaction}") { __typename } }`);
 
   expect(await read(server, shown)).toEqual({ job: { [shown]: 'right', conflicts: [] } });
+});
+
+it("H39: a spoke's write that dropped nothing meets the value that an undo brings back", async () => {
+  await using world = await World.open();
+  const site = await world.openSite({ collections: release(false), settings });
+  const hub = site.at(0);
+  await asAdmin(hub, create);
+  const spoke = await site.openSpoke('shop', { kind: 'shop' });
+  await world.settled(10_000);
+  spoke.line.cut();
+  await set(hub, 'title: "right"');
+  await set(hub, 'title: "mistake"');
+  const [mistake] = hub.tideline.replica.versions.ofDocument({ collection: 'jobs', id: 'j' });
+  await world.pass(1_000);
+  await set(spoke.at(0), 'title: "shop"');
+  spoke.line.heal();
+  await world.settled(30_000);
+
+  await asAdmin(hub, `mutation { undo(transaction: "${mistake?.transaction}") { __typename } }`);
+
+  expect(await read(hub, 'title')).toEqual({ job: { title: 'shop', conflicts: lost('right') } });
 });
