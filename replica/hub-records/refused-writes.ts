@@ -2,6 +2,7 @@
 import { BadUserInputError } from '../../common/errors.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { decodeDelta, encodeDelta } from '../codec/delta-codec.ts';
+import type { Backfill, Backfilling, Source } from '../crdt/backfill.ts';
 import type { Delta, DocumentName, Intent, WireOperation } from '../crdt/delta.ts';
 import { valueAt } from '../crdt/document.ts';
 import { atOnce } from '../environment/turns.ts';
@@ -9,7 +10,7 @@ import type { DocumentReader } from '../query/indexes/document-reader.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import type { DocumentWriter } from '../transaction.ts';
 import { type Json, jsonFromValue, valueFromJson } from '../values/json.ts';
-import { formatKeypath, readKeypath } from '../values/keypath.ts';
+import { formatKeypath, type Path, readKeypath } from '../values/keypath.ts';
 import type { AttachmentRight } from './owed-attachments.ts';
 
 /** The content that is too large for its record. It is in no scope, so it does not travel back to the spoke. */
@@ -22,7 +23,7 @@ export const partId = (record: string, index: number): string => `${record} ${in
 export const partIdsOf = ({ id, state }: StoredDocument): readonly string[] =>
   Array.from({ length: Number(valueAt(state, ['parts']) ?? 0) }, (_, index) => partId(id, index));
 
-export interface Written<Operation = Intent> extends DocumentName {
+export interface Written<Operation = Intent & Backfilling> extends DocumentName {
   readonly operations: readonly Operation[];
 }
 
@@ -33,7 +34,13 @@ interface Described {
   readonly value?: Json | undefined;
   readonly by?: number;
   readonly isDefault?: true;
+  /** M39. `same` continues the backfill of the operation before. */
+  readonly backfill?: DescribedBackfill | 'same' | undefined;
 }
+
+type DescribedBackfill =
+  | Exclude<Backfill, { kind: 'rewrite' }>
+  | { readonly kind: 'rewrite'; readonly path: Path; readonly source: Source; readonly former: Json };
 
 const converted = <From, To>(all: readonly Written<From>[], convert: (from: From) => To): readonly Written<To>[] =>
   all.map(({ collection, id, operations }) => ({ collection, id, operations: operations.map(convert) }));
@@ -45,7 +52,7 @@ const converted = <From, To>(all: readonly Written<From>[], convert: (from: From
 export function storedContent(delta: Delta): { readonly writes: string | null; readonly parts: readonly string[] } {
   const [bytes, most] = [atOnce(encodeDelta(delta)), documentLimits.documentBytes / 2];
   if (bytes.length <= most) {
-    const writes = JSON.stringify(converted(delta.operations, (operation) => described(intentOf(operation))));
+    const writes = JSON.stringify(describedContent(delta));
     if (Buffer.byteLength(writes) <= most) return { writes, parts: [] };
   }
   const text = Buffer.from(bytes).toString('base64');
@@ -56,7 +63,7 @@ export function storedContent(delta: Delta): { readonly writes: string | null; r
 /** @throws {BadUserInputError} the record has no content */
 export function contentOf(reader: Pick<DocumentReader, 'get'>, record: StoredDocument): readonly Written[] {
   const writes = valueAt(record.state, ['writes']);
-  if (typeof writes === 'string') return converted(JSON.parse(writes), intentIn);
+  if (typeof writes === 'string') return contentIn(JSON.parse(writes));
   return converted(deltaInParts(reader, record).operations, intentOf);
 }
 
@@ -96,8 +103,32 @@ export const storedRights = (rights: ReadonlyMap<string, AttachmentRight>): stri
 export const rightsOfRefused = ({ state }: StoredDocument): ReadonlyMap<string, AttachmentRight> =>
   new Map(JSON.parse(String(valueAt(state, ['attachmentRights']) ?? '[]')));
 
-function intentOf(operation: WireOperation): Intent {
-  const { observed: _, original: __, backfill: ___, ...effect } = operation;
+function describedContent(delta: Delta): readonly Written<Described>[] {
+  let last: Backfill | undefined;
+  return converted(delta.operations, (operation): Described => {
+    const { backfill } = operation;
+    const plain = described(intentOf(operation));
+    if (backfill === undefined) return plain;
+    if (backfill === last) return { ...plain, backfill: 'same' };
+    last = backfill;
+    if (backfill.kind !== 'rewrite') return { ...plain, backfill };
+    return { ...plain, backfill: { ...backfill, former: jsonFromValue(backfill.former) } };
+  });
+}
+
+function contentIn(content: readonly Written<Described>[]): readonly Written[] {
+  let last: Backfill | undefined;
+  return converted(content, (operation) => {
+    const { backfill, path } = operation;
+    if (backfill === undefined) return intentIn(operation);
+    if (backfill !== 'same')
+      last = backfill.kind === 'rewrite' ? { ...backfill, former: valueFromJson(backfill.former, path) } : backfill;
+    return { ...intentIn(operation), backfill: last };
+  });
+}
+
+function intentOf(operation: WireOperation): Intent & Backfilling {
+  const { observed: _, original: __, ...effect } = operation;
   if (effect.kind !== 'increment') return effect;
   const { kind, path, before, after } = effect;
   return { kind, path, by: after.up - before.up - (after.down - before.down) };

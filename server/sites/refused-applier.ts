@@ -12,7 +12,7 @@ import { linkedFileLimits, linkStatusLimits } from '../../common/limits/linked-s
 import type { Definitions } from '../../definitions/definitions.ts';
 import { namedAttachments } from '../../replica/crdt/attachments.ts';
 import { pause, type Timers } from '../../replica/environment/timers.ts';
-import { each, type Steps } from '../../replica/environment/turns.ts';
+import type { Steps } from '../../replica/environment/turns.ts';
 import {
   type AttachmentRight,
   awaitedCollection,
@@ -20,6 +20,7 @@ import {
   owedCollection,
   owedId,
 } from '../../replica/hub-records/owed-attachments.ts';
+import { redoRefused } from '../../replica/hub-records/refused-backfills.ts';
 import {
   contentOf,
   partIdsOf,
@@ -188,7 +189,7 @@ function* redo(
     touched.add(collection, id);
     noteAttachments(writer, written, refused);
     const hasExisted = writer.stored(collection, id) !== undefined;
-    yield* each(operations, (intent) => writer.redo(collection, id, intent));
+    yield* redoRefused(writer, written, refused.spoke);
     if (hasExisted && operations.some(({ kind, path }) => kind === 'remove' && path.length === 0))
       removed.push(written);
     yield;

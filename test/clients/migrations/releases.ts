@@ -26,9 +26,9 @@ const fields = {
 
 const isUntidy = (text: string | null | undefined): boolean => text != null && text !== text.trim();
 
-const before = collection('Job', fields, { access });
+export const before = collection('Job', fields, { access });
 
-const after = collection('Job', fields, {
+export const after = collection('Job', fields, {
   access,
   migrate(job) {
     if (isUntidy(job.title)) return { title: job.title?.trim() || null };
