@@ -111,7 +111,7 @@ describe.each([
   { way: 'the command', told: Object.entries({ ...stories, ...removals }), refusals: 2 },
   { way: 'a write of another field', told: Object.entries(stories), refusals: 0 },
   { way: 'the queued write', told: Object.entries(firsts), refusals: 0 },
-])('M39, D38: after a migration by $way', ({ way, told, refusals }) => {
+])('M39, D38, D40, D41: after a migration by $way', ({ way, told, refusals }) => {
   const results = new Map<string, unknown>();
   let refused: readonly unknown[];
 

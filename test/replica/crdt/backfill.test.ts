@@ -57,7 +57,7 @@ function merged(deltas: readonly Delta[]) {
   ];
 }
 
-describe.each(['first', 'last'])('a backfill that arrives %s', (when) => {
+describe.each(['first', 'last'])('M39, M40: a backfill that arrives %s', (when) => {
   it.each([
     ['M39: goes with an edit that had seen its source', trimming, seeing(assign('old', 'b')), [{ old: 'b' }]],
     ['M39: wins over an older edit', trimming, missing(assign('old', 'b')), [{ old: 'a' }, 'b']],

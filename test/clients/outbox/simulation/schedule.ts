@@ -49,7 +49,7 @@ export async function runSchedule(
   return { problems: [...new Set([...gateway.problems, ...problems])], trace: world.trace.lines };
 }
 
-class Schedule {
+export class Schedule {
   readonly gateway: Gateway;
   readonly #world = World.present;
   readonly #server: WorldServer;

@@ -1,7 +1,7 @@
 /** Schedules that chance seldom finds. With `storySeed`, the browser has Web Locks, and tab 0 leads RxDB. */
 
 import { World } from '../../../world/world.ts';
-import type { Story } from './schedule.ts';
+import type { Schedule, Story } from './schedule.ts';
 
 export const storySeed = 1;
 
@@ -36,21 +36,21 @@ export const lostPlaceholder: Story = async (run) => {
 export const stories = {
   'a TanStack DB request arrives after its repetition has met a fault': straggler('tasks'),
   'an RxDB request arrives after its repetition has met a fault': straggler('notes'),
-  async 'the leader sends a row that needs one which the other tab cannot store'(run) {
+  async 'the leader sends a row that needs one which the other tab cannot store'(run: Schedule) {
     run.setFaults('quota');
     run.gateway.pushDelays.push(1_000);
     run.edit(run.tab(1), 'insert', 'tasks');
     run.edit(run.tab(1), 'insert', 'notes', 'ann-tasks-0');
     await run.pass(3_000);
   },
-  async 'a page is left with a refusal and an edit that it cannot store'(run) {
+  async 'a page is left with a refusal and an edit that it cannot store'(run: Schedule) {
     run.setFaults('quota');
     run.edit(run.tab(0), 'add', 'tasks', 'ann-tasks-locked');
     await run.pass(500);
     run.edit(run.tab(0), 'add', 'tasks');
     await run.reload(run.tab(0), false);
   },
-  async 'a page is killed with edits that it can neither store nor send'(run) {
+  async 'a page is killed with edits that it can neither store nor send'(run: Schedule) {
     run.setFaults('quota', 'cut');
     run.edit(run.tab(0), 'add', 'tasks');
     run.edit(run.tab(0), 'type', 'tasks');
@@ -59,12 +59,12 @@ export const stories = {
     await run.pass(500);
     await run.reload(run.tab(0), true);
   },
-  async 'the storage recovers after the last change'(run) {
+  async 'the storage recovers after the last change'(run: Schedule) {
     run.setFaults('quota');
     run.edit(run.tab(0), 'type', 'tasks');
     await run.pass(1_000);
   },
-  async 'a row overtakes the row that it needs, and the user changes'(run) {
+  async 'a row overtakes the row that it needs, and the user changes'(run: Schedule) {
     run.gateway.troubleByTarget.set('notes', 'STORE_UNAVAILABLE');
     run.edit(run.tab(0), 'insert', 'notes');
     await run.pass(100);
@@ -74,12 +74,12 @@ export const stories = {
     run.changeUser();
     await run.pass(3_000);
   },
-  async 'the user types into a page, and leaves before it has read its storage'(run) {
+  async 'the user types into a page, and leaves before it has read its storage'(run: Schedule) {
     await run.reload(run.tab(0), false);
     run.edit(run.tab(0), 'type', 'tasks');
     await run.reload(run.tab(0), false);
   },
-  async 'a row overtakes the row that it needs, which is of the same millisecond (W7)'(run) {
+  async 'a row overtakes the row that it needs, which is of the same millisecond (W7)'(run: Schedule) {
     run.gateway.troubleByTarget.set('ann-notes-0', 'INTERNAL_SERVER_ERROR');
     run.edit(run.tab(0), 'insert', 'notes');
     run.edit(run.tab(1), 'insert', 'notes', 'ann-notes-0');
