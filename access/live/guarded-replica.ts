@@ -23,6 +23,7 @@ import { textOf } from '../text.ts';
 import { isTokenOf, taggedFor, tokenFor, unloggedIn } from '../token-tags.ts';
 import { aggregates, GuardedLiveQuery, lists, preparedLive } from './guarded-live.ts';
 import { type CopyListener, LiveCopy } from './live-copy.ts';
+import { type LostFileListener, watchLostFiles } from './lost-files.ts';
 import { type Owner, type ReadsListener, WatchedReads } from './watched-reads.ts';
 
 export class GuardedReplica {
@@ -78,13 +79,17 @@ export class GuardedReplica {
     return this.#replica.idempotencyStamp;
   }
 
-  /** @see Replica.watchStatus */
   /** @see GuardedReader.system */
   system(collection: string, id: string): StoredDocument | undefined {
     using view = this.#replica.read();
     return isSystemCollection(collection) ? view.get(collection, id) : undefined;
   }
 
+  watchLostFiles(listener: LostFileListener): Disposable {
+    return watchLostFiles(this.#replica.watches, listener);
+  }
+
+  /** @see Replica.watchStatus */
   watchStatus(changed: () => void): Disposable {
     return this.#replica.watchStatus(changed);
   }

@@ -50,6 +50,7 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
   readonly #heap: Context['heap'];
   readonly #feeds: ScopeFeed[] = [];
   readonly #keyWatch: Disposable | undefined;
+  readonly #fileWatch: Disposable;
   #hashes = '';
   #opening: Opening | undefined;
   #included: string[] | undefined;
@@ -66,6 +67,10 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     this.#heap = heap;
     this.#opening = opening;
     this.#keyWatch = client === undefined ? undefined : replica.keys.watch(client, this);
+    // X50. The next sync sends the rows of journaled writes again, with the records that are left.
+    this.#fileWatch = replica.watchLostFiles((collections) => {
+      if (this.#feeds.some(({ scope }) => collections.has(scope.definition.name))) this.lostTrack();
+    });
   }
 
   get isOpen(): boolean {
@@ -127,6 +132,7 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
   [Symbol.dispose](): void {
     this.#state = 'ended';
     this.#keyWatch?.[Symbol.dispose]();
+    this.#fileWatch[Symbol.dispose]();
     for (const feed of this.#feeds.splice(0)) feed[Symbol.dispose]();
   }
 
