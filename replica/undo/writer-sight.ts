@@ -68,9 +68,11 @@ export class WriterSight {
     const found = kind === 'increment' ? [] : registerStamps(nodeAt(this.before, path));
     const left = registerStamps(nodeAt(this.after, path));
     const mistaken = found.find((stamp) => earlier.wrote(stamp));
-    if (mistaken) return hasDot(left, mistaken);
+    // H24. A write also drops a restored entry if it had seen only the original.
+    if (mistaken && (hasDot(left, mistaken) || !isRestored(mistaken))) return hasDot(left, mistaken);
     const isOwn = ({ client }: Stamp) => client !== undefined && client === this.dot?.client;
-    if (found.some((stamp) => !stamp.isDefault && !isOwn(stamp) && !hasDot(left, stamp))) return false;
+    const dropped = found.filter((stamp) => stamp !== mistaken && !hasDot(left, stamp));
+    if (dropped.some((stamp) => !stamp.isDefault && !isOwn(stamp))) return false;
     // M17. A writer who knew that the map was gone would have made it again.
     const parent = kind === 'makeMap' ? path : path.slice(0, -1);
     const isBare = nodeAt(this.after, parent)?.map?.hasPresence === false;

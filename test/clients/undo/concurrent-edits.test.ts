@@ -6,6 +6,23 @@ const title = (text: string) => `set: { title: "${text}" }`;
 const rivalCreation = 'upsertChart(chart: { _id: "d", ward: "w", title: "off", tags: ["off"] }) { __typename }';
 const ofRival = { ward: 'w', title: 'off', tags: { ':off': true }, lost: [] };
 
+it('H39: redoes beside an offline edit that had not seen the undo, and yields to an edit that had', async () => {
+  const { bob, admin, offline, read } = await openClinic();
+  const phone = await offline();
+  await phone.did(edit(title('off')));
+  const undo = await bob.did(undoOf(await bob.did(edit(title('wanted')))));
+  await phone.returns();
+
+  expect(await bob.undo(undo)).toEqual([1]);
+  expect(await read()).toMatchObject({ title: 'wanted', lost: ['off'] });
+
+  await bob.did(edit(title('settled')));
+  const seen = await bob.did(undoOf(await bob.did(edit(title('again')))));
+  await admin.did(edit(title('last')));
+  await bob.undo(seen);
+  expect(await read()).toMatchObject({ title: 'last', lost: [] });
+});
+
 describe.each(['before', 'after'])('H39: an offline edit that was made %s the mistake', (order) => {
   async function cross({ bob, offline }: Awaited<ReturnType<typeof openClinic>>, wrong: string, edited: string) {
     const phone = await offline();
