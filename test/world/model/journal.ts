@@ -115,6 +115,7 @@ export class Journal {
   readonly versions: Versions[] = [];
   readonly holdings: Holding[] = [];
   readonly restores: Restore[] = [];
+  /** The device that has added each file. */
   readonly addersByFile = new Map<string, string>();
   /** Until then, each server had its site's whole log. */
   firstOutageAt = Number.POSITIVE_INFINITY;

@@ -21,7 +21,8 @@ function mayBeRefused(past: Past, write: Write): boolean {
     if (form !== 'upsert' && !queued.before.rows.has(document)) return true;
     if (mayRead(state, user, document, field) !== yes) return true;
     if (field === 'parent') return mayRead(state, user, value ?? '') !== yes;
-    // The file may be erased, or hidden by now.
+    // The file may be erased, hidden by now, or unknown to the device.
+    if (field === 'photo' && past.journal.addersByFile.get(value ?? '') !== write.device) return true;
     if (field === 'photo') return past.facts.some((fact) => fact.value === value && fact.write !== write);
     if (kind !== 'remove') return false;
     // The sink edits each new chart.
@@ -34,7 +35,7 @@ function mayBeRefused(past: Past, write: Write): boolean {
 function objectionTo(write: Write, state: State): Fault | undefined {
   const { past } = state;
   for (const { document, field, kind, isInDoubt } of write.changes) {
-    if (isInDoubt || past.endsOf(document).some((end) => end.kind === 'erase')) continue;
+    if (isInDoubt || past.endsOf(document, state.moment.at).some((end) => end.kind === 'erase')) continue;
     const facts = past.factsOf(document);
     const isGone = facts.every((fact) => state.holds(fact) === no);
     const isThere = facts.some((fact) => state.holds(fact) === yes);

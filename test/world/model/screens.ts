@@ -32,7 +32,7 @@ function* judgeField(state: State, screen: Screen, document: Name, field: Field)
 
   // mutations.md: "The later value wins".
   const shown = facts.filter(({ value }) => value === values[0]).map(({ write }) => write);
-  if (!screen.isSettled || !isRegister(field) || shown.length === 0) return;
+  if (facts.some((fact) => state.mayBeUnsent(fact)) || !isRegister(field) || shown.length === 0) return;
   for (const { write, value } of due.filter((fact) => fact.write.hasTrueTime)) {
     const isLater = shown.every(({ at, hasTrueTime, queued, arrivals }) => {
       const latest = queued ? at : Math.max(...arrivals.map((arrival) => arrival.at));

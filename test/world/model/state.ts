@@ -77,7 +77,9 @@ export class State {
     const saw = any(this.past.saw(act.write, fact.write), this.mayBeUnsent(act) ? maybe : no);
     if (act.document === fact.document) return saw;
     // references.md: the hub's cascade for a spoke "covers the notes that the hub has when the removal arrives".
-    return all(any(saw, act.write.isAtSpoke ? maybe : no), this.#cascades(act, fact.document));
+    // A redo removes the document anew, with the dependents that it has then.
+    const isLate = act.write.isAtSpoke || undosOf(act.write).length > 1;
+    return all(any(saw, isLate ? maybe : no), this.#cascades(act, fact.document));
   }
 
   /** Whether the document depended on the removed one when the removal arrived. */

@@ -47,7 +47,7 @@ export class AppTab {
   readonly tab: Tab;
   readonly client: Client;
   readonly watches = new Map<string, Watch>();
-  /** The last overview that came from the device. */
+  /** The last overview, unless the server gave it. */
   shown: Screen | undefined;
   readonly #user: string;
   readonly #recorder: Recorder;
@@ -87,7 +87,7 @@ export class AppTab {
 
   #report(name: string, { data, errors, extensions: { source } }: Result): void {
     const reader = `${this.name} (${name}, from the ${source})`;
-    if (errors?.some(({ extensions }) => extensions?.code !== 'NOT_SYNCED'))
+    if (errors?.some(({ extensions }) => !['NOT_SYNCED', 'REPLICA_BEHIND'].includes(String(extensions?.code))))
       this.#recorder.fault('failed read', `${reader} gets ${JSON.stringify(errors)}`);
     if (!data || errors) return;
     // The server's answers travel beside the sync, so either may be ahead.
@@ -95,9 +95,9 @@ export class AppTab {
     const ofList = name in lists &&
       name !== 'all' && { asksFor: (document: Name) => this.#lists(name, screen, document) };
     const screen: Screen = this.#recorder.screen(data, { reader, user: this.#user, ...ofDevice, ...ofList });
+    if (name === 'overview') this.shown = source === 'device' ? screen : undefined;
     if (source !== 'device') return;
     for (const number of screen.receipts) this.#known.add(number);
-    if (name === 'overview') this.shown = screen;
   }
 
   /** Whether a filtered list must have the document. The end of a schedule compares each list with the server's. */

@@ -11,6 +11,8 @@ import { devices, homes, servers, uniqueValuesIn, users } from './steps.ts';
 
 const everything = `{ ${overview} ${replies()} }`;
 const jobsType = z.object({ erasures: z.array(z.object({ state: z.string() })) });
+const photoType = z.object({ photo: z.unknown(), document: z.object({ at: z.unknown() }) });
+const photosType = z.record(z.string(), z.object({ nodes: z.array(photoType) }));
 const lettersType = z.object({ nodes: z.array(z.object({ event: z.string().nullable() })) });
 
 /** A device waits about three minutes for a version that a restore has lost. */
@@ -27,6 +29,15 @@ function difference(one: unknown, other: unknown): string | undefined {
   return `…${around(left)}… instead of …${around(right)}…`;
 }
 
+/** erased-data.md: such a row "shows `null` there. Online, the server answers such a query." */
+async function namesErasedFile(stage: Stage): Promise<boolean> {
+  const lists = ['charts', 'notes', 'topics', 'replies'].map(
+    (name) => `${name} { nodes { photo { id } document { at(path: "photo") } } }`,
+  );
+  const pages = Object.values(photosType.parse(await stage.data(adminAtHub, `{ ${lists} }`)));
+  return pages.some(({ nodes }) => nodes.some(({ photo, document }) => !photo && document.at));
+}
+
 async function* lagsOf(stage: Stage, seat: Seat): AsyncGenerator<string> {
   const user = seat.device.name;
   for (const { name, client, watches } of seat.tabs) {
@@ -36,7 +47,13 @@ async function* lagsOf(stage: Stage, seat: Seat): AsyncGenerator<string> {
       const differs = difference(result?.data, await stage.data({ user, server: 'replica 0' }, query));
       if (differs) yield `${name} (${list}) shows ${differs}`;
       const isCovered = ['overview', ...seat.scopes].includes(list);
-      if (isCovered && result?.extensions.source !== 'device') yield `${name} (${list}) asks the server`;
+      if (!isCovered || result?.extensions.source === 'device') continue;
+      if (!(await namesErasedFile(stage))) yield `${name} (${list}) asks the server`;
+      seat.device.goOffline();
+      const offline = difference((await client.execute(query)).data, result?.data);
+      seat.device.goOnline();
+      await client.synced();
+      if (offline) yield `${name} (${list}) answers offline with ${offline}`;
     }
   }
 }

@@ -125,11 +125,12 @@ export class People {
     const namesHiddenField = error.message.includes('you may not read fee');
     if (unexpectedCodes.test(code) && !namesHiddenField)
       recorder.fault('unexpected error', `${what} gets ${code}: ${error.message}`);
+    if (error.message.includes('may have counted')) return 'unknown';
     return retry === 'never' || ['NOT_SYNCED', 'STORE_UNAVAILABLE'].includes(code) ? 'failed' : 'unknown';
   }
 
   async #addFile(by: Actor, content: string): Promise<string | undefined> {
-    this.#stage.recorder.journal.addersByFile.set(content, by.user);
+    if (!by.server) this.#stage.recorder.journal.addersByFile.set(content, by.user);
     const file = new File([content], 'photo.txt', { type: 'text/plain' });
     const form = new FormData();
     form.set('file', file);

@@ -14,6 +14,7 @@ it.each([
   ['H39: an offline edit holds up no undo', 118, [23, 24, 26, 30, 31]],
   ['H40: a sink holds up no undo', 84, [3, 10]],
   ['D38: a migration loses no conflict', 125, [5, 6, 8, 12, 13]],
+  ['W41: the later edit wins although a clock was set', 54, [1, 2, 3, 5, 6, 7, 12]],
 ])('%s, in seed %i', async (_, seed, numbers) => {
   const schedule = drawSchedule(seed);
   const steps = schedule.steps.filter(({ number }) => numbers.includes(number));
