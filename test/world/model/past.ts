@@ -89,7 +89,8 @@ export class Past {
     if (!write.queued) return this.met(write, other);
     const { before, after } = write.queued;
     // A row outside the scopes has no token, so "the write replaces what was written up to `writtenAt`".
-    const mayLackRow = write.changes.some(({ document }) => !before.asksFor(document));
+    const isShared = (document: Name) => other.changes.some((change) => change.document === document);
+    const mayLackRow = write.changes.some(({ document }) => !before.asksFor(document) && isShared(document));
     if (before.receipts.has(other.number)) return yes;
     if (mayLackRow && other.at <= write.at + clockToleranceMilliseconds) return maybe;
     if (other.number > write.number) return no;
