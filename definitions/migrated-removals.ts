@@ -1,4 +1,4 @@
-/** D42. Takes an earlier write's removal to the place where `migrate` has moved the value. docs/internals/migrations.md */
+/** D42. Takes an earlier write's removal to where `migrate` has moved the value. docs/internals/migrations.md */
 import { TransactionConflictError } from '../common/errors.ts';
 import { migrationLimits } from '../common/limits/migrations.ts';
 import { isEdit } from '../replica/crdt/backfill.ts';

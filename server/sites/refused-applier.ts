@@ -12,7 +12,7 @@ import { linkedFileLimits, linkStatusLimits } from '../../common/limits/linked-s
 import type { Definitions } from '../../definitions/definitions.ts';
 import { namedAttachments } from '../../replica/crdt/attachments.ts';
 import { pause, type Timers } from '../../replica/environment/timers.ts';
-import type { Steps } from '../../replica/environment/turns.ts';
+import { each, type Steps } from '../../replica/environment/turns.ts';
 import {
   type AttachmentRight,
   awaitedCollection,
