@@ -16,7 +16,7 @@ import { type Descent, type Lineages, rootsInEffect } from './lineage.ts';
 import { Backfills } from './migrations.ts';
 import type { ReorderedVersion } from './reordered-removal.ts';
 import { countedBetween, type MaybeNode } from './restoration.ts';
-import { stampsIn } from './rivals.ts';
+import { isEntryOf, stampsIn } from './rivals.ts';
 import { WriterSight } from './writer-sight.ts';
 
 interface LaterWrite extends Descent, Write {
@@ -256,13 +256,17 @@ function* passingUndo(
   const isUpdate = version.kind === 'updated';
   const undo = !isUpdate || reaches(version, asked) ? yield* lineages.onlyUndoOf(version) : undefined;
   if (!undo || !(isUpdate ? reaches(undo, asked) : undo.kind !== 'updated')) return undefined;
-  return isUpdate && hasLeftRival(undo, asked) ? undefined : undo;
+  return isUpdate && hasLeftRival(version, undo, asked) ? undefined : undo;
 }
 
-/** H39. Whether an undo has left entries of other transactions in the keypaths. */
-function hasLeftRival(undo: DocumentVersion, asked: readonly Write[]): boolean {
+/** H39. Whether an undo has left entries in the keypaths that others wrote after the undone version. */
+function hasLeftRival(version: DocumentVersion, undo: DocumentVersion, asked: readonly Write[]): boolean {
   const sight = new WriterSight(undo);
-  const hasRival = (path: Path) => stampsIn(nodeAt(sight.after, path)).some((stamp) => !sight.wrote(stamp));
+  const undone = new WriterSight(version);
+  function hasRival(path: Path): boolean {
+    const left = stampsIn(nodeAt(sight.after, path)).filter((stamp) => !sight.wrote(stamp));
+    return left.length > 0 && !left.every(isEntryOf(nodeAt(undone.after, path)));
+  }
   return asked.some(({ kind, path }) => kind !== 'increment' && hasRival(path));
 }
 
