@@ -18,7 +18,11 @@ function covers(past: Past, erasure: Act, fact: Fact): Truth {
   if (saw === yes && isAfter(write.at, erasure.write) && fact.document === erasure.document) return no;
   // "The site drops such a write to an erased document", unless the write "may mean a new document".
   const isReused = past.actsOn(erasure.document).some((act) => past.saw(act.write, erasure.write) !== no);
-  return sureIf(saw === no && !isReused);
+  // "So may a device that had seen the document's removal, if it writes after the erasure."
+  const followsRemoval =
+    write.at > erasure.write.at - clockToleranceMilliseconds &&
+    past.endsOf(erasure.document).some((end) => end.kind === 'remove' && past.saw(write, end.write) !== no);
+  return sureIf(saw === no && !isReused && !followsRemoval);
 }
 
 export function isErased({ past, moment }: State, fact: Fact): Truth {
