@@ -10,7 +10,7 @@ import { silentLogger } from '../../servers/silent-logger.ts';
 import { claimsOf } from '../../servers/sites.ts';
 import { person } from '../../uploads/people.ts';
 import type { Hub, Shop } from '../../world/hub.ts';
-import { settled, shareWorld } from '../../world/present.ts';
+import { pass, settled, shareWorld } from '../../world/present.ts';
 import { bearer, jwtSecret } from '../identity/tokens.ts';
 import {
   admin,
@@ -240,7 +240,8 @@ describe('the file of another spoke', () => {
     expect(await statusOfFetch('store-2', record.id, '7l')).toBe(404);
 
     await upload(seven, content);
-    await settled();
+    // The spoke pauses between its attempts to send the bytes.
+    await pass(20_000);
     expect(await stateOf(hub, '7l')).toBe('LOCAL');
     expect(await download(six, '7l')).toBe(content);
   });
