@@ -25,6 +25,7 @@ import { LaterWrites, Overwrites, reaches, wholeDocument } from './later-writes.
 import type { Lineages } from './lineage.ts';
 import { type Merge, MergedUndo } from './merged-undo.ts';
 import { backfilledFields, derivedPaths } from './migrations.ts';
+import { MissedRemovals } from './missed-removals.ts';
 import type { ReorderedVersion } from './reordered-removal.ts';
 import {
   type Change,
@@ -82,6 +83,7 @@ export class DocumentUndo {
   readonly #overwrites = new Overwrites();
   readonly #rival: RivalCreation | undefined;
   #merges: MergedUndo;
+  #missedRemovals: MissedRemovals | undefined;
   #hasMerged = false;
   #backfilled: ReadonlySet<string | undefined> | undefined;
   readonly #server: ServerWrites;
@@ -101,6 +103,7 @@ export class DocumentUndo {
 
   /** @param isAlone whether the transaction is the only member of its lineage */
   *plan(lineages: Lineages, isAlone: boolean): Steps<void> {
+    this.#missedRemovals = new MissedRemovals(this.version, lineages.versions);
     // The entries of a document mostly show what was written since, and a busy document has many versions.
     const isUpdate = this.kind === 'updated';
     if (isUpdate) {
@@ -240,7 +243,7 @@ export class DocumentUndo {
     const by = counted ? -counted : undefined;
     // The opposite of a fraction may miss the former value by a rounding error.
     const isExact = Number.isInteger(by) && typeOf(before) === 'COUNTER' && Number.isInteger(valueIn(before));
-    if (!isExact && this.#isIntact(path, after, present)) this.#replace(path, before, by);
+    if (!isExact && this.#isIntact(path, after, present)) this.#revertIntact(path, nodes, by);
     else if (by !== undefined && (isUnreset(before, after, present) || this.#stillCounts(path, after, present)))
       this.changes.push({
         path,
@@ -251,6 +254,12 @@ export class DocumentUndo {
     // Others have added to a map that the transaction made, such as a set.
     else if (isMap && (valueIn(before) ?? null) === null) this.#revertMembers(path, undefined, after, present);
     else this.#revertWritten(path, nodes);
+  }
+
+  #revertIntact(path: Path, nodes: Nodes, by: number | undefined): void {
+    const node = isLive(nodes.before) || by !== undefined ? undefined : this.#missedRemovals?.takenAt(path);
+    if (isLive(node)) this.#merge(path, nodes, { kind: 'replace', node });
+    else this.#replace(path, nodes.before, by);
   }
 
   /** H42. What a migration has computed from the transaction's values goes with them. */
