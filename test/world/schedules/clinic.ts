@@ -13,7 +13,7 @@ import {
   signedIn,
   sink,
   string,
-} from 'tideline';
+} from '../../../definitions/language.ts';
 
 /** What the app's own code tells the judge. */
 export interface Witness {
