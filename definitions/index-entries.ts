@@ -40,7 +40,8 @@ export const limitedFields = memoized(({ indexes, search = [] }: CollectionDefin
 ]);
 
 function ofIndex({ kind, path }: IndexField): LimitedField {
-  const [most, form] = [queryLimits.indexEntries, formAt(path)];
+  const most = queryLimits.indexEntries;
+  const form = formAt(path);
   const hasKeys = kind === 'keys' || isMembersPath(withoutForm(path));
   function count(value: Value | undefined, enough: number): number {
     if (isValueObject(value)) return hasKeys ? Object.keys(value).length : 0;

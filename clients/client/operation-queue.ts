@@ -110,7 +110,10 @@ export class OperationQueue implements WriteSource {
   /** @param order see `Outbox.now` */
   writeOf(body: OperationBody, causality: Causality, order: number, use: FileUse): OperationWrite {
     return {
-      ...{ key: newKey(), source: this.name, user: this.user, made: { first: order, last: order } },
+      key: newKey(),
+      source: this.name,
+      user: this.user,
+      made: { first: order, last: order },
       // As writes to one document, operations never pass each other.
       ...{ collection: 'GraphQL', ids: [''], seen: [], needsSource: true, state: 'queued' },
       request: operationRequest(body, causality),

@@ -50,7 +50,8 @@ const converted = <From, To>(all: readonly Written<From>[], convert: (from: From
  * @returns JSON, or else the encoded transaction in parts: JSON may be many times as large
  */
 export function storedContent(delta: Delta): { readonly writes: string | null; readonly parts: readonly string[] } {
-  const [bytes, most] = [atOnce(encodeDelta(delta)), documentLimits.documentBytes / 2];
+  const bytes = atOnce(encodeDelta(delta));
+  const most = documentLimits.documentBytes / 2;
   if (bytes.length <= most) {
     const writes = JSON.stringify(describedContent(delta));
     if (Buffer.byteLength(writes) <= most) return { writes, parts: [] };
