@@ -2,26 +2,17 @@
  * A machine's disk with its journal and checkpoint. Changes are flushed one after the other, each as a
  * whole or not at all.
  */
-import { MalformedBytesError, StoreUnavailableError } from '../../common/errors.ts';
-import type { StoredKeyBlock } from '../../replica/codec/idempotency-codec.ts';
+import { StoreUnavailableError } from '../../common/errors.ts';
 import type { Origin } from '../../replica/crdt/version.ts';
 import type { CleanMark, Eviction, Journal, JournaledTransaction, KnownHistory } from '../../replica/log/journal.ts';
-import type {
-  DocumentTable,
-  LoadedTable,
-  StoredState,
-  TableChange,
-  TableDocument,
-  TableRun,
-  Tables,
-} from '../../replica/table/table.ts';
-import { compareStrings, sortStrings } from '../../replica/values/value.ts';
+import type { Tables } from '../../replica/table/table.ts';
 import { never } from './connection.ts';
 import type { Process } from './process.ts';
 import type { Random, Span } from './random.ts';
 import type { Scheduler } from './scheduler.ts';
+import { type Checkpoints, nothingKept, SimulatedTables } from './tables.ts';
 
-export interface DiskContents {
+export interface DiskContents extends Checkpoints {
   /** Oldest first. */
   readonly transactions: readonly JournaledTransaction[];
   readonly known: KnownHistory;
@@ -29,33 +20,7 @@ export interface DiskContents {
   readonly cleanMark: CleanMark | undefined;
   /** Transactions that were set aside for people to find. */
   readonly tooLate: readonly JournaledTransaction[];
-  readonly kept: KeptContents;
-  /** The next checkpoint while it is being written. It replaces `kept` once it is complete. */
-  readonly keptAnew: KeptContents | undefined;
 }
-
-/** A checkpoint. It is complete if `whole` says at which head it was taken. */
-export interface KeptContents {
-  /** Of all tables that there ever were on this disk. */
-  readonly number: number;
-  readonly whole: TableChange['whole'];
-  readonly documents: ReadonlyMap<string, TableDocument>;
-  readonly origins: ReadonlyMap<Origin, number>;
-  readonly runs: readonly TableRun[];
-  readonly keys: readonly StoredKeyBlock[];
-  /** By number. */
-  readonly indexRecords: ReadonlyMap<number, Uint8Array>;
-}
-
-const nothingKept: KeptContents = {
-  number: 0,
-  whole: undefined,
-  documents: new Map(),
-  origins: new Map(),
-  runs: [],
-  keys: [],
-  indexRecords: new Map(),
-};
 
 const nothingKnown: KnownHistory = { bases: [], entries: [] };
 
@@ -123,21 +88,11 @@ export class SimulatedJournal implements Journal {
     this.#scheduler = scheduler;
     this.#random = random;
     this.#flushed = flushed;
-    const tableOf = (number: number): DocumentTable =>
-      new SimulatedTable(
-        () => this.#shown,
-        number,
-        (of) => this.#change(of),
-      );
-    let newest = disk.contents.kept.number;
-    this.tables = {
-      keepEntries: true,
-      load: () => this.#read(({ kept }) => loadedTable(kept, tableOf(kept.number))),
-      begin() {
-        newest += 1;
-        return tableOf(newest);
-      },
-    };
+    this.tables = new SimulatedTables({
+      shown: () => this.#shown,
+      read: (of) => this.#read(of),
+      change: (of) => this.#change((contents) => ({ ...contents, ...of(contents) })),
+    });
   }
 
   load(): Promise<readonly JournaledTransaction[]> {
@@ -264,115 +219,4 @@ export class SimulatedJournal implements Journal {
     this.#changes.shift();
     this.#flush();
   }
-}
-
-class SimulatedTable implements DocumentTable {
-  readonly removals: DocumentTable['removals'] = {
-    get: (collection, id) => this.#contents?.documents.get(`${collection} ${id}`)?.removed,
-    ids: (collection, after, limit) => idsIn(this.#having('removed'), collection, after, limit),
-    collections: () => collectionsIn(this.#having('removed')),
-  };
-  readonly #shown: () => DiskContents;
-  readonly #number: number;
-  readonly #change: (of: Change['of']) => Promise<void>;
-
-  constructor(shown: () => DiskContents, number: number, change: (of: Change['of']) => Promise<void>) {
-    this.#shown = shown;
-    this.#number = number;
-    this.#change = change;
-  }
-
-  get(collection: string, id: string): Uint8Array | undefined {
-    const state = this.#contents?.documents.get(`${collection} ${id}`)?.state;
-    // P86. As a checksum shows it.
-    if (state?.length === 0) throw new MalformedBytesError(`the state of document ${id} is damaged`);
-    return state;
-  }
-
-  ids(collection: string, after: string, limit: number): readonly string[] {
-    return idsIn(this.#having('state'), collection, after, limit);
-  }
-
-  states(collection: string, after: string): readonly StoredState[] {
-    return this.ids(collection, after, Number.POSITIVE_INFINITY).flatMap((id) => {
-      const state = this.get(collection, id);
-      return state === undefined ? [] : [[id, state] as const];
-    });
-  }
-
-  collections(): readonly string[] {
-    return collectionsIn(this.#having('state'));
-  }
-
-  indexRecord(number: number): Uint8Array | undefined {
-    return this.#contents?.indexRecords.get(number);
-  }
-
-  indexRecords(from: number, limit: number): readonly number[] {
-    const numbers = [...(this.#contents?.indexRecords.keys() ?? [])].filter((number) => number >= from);
-    return numbers.sort((a, b) => a - b).slice(0, limit);
-  }
-
-  write(change: TableChange): Promise<void> {
-    return this.#change((contents) => withChange(contents, this.#number, change));
-  }
-
-  get #contents(): KeptContents | undefined {
-    const { kept, keptAnew } = this.#shown();
-    return [kept, keptAnew].find((one) => one?.number === this.#number);
-  }
-
-  #having(part: 'state' | 'removed'): readonly TableDocument[] {
-    return [...(this.#contents?.documents.values() ?? [])].filter((document) => document[part] !== undefined);
-  }
-}
-
-function idsIn(
-  documents: readonly TableDocument[],
-  collection: string,
-  after: string,
-  limit: number,
-): readonly string[] {
-  const ids = documents.filter((document) => document.collection === collection).map(({ id }) => id);
-  return sortStrings(ids.filter((id) => compareStrings(id, after) > 0)).slice(0, limit);
-}
-
-const collectionsIn = (documents: readonly TableDocument[]) => [
-  ...new Set(documents.map(({ collection }) => collection)),
-];
-
-function withChange(contents: DiskContents, number: number, change: TableChange): DiskContents {
-  const { kept, keptAnew } = contents;
-  if (kept.number === number) return { ...contents, kept: changed(kept, change) };
-  // A table that was begun before is nobody's any more.
-  if (number < (keptAnew?.number ?? kept.number)) return contents;
-  const next = changed(keptAnew?.number === number ? keptAnew : { ...nothingKept, number }, change);
-  return change.whole ? { ...contents, kept: next, keptAnew: undefined } : { ...contents, keptAnew: next };
-}
-
-function changed(before: KeptContents, change: TableChange): KeptContents {
-  const { number, whole, documents, origins, runs, keys } = before;
-  const indexRecords = new Map(change.whole && !change.indexRecords ? [] : before.indexRecords);
-  for (const record of change.indexRecords ?? [])
-    if (record.bytes) indexRecords.set(record.number, record.bytes);
-    else indexRecords.delete(record.number);
-  const kept = new Map(documents);
-  for (const document of change.documents) kept.set(`${document.collection} ${document.id}`, document);
-  const { keptFrom = 0 } = change.whole ?? {};
-  const blocks = new Map([...keys, ...(change.keys?.blocks ?? [])].map((block) => [block.number, block]));
-  return {
-    number,
-    whole: change.whole ?? whole,
-    documents: kept,
-    origins: new Map([...origins, ...change.origins]),
-    runs: [...runs.filter(({ last }) => last > keptFrom), ...change.runs],
-    keys: [...blocks.values()].filter((block) => block.number >= (change.keys?.keptFrom ?? 0)),
-    indexRecords,
-  };
-}
-
-function loadedTable(kept: KeptContents, table: DocumentTable): LoadedTable | undefined {
-  const { whole, origins, runs, keys } = kept;
-  if (!whole) return undefined;
-  return { ...whole, table, origins, runs, keys };
 }

@@ -99,12 +99,13 @@ async function searchStorages(stage: Stage): Promise<void> {
   const histories = ['charts', 'notes', 'topics', 'replies'].map(
     (name) => `${name}: history(collection: "${name}") { nodes { before after } }`,
   );
+  for (const { name, redis } of [stage.hub, stage.spoke]) search(`the log of ${name}`, redis.redis.stream);
   for (const server of servers) {
-    // The simulated disk does not drop its entries of the log, as LMDB's rewriting does.
     const { contents } = stage.server(server).disk;
     for (const [key, record] of contents.kept.documents)
       search(`the record ${JSON.stringify(key)} of ${server}`, record);
     search(`the journal or an index of ${server}`, [contents.transactions, contents.kept.indexRecords]);
+    search(`the log's entries at ${server}`, contents.kept.runs);
     search(`the file store of ${server}`, stage.server(server).blobs.contents);
     search(`the history of ${server}`, await stage.data({ user: admin, server }, `{ ${histories} }`));
   }
