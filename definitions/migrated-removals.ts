@@ -1,7 +1,7 @@
 /** D42. Takes an earlier write's removal to where `migrate` has moved the value. docs/internals/migrations.md */
 import { TransactionConflictError } from '../common/errors.ts';
 import { migrationLimits } from '../common/limits/migrations.ts';
-import { isEdit } from '../replica/crdt/backfill.ts';
+import { isEdit, isMoved } from '../replica/crdt/backfill.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import { liveEntries } from '../replica/crdt/live-entries.ts';
 import { nodeAt } from '../replica/crdt/node.ts';
@@ -135,9 +135,38 @@ export class MovedRemovals {
       if (!isNull && differences.every(isStored) && !old.some(isOtherInput)) return differences;
       isInDoubt = true;
     }
-    if (isInDoubt)
+    if (isInDoubt || this.#isUntraceable(path, old))
       this.#refuse(`a migration has moved ${formatKeypath(path)}, and its former value is unknown: edit it again`);
     return [];
+  }
+
+  /** Whether the function reads an old field but takes none of its stand-ins, and a seen value has no other source. */
+  #isUntraceable(path: Path, otherOldKeys: readonly string[]): boolean {
+    const { definition, before, seen, isNamed } = this.#document;
+    const [own = '', ...below] = path;
+    if (!isOld(definition, own)) return false;
+    const isSeenMove = (stamp: Stamp) => isMoved(stamp) && seen.has(stamp);
+    const moved = Object.keys(definition.fields).filter(
+      (key) => !isNamed([key]) && stampsIn(before, [key]).some(isSeenMove),
+    );
+    const isOrphan = (key: string) =>
+      migrated(definition, before, without([key])).read.has(own) &&
+      !otherOldKeys.some((other) => this.#resultsOf(other, valueAt(before.state, [key]) ?? null, key).includes(key));
+    if (!moved.slice(0, migrationLimits.migrateTrials).some(isOrphan)) return false;
+    return [...this.#standIns(path)].every(
+      ({ key, value }) => this.#resultsOf(own, withMember(undefined, below, value), key).length === 0,
+    );
+  }
+
+  /** The keys of the fields that follow from a value of an old field, while another field is hidden. */
+  #resultsOf(source: string, value: Value, hidden: string): readonly string[] {
+    const { definition, before } = this.#document;
+    const empty = without([hidden, source]);
+    const lacking = migrated(definition, before, empty).fields;
+    const { fields } = migrated(definition, before, new Map([...empty, [source, value]]));
+    return [...fields].flatMap(([key, result]) =>
+      result === null || equalValues(result, lacking.get(key)) ? [] : key,
+    );
   }
 
   /** The migrated values at the depth of a keypath, each with the key of its field. A map gives one member. */

@@ -17,6 +17,7 @@ import type { Log } from './log/log.ts';
 import type { Snapshots } from './log/snapshots.ts';
 import type { ImpliedValues } from './query/implied-values.ts';
 import type { IndexOption } from './query/indexes/index-shape.ts';
+import type { LateRemovals } from './state/late-removals.ts';
 import type { Seed } from './table/seed.ts';
 import type { Tables } from './table/table.ts';
 
@@ -97,6 +98,8 @@ export interface ReplicaOptions {
   readonly logger: Logger;
   /** Follows writes, for traces and metrics. */
   readonly writeObserver?: WriteObserver | undefined;
+  /** D43. Gets the removals that may have missed a moved value. */
+  readonly lateRemovals?: LateRemovals | undefined;
   /** X5. By default, no document depends on another. */
   readonly ownersOf?: OwnersOf;
   /** D14. What readers see in fields without a value; nothing by default. */

@@ -1,10 +1,12 @@
 /** Wires the work that a server does outside of requests. */
 
+import type { LateRemovals } from '../replica/state/late-removals.ts';
 import type { ApiParts } from './api.ts';
 import { ErasureUpkeep } from './erasure/upkeep.ts';
 import { Expiry } from './jobs/expiry.ts';
 import { Jobs } from './jobs/jobs.ts';
 import type { Work } from './jobs/lease.ts';
+import { completeMoves } from './jobs/move-completion.ts';
 import { startCompletingRemovals } from './jobs/removal-completion.ts';
 import { Schedule } from './jobs/schedule.ts';
 import { JobAccess } from './jobs/tools.ts';
@@ -12,7 +14,7 @@ import { type Endpoints, Sinks } from './sinks/sinks.ts';
 
 export type JobParts = Omit<ApiParts, 'sinks' | 'schedules' | 'presence' | 'dismissals' | 'sites'>;
 
-export function openJobs(parts: JobParts, endpoints: Endpoints) {
+export function openJobs(parts: JobParts, endpoints: Endpoints, lateRemovals: LateRemovals | undefined) {
   const { store, system, schema, definitions, attachments, rightsOf, audit, configuration } = parts;
   const { replica, leases } = store;
   const { elapsed, logger, random, jobTimers: timers = system.timers } = system;
@@ -49,6 +51,8 @@ export function openJobs(parts: JobParts, endpoints: Endpoints) {
       for (const schedule of schedules) jobs.run(`schedule:${schedule.name}`, (signal) => schedule.work(signal));
       if (definitions.history)
         jobs.runHere((signal) => startCompletingRemovals({ ...base, timers: system.timers, access, jobs }, signal));
+      if (lateRemovals)
+        jobs.runHere((signal) => completeMoves({ ...base, timers: system.timers, access, lateRemovals }, signal));
       if (expiry.hasWork) jobs.run('expiry', (signal) => expiry.work(signal));
     },
     run: (name: string, work: Work) => jobs.run(name, work),

@@ -7,11 +7,11 @@ import { impliedByCollection } from '../definitions/implied-defaults.ts';
 import { ownersOf } from '../definitions/owners.ts';
 import { ruleWarnings } from '../definitions/rule-warnings.ts';
 import { haveUniqueKeys } from '../definitions/unique-keys.ts';
-import type { WriteObserver } from '../replica/environment/write-observer.ts';
 import { backfillFormat, historyFormat, orderedFormat } from '../replica/log/formats.ts';
 import { replicaNameAt, replicaNameAtHub } from '../replica/names/spoke-names.ts';
 import { ImpliedValues } from '../replica/query/implied-values.ts';
 import type { Replica } from '../replica/replica.ts';
+import { LateRemovals } from '../replica/state/late-removals.ts';
 import { type Closers, openParts } from '../replica/store/closers.ts';
 import { recentDocumentBytesIn } from '../replica/store/machine.ts';
 import type { Store, StoreOptions } from '../replica/store/store.ts';
@@ -91,14 +91,16 @@ async function open(configuration: Configuration, given: Definitions, system: Sy
   const deliveries = new Deliveries(timers.now, tracing?.writes);
   const heap = system.heap ?? new HeapWatch();
   closers.push(async () => heap[Symbol.dispose]());
-  const store = await openWatchedStore(configuration, definitions, system, deliveries, heap, closers);
+  const lateRemovals = lateRemovalsFor(definitions, system);
+  const watchers = { writeObserver: deliveries, lateRemovals };
+  const store = await openWatchedStore(configuration, definitions, system, watchers, heap, closers);
   if (store.openTraceChannel) tracing?.writes.connect(store.openTraceChannel);
   const base = { configuration, definitions, system, store, identity, tracing, deliveries, heap };
   const siteRights = new SiteRights({ definitions, replica: store.replica, isOpen: identity.isOpen, timers, logger });
   closers.push(async () => siteRights[Symbol.dispose]());
   const rightsOf = siteRights.of;
   const parts = { ...base, schema, documents, audit, rightsOf, siteRights, ...(await openAttachments(base, closers)) };
-  const jobs = openJobs(parts, endpoints);
+  const jobs = openJobs(parts, endpoints, lateRemovals);
   closers.push(() => jobs.close());
   const dismissals = new Dismissals();
   const sites = openSites(parts, jobs, dismissals, closers);
@@ -134,12 +136,17 @@ function openAuditLog(path: string | undefined, { logger, timers }: System, clos
   return new AuditLog(file.write, timers.now);
 }
 
+function lateRemovalsFor({ collections }: Definitions, { logger }: System): LateRemovals | undefined {
+  const names = collections.flatMap(({ name, migrate }) => (migrate ? name : []));
+  return names.length > 0 ? new LateRemovals(names, logger) : undefined;
+}
+
 /** Opens a store that refuses writes while the heap is nearly full. */
 async function openWatchedStore(
   configuration: Configuration,
   { collections, indexes, sinks = [], spokes, history }: Definitions,
   { timers, random, heapBytes, logger, turns, timing, reads, environment, openStore }: System,
-  writeObserver: WriteObserver,
+  watchers: Pick<StoreOptions, 'writeObserver' | 'lateRemovals'>,
   heap: HeapWatch,
   closers: Closers,
 ): Promise<Store> {
@@ -166,7 +173,7 @@ async function openWatchedStore(
     turns,
     timing,
     reads,
-    writeObserver,
+    ...watchers,
     ownersOf: (document) => ownersOf(collections, document),
     release,
     ...((sinks.length > 0 || haveUniqueKeys(collections) || isLinked) && { wantedFormat: orderedFormat }),

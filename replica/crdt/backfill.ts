@@ -49,6 +49,9 @@ export const isCopy = ({ client }: Stamp): boolean => client?.endsWith(copiedSig
 /** Whether a migration has computed an entry from another node, or from nothing. */
 export const isDerived = (stamp: Stamp): boolean => stamp.client?.endsWith(derivedSign) || isCopy(stamp);
 
+/** Whether a migration has computed an entry from a node that it has removed or changed. */
+export const isMoved = (stamp: Stamp): boolean => !stamp.isDefault && isDerived(stamp) && !isCopy(stamp);
+
 /** Whether somebody wrote an entry into its field, in whatever spelling. */
 export const isEdit = (stamp: Stamp): boolean => !stamp.isDefault && !isDerived(stamp);
 

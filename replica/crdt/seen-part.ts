@@ -6,7 +6,7 @@ import { TransactionConflictError } from '../../common/errors.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { formatKeypath, type Path } from '../values/keypath.ts';
 import { applyEffect, applyOperation } from './apply.ts';
-import { isFill } from './backfill.ts';
+import { isFill, isMoved } from './backfill.ts';
 import { type Cell, type Counter, compareCells, counterValue } from './counter.ts';
 import type { DotName, Floor, WireOperation } from './delta.ts';
 import type { DocumentNode, DocumentState } from './document-node.ts';
@@ -45,6 +45,8 @@ export class SeenPart {
   readonly #unseen: readonly DotName[];
   /** H24. An undo's entries stand for those of many dots, so each is judged alone. */
   #hasUnseenRestored = false;
+  /** D43. The dots of the moved entries whose sources the client had seen. */
+  readonly #moved: readonly DotName[];
   /** Undefined while the client had seen the whole document. */
   #part: { root: DocumentNode | undefined; readonly edit: Edit } | undefined;
 
@@ -52,13 +54,16 @@ export class SeenPart {
     this.#writer = writer;
     this.#sight = sight;
     const unseen: DotName[] = [];
+    const moved: DotName[] = [];
     if (state !== undefined && !sight.isWhole)
       forEachStamp(state.root, (stamp) => {
-        if (sight.has(stamp)) return;
-        if (isRestored(stamp)) this.#hasUnseenRestored = true;
+        if (sight.has(stamp)) {
+          if (isMoved(stamp)) moved.push(stamp);
+        } else if (isRestored(stamp)) this.#hasUnseenRestored = true;
         else unseen.push(stamp);
       });
     this.#unseen = distinctDots(unseen);
+    this.#moved = distinctDots(moved);
     this.restart(state);
   }
 
@@ -123,7 +128,25 @@ export class SeenPart {
     const [stamps, kept] = [stampsOf(then), this.#keptBy(whole, { kind: 'remove', path, floors: [] })];
     const seen = stamps.filter((stamp) => this.#sight.has(stamp) && !isAmong(kept, stamp));
     const floors = seen.length === stamps.length ? floorsOf(then, path, true) : [];
-    return { observed: distinctDots(seen), kind: 'remove', path, floors };
+    const moved = nodeAt(whole, path) ? [] : this.#moved;
+    return { observed: distinctDots([...seen, ...moved]), kind: 'remove', path, floors };
+  }
+
+  /**
+   * D43. Drops nothing, but tells the replicas with `migrate` that the client has cleared a value that may have moved.
+   * @param by a form also sends null or an empty map for an empty field, so these need the client's state to count
+   */
+  removalOfMoved(
+    whole: DocumentNode | undefined,
+    path: Path,
+    by: 'remove' | 'null' | 'map',
+  ): WireOperation | undefined {
+    const observed = this.#moved;
+    if (observed.length === 0 || nodeAt(whole, path)) return undefined;
+    const then = this.#sight.stateThen() ?? this.#sight.seenVersion?.();
+    if (!then && by === 'null') return { observed, kind: 'assign', path, value: null, floors: [], isDefault: false };
+    const hadValue = then ? isLive(nodeAt(then.root, path)) : by === 'remove';
+    return hadValue ? { observed, kind: 'remove', path, floors: [] } : undefined;
   }
 
   /** H24. @throws {TransactionConflictError} it is not known whether the client had seen a restored entry */

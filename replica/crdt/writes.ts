@@ -241,7 +241,7 @@ export class DocumentDraft {
     const isEmpty = !isLive(node) && !this.#earlier?.countedUnseen(this.#root, path);
     if (isMap && as !== 'REGISTER') {
       this.#earlier?.checkOriginals(this.#root, path);
-      this.#clear(path, node, false);
+      this.#clear(path, node, 'map');
       this.#upsertObject(path, value, { isCounter, isDefault, keeps: 'NOTHING' });
     } else if (isNumber(value) && as === undefined && isEmpty && isCounter(path)) {
       this.#makeCounter(path, value, isDefault);
@@ -256,13 +256,14 @@ export class DocumentDraft {
     if (path.length > 0) this.#earlier?.checkReset(this.#root, path);
     const node = this.#nodeAt(path);
     if (!node) checkNotWithinRegister(this.#seenRoot, path);
-    this.#clear(path, node, this.keepsHistory);
+    this.#clear(path, node, 'remove');
   }
 
-  #clear(path: Path, node: DocumentNode | undefined, evenIfMissing: boolean): void {
+  #clear(path: Path, node: DocumentNode | undefined, by: 'remove' | 'map'): void {
     const replaced = this.keepsHistory && this.#earlier?.removalOfReplaced(this.#root, path);
-    if (node || replaced || evenIfMissing) this.#reset(path, node ?? emptyNode);
-    if (replaced) this.#apply(replaced);
+    const former = replaced || this.#earlier?.removalOfMoved(this.#root, path, by);
+    if (node || former || (this.keepsHistory && by === 'remove')) this.#reset(path, node ?? emptyNode);
+    if (former) this.#apply(former);
   }
 
   /** M21. Turns a number into a counter, or brings back a hidden one. */
@@ -366,8 +367,9 @@ export class DocumentDraft {
     this.#apply({ kind: 'makeCounter', path, base: number, isDefault });
   }
 
-  /** @param node the node at the path */
   #assign(path: Path, node: DocumentNode | undefined, value: Value, isDefault: boolean): void {
+    const moved = value === null && !isDefault && this.#earlier?.removalOfMoved(this.#root, path, 'null');
+    if (moved) this.#apply(moved);
     const floors = node === undefined || node instanceof RegisterNode ? nothing : floorsOf(node, path, false);
     this.#apply({ kind: 'assign', path, value, floors, isDefault });
   }

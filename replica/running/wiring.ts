@@ -93,12 +93,13 @@ export function putTogether(given: WiringOptions): Parts {
   const { options, timing, clock, waiters, statusWatch, tableWriter, link, observer, prefix, seen } = given;
   const { origin, secret, lastNumber, peers, replica, signal } = given;
   const { log, snapshots, journal, logger, timers, turns, random, wantedFormat, reads = readableFormats } = options;
-  const { writeObserver } = options;
+  const { writeObserver, lateRemovals } = options;
   const { viewMilliseconds, retryMilliseconds, contextMilliseconds, appliedDocuments } = timing;
 
   const state = new ReplicaState({ prefix, now: () => timers.now(), viewMilliseconds });
   const readers = new Readers(state, log, waiters, statusWatch);
   if (journal) state.watch(evictionMarks(journal, tableWriter, logger));
+  if (lateRemovals) state.watch({ applied: (transaction) => lateRemovals.note(transaction, state.prefix) });
 
   // A write goes down this list, and its answer comes back up from the log: applier, unsent, the client.
   const unsent = new Unsent(journal, logger);

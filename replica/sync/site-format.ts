@@ -26,12 +26,16 @@ const featuresByFormat: ReadonlyMap<number, string> = new Map([
   [backfillFormat, 'tideline migrate --defaults'],
 ]);
 
+/** M42 */
+const plainBackfillsWarning = `migrate writes without site format ${backfillFormat}, so an older offline edit replaces a migrated value without a conflict: upgrade and connect all replicas`;
+
 export class SiteFormat implements LinkWatcher {
   readonly #options: SiteFormatOptions;
   #wanted: number;
   #highest: number;
   #kept: number;
   #isRaising = false;
+  #hasWarned = false;
   /** The attempts after which the log still had its former format, as one with an adapter of one's own may. */
   #refusals = 0;
   /** Writes that wait for the next look at the format. */
@@ -79,7 +83,12 @@ export class SiteFormat implements LinkWatcher {
   tryFor(format: number): Promise<void> | undefined {
     const { link, peers, reads } = this.#options;
     const isPossible = link.kind === 'attached' && reads[1] >= format && peers.allRead(format) && this.#refusals === 0;
-    return isPossible ? this.askFor(format) : undefined;
+    if (isPossible) return this.askFor(format);
+    if (format === backfillFormat && !this.has(format) && !this.#hasWarned) {
+      this.#hasWarned = true;
+      this.#options.logger.warn({ format }, plainBackfillsWarning);
+    }
+    return undefined;
   }
 
   /**

@@ -204,6 +204,11 @@ export class SpokeBridge implements Bridge {
     await this.#wire.until(() => this.#pushing?.hasReturnedLost === true);
     await this.#nextEnd(incoming);
     if (audit.copies) await this.#returnCopies(audit).then(() => this.#nextEnd(incoming));
+    for (const document of audit.doubtful.values())
+      this.#site.logger.warn(
+        { ...document },
+        'the restored hub has fields that migrate has copied, and that this spoke lacked: if a user had removed them, remove them again',
+      );
     incoming.isHeld = false;
   }
 

@@ -18,6 +18,7 @@ import type { Value } from '../../values/value.ts';
 import { replayed } from '../effects.ts';
 import { compileTold, filtersIn, type ToldFilter } from '../filters.ts';
 import type { ListedDocument } from '../messages.ts';
+import { copiedIn } from '../migrated-entries.ts';
 import { withValuesAt } from '../records.ts';
 import { storedPage } from './refreshes.ts';
 import { revives } from './revival.ts';
@@ -35,6 +36,8 @@ export class LossAudit {
   readonly #told = new Map<Origin, StoredNumbers>();
   /** S38. The documents of which the spoke may know more than the hub; undefined unless the hub asks for them. */
   readonly copies: Map<string, DocumentName> | undefined;
+  /** The documents with copies that the spoke lacks. A copy has its source's dot, whether it is new or was removed. */
+  readonly doubtful = new Map<string, DocumentName & { readonly fields: readonly string[] }>();
   readonly #prefix: Prefix;
   /** By collection, those that chose the documents which the spoke has. */
   readonly #filters: ReadonlyMap<string, ToldFilter>;
@@ -84,6 +87,10 @@ export class LossAudit {
       const isRevived = typeof listed === 'object' && this.#isRevived(name, listed, own);
       if (isRevived) this.#revived.set(keyOf(name), name);
       else this.#revived.delete(keyOf(name));
+      const isUndecided = this.#lacksCursor && !isRevived && typeof listed === 'object';
+      const fields = isUndecided ? [...copiedIn(listed.root, own?.root)] : [];
+      if (fields.length > 0) this.doubtful.set(keyOf(name), { ...name, fields });
+      else this.doubtful.delete(keyOf(name));
       if (documentExists(own) || isRevived) this.copies?.set(keyOf(name), name);
     }
   }

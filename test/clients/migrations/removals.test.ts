@@ -21,12 +21,15 @@ const fields = {
   labels: t.setOf(t.string(), old),
   tags: t.setOf(t.string()),
   prices: t.mapOf(t.int()),
+  level: t.string(old),
+  rank: t.int(),
 };
 const access = { read: t.signedIn, update: t.signedIn };
 const plain = t.collection('Job', fields, { access });
 const moving = t.collection('Job', fields, {
   access,
-  migrate({ phone, contact, name, street, town, address, labels, prices }) {
+  migrate({ phone, contact, name, street, town, address, labels, prices, level }) {
+    if (level === 'high') return { rank: 1, level: null };
     if (phone !== null) return { number: phone, phone: null };
     if (contact !== null && name === null) return { name: contact };
     if (street || town) return { line: [street, town].filter(Boolean).join(', '), street: null, town: null };
@@ -41,7 +44,7 @@ const edit = (changes: string) => `mutation ($id: ID!) { updateJob(id: $id, ${ch
 const unset = (path: string) =>
   `mutation ($id: ID!) { update(collection: "jobs", id: $id, operations: [{ remove: { path: "${path}" } }]) { __typename } }`;
 const creation = 'mutation ($job: JSON!) { upsert(collection: "jobs", document: $job) { __typename } }';
-const reading = 'query ($id: ID!) { job(id: $id) { number name line location { room shelf } tags prices } }';
+const reading = 'query ($id: ID!) { job(id: $id) { number name line location { room shelf } tags prices rank } }';
 
 interface Story {
   readonly stored: object;
@@ -96,6 +99,17 @@ const stories = Object.entries<Story>({
     job: { tags: ['b'] },
   },
   'a renamed key goes': { stored: { prices: { A: 1, B: 2 } }, unset: 'prices.B', job: { prices: { a: 1 } } },
+  'a translated value goes': {
+    stored: { level: 'high' },
+    queued: [edit('remove: [level]')],
+    job: { rank: null },
+    inDoubt: { rank: 1 },
+  },
+  'a value that came from another field raises no doubt': {
+    stored,
+    queued: [edit('remove: [level]')],
+    job: { number: '1' },
+  },
   'a joined value keeps its other part': {
     stored: { street: 's', town: 't' },
     queued: [edit('remove: [town]')],
@@ -166,6 +180,6 @@ describe.each([
   });
 
   it('only the writes in doubt are refused', () => {
-    expect(refused).toHaveLength(isInDoubt ? 2 : 0);
+    expect(refused).toHaveLength(isInDoubt ? 3 : 0);
   });
 });

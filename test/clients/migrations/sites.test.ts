@@ -12,6 +12,8 @@ const set = (server: WorldServer, fields: string) =>
 const read = (server: WorldServer, field: string) =>
   asAdmin(server, `{ job(id: "j") { ${field} conflicts { retained { value } } } }`);
 const migrate = (server: WorldServer) => asAdmin(server, migrating, { ids: ['j'] });
+const warnings = ({ log }: WorldServer, text: string) =>
+  log.filter(({ level, message }) => level === 'warn' && message.includes(text));
 const lost = (value: string) => [{ retained: [{ value }] }];
 
 /** `far` makes an edit while it is cut off, and `near` makes a later edit. */
@@ -75,6 +77,7 @@ describe('M42: a hub without the function', () => {
       expect(await read(server, 'title')).toEqual({ job: { title: 'hub', conflicts: [] } });
       expect(isDefaultTitle(server)).toBe(format === 4);
     }
+    expect(warnings(hub, 'without a conflict')).toHaveLength(format === 4 ? 1 : 0);
   });
 });
 
@@ -104,6 +107,7 @@ it('M42: beside an older replica, writes and the command migrate in its format',
   await world.settled();
 
   expect(await read(old, 'title number')).toEqual({ job: { title: 'old', number: '1', conflicts: [] } });
+  expect(warnings(young, 'without a conflict')).toHaveLength(1);
   await set(old, 'title: "again "');
   await old.restart(upgrade);
   expect(await migrate(young)).toEqual({ migrateDocuments: [{ _id: 'j', problem: null }] });
@@ -151,6 +155,34 @@ it.each([
   await world.pass(60_000);
 
   expect(await read(spoke.at(0), 'note name number')).toMatchObject({ job });
+});
+
+it('S37: a spoke names the documents in which a restored hub may have brought back a removed copy', async () => {
+  await using world = await World.open();
+  const site = await world.openSite({ collections: release(false), settings });
+  const hub = site.at(0);
+  await asAdmin(hub, create);
+  await set(hub, 'title: "t", contact: "c"');
+  await site.deploy({ collections: release(true) });
+  await migrate(hub);
+  await asAdmin(hub, 'mutation { updateJob(id: "j", remove: [contact]) { __typename } }');
+  const spoke = await site.openSpoke('shop', { kind: 'shop' });
+  await world.settled(10_000);
+  const backup = await site.backup();
+  await asAdmin(hub, 'mutation { updateJob(id: "j", remove: [name]) { __typename } }');
+  await world.settled(35_000);
+  spoke.line.cut();
+  await site.restore(backup);
+  await world.settled(10_000);
+
+  await set(hub, 'note: "n"');
+  spoke.line.heal();
+  await world.pass(60_000);
+
+  expect(await read(spoke.at(0), 'name')).toMatchObject({ job: { name: 'c' } });
+  expect(warnings(spoke.at(0), 'migrate has copied')).toMatchObject([
+    { fields: { collection: 'jobs', id: 'j', fields: ['name'] } },
+  ]);
 });
 
 it.each(['before', 'after'])('S38: a recall keeps what the hub has migrated %s its restore', async (when) => {

@@ -1,0 +1,117 @@
+/** D43. Finds the moved values that a logged removal has missed. docs/internals/migrations.md */
+import { migrationLimits } from '../common/limits/migrations.ts';
+import { isMoved } from '../replica/crdt/backfill.ts';
+import type { WireOperation } from '../replica/crdt/delta.ts';
+import type { DocumentState } from '../replica/crdt/document-node.ts';
+import { liveEntries } from '../replica/crdt/live-entries.ts';
+import { isAmong } from '../replica/crdt/observed.ts';
+import type { Stamp } from '../replica/crdt/stamp.ts';
+import { spokeOf } from '../replica/names/spoke-names.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
+import { isClearing, type LateRemoval } from '../replica/state/late-removals.ts';
+import { isWithin, overlaps, type Path } from '../replica/values/keypath.ts';
+import type { Versions } from '../replica/versions.ts';
+import type { CollectionDefinition } from './definitions.ts';
+import { isOld } from './migrate.ts';
+import { renamedDiscards } from './migrated-inputs.ts';
+import { MovedRemovals } from './migrated-removals.ts';
+import { fieldBelow, rootOf } from './values.ts';
+
+export interface MissedMove {
+  /** The nodes that the removal should have taken. */
+  readonly paths: readonly Path[];
+  /** Whether a value stays that the writer may have meant. */
+  readonly isInDoubt: boolean;
+}
+
+/** What the writer had at a keypath that it cleared. */
+interface Cleared {
+  readonly state?: DocumentState;
+  /** False if the writer may have seen the keypath empty. */
+  readonly isCertain: boolean;
+}
+
+const nothing: MissedMove = { paths: [], isInDoubt: false };
+
+/** Serves one operation of a late removal. */
+export class MissedMoves {
+  readonly #definition: CollectionDefinition;
+  readonly #removal: LateRemoval;
+  readonly #operation: WireOperation;
+
+  constructor(definition: CollectionDefinition, removal: LateRemoval, operation: WireOperation) {
+    this.#definition = definition;
+    this.#removal = removal;
+    this.#operation = operation;
+  }
+
+  /** @throws {StoreUnavailableError} */
+  findIn(present: StoredDocument, versions: Versions): MissedMove {
+    const definition = this.#definition;
+    const { operations, state } = this.#removal;
+    const { path } = this.#operation;
+    const written = operations.filter((operation) => !isClearing(operation) && operation.kind !== 'makeMap');
+    if (written.some((operation) => isWithin(operation.path, path))) return nothing;
+    const found = { ...present, state };
+    const isNamed = (target: Path) => written.some((operation) => overlaps(operation.path, target));
+    const stampsAt = (target: Path) => liveEntries(present.state.root, target).map(({ stamp }) => stamp);
+    const isMissed = (stamp: Stamp) => isMoved(stamp) && this.#hadSeen(stamp);
+    if (!stampsAt([]).some(isMissed)) return nothing;
+    const isDiscard =
+      !isOld(definition, path[0] ?? '') && fieldBelow(rootOf(definition), path.slice(0, -1))?.kind === 'setOf';
+    const cleared: Cleared | undefined = isDiscard ? { isCertain: true } : this.#cleared(versions);
+    if (cleared === undefined) return nothing;
+
+    const seen = { has: this.#hadSeen, isUnconfirmed: () => false, state: () => cleared.state };
+    const moved = new MovedRemovals({ definition, found, before: found, seen, isNamed });
+    const followed = isDiscard ? renamedDiscards(definition, found, [path]) : moved.follow([{ path }]);
+    const due = followed.filter((target) => !isNamed(target.path) && stampsAt(target.path).some(isMissed));
+    const isRequired = (target: Path) => definition.required?.some((required) => isWithin(required, target));
+    const paths = due
+      .filter(({ kind }) => cleared.isCertain && kind === 'remove')
+      .map((target) => target.path)
+      .filter((target) => stampsAt(target).every(isMissed) && !isRequired(target));
+    return { paths, isInDoubt: paths.length < due.length || moved.refusal !== undefined };
+  }
+
+  readonly #hadSeen = (stamp: Stamp): boolean => {
+    const { observed } = this.#operation;
+    return observed ? isAmong(observed, stamp) : this.#removal.writer.covers(stamp);
+  };
+
+  /** Undefined if the writer had seen the keypath empty. */
+  #cleared(versions: Versions): Cleared | undefined {
+    const { kind, path, observed } = this.#operation;
+    const hasHistory = versions.status() !== undefined;
+    let isCertain = true;
+    for (const state of hasHistory ? this.#formerStates(versions) : [this.#removal.state]) {
+      const entries = liveEntries(state.root, path);
+      if (entries.some(({ stamp }) => this.#hadSeen(stamp))) return { state, isCertain };
+      if (observed || !this.#hadSeen(state.lastStamp)) continue;
+      if (!this.#isUnconfirmed(state.lastStamp)) return undefined;
+      isCertain = false;
+    }
+    // H37. Only a site with history logs the removal of a missing value.
+    return { isCertain: kind === 'remove' && (observed !== undefined || !hasHistory) };
+  }
+
+  /** Whether the writer may know a write without the state that the log has made of it. */
+  #isUnconfirmed({ origin, log, position }: Stamp): boolean {
+    const { writer, context } = this.#removal;
+    if (log === context.log && position <= context.position) return false;
+    return spokeOf(origin) === spokeOf(writer.origin);
+  }
+
+  /** The states before the removal, newest first. */
+  *#formerStates(versions: Versions): Generator<DocumentState> {
+    const { writer } = this.#removal;
+    yield this.#removal.state;
+    let left: number = migrationLimits.migrateTrials;
+    for (const version of versions.ofDocument(this.#removal)) {
+      const state = version.stateBefore();
+      if (state === undefined || left === 0) return;
+      left -= 1;
+      if (state.lastStamp.log !== writer.log || state.lastStamp.position < writer.position) yield state;
+    }
+  }
+}
