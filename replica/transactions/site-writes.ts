@@ -4,10 +4,11 @@ import { millisecondsOf } from '../crdt/clock.ts';
 import type { Delta, DocumentOperations, Numbers } from '../crdt/delta.ts';
 import type { Steps } from '../environment/turns.ts';
 import type { OwnersOf } from '../erasure/tombstones.ts';
+import { spokeOf } from '../names/spoke-names.ts';
 import type { HubCollections } from '../sites.ts';
 import type { ReplicaState } from '../state/state.ts';
 import type { EarlierWrite } from '../transaction.ts';
-import { recordOfToken } from '../undo/recorded-token.ts';
+import { recordOfHead, recordOfToken } from '../undo/recorded-token.ts';
 import { isSystemCollection } from '../values/collections.ts';
 import { historySink } from '../versions.ts';
 import { ClientSight, type TokenPlacer } from './client-sight.ts';
@@ -37,28 +38,42 @@ export function* writesOf(
   if (erased && earlier) written = yield* erased.withoutLate(written, new ClientSight(earlier, prefix, standing));
   const shared = hubCollections();
   const operations = shared ? yield* withDepartures(shared, prefix, view, written) : written;
-  const observed = yield* observedAtSpoke(prefix, view, operations, earlier !== undefined);
-  if (!observed && earlier) return { operations, observed: tokenForUndos({ state, standing }, view, earlier, written) };
+  const atSpoke = yield* observedAtSpoke(prefix, view, operations, earlier !== undefined);
+  const token = earlier && tokenForUndos({ state, standing, order }, view, earlier, written);
+  if (atSpoke) {
+    const observed = erased ? yield* erased.withSeenTombstones(written, atSpoke) : atSpoke;
+    return { operations, observed: token ? new Map([...observed, ...token]) : observed };
+  }
   // H43. Only a delta with such numbers leaves its causal context in its versions.
-  if (!observed && order.isCutOff && prefix.events.sinks.has(historySink))
-    return { operations, observed: recordOfToken(prefix.head) };
-  return { operations, observed: erased && observed ? yield* erased.withSeenTombstones(written, observed) : observed };
+  const recordsHead = !earlier && order.isCutOff && prefix.events.sinks.has(historySink);
+  return { operations, observed: recordsHead ? recordOfHead(view.origin, prefix.head) : token };
 }
 
-/** H43. Undefined if the write's time shows that its client saw all its documents, or if no position tells. */
+/** H43, H45. Undefined if the write's time shows that its client saw all its documents, or if no position tells. */
 function tokenForUndos(
-  { state, standing }: Pick<WritingSite, 'state' | 'standing'>,
+  { state, standing, order }: Pick<WritingSite, 'state' | 'standing' | 'order'>,
   view: PrivateView,
   { basedOn: token, collections }: EarlierWrite,
   written: readonly DocumentOperations[],
 ): Numbers | undefined {
-  if (!token || !view.isEarlier || !state.prefix.events.sinks.has(historySink)) return undefined;
-  if (token.progress?.place || token.journaled.size > 0 || !standing.places(token)) return undefined;
+  if (!token || !view.isEarlier || token.progress?.place || !standing.places(token)) return undefined;
+  const isAtSpoke = spokeOf(view.origin) !== undefined;
+  const edited = written.filter(
+    ({ collection, id }) => !isSystemCollection(collection) && view.formerOf(collection, id),
+  );
+  const removes = edited.some(({ operations }) => operations.some(({ kind }) => kind === 'remove'));
+  // H35. A hub also completes the removals of a spoke that keeps no history.
+  if (!state.prefix.events.sinks.has(historySink) && !(isAtSpoke && removes)) return undefined;
   const writtenAt = millisecondsOf(view.earlier?.time ?? view.time);
-  const crossed = written.filter(({ collection, id }) => {
-    const last = isSystemCollection(collection) ? undefined : view.formerOf(collection, id)?.lastStamp;
+  const crossed = edited.filter(({ collection, id }) => {
+    const last = view.formerOf(collection, id)?.lastStamp;
     return last && (last.log !== token.log || last.position > token.position || millisecondsOf(last.time) > writtenAt);
   });
-  const isBased = crossed.every(({ collection }) => collections?.includes(collection) ?? true);
-  return crossed.length > 0 && isBased ? recordOfToken(token) : undefined;
+  const isBased = ({ collection }: DocumentOperations) => collections?.includes(collection) ?? true;
+  // The write may cross a mistake or an undo that this replica lacks.
+  const mayCross = (isAtSpoke || order.isCutOff || removes) && edited.some(isBased);
+  if (!(mayCross || crossed.length > 0) || !crossed.every(isBased)) return undefined;
+  // S19. The token of an event may name more of the hub than it shows. Devices name their collections.
+  const isExactAtHub = token.progress !== undefined || collections !== undefined || crossed.length === 0;
+  return recordOfToken(view.origin, isExactAtHub ? token : { ...token, spoke: undefined });
 }

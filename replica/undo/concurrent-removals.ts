@@ -13,6 +13,7 @@ import type { StoredDocument } from '../query/stored-document.ts';
 import { overlaps, type Path } from '../values/keypath.ts';
 import { completionAuthor, type DocumentVersion, type VersionSight, type Versions } from '../versions.ts';
 import { type HadOriginal, Leftovers } from './leftovers.ts';
+import { isShownByToken } from './recorded-token.ts';
 import { type Pair, type ReorderedVersion, reordered } from './reordered-removal.ts';
 import { isOfClient } from './restored-stamps.ts';
 
@@ -172,6 +173,8 @@ function isSeenByClient(
   if (isAmong(replaced, stamp)) return true;
   // H24. A client may have seen only some entries of an undo.
   if (isRestored(stamp)) return false;
+  // H45. No operation names a mistake that has left no entry, or the value that it took.
+  if (isShownByToken(writer, stamp)) return true;
   const { client, time = 0 } = writer.earlier ?? {};
   // W1. A client has seen its own former writes.
   return (

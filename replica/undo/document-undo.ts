@@ -17,7 +17,7 @@ import { DocumentDraft } from '../crdt/writes.ts';
 import type { Write } from '../crdt/written-paths.ts';
 import type { Steps } from '../environment/turns.ts';
 import { asStored, type StoredDocument, storedRoot } from '../query/stored-document.ts';
-import { isWithin, type Path } from '../values/keypath.ts';
+import { formatKeypath, isWithin, type Path } from '../values/keypath.ts';
 import { equalValues } from '../values/value.ts';
 import type { ServerWrites } from '../versions.ts';
 import { type DocumentVersion, emptyUndoKey } from '../versions.ts';
@@ -48,7 +48,8 @@ export type SkipReason =
   | 'TARGET_MISSING'
   | 'EXPIRED'
   | 'REQUIRED'
-  | 'CONFLICT';
+  | 'CONFLICT'
+  | 'UNCERTAIN';
 
 /** H21. Puts the undo of a write that changed no value into the history. That write would hold up other undos. */
 const emptyChange: Change = {
@@ -104,6 +105,15 @@ export class DocumentUndo {
   /** @param isAlone whether the transaction is the only member of its lineage */
   *plan(lineages: Lineages, isAlone: boolean): Steps<void> {
     this.#missedRemovals = new MissedRemovals(this.version, lineages.versions);
+    yield* this.#plan(lineages, isAlone);
+    if (this.#isEmpty) return;
+    // H46
+    const listed = new Set(this.skipped.map(({ path }) => formatKeypath(path)));
+    for (const path of [...this.#merges.uncertain, ...this.#missedRemovals.uncertain])
+      if (!listed.has(formatKeypath(path))) this.#leave(path, 'UNCERTAIN');
+  }
+
+  *#plan(lineages: Lineages, isAlone: boolean): Steps<void> {
     // The entries of a document mostly show what was written since, and a busy document has many versions.
     const isUpdate = this.kind === 'updated';
     if (isUpdate) {
@@ -180,6 +190,7 @@ export class DocumentUndo {
   }
 
   #decide(): void {
+    this.#missedRemovals?.uncertain.clear();
     [this.changes, this.skipped] = [[], []];
     const before = storedRoot(this.before);
     const after = storedRoot(this.after);

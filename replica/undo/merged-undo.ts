@@ -15,7 +15,7 @@ import {
   stampsIn,
   survivors,
 } from './rivals.ts';
-import { isSeenByAll, type WriterSight } from './writer-sight.ts';
+import { follows, isSeenByAll, type WriterSight } from './writer-sight.ts';
 
 /** What an undo does at a node. */
 export type Merge =
@@ -24,6 +24,8 @@ export type Merge =
   | { readonly kind: 'changes' | 'members'; readonly changes: readonly Change[] };
 
 export class MergedUndo {
+  /** H46. The keypaths at which a former value stays away, although no writer is known to have seen it. */
+  readonly uncertain = new Set<Path>();
   readonly #root: MaybeNode;
   readonly #migrated: MaybeNode;
   readonly #former: MaybeNode;
@@ -121,10 +123,24 @@ export class MergedUndo {
   /** Tests whether a later write would have dropped an entry, if the transaction had not done so first. */
   #isSeen(path: Path, { after, present }: Nodes): (stamp: Stamp) => boolean {
     const writers = this.#later?.replacers(path) ?? [];
-    if (writers.length > 0) return (stamp) => writers.some((writer) => writer.hadSeen(stamp));
-    // A rival that is not in the log yet, or came from the hub, has only its time to show.
+    // A rival that is not in the log yet, or came from the hub, has only its stamp to show.
     const isLeft = isEntryOf(after);
-    const rivals = registerStamps(present).filter((stamp) => !isLeft(stamp));
-    return (stamp) => rivals.some(({ time }) => time >= stamp.time || isSeenByAll(stamp, this.#root));
+    const rivals = writers.length > 0 ? [] : registerStamps(present).filter((stamp) => !isLeft(stamp));
+    return (stamp) => {
+      const answers = [
+        ...writers.map((writer) => writer.hadSeen(stamp)),
+        ...rivals.map((rival) => this.#hadSeen(rival, stamp)),
+      ];
+      if (answers.every((answer) => answer === false)) return false;
+      if (!answers.includes(true)) this.uncertain.add(path);
+      return true;
+    };
+  }
+
+  /** @see WriterSight.hadSeen */
+  #hadSeen(rival: Stamp, entry: Stamp): boolean | undefined {
+    if (isSeenByAll(entry, this.#root)) return true;
+    if (rival.time < entry.time) return false;
+    return follows(rival, entry) ? true : undefined;
   }
 }

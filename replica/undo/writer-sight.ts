@@ -22,6 +22,13 @@ const hasDot = (stamps: readonly Stamp[], dot: Stamp): boolean => stamps.some((o
 export const isSeenByAll = (stamp: Stamp, root: MaybeNode): boolean =>
   stamp.isDefault || (!isRestored(stamp) && hasDot(root?.map?.presence ?? [], stamp));
 
+/** H46. Whether the stamp of a write proves that its writer had seen an entry: both are of one client or replica. */
+export function follows(write: Stamp, entry: Stamp): boolean {
+  if (isRestored(write)) return false;
+  if (write.isEarlier) return write.client !== undefined && isOfClient(entry, write.client);
+  return write.origin === entry.origin && write.number > entry.number;
+}
+
 /** Decodes the states of a version once, for any number of questions. */
 export class WriterSight {
   readonly version: DocumentVersion;
@@ -46,13 +53,23 @@ export class WriterSight {
     return this.dot !== undefined && compareDots(stamp, this.dot) === 0;
   }
 
-  /** Whether the writer had seen an entry that was gone when its write arrived. */
-  hadSeen(stamp: Stamp): boolean {
+  /** Whether the writer had seen an entry that was gone when its write arrived. Undefined if none can tell. */
+  hadSeen(stamp: Stamp): boolean | undefined {
     if (isSeenByAll(stamp, this.before)) return true;
     // S3. A spoke's write covers each entry that it has dropped there.
     if (this.#writer && !this.#writer.earlier && !isRestored(stamp)) return this.#writer.covers(stamp);
     if (this.#hasDroppedNothing) return false;
-    return this.#recorded(stamp) ?? millisecondsOf(stamp.time) <= this.version.writtenAt;
+    const recorded = this.#recorded(stamp);
+    if (recorded !== undefined) return recorded;
+    const { writtenAt, time } = this.version;
+    if (millisecondsOf(stamp.time) > writtenAt) return false;
+    return this.dot && writtenAt === time && follows(this.dot, stamp) ? true : undefined;
+  }
+
+  /** Whether the writer may have lacked versions from before an earlier version. */
+  wasBehind({ dot, version }: WriterSight): boolean {
+    const isShown = this.#writer && dot && isShownByToken(this.#writer, dot);
+    return isShown === undefined ? this.version.writtenAt < version.time : !isShown;
   }
 
   /** S3. An ordinary write of a spoke lacks its context only if it has dropped no entry there. */

@@ -87,6 +87,7 @@ const reasons: Readonly<Record<string, string>> = {
   EXPIRED: 'it has expired',
   REQUIRED: 'the field is required, and had no value before',
   CONFLICT: 'only the shown value of its conflict comes back',
+  UNCERTAIN: 'a former value may be missing. The history has it',
 };
 
 const effects = [

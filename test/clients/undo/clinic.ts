@@ -85,8 +85,8 @@ export async function openClinic(definitions: unknown = t.defineCollections(coll
     ann: await personAt(server, 'ann'),
     bob: await personAt(server, 'bob'),
     /** Ann's device, which has the charts and is offline. */
-    async offline() {
-      const device = await world.openDevice({ name: 'phone', server, token: await tokenOf({ sub: 'ann' }) });
+    async offline(at = server) {
+      const device = await world.openDevice({ name: 'phone', server: at, token: await tokenOf({ sub: 'ann' }) });
       const { client } = device.openTab({ sync: [{ collection: 'charts' }] });
       await client.synced();
       device.goOffline();
