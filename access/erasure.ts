@@ -4,15 +4,7 @@ import { DocumentNotFoundError } from '../common/errors.ts';
 import { namedAttachments } from '../replica/crdt/attachments.ts';
 import type { DocumentName } from '../replica/crdt/delta.ts';
 import { valueAt } from '../replica/crdt/document.ts';
-import {
-  awaitsErasure,
-  erasedFilesCollection,
-  erasuresCollection,
-  isWhole,
-  statesOf,
-  tombstoneAt,
-  tombstoneId,
-} from '../replica/erasure/tombstones.ts';
+import { erasedFilesCollection, erasuresCollection, isWhole, tombstoneId } from '../replica/erasure/tombstones.ts';
 import type { DocumentWriter } from '../replica/transaction.ts';
 import { lastUndo } from '../replica/undo/lineage.ts';
 import type { ValueObject } from '../replica/values/value.ts';
@@ -44,11 +36,10 @@ export function queueFiles(writer: DocumentWriter, erasure: string, attachments:
     putRecord(writer, erasedFilesCollection, attachment, { erasure, isLate: false });
 }
 
-/** X5. Tells a device that its queued write is about an erased document. @throws {DocumentNotFoundError} */
+export const erasedError = ({ collection, id }: DocumentName): DocumentNotFoundError =>
+  new DocumentNotFoundError(collection, id, 'it was erased, so dismiss this write', undefined, 'document');
+
+/** X5, X51. Tells a device that its queued write is about an erased document. @throws {DocumentNotFoundError} */
 export function checkNotErased(writer: DocumentWriter, name: DocumentName): void {
-  const remedy = 'it was erased, so dismiss this write';
-  const states = statesOf(writer);
-  // The write may arrive between the request and the job's tombstone.
-  if (writer.isEarlier && (tombstoneAt(states, name, writer.time) || awaitsErasure(states, name)))
-    throw new DocumentNotFoundError(name.collection, name.id, remedy, undefined, 'document');
+  if (writer.sight?.isErased(name)) throw erasedError(name);
 }

@@ -180,6 +180,7 @@ export class GuardedWriter extends GuardedReader {
   ): StoredDocument {
     const { rights } = this;
     this.#touched?.add(collection, id);
+    this.#writer.sight?.noteWrite({ collection, id }, 'upsert');
     checkAttachments(this, this.#writer, { collection, id }, fields);
     this.#noting(() => checkFields(rights, collection, fields));
     const before = this.#writer.stored(collection, id);
@@ -378,6 +379,7 @@ export class GuardedWriter extends GuardedReader {
   }
 
   #visible(collection: string, id: string): StoredDocument | undefined {
+    this.#writer.sight?.noteWrite({ collection, id }, 'edit');
     const document = this.#writer.isRemoved(collection, id) ? undefined : this.#writer.get(collection, id);
     if (document === undefined || this.#isVisible(document)) return document;
     const refusal = (this.#touched ?? this.rights.decisions) && this.rights.whyHidden(document, this.referred);

@@ -3,6 +3,7 @@
  * A client can claim any row, so a hidden document gets the same refusal as one that never existed.
  */
 import { DocumentNotFoundError } from '../common/errors.ts';
+import { anyTombstoneOf, statesOf } from '../replica/erasure/tombstones.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { DocumentWriter } from '../replica/transaction.ts';
@@ -10,10 +11,19 @@ import type { Rights } from './rights.ts';
 import { isVisible } from './sight.ts';
 import { Verdicts } from './verdicts.ts';
 
+/** V32. The documents that rules look for with `some` or `none`. */
+export interface Memberships {
+  areIn(collection: string): boolean;
+  /** Tells the operator of a creation that may bring back a removed membership. */
+  warnOf(row: DocumentKey): void;
+}
+
 export interface ShowingDevice {
   readonly subject: string | undefined;
   /** The user's rights, also where own code writes as the admin. Only the server knows them. */
   readonly rights: Rights | undefined;
+  /** Only the server knows them. */
+  readonly memberships: Memberships | undefined;
   /** Whether the device showed a row. Undefined if the operation does not say. */
   showed(row: DocumentKey): boolean | undefined;
 }
@@ -23,7 +33,7 @@ export interface ShownRows {
   /** @throws {DocumentNotFoundError} */
   checkUpsert(row: DocumentKey, device: ShowingDevice): void;
   /** For a removal by id. @throws {DocumentNotFoundError} */
-  checkRemoval(row: DocumentKey, device: ShowingDevice): void;
+  checkRemoval(row: DocumentKey, wasShown: boolean | undefined): void;
   /**
    * For a row that a filter matched on the device, and does not match now.
    * @throws {DocumentNotFoundError}
@@ -52,25 +62,45 @@ export class ShownRowChecks implements ShownRows {
   checkUpsert(row: DocumentKey, device: ShowingDevice): void {
     const showed = device.showed(row);
     if (showed === false || !this.#isMissing(row)) return;
+    const { sight } = this.#writer;
+    sight?.noteWrite(row, 'upsert');
     if (showed) refuse(row);
     // V28. The operation does not say, so the token tells.
-    const { sight } = this.#writer;
-    if (!sight?.hasMissedRemoval(row, device.subject)) return;
+    const removal = sight?.missedRemovalOf(row, device.subject);
+    if (sight === undefined || removal === 'none') return;
+    const isMembership = device.memberships?.areIn(row.collection);
+    if (removal !== 'missed' && !isMembership) return;
+    if (removal === 'unknown') {
+      this.#writer.atCommit(() => device.memberships?.warnOf(row));
+      return;
+    }
     const rights = device.rights ?? this.#rights;
     const removed = sight.removedDocument(row);
     if (removed && this.#wouldSee(rights, removed)) refuse(row);
-    // The document may have been hidden, so only a user whom the rules let create it learns of its removal.
-    if (!removed && rights.isUnlimited === this.#rights.isUnlimited) this.#writer.atCommit(() => refuse(row));
+    if (removed) return;
+    // The document may have been hidden, so only a user who may create it, or would see it, learns of its removal.
+    this.#writer.atCommit(() => {
+      if (rights.isUnlimited === this.#rights.isUnlimited) refuse(row);
+      const membership = isMembership && this.#writer.get(row.collection, row.id);
+      if (membership && this.#wouldSee(rights, membership)) refuse(row);
+    });
   }
 
   /** V30. A removal does not pass over a shown row in silence. */
-  checkRemoval(row: DocumentKey, device: ShowingDevice): void {
-    if (device.showed(row) && this.#isMissing(row) && !this.#isKnownAsRemoved(row)) refuse(row);
+  checkRemoval(row: DocumentKey, wasShown: boolean | undefined): void {
+    if (wasShown) this.checkUnmatched(row, 'remove');
   }
 
   /** V30. Nor does a write by filter. For a row that is still in sight, the filter is the user's own condition. */
   checkUnmatched(row: DocumentKey, write: 'update' | 'remove'): void {
-    if (this.#isMissing(row) && (write === 'update' || !this.#isKnownAsRemoved(row))) refuse(row);
+    if (!this.#isMissing(row) || this.#isAboutToBeErased(row)) return;
+    if (write === 'update' || !this.#isKnownAsRemoved(row)) refuse(row);
+  }
+
+  /** X51. The job has yet to reach the document. */
+  #isAboutToBeErased(row: DocumentKey): boolean {
+    const { sight } = this.#writer;
+    return sight?.isErased(row) === true && anyTombstoneOf(statesOf(this.#writer), row) === undefined;
   }
 
   /** Whether the principal may know that a missing document is removed, and not just hidden. */

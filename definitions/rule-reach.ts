@@ -1,5 +1,6 @@
 /** What rules reach: the references that they follow, in both directions, and the indexes that they need. */
 
+import { memoized } from '../common/memoized.ts';
 import { unsettledPath } from '../replica/query/filters/merge-paths.ts';
 import type { IndexField } from '../replica/query/indexes/index-fields.ts';
 import type { IndexDefinition } from '../replica/query/indexes/index-shape.ts';
@@ -85,6 +86,12 @@ export const collectionsBehind = (definition: CollectionDefinition): ReadonlySet
       condition.kind === 'is' || condition.kind === 'some' ? condition.collection : [],
     ),
   );
+
+/** V32. The collections in which any rule looks for documents with `some` or `none`. */
+export const soughtCollections = memoized((collections: readonly CollectionDefinition[]): ReadonlySet<string> => {
+  const conditions = collections.flatMap(conditionsIn);
+  return new Set(conditions.flatMap((condition) => (condition.kind === 'some' ? condition.collection : [])));
+});
 
 /** @param name of a collection; '' for those without a definition @returns the keypaths that any rule tests there */
 export function testedPaths({ collections, otherRules }: DefinedCollections, name: string): readonly RulePath[] {

@@ -37,6 +37,8 @@ export interface EarlierWrite {
   readonly isDefaultClient: boolean;
   /** X49. Learns of each document that a run looks up by its id, also of a missing one. */
   readonly onRead?: (collection: string, id: string) => void;
+  /** X51. Learns of each erased document whose values the write has. */
+  readonly onErased?: (name: DocumentName) => void;
 }
 
 /** What the client of an earlier write knew of a document. */
@@ -48,12 +50,21 @@ export interface SeenDocument {
   state(): DocumentState | undefined;
 }
 
+/**
+ * V28, V32. Whether a client's token shows a document that another client has removed since. `possible`: the token lacks
+ * a removal, of which no history tells more. `unknown`: the site has forgotten the removals that followed the token.
+ */
+export type MissedRemoval = 'missed' | 'possible' | 'unknown' | 'none';
+
 /** Answers for the client of an earlier write about documents and values that the transaction does not find. */
 export interface MissedRemovals {
   /** Whether the document was erased before the client heard of that. */
   hasMissedErasure(name: DocumentName): boolean;
-  /** Whether the client's token shows the document, and another client has removed it since. */
-  hasMissedRemoval(name: DocumentName, subject: string | undefined): boolean;
+  /** X51. Whether the document is erased, or will be with an owner. */
+  isErased(name: DocumentName): boolean;
+  /** X51. Comes before a write is judged. @see EarlierWrite.onErased */
+  noteWrite(name: DocumentName, write: 'edit' | 'upsert'): void;
+  missedRemovalOf(name: DocumentName, subject: string | undefined): MissedRemoval;
   /** The document as its last removal found it. Undefined if there was none, or if no history reaches back. */
   removedDocument(name: DocumentName): StoredDocument | undefined;
   seenOf(document: StoredDocument): SeenDocument;

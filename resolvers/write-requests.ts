@@ -242,7 +242,10 @@ export function takeAway(
   const takeOne = waysOut(collection, context)[how];
   const taken = transactionOf(context).requestInSteps((writer) => {
     const id = unchanged(writer, namedId(writer, name));
-    if (context.device) writer.shownRows.checkRemoval({ collection, id }, context.device);
+    const row = { collection, id };
+    if (context.device) writer.shownRows.checkRemoval(row, context.device.showed(row));
+    // V30. A push removes only the rows that its adapter showed.
+    else if (context.mustRemove) writer.shownRows.checkRemoval(row, true);
     return converted(takeOne(writer, id), (isTaken): readonly string[] => (isTaken ? [id] : []));
   });
   return context.turns.run(converted(taken, (ids) => ({ view, collection, ids })));

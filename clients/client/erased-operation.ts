@@ -2,7 +2,7 @@
 
 import { getOperationAST, Kind, valueFromASTUntyped } from 'graphql';
 import type { DocumentName } from '../../replica/crdt/delta.ts';
-import { isErasedIn } from '../connection/refused-writes.ts';
+import { erasureIn, isErasedIn } from '../connection/refused-writes.ts';
 import { type OutboxWrite, operationRequest } from '../outbox/outbox-write.ts';
 import { type OperationWrite, operationIn } from './operation-queue.ts';
 import { documentOf } from './requests.ts';
@@ -12,11 +12,13 @@ export function withoutErased(write: OutboxWrite): OperationWrite | undefined {
   const { query, operationName, variables, extensions } = operationIn(write);
   const operation = getOperationAST(documentOf(query), operationName);
   const [field, other] = operation?.selectionSet.selections ?? [];
-  const argument = field?.kind === Kind.FIELD && !other && field.arguments?.find(({ name }) => name.value === 'id');
+  const given = field?.kind === Kind.FIELD && !other ? field.arguments : undefined;
+  const argument = given?.find(({ name }) => name.value === 'id');
   const id = argument && valueFromASTUntyped(argument.value, variables);
   const { errors = [] } = write;
   const isNamed = argument && isErasedIn(errors, String(id));
-  if (!isNamed && !errors[0]?.extensions?.onlyErased) return undefined;
+  const isUpserted = given?.some(({ value }) => isErasedRow(valueFromASTUntyped(value, variables), write));
+  if (!isNamed && !isUpserted && !errors[0]?.extensions?.onlyErased) return undefined;
   const blank = {
     query: `mutation ${operation?.name?.value ?? ''} { __typename }`,
     variables: isNamed ? { id } : {},
@@ -25,12 +27,21 @@ export function withoutErased(write: OutboxWrite): OperationWrite | undefined {
   return { ...write, request: operationRequest(blank), files: undefined };
 }
 
+/** Whether an argument is the erased document, and the operation upserts no other document by its id. */
+function isErasedRow(argument: unknown, write: OutboxWrite): boolean {
+  const { collection, id } = erasureIn(write.errors) ?? {};
+  const { shown = [], absent = [] } = operationIn(write).extensions.device.rows ?? {};
+  const [row, other] = [...shown, ...absent];
+  if (row !== `${collection} ${id}` || other !== undefined) return false;
+  return typeof argument === 'object' && argument !== null && '_id' in argument && argument._id === id;
+}
+
 /** Each takes a request. A footprint has the nearest references first. */
 const mostSuspects = 10;
 
 /** X48. The documents whose erasure may be why a write was refused. A rule that follows a reference names none. */
 export function suspectsOf({ errors, footprint }: OperationWrite): readonly DocumentName[] {
-  const { code, erased, collection, id } = errors?.[0]?.extensions ?? {};
+  const { code, erased, collection, id } = erasureIn(errors) ?? errors?.[0]?.extensions ?? {};
   if (erased && typeof collection === 'string' && typeof id === 'string') return [{ collection, id }];
   if (footprint === undefined || (code !== 'FORBIDDEN' && code !== 'DOCUMENT_NOT_FOUND')) return [];
   return [...footprint.needs, ...footprint.changes].slice(0, mostSuspects).map((key) => {

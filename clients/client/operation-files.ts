@@ -6,6 +6,7 @@
 import { HeldFootprints } from '../../device/footprint.ts';
 import { attachmentIdsIn, type RecordFields } from '../../uploads/records/attachments.ts';
 import { probes } from '../connection/documents.ts';
+import { erasureIn } from '../connection/refused-writes.ts';
 import { RequestError } from '../connection/request-error.ts';
 import { isOnlyHere, isWhole } from '../files/file-store.ts';
 import type { UserFiles } from '../files/user-files.ts';
@@ -159,7 +160,7 @@ export class OperationFiles implements Uploads {
     if (count > 0) cache.named.set(id, count);
     else for (const byId of [cache.named, this.#joined, this.#sentAgain]) byId.delete(id);
     // The upload for an erased document is not renewed either.
-    const isTaken = state === 'sent' || state === 'accepted' || errors?.[0]?.extensions?.erased;
+    const isTaken = state === 'sent' || state === 'accepted' || erasureIn(errors);
     const discardedFor = state === 'refused' && count === 0 ? suspectsOf(write) : [];
     if (discardedFor.length > 0) void store.changeOwn(id, { discardedFor }).catch(ignore);
     if (isTaken && this.#queue.isReady()) this.attached(id);

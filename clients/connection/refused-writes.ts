@@ -12,6 +12,10 @@ interface PushedState {
   readonly _deleted?: boolean;
 }
 
+/** X51. The details of the error that calls a document erased. The server may add it to another refusal. */
+export const erasureIn = (errors: readonly GraphQLAnswerError[] = []): GraphQLAnswerError['extensions'] =>
+  errors.filter(({ extensions }) => extensions?.erased).pop()?.extensions;
+
 /** Whether the server has refused a write because this document is erased. */
 export const isErasedIn = (errors: readonly GraphQLAnswerError[], id: string): boolean =>
   errors.some(({ message, extensions }) => extensions?.erased && message.includes(`document ${JSON.stringify(id)}`));

@@ -10,7 +10,7 @@
  * W7. A refusal is not final if the write has passed an older write.
  * W17. A write that this replica cannot take now lets others pass, and keeps its key.
  */
-import { unlessErased } from '../connection/refused-writes.ts';
+import { erasureIn, unlessErased } from '../connection/refused-writes.ts';
 import { isServerFault, notSignedIn, RequestError } from '../connection/request-error.ts';
 import { type Deferral, isJudged, isOperation, type OutboxWrite } from './outbox-write.ts';
 
@@ -67,7 +67,7 @@ export function judged(write: OutboxWrite, verdict: Verdict): OutboxWrite | unde
 
 function withoutErasedRows(write: OutboxWrite, error: RequestError): OutboxWrite {
   const [{ request }, { rows }] = [write, Object(write.request?.body)];
-  if (!request || !Array.isArray(rows) || !error.errors[0]?.extensions?.erased) return write;
+  if (!request || !Array.isArray(rows) || !erasureIn(error.errors)) return write;
   const body = { ...request.body, rows: rows.map((row) => unlessErased(row, error)) };
   return { ...write, request: { ...request, body } };
 }

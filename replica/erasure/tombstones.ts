@@ -2,6 +2,7 @@
 import type { Delta, DocumentName } from '../crdt/delta.ts';
 import { documentExists, documentValue, listAt, valueAt } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
+import { nodeAt } from '../crdt/node.ts';
 import { isRemnant } from '../crdt/unsettled.ts';
 import type { Dot, Time, Writer } from '../crdt/version.ts';
 import type { Steps } from '../environment/turns.ts';
@@ -14,6 +15,8 @@ export const erasuresCollection = '__erasures';
 export const tombstonesCollection = '__erased';
 /** X9. A spoke's shadows of the hub's tombstones. They have no names, as most are outside its scope. */
 export const hubTombstonesCollection = '__erasedAtHub';
+/** X9. A spoke's shadows of the hub's records. */
+export const hubErasuresCollection = '__erasuresAtHub';
 /** X7. The attachments of erased documents, until the job has looked for other uses. */
 export const erasedFilesCollection = '__erasedFiles';
 /** X5. The erased documents to which, or below which, a client has written without hearing of the drop. */
@@ -70,11 +73,30 @@ export function tombstoneOf(states: States, name: DocumentName, place = tombston
   return { erasure: String(erasure), time: Number(time), dot, arrival };
 }
 
+function isShared(states: States, { collection }: DocumentName): boolean {
+  const link = states.state(hubCollection, 'link');
+  return link !== undefined && listAt(link, ['shared'])?.includes(collection) === true;
+}
+
 /** At a spoke, the hub's tombstone comes first. In a local collection, the same id names another document. */
 export function anyTombstoneOf(states: States, name: DocumentName): Tombstone | undefined {
-  const link = states.state(hubCollection, 'link');
-  const isShared = link !== undefined && listAt(link, ['shared'])?.includes(name.collection);
-  return (isShared ? tombstoneOf(states, name, hubTombstonesCollection) : undefined) ?? tombstoneOf(states, name);
+  const ofHub = isShared(states, name) ? tombstoneOf(states, name, hubTombstonesCollection) : undefined;
+  return ofHub ?? tombstoneOf(states, name);
+}
+
+/** A tombstone, or the request that precedes it. */
+export type ErasureMark = Omit<Tombstone, 'dot'>;
+
+/** X51. Like `tombstoneAt`, but a request counts until the job has written its tombstone. */
+export function erasureAt(states: States, name: DocumentName, time: Time): ErasureMark | undefined {
+  const erasure = tombstoneId(name);
+  const isOfHub = isShared(states, name);
+  const record = states.state(isOfHub ? hubErasuresCollection : erasuresCollection, erasure);
+  const path = [isOfHub ? 'requestedAt' : 'time'];
+  const arrival = nodeAt(record?.root, path)?.registers[0]?.stamp;
+  const request = record && arrival && { erasure, time: Number(valueAt(record, path)), arrival };
+  if (request && request.time > (anyTombstoneOf(states, name)?.time ?? 0)) return request;
+  return tombstoneAt(states, name, time);
 }
 
 /** Whether the document's erasure was requested, and the job has yet to write its tombstone. */

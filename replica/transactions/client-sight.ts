@@ -4,7 +4,7 @@
 
 import { operationLimits } from '../../common/limits/operations.ts';
 import { millisecondsOf, timeAt } from '../crdt/clock.ts';
-import type { DocumentName } from '../crdt/delta.ts';
+import { type DocumentName, keyOf } from '../crdt/delta.ts';
 import { documentExists, stampsInNode, touchPosition } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { nodeAt } from '../crdt/node.ts';
@@ -12,15 +12,16 @@ import { isRestored } from '../crdt/originals.ts';
 import { forEachStamp, type Sight } from '../crdt/seen-part.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import { type Context, covers, type Dot, type Earlier, noOthers, type Position, type Time } from '../crdt/version.ts';
-import { anyTombstoneOf, awaitsErasure } from '../erasure/tombstones.ts';
+import { anyTombstoneOf, awaitsErasure, type ErasureMark, erasureAt, type OwnersOf } from '../erasure/tombstones.ts';
 import { newestSeenState } from '../events/seen-state.ts';
 import { StoredVersions } from '../events/stored-versions.ts';
 import type { Token } from '../names/causality-token.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
+import { Overlay } from '../state/prefix/overlay.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import type { Formers } from '../state/prefix/recent-history.ts';
 import type { FormerState } from '../state/views.ts';
-import type { EarlierWrite, MissedRemovals, SeenDocument } from '../transaction.ts';
+import type { EarlierWrite, MissedRemoval, MissedRemovals, SeenDocument } from '../transaction.ts';
 import { digitsOfLog, isOfClient, markOf, type SeenTimes, seenTimes } from '../undo/restored-stamps.ts';
 import type { Path } from '../values/keypath.ts';
 import { compareStrings } from '../values/value.ts';
@@ -41,15 +42,27 @@ export class ClientSight implements MissedRemovals {
   /** Undefined if there is none, or if the site cannot place it. */
   readonly #token: Token | undefined;
   readonly #standing: TokenPlacer;
+  readonly #staged: Overlay;
+  readonly #ownersOf: OwnersOf;
   readonly #removals: LastRemovals;
+  readonly #createdAnew = new Set<string>();
   #ofDependents: readonly ClientSight[] | undefined;
   #formers: Map<string, Formers | undefined> | undefined;
 
-  constructor(write: EarlierWrite, prefix: Prefix, standing: TokenPlacer) {
+  /** @param staged the transactions that the log lacks */
+  constructor(
+    write: EarlierWrite,
+    prefix: Prefix,
+    standing: TokenPlacer,
+    staged = new Overlay(prefix.documents, prefix.ancestry),
+    ownersOf: OwnersOf = () => [],
+  ) {
     this.#write = write;
     this.#prefix = prefix;
     this.#standing = standing;
-    this.#removals = new LastRemovals(prefix);
+    this.#staged = staged;
+    this.#ownersOf = ownersOf;
+    this.#removals = new LastRemovals(prefix, staged);
     this.#token = write.basedOn && standing.places(write.basedOn) ? write.basedOn : undefined;
   }
 
@@ -116,23 +129,58 @@ export class ClientSight implements MissedRemovals {
     return tombstone !== undefined && !this.hasSeen(name.collection, tombstone.arrival, tombstone.time);
   }
 
-  /** V28. Without the removed state, only a removal that is later than the write counts. */
-  hasMissedRemoval(name: DocumentName, subject: string | undefined): boolean {
+  isErased(name: DocumentName): boolean {
+    return this.#erasureOver(name) !== undefined;
+  }
+
+  noteWrite(name: DocumentName, write: 'edit' | 'upsert'): void {
+    const erasure = this.#write.onErased && this.#erasureOver(name);
+    if (erasure === undefined) return;
+    // X5. An upsert from after the erasure may mean a new document.
+    const isAfter = this.#isOlder(erasure) || this.hasSeen(name.collection, erasure.arrival, erasure.time);
+    if (write === 'upsert' && isAfter) this.#createdAnew.add(keyOf(name));
+    if (!this.#createdAnew.has(keyOf(name))) this.#write.onErased?.(name);
+  }
+
+  /** X51. The erasure of a document, or else of its nearest erased owner. */
+  #erasureOver(first: DocumentName): ErasureMark | undefined {
+    if (!this.#prefix.documents.hasErasures) return undefined;
+    const staged = this.#staged;
+    const reached = new Map([[keyOf(first), first]]);
+    for (const name of reached.values()) {
+      const { collection, id } = name;
+      const erasure = erasureAt(staged, name, Number.POSITIVE_INFINITY);
+      if (erasure) {
+        this.noteRead(collection, id);
+        return erasure;
+      }
+      const state = this.#removals.stampOf(name) ? this.#removals.of(name)?.state : staged.state(collection, id);
+      const document = staged.implied.document(collection, id, state);
+      const owners = document && this.#ownersOf(document);
+      for (const owner of owners ?? []) reached.set(keyOf(owner), owner);
+    }
+    return undefined;
+  }
+
+  /** V28. Without the removed state, only a removal that is later than the write counts as missed. */
+  missedRemovalOf(name: DocumentName, subject: string | undefined): MissedRemoval {
     const { collection, id } = name;
-    const prefix = this.#prefix;
-    const isSynced = this.#write.collections?.includes(collection) ?? true;
-    const removed = isSynced && !documentExists(prefix.state(collection, id)) && prefix.removed.get(collection, id);
-    if (!removed) return false;
-    const dot = { log: prefix.head.log, position: removed.position, origin: '-', number: 1 };
-    if (this.hasSeen(collection, dot, removed.time)) return false;
+    if (this.#write.collections?.includes(collection) === false) return 'none';
+    const removed = this.#removals.stampOf(name);
+    if (removed === undefined) {
+      const since = this.#token?.progress?.time ?? this.earlierAt(this.#prefix.removed.newest).time;
+      return this.#prefix.removed.reachBackTo(since) ? 'none' : 'unknown';
+    }
+    if (this.hasSeen(collection, removed, removed.time)) return 'none';
     const removal = this.#removals.of(name);
-    if (removal === undefined) return !this.#isOlder(removed);
-    if (removal.isOwn(this.#write, subject)) return false;
+    if (removal === undefined) return this.#isOlder(removed) ? 'possible' : 'missed';
+    if (removal.isOwn(this.#write, subject)) return 'none';
     const { has } = this.of(collection, id, { state: removal.state, hidden: false });
     const stamps = removal.state ? stampsInNode(removal.state.root) : [];
-    return stamps.some(
+    const wasShown = stamps.some(
       (stamp) => !isBackfill(stamp, removal.state) && (has(stamp) || this.hasSeen(collection, stamp, stamp.time)),
     );
+    return wasShown ? 'missed' : 'none';
   }
 
   removedDocument(name: DocumentName): StoredDocument | undefined {

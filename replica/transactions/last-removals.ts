@@ -2,7 +2,9 @@
 import type { DocumentName } from '../crdt/delta.ts';
 import { documentExists } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
+import type { Dot, Time } from '../crdt/version.ts';
 import { StoredVersions } from '../events/stored-versions.ts';
+import type { Overlay } from '../state/prefix/overlay.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import type { Formers } from '../state/prefix/recent-history.ts';
 import type { EarlierWrite } from '../transaction.ts';
@@ -16,14 +18,28 @@ export interface LastRemoval {
 
 export class LastRemovals {
   readonly #prefix: Prefix;
+  readonly #staged: Overlay;
   readonly #formersByCollection = new Map<string, Formers>();
 
-  constructor(prefix: Prefix) {
+  constructor(prefix: Prefix, staged: Overlay) {
     this.#prefix = prefix;
+    this.#staged = staged;
   }
 
-  /** @param name of a document that the log lacks @throws {StoreUnavailableError} */
+  /** Undefined if the document exists, never did, or was removed too long ago (P28). */
+  stampOf({ collection, id }: DocumentName): (Dot & { readonly time: Time }) | undefined {
+    if (documentExists(this.#staged.state(collection, id))) return undefined;
+    const unlogged = this.#staged.lastRemoval(collection, id);
+    if (unlogged) return unlogged.writer;
+    const { head, removed } = this.#prefix;
+    const logged = removed.get(collection, id);
+    return logged && { log: head.log, position: logged.position, origin: '-', number: 1, time: logged.time };
+  }
+
+  /** @param name of a missing document @throws {StoreUnavailableError} */
   of(name: DocumentName): LastRemoval | undefined {
+    const unlogged = this.#staged.lastRemoval(name.collection, name.id);
+    if (unlogged) return { state: unlogged.state, isOwn: ({ client }) => client === unlogged.writer.earlier?.client };
     return this.#inRecentHistory(name) ?? this.#inVersions(name);
   }
 

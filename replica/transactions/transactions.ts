@@ -326,10 +326,10 @@ export class Transactions {
 
   /** @param mayBuildOn false for a first run: the caller would see what it throws, before anything is decided */
   #viewOf(base: OpenView, origin: Origin, mayBuildOn: boolean, earlier: EarlierWrite | undefined): PrivateView {
-    const { state, clock, standing } = this.#options;
+    const { state, clock, standing, ownersOf } = this.#options;
     const { undecided } = state;
     const beside = undecided.isEmpty ? undefined : { undecided, mayBuildOn };
-    const sight = earlier && new ClientSight(earlier, state.prefix, standing);
+    const sight = earlier && new ClientSight(earlier, state.prefix, standing, state.staging.pending, ownersOf);
     const name = { origin, number: this.#nextNumber(), time: clock.tick() };
     return new PrivateView(base, name, beside, this.#logged, sight);
   }

@@ -82,7 +82,8 @@ export const writerIn = (context: SharedContext, writer: SharedWriter, newId: Ne
   remove(collection: string, id: string, options: PreconditionArguments = {}): boolean {
     const named = namedId(writer, checkName(context, collection, id));
     const unchanged = checkPrecondition(collection, options)(writer, named);
-    if (context.device) writer.shownRows.checkRemoval({ collection, id: named }, context.device);
+    const row = { collection, id: named };
+    if (context.device) writer.shownRows.checkRemoval(row, context.device.showed(row));
     return writer.atomically(() => atOnce(removeDocument(writer, collection, unchanged, context)));
   },
 });

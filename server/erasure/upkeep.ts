@@ -11,6 +11,7 @@ import {
   carriedCollection,
   erasedFilesCollection,
   erasuresCollection,
+  hubErasuresCollection,
   isWhole,
   statesOf,
   tombstoneAt,
@@ -25,7 +26,6 @@ import { watch, writeEach } from '../deciders/records.ts';
 import type { Jobs } from '../jobs/jobs.ts';
 import { isPassing } from '../jobs/tools.ts';
 import { Alarm, wait } from '../jobs/waiting.ts';
-import { hubErasuresCollection } from '../sites/erasure-scope.ts';
 import { refusedCopy } from './copies.ts';
 import { ErasureJob, type JobOptions } from './job.ts';
 import { documentsOf, erasureIn, fieldsOf } from './records.ts';

@@ -1,10 +1,12 @@
 /** Runs each mutation in one transaction, and commits it: once for all requests with the same idempotency key. */
 import { authorOf } from '../../access/author.ts';
+import { erasedError } from '../../access/erasure.ts';
 import { GuardedReader } from '../../access/guarded-reader.ts';
 import { replayedTransaction } from '../../access/replayed-transaction.ts';
 import { tokenFor } from '../../access/token-tags.ts';
 import { IdempotencyExpiredError, IdempotencyMismatchError, StoreUnavailableError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
+import type { DocumentName } from '../../replica/crdt/delta.ts';
 import type { StagingObserver } from '../../replica/environment/write-observer.ts';
 import { eventIdOf } from '../../replica/names/event-id.ts';
 import type { Committed, IdempotencyKey, Replay } from '../../replica/replica.ts';
@@ -34,8 +36,25 @@ export class Mutations {
    */
   run(operation: Operation, request: OperationRequest, earlier: EarlierWrite | undefined): Promise<Result> {
     const { replica } = this.#options;
-    if (earlier === undefined || !mayStrandFiles(replica, request)) return this.#run(operation, request, earlier);
-    return runMarkingFiles(replica, request, earlier, (watched) => this.#run(operation, request, watched));
+    const isQueued = earlier !== undefined && (request.mustRemove || isFromDevice(request));
+    if (!isQueued) return this.#run(operation, request, earlier);
+    const run = (write: EarlierWrite) => this.#runQueued(operation, request, write);
+    return mayStrandFiles(replica, request) ? runMarkingFiles(replica, request, earlier, run) : run(earlier);
+  }
+
+  /** X51. Whatever refuses a write to an erased document, its client must learn to delete the values. */
+  async #runQueued(operation: Operation, request: OperationRequest, earlier: EarlierWrite): Promise<Result> {
+    let erased: DocumentName | undefined;
+    const onErased = (name: DocumentName) => {
+      erased ??= name;
+    };
+    const result = await this.#run(operation, request, { ...earlier, onErased });
+    const { errors } = result;
+    if (erased === undefined || errors === undefined || result.extensions?.causality) return result;
+    const { collection, id } = erased;
+    const isTold = errors.some(({ extensions }) => extensions.collection === collection && extensions.id === id);
+    if (isTold || errors.some(({ extensions }) => extensions.retry !== 'never')) return result;
+    return { ...result, errors: [...errors, ...this.#runner.failed([erasedError(erased)]).errors] };
   }
 
   #run(operation: Operation, request: OperationRequest, earlier: EarlierWrite | undefined): Promise<Result> {

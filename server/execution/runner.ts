@@ -91,7 +91,7 @@ export class Runner {
     request: RunRequest,
     reader: DocumentReader,
     transaction?: Requests,
-    device = transaction && deviceOperationOf(request, this.#options.rightsOf),
+    device = transaction && deviceOperationOf(request, this.#options),
   ): Context {
     const { touched, trace } = request;
     const { replica, definitions, attachments, rightsOf, warns } = this.#options;

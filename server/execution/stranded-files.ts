@@ -2,9 +2,11 @@
 import { documentLimits } from '../../common/limits/documents.ts';
 import { timeAt } from '../../replica/crdt/clock.ts';
 import {
+  erasureAt,
+  erasuresCollection,
+  hubErasuresCollection,
   hubTombstonesCollection,
   statesOf,
-  tombstoneAt,
   tombstonesCollection,
 } from '../../replica/erasure/tombstones.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -17,10 +19,12 @@ import { isFromDevice } from '../operation/device.ts';
 import { isDryRun, type OperationRequest } from '../operation/request.ts';
 import type { Result } from '../operation/result.ts';
 
+const signsOfErasure = [erasuresCollection, tombstonesCollection, hubErasuresCollection, hubTombstonesCollection];
+
 /** Only a device has a copy of its files, and uploads it again if a later write needs it. */
 export function mayStrandFiles({ watches: { reader } }: Replica, request: OperationRequest): boolean {
   if (!isFromDevice(request) || isDryRun(request)) return false;
-  return reader.count(tombstonesCollection) + reader.count(hubTombstonesCollection) > 0;
+  return signsOfErasure.some((collection) => reader.count(collection) > 0);
 }
 
 /** @throws {StoreUnavailableError} the marks are not stored, so the device must send the mutation again */
@@ -38,8 +42,8 @@ export async function runMarkingFiles(
   // The refusal of a rule or of a custom resolver does not name the document that it has missed.
   function onRead(collection: string, id: string): void {
     if (erasures.size > 0 || isSystemCollection(collection)) return;
-    const tombstone = tombstoneAt(states, { collection, id }, time);
-    if (tombstone) erasures.add(tombstone.erasure);
+    const mark = erasureAt(states, { collection, id }, time);
+    if (mark) erasures.add(mark.erasure);
   }
   const result = await run({ ...earlier, onRead });
   const [erasure] = erasures;

@@ -2,10 +2,14 @@
 
 import type { Principal } from '../../access/principal.ts';
 import type { Rights } from '../../access/rights.ts';
+import type { Memberships } from '../../access/shown-rows.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { operationLimits } from '../../common/limits/operations.ts';
+import type { Logger } from '../../common/logger.ts';
 import { isRecord } from '../../definitions/check-conditions.ts';
+import type { Definitions } from '../../definitions/definitions.ts';
+import { soughtCollections } from '../../definitions/rule-reach.ts';
 import { DeviceOperation, type NamedRows } from '../../resolvers/device-operation.ts';
 import type { OperationRequest } from './request.ts';
 
@@ -21,10 +25,19 @@ const areTexts = (list: unknown): boolean => Array.isArray(list) && list.every((
 
 const areRows = (rows: unknown): rows is NamedRows => isRecord(rows) && areTexts(rows.shown) && areTexts(rows.absent);
 
+interface Site {
+  readonly rightsOf: (principal: Principal) => Rights;
+  readonly definitions: Definitions;
+  readonly logger: Logger;
+}
+
+const mayBringBack =
+  'a device that was away for over 30 days creates a membership, which may have been removed meanwhile: check it';
+
 /** @throws {BadUserInputError} */
 export function deviceOperationOf(
   request: Pick<OperationRequest, 'extensions' | 'principal'>,
-  rightsOf: (principal: Principal) => Rights,
+  { rightsOf, definitions, logger }: Site,
 ): DeviceOperation | undefined {
   if (!isFromDevice(request)) return undefined;
   const { seed, matched = {}, rows }: Readonly<Record<string, unknown>> = Object(request.extensions?.device);
@@ -41,5 +54,16 @@ export function deviceOperationOf(
       'must have the lists shown and absent, such as ["notes plan"]',
     );
   const { principal } = request;
-  return new DeviceOperation({ seed, matched, rows, subject: principal.subject, rights: rightsOf(principal) });
+  const memberships: Memberships = {
+    areIn: (collection) => soughtCollections(definitions.collections).has(collection),
+    warnOf: ({ collection, id }) => logger.warn({ collection, id }, mayBringBack),
+  };
+  return new DeviceOperation({
+    seed,
+    matched,
+    rows,
+    subject: principal.subject,
+    rights: rightsOf(principal),
+    memberships,
+  });
 }

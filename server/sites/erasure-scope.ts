@@ -1,13 +1,17 @@
 /** X9. The system documents by which a spoke learns of the hub's erasures, and reports on its own part. */
 import { putRecord } from '../../access/erasure.ts';
 import { documentValue } from '../../replica/crdt/document.ts';
-import { erasuresCollection, hubTombstonesCollection, tombstonesCollection } from '../../replica/erasure/tombstones.ts';
+import {
+  erasuresCollection,
+  hubErasuresCollection,
+  hubTombstonesCollection,
+  tombstonesCollection,
+} from '../../replica/erasure/tombstones.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { HorizonStore, Shadows, SharedCollection, Spoke } from '../../replica/sites.ts';
 import { lastErasureIn } from '../../uploads/erased.ts';
 import { writeEach } from '../deciders/records.ts';
 
-export const hubErasuresCollection = '__erasuresAtHub';
 export const receiptsCollection = '__erasureReceipts';
 export const outdatedSpokesCollection = '__spokesWithoutErasure';
 
@@ -28,8 +32,8 @@ const fromHub = [
     return Object.entries({ erasure, time, origin: state.lastStamp.origin, number: state.lastStamp.number });
   }),
   shadowed(hubErasuresCollection, erasuresCollection, ({ state }) => {
-    const { removedAt } = documentValue(state);
-    return removedAt ? [['removedAt', removedAt]] : [];
+    const { time: requestedAt = 0, removedAt } = documentValue(state);
+    return Object.entries(removedAt ? { requestedAt, removedAt } : { requestedAt });
   }),
 ];
 

@@ -43,7 +43,7 @@ export async function answerDiscard(
   response.writeHead(204).end();
 }
 
-/** X4. If the id has a new document, only the mark of the refusal tells that the file was for the erased one. */
+/** X4, X51. If the id has a new document, or no tombstone yet, only the mark of the refusal names the erasure. */
 function erasureOf(
   replica: AttachmentsHandlerOptions['replica'],
   document: DocumentName,

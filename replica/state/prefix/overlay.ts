@@ -4,7 +4,7 @@
  */
 
 import type { Delta, DocumentOperations } from '../../crdt/delta.ts';
-import { applyOperations, applyVoid } from '../../crdt/document.ts';
+import { applyOperations, applyVoid, documentExists } from '../../crdt/document.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Ancestry, Origin, Writer } from '../../crdt/version.ts';
 import { DeltaWriter } from '../../crdt/writers.ts';
@@ -22,6 +22,11 @@ interface Laid {
   readonly writer: Writer;
   readonly touched: DocumentOperations;
   readonly isVoid: boolean;
+}
+
+interface LaidRemoval {
+  readonly writer: Writer;
+  readonly state: DocumentState | undefined;
 }
 
 interface Layer {
@@ -168,6 +173,18 @@ export class Overlay implements States {
     const earlier = all.filter(({ writer }) => writer.number <= (numbers.get(writer.origin) ?? 0));
     if (earlier.length === all.length) return this.state(collection, id);
     return earlier.reduce(this.#applied, this.#base.state(collection, id));
+  }
+
+  /** The last transaction that has removed a document, here or in an overlay beneath, and the state that it took. */
+  lastRemoval(collection: string, id: string): LaidRemoval | undefined {
+    let removal = this.#base instanceof Overlay ? this.#base.lastRemoval(collection, id) : undefined;
+    let state = this.#base.state(collection, id);
+    for (const laid of this.#layers.get(collection, id)?.transactions ?? []) {
+      const after = this.#applied(state, laid);
+      if (documentExists(state) && !documentExists(after)) removal = { writer: laid.writer, state };
+      state = after;
+    }
+    return removal;
   }
 
   select(collection: string, id: string, selection: Selection): StoredDocument | undefined {

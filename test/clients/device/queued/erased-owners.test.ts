@@ -1,0 +1,109 @@
+/** A queued edit of a document that goes with an erased owner. */
+import { expect, it } from 'vitest';
+import {
+  attachment,
+  collection,
+  defineCollections,
+  reference,
+  signedIn,
+  string,
+} from '../../../../definitions/language.ts';
+import { adminSecret, jwtSecret, tokenOf } from '../../../server/identity/tokens.ts';
+import { World } from '../../../world/world.ts';
+import { mutation, write } from './clinic.ts';
+import { asAdmin } from './world.ts';
+
+const onRemove = 'removeDependents';
+const inOpenWard = { ward: { is: { name: { eq: 'open' } } } };
+const inChart = signedIn({ chart: { is: inOpenWard } });
+
+/** X12. The check holds the job up at the chart, for as long as its title says so. */
+const collections = defineCollections(
+  {
+    wards: collection('Ward', { name: string() }, { access: { read: signedIn } }),
+    charts: collection(
+      'Chart',
+      { ward: reference('wards', { onRemove }), title: string() },
+      {
+        access: { read: signedIn, update: signedIn(inOpenWard) },
+        beforeCommit: ({ before, after }) =>
+          !after && before?.title === 'held' ? { code: 'HELD', message: 'it is held' } : undefined,
+      },
+    ),
+    notes: collection(
+      'Note',
+      { chart: reference('charts', { onRemove }), text: string(), scan: attachment() },
+      { access: { read: inChart, create: inChart, update: inChart, remove: inChart } },
+    ),
+  },
+  { spokes: { branch: { wards: { write: true }, charts: { write: true }, notes: { write: true } } } },
+);
+
+async function openOffline(world: World, moment: string, place: string) {
+  const hub = await world.openSite({ collections, settings: { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret } });
+  const change = (...fields: string[]) => asAdmin(hub.at(0), mutation(...fields));
+  await change(
+    'upsertWard(ward: { _id: "w", name: "open" })',
+    `upsertChart(chart: { _id: "c", ward: "w", title: "${moment === 'during' ? 'held' : 'free'}" })`,
+    'upsertNotes(documents: [{ _id: "n", chart: "c" }, { _id: "removed", chart: "c" }])',
+  );
+  const site = place === 'spoke' ? await hub.openSpoke('north', { kind: 'branch' }) : hub;
+  await world.settled();
+  const server = site.at(0);
+  const device = await world.openDevice({ name: 'ann', server, token: await tokenOf({ sub: 'ann' }) });
+  const { client } = device.openTab({ sync: [{ collection: 'charts' }, { collection: 'notes' }] });
+  await client.synced();
+  device.goOffline();
+
+  async function eraseAndReconnect() {
+    await world.pass(1_000);
+    await change('erase(collection: "wards", id: "w")');
+    if (moment !== 'before') await world.settled();
+    device.goOnline();
+    await world.settled();
+    return client.status.get().refused;
+  }
+
+  return { server, client, change, eraseAndReconnect };
+}
+
+const cases = ['before', 'during', 'after'].flatMap((moment) => ['hub', 'spoke'].map((place) => ({ moment, place })));
+
+it.each(cases)('X51: edits that reach a $place $moment the job lose their values', async ({ moment, place }) => {
+  await using world = await World.open();
+  const { client, eraseAndReconnect } = await openOffline(world, moment, place);
+  await write(client, 'updateNote(id: "n", set: { text: "secret 1" })');
+  await write(client, 'upsertNote(note: { _id: "n", chart: "c", text: "secret 2" })');
+  await write(client, 'updateChart(id: "c", set: { title: "secret 3" })');
+  await write(client, 'updateNotes(where: { text: { startsWith: "s" } }, set: { text: "secret 4" })');
+
+  const refused = await eraseAndReconnect();
+
+  expect(JSON.stringify(refused).match(/secret \d/g)).toBeNull();
+  expect(refused).toHaveLength(3);
+});
+
+it('X51: so does an edit of a removed dependent, but a mutation with other work keeps its values', async () => {
+  await using world = await World.open();
+  const { client, change, eraseAndReconnect } = await openOffline(world, 'during', 'hub');
+  await write(client, 'updateNote(id: "removed", set: { text: "secret" })');
+  await write(client, 'upsertNotes(documents: [{ _id: "n", text: "a" }, { text: "other work" }])');
+  await change('removeNote(id: "removed")');
+
+  const refused = await eraseAndReconnect();
+
+  expect(JSON.stringify(refused).match(/secret|other work/g)).toEqual(['other work']);
+});
+
+it.each(['before', 'during'])('X51: the file of an edit that arrives %s the job leaves the server', async (moment) => {
+  await using world = await World.open();
+  const { server, client, change, eraseAndReconnect } = await openOffline(world, moment, 'hub');
+  const { id } = await client.files.add(new Blob(['wound']));
+  await write(client, `updateNote(id: "n", set: { scan: "${id}" })`);
+
+  expect(await eraseAndReconnect()).toMatchObject([{ files: [] }]);
+
+  if (moment === 'during') await change('updateChart(id: "c", set: { title: "free" })');
+  await world.pass(120_000);
+  expect(await asAdmin(server, `{ attachment(id: "${id}") { size } }`)).toEqual({ attachment: null });
+});
