@@ -25,8 +25,10 @@ import { uniqueKeysOf } from '../definitions/unique-keys.ts';
 import { failureOf } from '../definitions/value-checks.ts';
 import { definedFields, fieldBelow, referenceIn, rootOf } from '../definitions/values.ts';
 import { refusalOf } from '../definitions/written-values.ts';
+import { isEdit } from '../replica/crdt/backfill.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import { storingOf } from '../replica/crdt/implied-storing.ts';
+import { liveEntries } from '../replica/crdt/live-entries.ts';
 import { isLive, livenessOf, nodeAt } from '../replica/crdt/node.ts';
 import { isRemnant } from '../replica/crdt/unsettled.ts';
 import { DraftWriter } from '../replica/crdt/writers.ts';
@@ -55,6 +57,8 @@ const counterPaths = (definition: CollectionDefinition) => (path: Path) =>
 
 /** Whether a removal has left only the default data of a concurrent migration. */
 const isVoid = ({ state }: StoredDocument): boolean => isRemnant(state) && livenessOf(state.root) === 1;
+
+const lacksFormat = 'an older offline edit would replace its migrated values: upgrade all replicas, and migrate again';
 
 /** The fields whose checks depend on other documents. */
 const constrainedPaths = memoized((definition: CollectionDefinition): readonly Path[] => [
@@ -90,11 +94,14 @@ export class MigratedWrites {
     const [writer, collection] = [this.#writer, definition.name];
     const found = writer.get(collection, id);
     if (found === undefined) return undefined;
-    const planOf = (one: StoredDocument) =>
-      checkedBackfill(definition, asStored(one), {
-        outdated: outdatedFields(definition, asStored(one)),
+    const planOf = (one: StoredDocument): Plan => {
+      const stored = asStored(one);
+      const plan = checkedBackfill(definition, stored, {
+        outdated: outdatedFields(definition, stored),
         keepsConflicts,
       });
+      return this.#weakensEdit(stored, plan.operations) ? { operations: [], problem: lacksFormat } : plan;
+    };
     const first = planOf(found);
     if (first.problem !== undefined) return { problem: first.problem };
     if (first.operations.length === 0 && !isVoid(found)) return undefined;
@@ -136,10 +143,17 @@ export class MigratedWrites {
     const skipped = replaced.filter((key) => isLive(nodeAt(stored.state.root, [key])) || isConstrained([key]));
     const { operations } = checkedBackfill(definition, stored, { replaced: skipped });
     const mayFail = operations.some(({ path }) => isConstrained(path));
+    const mustWait = mayFail || (this.#weakensEdit(stored, operations) && !buildsOnBackfill(write, stored));
     // M31. Default data that came with an unseen edit would outlive the removal of its field.
     const lost = this.#writer.isEarlier ? replaced.filter((key) => isDefaultAt(stored, key)) : [];
     const removals = lost.map((key) => ({ kind: 'remove', path: [key] }) as const);
-    this.#asOfNow(definition, document, [...(mayFail ? [] : operations), ...removals]);
+    this.#asOfNow(definition, document, [...(mustWait ? [] : operations), ...removals]);
+  }
+
+  /** M43. Whether a backfill would put plain default data in the place of somebody's edit. */
+  #weakensEdit({ state }: StoredDocument, operations: readonly UpdateOperation[]): boolean {
+    const hasEdit = ({ path }: UpdateOperation) => liveEntries(state.root, path).some(({ stamp }) => isEdit(stamp));
+    return operations.some(hasEdit) && !this.#writer.tryBackfills();
   }
 
   /**
@@ -212,6 +226,12 @@ export class MigratedWrites {
     this.#changed();
     return after;
   }
+}
+
+/** M43. A later backfill could convert or replace what a write gives a field that the function reads or returns. */
+function buildsOnBackfill({ definition, given }: MigratedWrite, document: StoredDocument): boolean {
+  const { read, fields } = migrated(definition, document);
+  return given.some(({ path: [key = ''] }) => read.has(key) || fields.has(key));
 }
 
 /** A member that the write itself adds stays. */

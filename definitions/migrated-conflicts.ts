@@ -1,6 +1,6 @@
 /** D39. Migrates the values that have lost a conflict, so that the conflict stays. docs/internals/migrations.md */
 import { valueAt } from '../replica/crdt/document.ts';
-import { nodeAt } from '../replica/crdt/node.ts';
+import { nodeAt, shownType } from '../replica/crdt/node.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import { overlaps, type Path } from '../replica/values/keypath.ts';
 import { emptyObject, equalValues, isValueObject, type Value } from '../replica/values/value.ts';
@@ -38,6 +38,19 @@ export function rewrittenLosers(
   }
   return rewrites;
 }
+
+/** Migrates the losers of a value that is up to date. A loser stays as it is if the function clears or fills it. */
+export function overdueLosers(migration: Migration, path: Path): readonly UpdateOperation[] {
+  const node = nodeAt(migration.document.state.root, path);
+  if (node === undefined || shownType(node) !== 'REGISTER') return [];
+  return rewrittenLosers(migration, [], path)?.filter(keepsValue) ?? [];
+}
+
+const keepsValue = (operation: UpdateOperation): boolean =>
+  operation.kind === 'set' &&
+  operation.value !== null &&
+  operation.backfill?.kind === 'rewrite' &&
+  operation.backfill.former !== null;
 
 /** @param member undefined to leave it out */
 export function withMember(whole: Value | undefined, [key, ...below]: Path, member: Value | undefined): Value {

@@ -10,7 +10,7 @@ import { formatKeypath, overlaps, type Path } from '../replica/values/keypath.ts
 import { equalValues, isValueObject, type Value } from '../replica/values/value.ts';
 import type { CollectionDefinition } from './definitions.ts';
 import { type Fields, isOld, type Migrated, migrated, without } from './migrate.ts';
-import { rewrittenLosers } from './migrated-conflicts.ts';
+import { overdueLosers, rewrittenLosers } from './migrated-conflicts.ts';
 import { withBackfills } from './migrated-inputs.ts';
 import { leftoversAmong } from './migrated-leftovers.ts';
 import { fieldAt, fieldBelow, rootOf } from './values.ts';
@@ -58,12 +58,15 @@ export function backfillOf(
     const some = replaced.includes(key) ? [] : operationsFor(definition, document, [key], value, true);
     return some.length > 0 && isEdited(definition, document, result, key) ? [] : some;
   });
-  if (operations.length === 0) return { operations };
+  if (operations.length === 0 && !keepsConflicts) return { operations };
   const migration = { definition, document, outdated: [...outdated.keys()] };
-  const backfills = withBackfills(migration, operations);
+  const backfills = operations.length === 0 ? [] : withBackfills(migration, operations);
   const losers: UpdateOperation[] = [];
   for (const { path } of listedConflicts(document.state)) {
-    if (!operations.some((operation) => overlaps(operation.path, path))) continue;
+    if (!operations.some((operation) => overlaps(operation.path, path))) {
+      if (keepsConflicts) losers.push(...overdueLosers(migration, path));
+      continue;
+    }
     const rewritten = keepsConflicts ? rewrittenLosers(migration, backfills, path) : undefined;
     if (rewritten === undefined)
       return { operations: [], problem: `${formatKeypath(path)} has a conflict: settle it, and migrate again` };

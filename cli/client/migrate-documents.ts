@@ -34,6 +34,11 @@ const answerType = z.object({
   migrateDocuments: z.array(z.object({ _id: z.string(), problem: z.string().nullable() })),
 });
 
+/** @throws {RefusedError} the collection reads no defaults @throws {UnusableServerError} */
+export async function checkDefaults(server: Server, collection: string): Promise<void> {
+  await server.ask(defaultsMutation, { collection, ids: [] }, { dryRun: true });
+}
+
 /** @param progress is updated, also if the work fails @throws {RefusedError} @throws {UnusableServerError} */
 export const migrateAll = (migration: Migration, progress: Progress): Promise<void> =>
   writeBatches({ ...migration, where: undefined, onProgress() {} }, progress, async (ids) => {

@@ -9,7 +9,7 @@ import { documentLimits } from '../../common/limits/documents.ts';
 import { migrationLimits } from '../../common/limits/migrations.ts';
 import { printable } from '../../common/printable.ts';
 import { adminSecretIn, interruptedExitCode, stopOnInterrupt, urlOption, wholeNumber } from '../client/command-line.ts';
-import { migrateAll } from '../client/migrate-documents.ts';
+import { checkDefaults, migrateAll } from '../client/migrate-documents.ts';
 import { quoted } from '../client/notation.ts';
 import { count, reportProgress, timeAndRate } from '../client/progress.ts';
 import { messageOf, RefusedError, Server } from '../client/server.ts';
@@ -44,6 +44,9 @@ async function migrate(named: readonly string[], options: Options): Promise<void
   if (after !== undefined && named.length === 0) command.error('error: --after needs the name of its collection');
   const stopped = stopOnInterrupt();
   const server = new Server({ url, bearer: adminSecretIn(process.env), stopped });
+  // The same command would fail again, so this refusal must not end with the advice to continue.
+  for (const collection of defaults ? named : [])
+    await checkDefaults(server, collection).catch((error: unknown) => command.error(`error: ${messageOf(error)}`));
   const deployed = defaults ? named : await collectionsWithMigrate(server);
   const unknown = named.find((name) => !deployed.includes(name));
   if (unknown !== undefined) command.error(`error: ${unknown} has no migrate at ${url}: deploy its definition first`);

@@ -27,7 +27,7 @@ const featuresByFormat: ReadonlyMap<number, string> = new Map([
 ]);
 
 /** M42 */
-const plainBackfillsWarning = `migrate writes without site format ${backfillFormat}, so an older offline edit replaces a migrated value without a conflict: upgrade and connect all replicas`;
+const plainBackfillsWarning = `migrate runs without site format ${backfillFormat}, so an older offline edit may replace a migrated value without a conflict: upgrade and connect all replicas`;
 
 export class SiteFormat implements LinkWatcher {
   readonly #options: SiteFormatOptions;

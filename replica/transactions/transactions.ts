@@ -261,7 +261,7 @@ export class Transactions {
       const isInDoubt = view.hasMissed || (view.hasBuiltOn && staged === undefined);
       const waited =
         (commit.conditions && order.waitToStage(commit.conditions)) ??
-        (staged && this.#waitForBackfills(view)) ??
+        this.#waitForBackfills(view) ??
         (isInDoubt ? order.waitForDecisions() : undefined);
       if (waited || view.errand) return waited ?? view.errand;
       prepared = { view, again, staged };

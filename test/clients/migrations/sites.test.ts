@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { isDefaultAt } from '../../../definitions/migrated-fields.ts';
+import { tokenOf } from '../../server/identity/tokens.ts';
 import type { WorldServer } from '../../world/server.ts';
 import { World } from '../../world/world.ts';
 import { asAdmin, migrating, release, settings } from './releases.ts';
@@ -88,7 +89,7 @@ function isDefaultTitle({ tideline }: WorldServer): boolean {
   return job !== undefined && isDefaultAt(job, 'title');
 }
 
-it('M42: beside an older replica, writes and the command migrate in its format', async () => {
+it('M42, M43: beside an older replica, a migration adds values, and replaces no edit', async () => {
   await using world = await World.open();
   const site = await world.openSite({ collections: release(false), settings, replicas: 2, system: { reads: [1, 4] } });
   const upgrade = { collections: release(true), system: { reads: [1, 5] } } as const;
@@ -98,20 +99,54 @@ it('M42: beside an older replica, writes and the command migrate in its format',
   await young.restart(upgrade);
   await world.settled(10_000);
 
-  await set(old, 'phone: "1"');
+  await set(old, 'contact: "c"');
   await world.settled();
   expect(await migrate(young)).toEqual({ migrateDocuments: [{ _id: 'j', problem: null }] });
-  await set(old, 'title: "old "');
-  await world.settled();
-  await set(young, 'note: "n"');
+  const device = await world.openDevice({ name: 'ann', token: await tokenOf({ sub: 'ann' }), server: young });
+  const { client } = device.openTab({ sync: [{ collection: 'jobs' }] });
+  await client.synced();
+  device.line.cut();
+  await client.execute('mutation { updateJob(id: "j", set: { title: "early " }) { __typename } }');
+  await world.pass(1_000);
+  await set(old, 'title: "bob "');
   await world.settled();
 
-  expect(await read(old, 'title number')).toEqual({ job: { title: 'old', number: '1', conflicts: [] } });
+  await set(young, 'note: "n"');
+  const listed = await migrate(young);
+  device.line.heal();
+  await world.settled(60_000);
+
+  expect(await read(old, 'title name')).toEqual({ job: { title: 'bob ', name: 'c', conflicts: lost('early ') } });
+  expect(listed).toEqual({ migrateDocuments: [{ _id: 'j', problem: expect.stringContaining('upgrade') }] });
   expect(warnings(young, 'without a conflict')).toHaveLength(1);
-  await set(old, 'title: "again "');
   await old.restart(upgrade);
   expect(await migrate(young)).toEqual({ migrateDocuments: [{ _id: 'j', problem: null }] });
-  expect(isDefaultTitle(young)).toBe(false);
+  expect(await read(young, 'title')).toEqual({ job: { title: 'bob', conflicts: lost('early') } });
+});
+
+it('M43: without the format, a write that may build on its backfill still gets it', async () => {
+  await using world = await World.open();
+  const site = await world.openSite({ collections: release(false), settings, system: { reads: [1, 4] } });
+  await asAdmin(site.at(0), create);
+  await set(site.at(0), 'phone: "1"');
+  await site.at(0).restart({ collections: release(true), system: { reads: [1, 4] } });
+
+  await set(site.at(0), 'title: "t "');
+
+  expect(await read(site.at(0), 'title number')).toEqual({ job: { title: 't', number: '1', conflicts: [] } });
+  expect(warnings(site.at(0), 'without a conflict')).toHaveLength(1);
+});
+
+it('D39: the command migrates a value that has lost to a migrated value', async () => {
+  await using world = await World.open();
+  const { near, reunite } = await diverged(world, 'title: "far "', 'title: "near "');
+  await migrate(near);
+  await reunite();
+
+  expect(await migrate(near)).toEqual({ migrateDocuments: [{ _id: 'j', problem: null }] });
+
+  expect(await read(near, 'title')).toEqual({ job: { title: 'near', conflicts: lost('far') } });
+  expect(await migrate(near)).toEqual({ migrateDocuments: [] });
 });
 
 it('D31: a field that the command clears does not exist', async () => {

@@ -94,7 +94,7 @@ export const ofShown: readonly Mutation[] = [
     {
       rule: 'M18',
       what: '`set` of a map merges into the existing value',
-      find: 'this.#clear(path, node, false);\n      this.#upsertObject',
+      find: "this.#clear(path, node, 'map');\n      this.#upsertObject",
       replacement: 'this.#upsertObject',
     },
     {

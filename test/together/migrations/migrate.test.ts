@@ -260,6 +260,13 @@ describe('tideline migrate', () => {
     expect(all.stdout).toMatch(/^1 of 4 documents of guarded migrated \(/);
   });
 
+  it('refuses --defaults for a collection that reads none, without the advice to continue', async () => {
+    const { code, stderr } = await site.run('plain', '--defaults');
+
+    expect([code, stderr]).toEqual([1, expect.stringContaining('plain reads no defaults')]);
+    expect(stderr).not.toContain('continue');
+  });
+
   it('refuses a collection without migrate', async () => {
     const { code, stderr } = await site.run('plain');
 
