@@ -2,7 +2,7 @@
  * Holds a queued operation to the rows that its device showed. docs/internals/queued-operations.md has the rules.
  * A client can claim any row, so a hidden document gets the same refusal as one that never existed.
  */
-import { DocumentNotFoundError } from '../common/errors.ts';
+import { DocumentNotFoundError, ForbiddenError } from '../common/errors.ts';
 import { anyTombstoneOf, statesOf } from '../replica/erasure/tombstones.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
@@ -95,6 +95,25 @@ export class ShownRowChecks implements ShownRows {
   checkUnmatched(row: DocumentKey, write: 'update' | 'remove'): void {
     if (!this.#isMissing(row) || this.#isAboutToBeErased(row)) return;
     if (write === 'update' || !this.#isKnownAsRemoved(row)) refuse(row);
+    this.#removeAgain(row);
+  }
+
+  /** V33. The first removal may be a mistake, whose undo must not cancel this removal. */
+  #removeAgain(row: DocumentKey): void {
+    const { sight } = this.#writer;
+    if (sight?.missedRemovalOf(row, undefined) !== 'missed' || sight.isErased(row)) return;
+    const removed = sight.removedDocument(row);
+    if (removed && this.#mayRemove(removed)) this.#writer.remove(row.collection, row.id, { evenIfMissing: true });
+  }
+
+  #mayRemove(removed: StoredDocument): boolean {
+    try {
+      this.#rights.checkRemove(removed, new VerdictsWithRemoved(this.#writer));
+      return true;
+    } catch (error) {
+      if (error instanceof ForbiddenError) return false;
+      throw error;
+    }
   }
 
   /** X51. The job has yet to reach the document. */

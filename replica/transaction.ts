@@ -73,6 +73,8 @@ export interface MissedRemovals {
 export interface RemoveOptions {
   /** R1. Whatever stays is a remnant, even if the client had not seen the creation of the document. */
   readonly endsCreation?: boolean;
+  /** V33. In a site with history, the removal of a missing document is written too, so that an undo finds it. */
+  readonly evenIfMissing?: boolean;
 }
 
 /** S42. Fetches from another site what a run of a transaction lacks. */

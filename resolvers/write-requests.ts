@@ -243,9 +243,9 @@ export function takeAway(
   const taken = transactionOf(context).requestInSteps((writer) => {
     const id = unchanged(writer, namedId(writer, name));
     const row = { collection, id };
-    if (context.device) writer.shownRows.checkRemoval(row, context.device.showed(row));
     // V30. A push removes only the rows that its adapter showed.
-    else if (context.mustRemove) writer.shownRows.checkRemoval(row, true);
+    const wasShown = context.device ? context.device.showed(row) : context.mustRemove;
+    if (how === 'remove') writer.shownRows.checkRemoval(row, wasShown);
     return converted(takeOne(writer, id), (isTaken): readonly string[] => (isTaken ? [id] : []));
   });
   return context.turns.run(converted(taken, (ids) => ({ view, collection, ids })));
@@ -260,7 +260,7 @@ export function takeAwayMany(
   const { collection, filterIn } = selection;
   const takeOne = waysOut(collection, context)[how];
   const taken = transactionOf(context).requestMany(collection, filterIn, function* (writer, ids) {
-    yield* checkMatches(writer, selection, ids, 'remove');
+    if (how === 'remove') yield* checkMatches(writer, selection, ids, 'remove');
     const kept = new Set<string>();
     for (const [index, id] of ids.entries()) {
       if (index > 0 && index % writtenAtOnce === 0) yield;

@@ -88,7 +88,8 @@ export class Drafts extends DocumentMap<Draft> {
         if (operations.length === 0) continue;
         const before = implied.document(collection, id, former);
         const after = implied.document(collection, id, state);
-        yield { collection, before, after };
+        // V33. The removal of a missing document changes nothing.
+        if (before || after) yield { collection, before, after };
       }
   }
 }

@@ -365,7 +365,8 @@ export class PrivateView extends RunNotes implements WholeWriter {
   }
 
   remove(collection: string, id: string, options?: RemoveOptions): boolean {
-    if (!this.get(collection, id)) return false;
+    const isRecorded = options?.evenIfMissing && this.#logged?.keepsHistory;
+    if (!isRecorded && !this.get(collection, id)) return false;
     const draft = this.#draft(collection, id);
     if (draft.upserted) throw removedAndUpserted(collection, id);
     draft.removed = true;
