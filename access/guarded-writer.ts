@@ -29,7 +29,7 @@ import { type Refusal, refusalIn, takenId } from './refusals.ts';
 import { removeWithDependents } from './removal.ts';
 import type { Rights } from './rights.ts';
 import type { ServerValues } from './server-values.ts';
-import { ShownRowChecks, type ShownRows } from './shown-rows.ts';
+import { goneMeanwhile, ShownRowChecks, type ShownRows } from './shown-rows.ts';
 import { checkFields, checkOperations, isVisible, seen, shownPart } from './sight.ts';
 import { unusedCollection, unusedMark } from './unused.ts';
 import type { Referred, Written } from './verdicts.ts';
@@ -234,8 +234,10 @@ export class GuardedWriter extends GuardedReader {
     }
     this.#noting(() => checkOperations(this.rights, collection, operations));
     const before = this.#visible(collection, id);
-    if (before === undefined) this.checkNotErased(collection, id);
-    if (before === undefined) throw new DocumentNotFoundError(collection, id);
+    if (before === undefined) {
+      this.checkNotErased(collection, id);
+      throw new DocumentNotFoundError(collection, id, this.#writer.isEarlier ? goneMeanwhile : undefined);
+    }
     const written = () => operations.map(({ path }) => path);
     const former = this.#noting(() => this.rights.former(before, written, this.referred));
     const completed = this.#noting(() => completion?.values.operations(operations, before)) ?? operations;

@@ -41,7 +41,7 @@ export interface ShownRows {
   checkUnmatched(row: DocumentKey, write: 'update' | 'remove'): void;
 }
 
-const goneMeanwhile = 'it was removed meanwhile, or you may not see it any more, so this mutation was not saved';
+export const goneMeanwhile = 'it was removed meanwhile, or you may not see it any more, so this mutation was not saved';
 
 function refuse({ collection, id }: DocumentKey): never {
   throw new DocumentNotFoundError(collection, id, goneMeanwhile);
