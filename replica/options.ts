@@ -15,9 +15,9 @@ import type { FormatRange } from './log/formats.ts';
 import type { Journal } from './log/journal.ts';
 import type { Log } from './log/log.ts';
 import type { Snapshots } from './log/snapshots.ts';
+import type { LateRemovals } from './migration/late-removals.ts';
 import type { ImpliedValues } from './query/implied-values.ts';
 import type { IndexOption } from './query/indexes/index-shape.ts';
-import type { LateRemovals } from './state/late-removals.ts';
 import type { Seed } from './table/seed.ts';
 import type { Tables } from './table/table.ts';
 

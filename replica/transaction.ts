@@ -51,8 +51,9 @@ export interface SeenDocument {
 }
 
 /**
- * V28, V32. Whether a client's token shows a document that another client has removed since. `possible`: the token lacks
- * a removal, of which no history tells more. `unknown`: the site has forgotten the removals that followed the token.
+ * V28, V32. Whether a client's token shows a document that another client has removed since.
+ * - `possible`: the token lacks a removal, of which no history tells more.
+ * - `unknown`: the site has forgotten the removals that followed the token.
  */
 export type MissedRemoval = 'missed' | 'possible' | 'unknown' | 'none';
 

@@ -1,6 +1,6 @@
 /** Wires the work that a server does outside of requests. */
 
-import type { LateRemovals } from '../replica/state/late-removals.ts';
+import type { LateRemovals } from '../replica/migration/late-removals.ts';
 import type { ApiParts } from './api.ts';
 import { ErasureUpkeep } from './erasure/upkeep.ts';
 import { Expiry } from './jobs/expiry.ts';

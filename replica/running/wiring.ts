@@ -99,7 +99,10 @@ export function putTogether(given: WiringOptions): Parts {
   const state = new ReplicaState({ prefix, now: () => timers.now(), viewMilliseconds });
   const readers = new Readers(state, log, waiters, statusWatch);
   if (journal) state.watch(evictionMarks(journal, tableWriter, logger));
-  if (lateRemovals) state.watch({ applied: (transaction) => lateRemovals.note(transaction, state.prefix) });
+  if (lateRemovals)
+    state.watch({
+      applied: (transaction) => lateRemovals.note(transaction, state.prefix.head.log, state.prefix.ancestry),
+    });
 
   // A write goes down this list, and its answer comes back up from the log: applier, unsent, the client.
   const unsent = new Unsent(journal, logger);

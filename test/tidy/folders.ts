@@ -63,6 +63,7 @@ export const folders: readonly Folder[] = [
   { path: 'replica/presence/', packages: nothing },
   { path: 'replica/names/', packages: nothing },
   { path: 'replica/erasure/', packages: nothing },
+  { path: 'replica/migration/', packages: nothing },
   { path: 'replica/', packages: nothing },
   { path: 'replica/hub-records/', packages: nothing },
   { path: 'replica/undo/', packages: nothing },

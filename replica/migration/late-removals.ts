@@ -2,14 +2,21 @@
 import { migrationLimits } from '../../common/limits/migrations.ts';
 import type { Logger } from '../../common/logger.ts';
 import { hasBackfills, isMoved } from '../crdt/backfill.ts';
-import { type DocumentOperations, keyOf, type WireOperation } from '../crdt/delta.ts';
+import { type Delta, type DocumentName, type DocumentOperations, keyOf, type WireOperation } from '../crdt/delta.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { liveEntries } from '../crdt/live-entries.ts';
 import { isLive, nodeAt } from '../crdt/node.ts';
-import type { Context, Writer } from '../crdt/version.ts';
+import type { Ancestry, Context, LogId, Position, Writer } from '../crdt/version.ts';
 import { DeltaWriter } from '../crdt/writers.ts';
 import { Queue } from '../values/queue.ts';
-import type { Prefix, PreparedTransaction } from './prefix/prefix.ts';
+
+interface LoggedTransaction {
+  readonly delta: Delta;
+  readonly position: Position;
+  readonly isVoid: boolean;
+  /** The documents that the transaction has written. */
+  readonly after: readonly (DocumentName & { readonly before: DocumentState | undefined })[];
+}
 
 export interface LateRemoval extends DocumentOperations {
   /** The operations that have found nothing to clear. */
@@ -42,7 +49,7 @@ export class LateRemovals {
     this.#logger = logger;
   }
 
-  note({ delta, after, position, isVoid }: PreparedTransaction, { ancestry, head }: Prefix): void {
+  note({ delta, after, position, isVoid }: LoggedTransaction, log: LogId, ancestry: Ancestry): void {
     if (isVoid || delta.undoes !== undefined) return;
     let states: ReadonlyMap<string, DocumentState | undefined> | undefined;
     for (const touched of delta.operations) {
@@ -60,7 +67,7 @@ export class LateRemovals {
         this.#logger.warn({ collection, id }, missedMoveWarning);
         continue;
       }
-      const writer = new DeltaWriter(delta, ancestry, { log: head.log, position });
+      const writer = new DeltaWriter(delta, ancestry, { log, position });
       this.waiting.add({ collection, id, operations, missed, state, writer, context: delta.context });
       this.onAdded?.();
     }
