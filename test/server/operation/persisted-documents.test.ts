@@ -139,7 +139,8 @@ describe('a trusted document', () => {
     let text = '';
     for await (const chunk of response.body ?? []) {
       text += Buffer.from(chunk).toString();
-      if (text.includes('\n\n')) break;
+      // The stream opens with a comment, which may come in a chunk of its own.
+      if (/^data:.*\n\n/m.test(text)) break;
     }
     leaving.abort();
     expect(text).toContain('"initial":true');
