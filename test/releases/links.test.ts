@@ -81,6 +81,19 @@ it.each(['hub', 'spoke'] as const)('H24: undos reach a released %s, and both sit
   expect(await hub.run(refusedWrites)).toEqual({ replica: { refusedWrites: { nodes: [] } } });
 });
 
+it('H45: a released hub takes the offline writes whose tokens a spoke has recorded', async () => {
+  const { hub, spoke, bothShow } = await linked('hub');
+  await hub.did(card('ada', 'name: "Lovelace", visits: 1'));
+  await bothShow({ _id: 'ada', name: 'Lovelace', visits: 1 });
+  const { token: basedOn } = await spoke.send(visit);
+
+  await spoke.did(update('cards', 'ada', '{ remove: { path: "name" } }'), { basedOn });
+  await spoke.did(visit, { basedOn });
+
+  await bothShow({ _id: 'ada', visits: 3 });
+  expect(await hub.run(refusedWrites)).toEqual({ replica: { refusedWrites: { nodes: [] } } });
+});
+
 const notice = { reason: expect.stringContaining('cards "ada"'), writes: [] };
 const told = { replica: { refusedWrites: { nodes: [notice] } } };
 
