@@ -31,8 +31,8 @@ export function withoutErased(write: OutboxWrite): OperationWrite | undefined {
 function isErasedRow(argument: unknown, write: OutboxWrite): boolean {
   const { collection, id } = erasureIn(write.errors) ?? {};
   const { shown = [], absent = [] } = operationIn(write).extensions.device.rows ?? {};
-  const [row, other] = [...shown, ...absent];
-  if (row !== `${collection} ${id}` || other !== undefined) return false;
+  const named = [...shown, ...absent];
+  if (named.length !== 1 || named[0] !== `${collection} ${id}`) return false;
   return typeof argument === 'object' && argument !== null && '_id' in argument && argument._id === id;
 }
 
