@@ -11,19 +11,23 @@ import type { Rights } from './rights.ts';
 import { isVisible } from './sight.ts';
 import { Verdicts } from './verdicts.ts';
 
-/** V32. The documents that rules look for with `some` or `none`. */
-export interface Memberships {
-  areIn(collection: string): boolean;
-  /** Tells the operator of a creation that may bring back a removed membership. */
-  warnOf(row: DocumentKey): void;
+/** A creation that may bring back a removed membership or other document (V32), or a removal without effect (V30). */
+export type Doubt = 'membership' | 'creation' | 'removal';
+
+/** Serves a write whose operation does not say whether the device showed its row. */
+export interface Doubts {
+  /** Whether rules look for the collection's documents with `some` or `none`. */
+  hasMemberships(collection: string): boolean;
+  /** Tells the operator. */
+  warnOf(doubt: Doubt, row: DocumentKey): void;
 }
 
 export interface ShowingDevice {
   readonly subject: string | undefined;
   /** The user's rights, also where own code writes as the admin. Only the server knows them. */
   readonly rights: Rights | undefined;
-  /** Only the server knows them. */
-  readonly memberships: Memberships | undefined;
+  /** Undefined on the device. */
+  readonly doubts: Doubts | undefined;
   /** Whether the device showed a row. Undefined if the operation does not say. */
   showed(row: DocumentKey): boolean | undefined;
 }
@@ -33,7 +37,7 @@ export interface ShownRows {
   /** @throws {DocumentNotFoundError} */
   checkUpsert(row: DocumentKey, device: ShowingDevice): void;
   /** For a removal by id. @throws {DocumentNotFoundError} */
-  checkRemoval(row: DocumentKey, wasShown: boolean | undefined): void;
+  checkRemoval(row: DocumentKey, wasShown: boolean | undefined, doubts: Doubts | undefined): void;
   /**
    * For a row that a filter matched on the device, and does not match now.
    * @throws {DocumentNotFoundError}
@@ -68,10 +72,9 @@ export class ShownRowChecks implements ShownRows {
     // V28. The operation does not say, so the token tells.
     const removal = sight?.missedRemovalOf(row, device.subject);
     if (sight === undefined || removal === 'none') return;
-    const isMembership = device.memberships?.areIn(row.collection);
-    if (removal !== 'missed' && !isMembership) return;
-    if (removal === 'unknown') {
-      this.#writer.atCommit(() => device.memberships?.warnOf(row));
+    const isMembership = device.doubts?.hasMemberships(row.collection);
+    if (removal === 'unknown' || (removal === 'possible' && !isMembership)) {
+      this.#writer.atCommit(() => device.doubts?.warnOf(isMembership ? 'membership' : 'creation', row));
       return;
     }
     const rights = device.rights ?? this.#rights;
@@ -87,8 +90,11 @@ export class ShownRowChecks implements ShownRows {
   }
 
   /** V30. A removal does not pass over a shown row in silence. */
-  checkRemoval(row: DocumentKey, wasShown: boolean | undefined): void {
+  checkRemoval(row: DocumentKey, wasShown: boolean | undefined, doubts: Doubts | undefined): void {
     if (wasShown) this.checkUnmatched(row, 'remove');
+    if (wasShown !== undefined || doubts === undefined) return;
+    const isHidden = this.#isMissing(row) && this.#writer.stored(row.collection, row.id) !== undefined;
+    if (isHidden) this.#writer.atCommit(() => doubts.warnOf('removal', row));
   }
 
   /** V30. Nor does a write by filter. For a row that is still in sight, the filter is the user's own condition. */

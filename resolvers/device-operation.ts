@@ -1,7 +1,7 @@
 /** V15. Lets a queued mutation do at the server what it did on its device: the same new ids, and the same matches. */
 
 import type { Rights } from '../access/rights.ts';
-import type { Memberships, ShowingDevice } from '../access/shown-rows.ts';
+import type { Doubts, ShowingDevice } from '../access/shown-rows.ts';
 import { sha256Hex } from '../common/sha256.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
 
@@ -19,7 +19,7 @@ export interface DeviceOperationOptions {
   readonly rows?: NamedRows | undefined;
   readonly subject: string | undefined;
   readonly rights?: Rights | undefined;
-  readonly memberships?: Memberships | undefined;
+  readonly doubts?: Doubts | undefined;
 }
 
 export type NewId = (collection: string) => string;
@@ -45,7 +45,7 @@ function takeNumber(counts: Map<string, number>, collection: string): number {
 export class DeviceOperation implements ShowingDevice {
   readonly subject: string | undefined;
   readonly rights: Rights | undefined;
-  readonly memberships: Memberships | undefined;
+  readonly doubts: Doubts | undefined;
   readonly #showedByRow = new Map<string, boolean>();
   readonly #options: DeviceOperationOptions;
   #responseKey = '';
@@ -56,7 +56,7 @@ export class DeviceOperation implements ShowingDevice {
     this.#options = options;
     this.subject = options.subject;
     this.rights = options.rights;
-    this.memberships = options.memberships;
+    this.doubts = options.doubts;
     for (const row of options.rows?.absent ?? []) this.#showedByRow.set(row, false);
     for (const row of options.rows?.shown ?? []) this.#showedByRow.set(row, true);
   }

@@ -245,7 +245,7 @@ export function takeAway(
     const row = { collection, id };
     // V30. A push removes only the rows that its adapter showed.
     const wasShown = context.device ? context.device.showed(row) : context.mustRemove;
-    if (how === 'remove') writer.shownRows.checkRemoval(row, wasShown);
+    if (how === 'remove') writer.shownRows.checkRemoval(row, wasShown, context.device?.doubts);
     return converted(takeOne(writer, id), (isTaken): readonly string[] => (isTaken ? [id] : []));
   });
   return context.turns.run(converted(taken, (ids) => ({ view, collection, ids })));

@@ -17,23 +17,13 @@ export function withoutErased(write: OutboxWrite): OperationWrite | undefined {
   const id = argument && valueFromASTUntyped(argument.value, variables);
   const { errors = [] } = write;
   const isNamed = argument && isErasedIn(errors, String(id));
-  const isUpserted = given?.some(({ value }) => isErasedRow(valueFromASTUntyped(value, variables), write));
-  if (!isNamed && !isUpserted && !errors[0]?.extensions?.onlyErased) return undefined;
+  if (!isNamed && !errors[0]?.extensions?.onlyErased) return undefined;
   const blank = {
     query: `mutation ${operation?.name?.value ?? ''} { __typename }`,
     variables: isNamed ? { id } : {},
     extensions,
   };
   return { ...write, request: operationRequest(blank), files: undefined };
-}
-
-/** Whether an argument is the erased document, and the operation upserts no other document by its id. */
-function isErasedRow(argument: unknown, write: OutboxWrite): boolean {
-  const { collection, id } = erasureIn(write.errors) ?? {};
-  const { shown = [], absent = [] } = operationIn(write).extensions.device.rows ?? {};
-  const named = [...shown, ...absent];
-  if (named.length !== 1 || named[0] !== `${collection} ${id}`) return false;
-  return typeof argument === 'object' && argument !== null && '_id' in argument && argument._id === id;
 }
 
 /** Each takes a request. A footprint has the nearest references first. */

@@ -83,7 +83,7 @@ export const writerIn = (context: SharedContext, writer: SharedWriter, newId: Ne
     const named = namedId(writer, checkName(context, collection, id));
     const unchanged = checkPrecondition(collection, options)(writer, named);
     const row = { collection, id: named };
-    if (context.device) writer.shownRows.checkRemoval(row, context.device.showed(row));
+    if (context.device) writer.shownRows.checkRemoval(row, context.device.showed(row), context.device.doubts);
     return writer.atomically(() => atOnce(removeDocument(writer, collection, unchanged, context)));
   },
 });

@@ -18,6 +18,7 @@ import { idempotencyKeyOf } from '../operation/idempotency.ts';
 import type { Operation } from '../operation/operation-cache.ts';
 import { isDryRun, type MutationChain, type OperationRequest } from '../operation/request.ts';
 import { type Causality, type Result, wrote } from '../operation/result.ts';
+import { upsertsOnly } from './only-erased.ts';
 import type { Runner, RunnerOptions } from './runner.ts';
 import { mayStrandFiles, runMarkingFiles } from './stranded-files.ts';
 
@@ -51,9 +52,13 @@ export class Mutations {
     const result = await this.#run(operation, request, { ...earlier, onErased });
     const { errors } = result;
     if (erased === undefined || errors === undefined || result.extensions?.causality) return result;
+    if (errors.some(({ extensions }) => extensions.retry !== 'never')) return result;
+    const [first] = errors;
+    // Released clients look for this flag in the first error.
+    if (first && upsertsOnly(erased, operation, request)) first.extensions.onlyErased = true;
     const { collection, id } = erased;
     const isTold = errors.some(({ extensions }) => extensions.collection === collection && extensions.id === id);
-    if (isTold || errors.some(({ extensions }) => extensions.retry !== 'never')) return result;
+    if (isTold) return result;
     return { ...result, errors: [...errors, ...this.#runner.failed([erasedError(erased)]).errors] };
   }
 

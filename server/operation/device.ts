@@ -2,7 +2,7 @@
 
 import type { Principal } from '../../access/principal.ts';
 import type { Rights } from '../../access/rights.ts';
-import type { Memberships } from '../../access/shown-rows.ts';
+import type { Doubt, Doubts } from '../../access/shown-rows.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { operationLimits } from '../../common/limits/operations.ts';
@@ -25,14 +25,24 @@ const areTexts = (list: unknown): boolean => Array.isArray(list) && list.every((
 
 const areRows = (rows: unknown): rows is NamedRows => isRecord(rows) && areTexts(rows.shown) && areTexts(rows.absent);
 
+/** V27. The list is empty for a released client. */
+export function namedRowsOf({ extensions }: Pick<OperationRequest, 'extensions'>): readonly string[] {
+  const device = extensions?.device;
+  return isRecord(device) && areRows(device.rows) ? [...device.rows.shown, ...device.rows.absent] : [];
+}
+
 interface Site {
   readonly rightsOf: (principal: Principal) => Rights;
   readonly definitions: Definitions;
   readonly logger: Logger;
 }
 
-const mayBringBack =
-  'a device that was away for over 30 days creates a membership, which may have been removed meanwhile: check it';
+const warnings: Readonly<Record<Doubt, string>> = {
+  membership:
+    'a device that was away for over 30 days creates a membership, which may have been removed meanwhile: check it',
+  creation: 'a queued upsert creates a document, whose removal its device may have missed: check the document',
+  removal: 'a queued removal passes over a document that its user may not see: check whether the document should stay',
+};
 
 /** @throws {BadUserInputError} */
 export function deviceOperationOf(
@@ -54,9 +64,9 @@ export function deviceOperationOf(
       'must have the lists shown and absent, such as ["notes plan"]',
     );
   const { principal } = request;
-  const memberships: Memberships = {
-    areIn: (collection) => soughtCollections(definitions.collections).has(collection),
-    warnOf: ({ collection, id }) => logger.warn({ collection, id }, mayBringBack),
+  const doubts: Doubts = {
+    hasMemberships: (collection) => soughtCollections(definitions.collections).has(collection),
+    warnOf: (doubt, { collection, id }) => logger.warn({ collection, id }, warnings[doubt]),
   };
   return new DeviceOperation({
     seed,
@@ -64,6 +74,6 @@ export function deviceOperationOf(
     rows,
     subject: principal.subject,
     rights: rightsOf(principal),
-    memberships,
+    doubts,
   });
 }

@@ -8,7 +8,7 @@ import {
   signedIn,
   string,
 } from '../../../../definitions/language.ts';
-import { adminSecret, jwtSecret, tokenOf } from '../../../server/identity/tokens.ts';
+import { adminSecret, bearer, jwtSecret, tokenOf } from '../../../server/identity/tokens.ts';
 import { World } from '../../../world/world.ts';
 import { mutation, write } from './clinic.ts';
 import { asAdmin } from './world.ts';
@@ -93,6 +93,26 @@ it('X51: so does an edit of a removed dependent, but a mutation with other work 
   const refused = await eraseAndReconnect();
 
   expect(JSON.stringify(refused).match(/secret|other work/g)).toEqual(['other work']);
+});
+
+it('X51: the first error tells a released client whether the mutation has nothing but erased values', async () => {
+  await using world = await World.open();
+  const { server, client, eraseAndReconnect } = await openOffline(world, 'during', 'hub');
+  const causality = { basedOn: client.basedOn(), writtenAt: Date.now() };
+  const headers = { ...bearer(await tokenOf({ sub: 'ann' })), 'content-type': 'application/json' };
+  await eraseAndReconnect();
+  async function isOnlyErased(...fields: string[]) {
+    const body = JSON.stringify({ query: mutation(...fields), extensions: { causality, device: { seed: 'old' } } });
+    const response = await fetch(new URL('/graphql', server.url), { method: 'POST', headers, body });
+    return JSON.parse(await response.text()).errors[0].extensions.onlyErased === true;
+  }
+  const note = '{ _id: "n", chart: "c", text: "secret" }';
+
+  expect(await isOnlyErased(`upsertNote(note: ${note})`)).toBe(true);
+  expect(await isOnlyErased(`upsert(collection: "notes", document: ${note}, strategy: MERGE)`)).toBe(true);
+  expect(await isOnlyErased(`upsertNotes(documents: [${note}])`)).toBe(true);
+  expect(await isOnlyErased(`upsertNotes(documents: [${note}, { text: "other work" }])`)).toBe(false);
+  expect(await isOnlyErased(`upsertNote(note: ${note})`, 'upsertNote(note: { text: "other work" })')).toBe(false);
 });
 
 it.each(['before', 'during'])('X51: the file of an edit that arrives %s the job leaves the server', async (moment) => {

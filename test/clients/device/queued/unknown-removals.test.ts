@@ -1,6 +1,7 @@
 /** A released client's upsert, where no history has the removal of its document. */
 import { expect, it } from 'vitest';
 import { bearer, tokenOf } from '../../../server/identity/tokens.ts';
+import type { WorldServer } from '../../../world/server.ts';
 import { World } from '../../../world/world.ts';
 import { dismissNia, mutation, openClinic, promoteNia, sync, write } from './clinic.ts';
 import collections from './collections.ts';
@@ -55,17 +56,54 @@ it('V32: without history, no upsert brings back a membership whose removal its c
   expect(await clinic.stored('posts', 'w-nia')).toMatchObject({ role: 'doctor' });
 });
 
-it('V32: the log names a membership whose upsert is older than all known removals', async () => {
+/** @returns what the server logs about documents while it takes the mutation */
+async function warningsOf(server: WorldServer, causality: object, ...fields: string[]) {
+  const body = JSON.stringify({ query: mutation(...fields), extensions: { causality, device: { seed: 'old' } } });
+  const headers = { ...bearer(await tokenOf({ sub: 'ann' })), 'content-type': 'application/json' };
+  const logged = server.log.length;
+  const response = await fetch(new URL('/graphql', server.url), { method: 'POST', headers, body });
+  expect(await response.json()).not.toHaveProperty('errors');
+  return server.log.slice(logged).filter(({ level }) => level === 'warn');
+}
+
+it('V32: the log names each creation that is older than all known removals', async () => {
   await using world = await World.open();
   const server = (await openClinicIn(world)).at(0);
   const causality = { writtenAt: Date.now() - 31 * 24 * 3_600_000 };
-  const query = mutation(hireZoe, promoteNia, 'upsertJob(job: { _id: "k" })');
-  const body = JSON.stringify({ query, extensions: { causality, device: { seed: 'old' } } });
-  const headers = { ...bearer(await tokenOf({ sub: 'ann' })), 'content-type': 'application/json' };
 
-  const response = await fetch(new URL('/graphql', server.url), { method: 'POST', headers, body });
+  const warnings = await warningsOf(server, causality, hireZoe, promoteNia, 'upsertJob(job: { _id: "k" })');
 
-  expect(await response.json()).not.toHaveProperty('errors');
-  const warnings = server.log.filter(({ message }) => message.includes('membership'));
-  expect(warnings).toMatchObject([{ level: 'warn', fields: { collection: 'posts', id: 'w-zoe' } }]);
+  expect(warnings).toMatchObject([
+    { message: expect.stringContaining('membership'), fields: { collection: 'posts', id: 'w-zoe' } },
+    { message: expect.stringContaining('document'), fields: { collection: 'jobs', id: 'k' } },
+  ]);
+});
+
+it('V32: the log names a document that an upsert creates after a removal which its token lacks', async () => {
+  await using world = await World.open();
+  const site = await openClinicIn(world);
+  const device = await world.openDevice({ name: 'ann', server: site.at(0), token: await tokenOf({ sub: 'ann' }) });
+  const { client } = device.openTab({ sync });
+  await client.synced();
+  device.goOffline();
+  await asAdmin(site.at(0), mutation('removeJob(id: "j")'));
+  await world.pass(1_000);
+  await site.deploy({});
+  const causality = { basedOn: client.basedOn(), writtenAt: Date.now() };
+
+  const upserts = ['j', 'new'].map((id) => `upsertJob(job: { _id: "${id}" })`);
+  const warnings = await warningsOf(site.at(0), causality, ...upserts);
+
+  expect(warnings).toMatchObject([{ fields: { collection: 'jobs', id: 'j' } }]);
+});
+
+it('V30: the log names a hidden document that a removal passes over, as the answer must not', async () => {
+  await using world = await World.open();
+  const server = (await openClinicIn(world)).at(0);
+  await asAdmin(server, mutation('upsertChart(chart: { _id: "moved", ward: "far" })'));
+
+  const removals = ['moved', 'free'].map((id) => `removeChart(id: "${id}")`);
+  const warnings = await warningsOf(server, { writtenAt: Date.now() }, ...removals);
+
+  expect(warnings).toMatchObject([{ fields: { collection: 'charts', id: 'moved' } }]);
 });
