@@ -9,6 +9,7 @@ import type { CollectionDefinition } from '../definitions/definitions.ts';
 import { limitedFields, overfullField, valueGivenBy } from '../definitions/index-entries.ts';
 import { readAs } from '../definitions/kinds.ts';
 import { isOld, migrated } from '../definitions/migrate.ts';
+import { clearingsOf, type Given } from '../definitions/migrated-clearings.ts';
 import {
   type BackfillOptions,
   backfillOf,
@@ -19,6 +20,7 @@ import {
   sequelOf,
 } from '../definitions/migrated-fields.ts';
 import { renamedDiscards } from '../definitions/migrated-inputs.ts';
+import { MovedParts } from '../definitions/migrated-parts.ts';
 import { MovedRemovals } from '../definitions/migrated-removals.ts';
 import { fieldLost } from '../definitions/required.ts';
 import { uniqueKeysOf } from '../definitions/unique-keys.ts';
@@ -29,7 +31,7 @@ import { isEdit } from '../replica/crdt/backfill.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import { storingOf } from '../replica/crdt/implied-storing.ts';
 import { liveEntries } from '../replica/crdt/live-entries.ts';
-import { isLive, livenessOf, nodeAt } from '../replica/crdt/node.ts';
+import { isLive, livenessOf, nodeAt, shownType } from '../replica/crdt/node.ts';
 import { isRemnant } from '../replica/crdt/unsettled.ts';
 import { DraftWriter } from '../replica/crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation } from '../replica/crdt/writes.ts';
@@ -43,7 +45,7 @@ import type { Value } from '../replica/values/value.ts';
 export interface MigratedWrite {
   readonly definition: CollectionDefinition;
   /** The keypaths that it names, each with the value that it gives, unchecked. */
-  readonly given: readonly { readonly kind?: UpdateOperation['kind']; readonly path: Path; readonly value?: Value }[];
+  readonly given: readonly Given[];
   /** The keys of the fields that it replaces as a whole. */
   readonly replaced: readonly string[];
   argumentOf(path: Path): string;
@@ -140,7 +142,10 @@ export class MigratedWrites {
     this.#prepared = { write, found: stored };
     const isConstrained = (path: Path) => constrainedPaths(definition).some((one) => overlaps(one, path));
     // A new field is backfilled all the same: its value may come from an edit that the write had not seen.
-    const skipped = replaced.filter((key) => isLive(nodeAt(stored.state.root, [key])) || isConstrained([key]));
+    const skipped = replaced.filter(
+      (key) =>
+        isConstrained([key]) || (isLive(nodeAt(stored.state.root, [key])) && !this.#keepsParts(write, stored, key)),
+    );
     const { operations } = checkedBackfill(definition, stored, { replaced: skipped });
     const mayFail = operations.some(({ path }) => isConstrained(path));
     const mustWait = mayFail || (this.#weakensEdit(stored, operations) && !buildsOnBackfill(write, stored));
@@ -148,6 +153,13 @@ export class MigratedWrites {
     const lost = this.#writer.isEarlier ? replaced.filter((key) => isDefaultAt(stored, key)) : [];
     const removals = lost.map((key) => ({ kind: 'remove', path: [key] }) as const);
     this.#asOfNow(definition, document, [...(mustWait ? [] : operations), ...removals]);
+  }
+
+  /** D42. An earlier write replaces only the parts of an old field that it had seen, so the others must move. */
+  #keepsParts({ definition }: MigratedWrite, { state }: StoredDocument, key: string): boolean {
+    const node = nodeAt(state.root, [key]);
+    const hasParts = node !== undefined && shownType(node) !== 'REGISTER';
+    return this.#writer.isEarlier && hasParts && isOld(definition, key) && this.#writer.tryBackfills();
   }
 
   /** M43. Whether a backfill would put plain default data in the place of somebody's edit. */
@@ -162,13 +174,26 @@ export class MigratedWrites {
    */
   complete(write: MigratedWrite, before: StoredDocument | undefined, made: StoredDocument) {
     const { definition, given } = write;
-    const removals = before && this.#removalsOf(write, asStored(before));
-    if (removals?.refusal) return { after: made, refusal: removals.refusal };
-    const written = this.#update(definition, made, removals?.operations ?? []);
+    const stored = before && asStored(before);
+    const moved = stored && this.#movedRemovalsOf(write, stored);
+    const removals = moved?.follow(clearingsOf(definition, given)) ?? [];
+    if (moved?.refusal) return { after: made, refusal: moved.refusal };
+    const written = this.#update(definition, made, stored ? [...discardsOf(write, stored), ...removals] : []);
     const keys = [...new Set(given.flatMap(({ path }) => path.slice(0, 1)))];
-    const change = { before: before && asStored(before), after: asStored(written) };
+    const change = { before: stored, after: asStored(written) };
     const { operations, backfills = [], problem } = sequelOf(definition, change, keys);
-    let after = this.#update(definition, this.#asOfNow(definition, written, backfills), operations);
+    const parts =
+      stored &&
+      moved &&
+      new MovedParts({
+        definition,
+        given,
+        before: stored,
+        after: change.after,
+        hadSeenEmpty: (path) => moved.hadSeenEmpty(path),
+      });
+    const results = parts?.merge(operations) ?? operations;
+    let after = this.#update(definition, this.#asOfNow(definition, written, backfills), results);
     for (const { path, value } of given) {
       const misfit = problemAt(definition, path, value);
       if (misfit === undefined) continue;
@@ -178,24 +203,20 @@ export class MigratedWrites {
       const [argument, name] = [write.argumentOf(path), formatKeypath(path)];
       return { after, refusal: refusalOf(misfit, argument.endsWith(name) ? argument : `${argument}.${name}`) };
     }
-    return { after, refusal: problem === undefined ? undefined : this.#refusal(write, problem) };
+    if (problem !== undefined) return { after, refusal: this.#refusal(write, problem) };
+    moved?.checkOutcome(change.after, asStored(after));
+    return { after, refusal: moved?.refusal ?? parts?.refusal };
   }
 
-  /** D40, D42. Follows the values that a write removes to their new places. */
-  #removalsOf(write: MigratedWrite, before: StoredDocument) {
+  /** D42. Undefined for an ordinary write, which has seen each move. */
+  #movedRemovalsOf(write: MigratedWrite, before: StoredDocument): MovedRemovals | undefined {
     const { definition, given } = write;
     const { sight } = this.#writer;
-    const discards = discardsOf(write, before);
-    const isDiscard = (path: Path) =>
-      !isOld(definition, path[0] ?? '') && fieldBelow(rootOf(definition), path.slice(0, -1))?.kind === 'setOf';
-    const cleared = given.filter(({ kind, path, value }) => (kind === 'remove' || value === null) && !isDiscard(path));
-    if (!sight || this.#prepared?.write !== write || cleared.length === 0) return { operations: discards };
+    if (!sight || this.#prepared?.write !== write) return undefined;
     const { found } = this.#prepared;
     const named = new Set(given.map(({ path }) => formatKeypath(path)));
     const isNamed = (path: Path) => path.some((_, depth) => named.has(formatKeypath(path.slice(0, depth + 1))));
-    const moved = new MovedRemovals({ definition, found, before, seen: sight.seenOf(found), isNamed });
-    const operations = [...discards, ...moved.follow(cleared)];
-    return { operations, refusal: moved.refusal };
+    return new MovedRemovals({ definition, found, before, seen: sight.seenOf(found), isNamed });
   }
 
   /** D35. A value of a former kind that has lost to an unseen write stays as a conflict, in its new kind. */
@@ -234,7 +255,7 @@ function buildsOnBackfill({ definition, given }: MigratedWrite, document: Stored
   return given.some(({ path: [key = ''] }) => read.has(key) || fields.has(key));
 }
 
-/** A member that the write itself adds stays. */
+/** D40. A member that the write itself adds stays. */
 function discardsOf({ definition, given }: MigratedWrite, before: StoredDocument): readonly UpdateOperation[] {
   const removed = given.flatMap(({ path, value }) => (value === undefined ? [path] : []));
   const discards = renamedDiscards(definition, before, removed);

@@ -1,6 +1,7 @@
 /** D38. Finds out what each result of `migrate` comes from, by calling the function with parts of the document. */
 import { migrationLimits } from '../common/limits/migrations.ts';
 import { valueAt } from '../replica/crdt/document.ts';
+import { distinctDots } from '../replica/crdt/observed.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
@@ -39,11 +40,12 @@ export function withBackfills(
   const inputsByKey = inputsOfFields(migration, operations, removed);
   const { renamed, lastByMap } = renamedMembers(migration, removed);
   const paired = new Set(renamed.map(({ path }) => formatKeypath(path)));
+  const origins = originsOfMembers(migration, inputsByKey);
   const targets = sets.flatMap(({ path, value }) => {
     if (paired.has(formatKeypath(path))) return [];
     const inputs = inputsByKey.get(path[0] ?? '') ?? [];
     const neighbour = valueAt(document.state, path) === undefined && lastByMap.get(formatKeypath(path.slice(0, -1)));
-    return { path, value, inputs: neighbour ? [...inputs, neighbour] : inputs };
+    return { path, value, inputs: neighbour ? [...inputs, neighbour] : inputs, origins };
   });
   return [
     ...[...renamed, ...stampedSets(root, targets)].flatMap((set) => withReset(definition, set)),
@@ -84,6 +86,31 @@ function inputsOfFields(
   return inputsByKey;
 }
 
+/** Finds the source of each member of a set or a `mapOf` that comes from one other field. */
+function originsOfMembers(
+  { definition, document }: Migration,
+  inputsByKey: ReadonlyMap<string, readonly Input[]>,
+): ReadonlyMap<string, Input> {
+  const origins = new Map<string, Input>();
+  for (const [key, [input, ...others]] of inputsByKey) {
+    const stored = input && valueAt(document.state, input.path);
+    const kind = fieldBelow(rootOf(definition), [key])?.kind;
+    if (!input || others.length > 0 || !isValueObject(stored) || (kind !== 'setOf' && kind !== 'mapOf')) continue;
+    const members = Object.keys(stored).flatMap((name) =>
+      inputAt(document.state.root, [...input.path, name], input.fate),
+    );
+    if (distinctDots(members.map(({ last }) => last.stamp)).length < 2) continue;
+    for (const member of members.slice(0, migrationLimits.migrateTrials)) {
+      const value = valueAt(document.state, member.path) ?? null;
+      for (const path of successorsOf(definition, document, member.path, value, [key])) {
+        const keypath = formatKeypath(path);
+        origins.set(keypath, lastInput([origins.get(keypath) ?? member, member]) ?? member);
+      }
+    }
+  }
+  return origins;
+}
+
 /** Pairs each removed member with its new keys. The last removed member of a map stands in for unknown sources. */
 function renamedMembers({ definition, document }: Migration, removed: readonly Path[]) {
   const renamed: StampedSet[] = [];
@@ -118,18 +145,24 @@ export function renamedDiscards(
     .map((path) => ({ kind: 'remove', path }));
 }
 
-/** The keypaths that the function makes of a member, if its map has no other. */
+/**
+ * The keypaths that the function makes of a member, if its map has no other.
+ * @param map where to look for them
+ */
 function successorsOf(
   definition: CollectionDefinition,
   document: StoredDocument,
   member: Path,
   value: Value,
+  map: Path = member.slice(0, -1),
 ): readonly Path[] {
-  const map = member.slice(0, -1);
-  const [key = '', ...below] = map;
+  const [key = '', ...below] = member.slice(0, -1);
   const keysFor = (members: ValueObject) => {
     const field = below.reduceRight((inner, name) => objectOf(name, inner), members);
-    const result = resultAt(migrated(definition, document, new Map([[key, field]])).fields, map);
+    const result = resultAt(
+      migrated(definition, document, new Map([...without(map.slice(0, 1)), [key, field]])).fields,
+      map,
+    );
     return isValueObject(result) ? Object.keys(result) : [];
   };
   const keys = keysFor(objectOf(member.at(-1) ?? '', value));
@@ -139,5 +172,5 @@ function successorsOf(
 
 const objectOf = (key: string, value: Value): ValueObject => Object.assign(emptyObject(), { [key]: value });
 
-const resultAt = (fields: Fields, [key = '', ...below]: Path): Value | undefined =>
+export const resultAt = (fields: Fields, [key = '', ...below]: Path): Value | undefined =>
   memberAt(fields.get(key) ?? null, below);

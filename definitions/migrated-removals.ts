@@ -1,12 +1,12 @@
 /** D42. Takes an earlier write's removal to where `migrate` has moved the value. docs/internals/migrations.md */
 import { TransactionConflictError } from '../common/errors.ts';
 import { migrationLimits } from '../common/limits/migrations.ts';
-import { isEdit, isMoved } from '../replica/crdt/backfill.ts';
+import { isDerived, isEdit, isMoved } from '../replica/crdt/backfill.ts';
 import { valueAt } from '../replica/crdt/document.ts';
-import { liveEntries } from '../replica/crdt/live-entries.ts';
-import { nodeAt } from '../replica/crdt/node.ts';
-import { distinctDots, isAmong } from '../replica/crdt/observed.ts';
-import type { Stamp } from '../replica/crdt/stamp.ts';
+import { type LiveEntry, liveEntries, stampsAt } from '../replica/crdt/live-entries.ts';
+import { nodeAt, sameNode } from '../replica/crdt/node.ts';
+import { distinctDots, isAmong, isSameDot } from '../replica/crdt/observed.ts';
+import { byArrival, type Stamp } from '../replica/crdt/stamp.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { SeenDocument } from '../replica/transaction.ts';
@@ -14,14 +14,28 @@ import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import { equalValues, isValueObject, type Value } from '../replica/values/value.ts';
 import type { CollectionDefinition } from './definitions.ts';
 import { type Fields, isOld, migrated, without } from './migrate.ts';
+import { type Given, isBlank, sampleOf } from './migrated-clearings.ts';
 import { withMember } from './migrated-conflicts.ts';
 import { memberAt } from './required.ts';
+import { fieldBelow, rootOf } from './values.ts';
 
 /** What the function makes of a node with the removed value, and without that value. */
 interface Difference {
   readonly path: Path;
   readonly moved: Value | undefined;
   readonly left: Value | undefined;
+}
+
+/** A value to call the function with, and the key of the field that has it. */
+interface StandIn {
+  readonly key: string;
+  readonly value: Value;
+}
+
+/** A moved value that a write may have meant to take. */
+interface Doubt {
+  readonly source: Path;
+  readonly path: Path;
 }
 
 export interface MigratedDocument {
@@ -34,12 +48,17 @@ export interface MigratedDocument {
   isNamed(path: Path): boolean;
 }
 
+const kindsWithParts = new Set<string | undefined>(['map', 'mapOf', 'setOf', 'counter']);
+
 const stampsIn = ({ state }: StoredDocument, path: Path): readonly Stamp[] =>
   liveEntries(state.root, path).map(({ stamp }) => stamp);
 
 export class MovedRemovals {
   readonly #document: MigratedDocument;
   #clearedFields: Fields = new Map();
+  readonly #doubts: Doubt[] = [];
+  /** The last of the moved entries to enter the log, in a list that is empty if there is none. */
+  #lastMoved: readonly Stamp[] | undefined;
   /** Set if nothing tells what a removal meant. */
   refusal: TransactionConflictError | undefined;
 
@@ -47,16 +66,23 @@ export class MovedRemovals {
     this.#document = document;
   }
 
-  /** @param cleared the keypaths that the write removes, or sets to null */
-  follow(cleared: readonly { readonly path: Path; readonly value?: Value }[]): readonly UpdateOperation[] {
-    const { definition, before } = this.#document;
+  /** @param cleared see clearingsOf */
+  follow(cleared: readonly Given[]): readonly UpdateOperation[] {
+    const { definition, found, before } = this.#document;
     const keys = new Set(cleared.flatMap(({ path }) => path.slice(0, 1)));
     const isMigrated = (key: string) => stampsIn(before, [key]).some((stamp) => !isEdit(stamp));
     const migratedKeys = new Set([...keys].filter(isMigrated));
-    const missing = cleared.filter(({ path }) => {
+    const candidates = cleared.filter(({ path }) => {
       const [key = ''] = path;
       return isOld(definition, key) || (migratedKeys.has(key) && valueAt(before.state, path) === undefined);
     });
+    if (candidates.length === 0) return [];
+    const hasBackfill = stampsIn(before, []).some((stamp) => this.#isBackfilled(stamp));
+    // D33. A value that has moved at its arrival has left a blank value.
+    const mayHaveMoved = (path: Path) => hasBackfill || nodeAt(before.state.root, path.slice(0, 1)) !== undefined;
+    const mayTake = (path: Path) =>
+      valueAt(found.state, path) != null || (mayHaveMoved(path) && !this.hadSeenEmpty(path));
+    const missing = candidates.filter(({ path, value }) => value === undefined || mayTake(path));
     // Each trace reads the whole field.
     if (missing.filter(({ path }) => valueAt(before.state, path) == null).length > migrationLimits.migrateTrials) {
       this.#refuse(`a migration may have moved these values: remove at most ${migrationLimits.migrateTrials} at once`);
@@ -64,27 +90,104 @@ export class MovedRemovals {
     }
     this.#clearedFields = without(missing.flatMap(({ path }) => (path.length === 1 ? path : [])));
     return missing.flatMap(({ path, value }) =>
-      this.#differences(path, value === null).map((difference) => operationFor(difference, value === null)),
+      this.#differences({ path, value }).map((difference) => operationFor(difference, value === null)),
     );
+  }
+
+  /**
+   * Refuses the write if a value in doubt is left, and the write has not given that value again.
+   * @param written with the write, and without its results (D33)
+   */
+  checkOutcome(written: StoredDocument, after: StoredDocument): void {
+    const { definition, before } = this.#document;
+    const results = new Map<string, Value | undefined>();
+    const left = this.#doubts.find(({ path }) => {
+      const [key = '', ...below] = path;
+      if (!sameNode(nodeAt(before.state.root, path), nodeAt(after.state.root, path))) return false;
+      if (!results.has(key)) results.set(key, migrated(definition, written, without([key])).fields.get(key));
+      return !equalValues(valueAt(after.state, path), memberAt(results.get(key), below));
+    });
+    if (left) this.#refuseUnknown(left.source);
+  }
+
+  /** Whether the client is known to have seen no value at a keypath. */
+  hadSeenEmpty(path: Path): boolean {
+    const { found, seen } = this.#document;
+    if (this.#hasOwnWrite(path)) return false;
+    const state = seen.state();
+    if (state) return valueAt(state, path) == null;
+    const field = path.slice(0, 1);
+    if (!isBlank(valueAt(found.state, field))) return false;
+    // A blank value that the function itself has left keeps a stamp from before the move.
+    this.#lastMoved ??= stampsIn(found, []).filter(isMoved).sort(byArrival).slice(-1);
+    const isAfterMove = (stamp: Stamp) => this.#lastMoved?.every((moved) => byArrival(moved, stamp) < 0);
+    return stampsIn(found, field).some((stamp) => isEdit(stamp) && seen.hasReceived?.(stamp) && isAfterMove(stamp));
+  }
+
+  /** D33. The client's own value has moved at its arrival, so no state shows it. */
+  #hasOwnWrite(path: Path): boolean {
+    const { found, seen } = this.#document;
+    return stampsIn(found, path.slice(0, 1)).some(seen.isUnconfirmed);
+  }
+
+  /** M42. The defaults of a new document have the dot of its creation. */
+  #isBackfilled(stamp: Stamp): boolean {
+    const creations = this.#document.before.state.root.map?.presence ?? [];
+    return isDerived(stamp) || (stamp.isDefault && !creations.some((creation) => isSameDot(creation, stamp)));
   }
 
   #refuse(message: string): void {
     this.refusal = new TransactionConflictError(message, { isLasting: true });
   }
 
-  /** @param isNull whether the write sets null, as a form also does for a field that it showed empty */
-  #differences(path: Path, isNull: boolean): readonly Difference[] {
+  #refuseUnknown(path: Path): void {
+    this.#refuse(`a migration has moved ${formatKeypath(path)}, and its former value is unknown: edit it again`);
+  }
+
+  #differences(clearing: Given): readonly Difference[] {
     const { found, before, seen } = this.#document;
-    if (path.length > 1 && valueAt(before.state, path) != null) return [];
+    const { path } = clearing;
+    const present = valueAt(before.state, path);
+    if (path.length > 1 && !isBlank(present)) return [];
     const value = valueAt(found.state, path);
-    if (value != null) return this.#trace(found, path, value);
+    if (value != null) {
+      const differences = this.#trace(found, path, value);
+      // D33 writes no results for an unchanged value.
+      if (differences.length > 0 && equalValues(value, present) && equalValues(value, clearing.value)) return [];
+      if (differences.length > 0 || !isBlank(value)) return this.#noting(path, differences);
+    }
     const state = seen.state();
-    const then = state && { ...found, state };
     const shown = state && valueAt(state, path);
-    if (then && shown != null) return this.#trace(then, path, shown);
-    // D33. The client's own value has moved at its arrival, and left a null.
-    const isOwn = stampsIn(found, path.slice(0, 1)).some(seen.isUnconfirmed);
-    return then && !isOwn ? [] : this.#guess(path, isNull);
+    if (state && shown != null) {
+      const differences = this.#trace({ ...found, state }, path, shown);
+      if (differences.length > 0 || !isBlank(shown)) return this.#noting(path, differences);
+    }
+    if (!this.#hasOwnWrite(path)) return state || this.hadSeenEmpty(path) ? [] : this.#guess(clearing, seen.has);
+    // The client had seen no value, or has replaced that already. So only its own values can be left.
+    return this.#guess(clearing, state || value != null ? seen.isUnconfirmed : seen.has);
+  }
+
+  /** Notes the moved values that a write with this client's sight may miss. */
+  #noting(source: Path, differences: readonly Difference[]): readonly Difference[] {
+    const { definition, before, seen } = this.#document;
+    const kind = fieldBelow(rootOf(definition), source)?.kind;
+    if (differences.length === 0 || !kindsWithParts.has(kind) || this.hadSeenEmpty(source)) return differences;
+    // D38. A value that was made of several parts has the stamp of the last part alone.
+    const isJoined = (path: Path) => path.length === 1 || nodeAt(before.state.root, path)?.counter !== undefined;
+    for (const difference of differences)
+      this.#doubt(source, difference.path, ({ path, stamp }) => isMoved(stamp) && !seen.has(stamp) && isJoined(path));
+    // D33. The results of the client's former writes look like its edits of the new field.
+    const keys = source.length === 1 && this.#hasOwnWrite(source) ? differences.map(({ path }) => path[0] ?? '') : [];
+    for (const key of new Set(keys)) this.#doubt(source, [key], ({ stamp }) => seen.isUnconfirmed(stamp));
+    return differences;
+  }
+
+  #doubt(source: Path, target: Path, isInDoubt: (entry: LiveEntry) => boolean): void {
+    const { state } = this.#document.before;
+    for (const { path } of liveEntries(state.root, target).filter(isInDoubt)) {
+      const value = valueAt(state, path);
+      if (value != null && !isValueObject(value)) this.#doubts.push({ source, path });
+    }
   }
 
   /** The nodes to which a value has moved. None if the function leaves the value in its place. */
@@ -97,7 +200,8 @@ export class MovedRemovals {
       return new Map([...given, ...migrated(definition, document, given).fields]);
     };
     const moved = run(value);
-    if (memberAt(moved.get(key), below) != null) return [];
+    const rest = memberAt(moved.get(key), below);
+    if (isBlank(value) ? rest != null : !isBlank(rest)) return [];
     const lacking = run(undefined);
     // A result may come from several of the cleared fields.
     const left = run(undefined, this.#clearedFields);
@@ -105,46 +209,61 @@ export class MovedRemovals {
     return [...moved]
       .filter(([name, result]) => !equalValues(result, lacking.get(name)))
       .flatMap(([name, result]) => differencesAt([name], result ?? undefined, leftAt(name) ?? undefined, path.length))
-      .filter((difference) => this.#isMovedFrom(path, difference.path));
+      .flatMap((difference) => this.#movedPartsOf(path, difference));
+  }
+
+  /** A map can have moved members beside edited members. */
+  #movedPartsOf(source: Path, difference: Difference): readonly Difference[] {
+    const { path, moved, left } = difference;
+    if (this.#isMovedFrom(source, path)) return [difference];
+    if (!isValueObject(moved) || left !== undefined) return [];
+    return Object.entries(moved).flatMap(([key, member]) =>
+      this.#movedPartsOf(source, { path: [...path, key], moved: member, left }),
+    );
   }
 
   /** Whether a node has a value, and nothing that the client knows as an edit of that node. */
   #isMovedFrom(source: Path, path: Path): boolean {
     const { found, before, seen, isNamed } = this.#document;
     if (isNamed(path) || valueAt(before.state, path) == null) return false;
-    const nulls = nodeAt(found.state.root, source.slice(0, 1))?.registers ?? [];
-    const movers = distinctDots(nulls.map(({ stamp }) => stamp));
+    const node = nodeAt(found.state.root, source.slice(0, 1));
+    const nulls = (node?.registers ?? []).map(({ stamp }) => stamp);
+    const movers = distinctDots([...nulls, ...stampsAt(node).filter(seen.isUnconfirmed)]);
     return stampsIn(before, path).every((stamp) => !isEdit(stamp) || isAmong(movers, stamp) || !seen.has(stamp));
   }
 
   /** The former value is gone, so each migrated value stands in for it. Only a plain move gives that value again. */
-  #guess(path: Path, isNull: boolean): readonly Difference[] {
-    const { definition, before, seen } = this.#document;
+  #guess({ path, value: given }: Given, wasShown: SeenDocument['has']): readonly Difference[] {
+    const { definition, before } = this.#document;
     const old = Object.keys(definition.fields).filter((key) => key !== path[0] && isOld(definition, key));
-    const isSeen = (difference: Difference) => stampsIn(before, difference.path).some(seen.has);
+    const isSeen = (difference: Difference) => stampsIn(before, difference.path).some(wasShown);
     const isStored = (difference: Difference) => equalValues(difference.moved, valueAt(before.state, difference.path));
-    let isInDoubt = false;
-    for (const { key, value } of this.#standIns(path)) {
+    const isRemoval = given === undefined;
+    const standIns = [...this.#standIns(path, given)];
+    const targets = new Map<string, Path>();
+    for (const { key, value } of standIns) {
       const hidden = without([key, ...path.slice(0, 1)]);
-      const differences = this.#trace(before, path, value, hidden);
+      const differences = this.#noting(path, this.#trace(before, path, value, hidden));
       if (!differences.some(isSeen)) continue;
       // The key of a member tells its place, whatever its value was.
-      if (path.length > 1 && !isNull && differences.every((one) => one.path.length > 1)) return differences;
+      if (path.length > 1 && isRemoval && differences.every((one) => one.path.length > 1)) return differences;
       const isOtherInput = (other: string) =>
         this.#trace(before, [other], value, hidden).some((difference) => difference.path[0] === key);
-      if (!isNull && differences.every(isStored) && !old.some(isOtherInput)) return differences;
-      isInDoubt = true;
+      if (isRemoval && differences.every(isStored) && !old.some(isOtherInput)) return differences;
+      for (const difference of differences) targets.set(formatKeypath(difference.path), difference.path);
     }
-    if (isInDoubt || this.#isUntraceable(path, old))
-      this.#refuse(`a migration has moved ${formatKeypath(path)}, and its former value is unknown: edit it again`);
+    const inDoubt = targets.size > 0 ? [...targets.values()] : this.#untraceable(path, old, standIns);
+    if (given == null && inDoubt.length > 0) this.#refuseUnknown(path);
+    for (const target of inDoubt)
+      this.#doubt(path, target, ({ stamp }) => wasShown(stamp) && (isEdit(stamp) || this.#isBackfilled(stamp)));
     return [];
   }
 
-  /** Whether the function reads an old field but takes none of its stand-ins, and a seen value has no other source. */
-  #isUntraceable(path: Path, otherOldKeys: readonly string[]): boolean {
+  /** The seen values without another source, if the function reads an old field but takes none of its stand-ins. */
+  #untraceable(path: Path, otherOldKeys: readonly string[], standIns: readonly StandIn[]): readonly Path[] {
     const { definition, before, seen, isNamed } = this.#document;
     const [own = '', ...below] = path;
-    if (!isOld(definition, own)) return false;
+    if (!isOld(definition, own)) return [];
     const isSeenMove = (stamp: Stamp) => isMoved(stamp) && seen.has(stamp);
     const moved = Object.keys(definition.fields).filter(
       (key) => !isNamed([key]) && stampsIn(before, [key]).some(isSeenMove),
@@ -152,10 +271,10 @@ export class MovedRemovals {
     const isOrphan = (key: string) =>
       migrated(definition, before, without([key])).read.has(own) &&
       !otherOldKeys.some((other) => this.#resultsOf(other, valueAt(before.state, [key]) ?? null, key).includes(key));
-    if (!moved.slice(0, migrationLimits.migrateTrials).some(isOrphan)) return false;
-    return [...this.#standIns(path)].every(
-      ({ key, value }) => this.#resultsOf(own, withMember(undefined, below, value), key).length === 0,
-    );
+    const orphans = moved.slice(0, migrationLimits.migrateTrials).filter(isOrphan);
+    const isTaken = ({ key, value }: StandIn) =>
+      this.#resultsOf(own, withMember(undefined, below, value), key).length > 0;
+    return orphans.length === 0 || standIns.some(isTaken) ? [] : orphans.map((key) => [key]);
   }
 
   /** The keys of the fields that follow from a value of an old field, while another field is hidden. */
@@ -169,8 +288,8 @@ export class MovedRemovals {
     );
   }
 
-  /** The migrated values at the depth of a keypath, each with the key of its field. A map gives one member. */
-  *#standIns(path: Path): Generator<{ readonly key: string; readonly value: Value }> {
+  /** The migrated values at the depth of a keypath. A map gives one member, and a replacement adds a sample. */
+  *#standIns(path: Path, given: Value | undefined): Generator<StandIn> {
     const { definition, before } = this.#document;
     const [own = '', ...below] = path;
     const keys = isOld(definition, own) ? Object.keys(definition.fields) : [own];
@@ -181,6 +300,8 @@ export class MovedRemovals {
       // The function may have converted the value too.
       if (typeof value === 'number') yield { key, value: String(value) };
     }
+    if (given != null)
+      yield { key: own, value: isBlank(given) ? sampleOf(fieldBelow(rootOf(definition), path)) : given };
   }
 }
 

@@ -6,7 +6,7 @@ import { isLive, nodeAt, shownType } from '../replica/crdt/node.ts';
 import { isSameDot } from '../replica/crdt/observed.ts';
 import { byArrival, type Stamp } from '../replica/crdt/stamp.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
-import type { Path } from '../replica/values/keypath.ts';
+import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import { emptyObject, equalValues, isValueObject, type Value } from '../replica/values/value.ts';
 
 /** A field or a member that a result depends on, and what the backfill does to it. */
@@ -22,6 +22,8 @@ export interface Target {
   readonly path: Path;
   readonly value: Value;
   readonly inputs: readonly Input[];
+  /** By the keypath of a new member: the member of another field that it comes from. */
+  readonly origins: ReadonlyMap<string, Input>;
 }
 
 export type StampedSet = Extract<UpdateOperation, { kind: 'set' }> & { readonly backfill: Backfill };
@@ -61,8 +63,8 @@ export function stampedSets(root: DocumentNode, targets: readonly Target[]): rea
   ];
 }
 
-function creating(root: DocumentNode, { path, value, inputs }: Target): readonly StampedSet[] {
-  const input = lastInput(inputs);
+function creating(root: DocumentNode, { path, value, inputs, origins }: Target): readonly StampedSet[] {
+  const input = origins.get(formatKeypath(path)) ?? lastInput(inputs);
   if (input === undefined) return [stampedSet(value, { kind: 'fill', path })];
   const kind = kindFor(input);
   const presence = inputs.length === 1 ? nodeAt(root, input.path)?.map?.presence[0] : undefined;
@@ -72,7 +74,7 @@ function creating(root: DocumentNode, { path, value, inputs }: Target): readonly
   const members = Object.entries(value).flatMap(([key, member]) => {
     const below = [...input.path, key];
     const [own = { ...input, path: below }] = inputAt(root, below, input.fate);
-    return creating(root, { path: [...path, key], value: member, inputs: [own] });
+    return creating(root, { path: [...path, key], value: member, inputs: [own], origins });
   });
   const source = sourceOf({ path: input.path, stamp: presence });
   return [stampedSet(emptyObject(), { kind, path, source }), ...members];

@@ -48,6 +48,8 @@ export interface SeenDocument {
   isUnconfirmed(stamp: Stamp): boolean;
   /** Without such entries. Undefined if no history reaches back. */
   state(): DocumentState | undefined;
+  /** Whether the client is known to have got an entry from the server. */
+  hasReceived?(stamp: Stamp): boolean;
 }
 
 /**

@@ -144,8 +144,8 @@ export class SeenPart {
     const observed = this.#moved;
     if (observed.length === 0 || nodeAt(whole, path)) return undefined;
     const then = this.#sight.stateThen() ?? this.#sight.seenVersion?.();
-    if (!then && by === 'null') return { observed, kind: 'assign', path, value: null, floors: [], isDefault: false };
-    const hadValue = then ? isLive(nodeAt(then.root, path)) : by === 'remove';
+    if (!then && by !== 'remove') return { observed, kind: 'assign', path, value: null, floors: [], isDefault: false };
+    const hadValue = !then || isLive(nodeAt(then.root, path));
     return hadValue ? { observed, kind: 'remove', path, floors: [] } : undefined;
   }
 

@@ -110,6 +110,8 @@ export class ClientSight implements MissedRemovals {
     return {
       has: sight.has,
       isUnconfirmed: (stamp) => this.#isOwn(stamp) && !isShown(stamp),
+      // The time of an earlier write says nothing of its arrival.
+      hasReceived: (stamp) => this.hasSeen(collection, stamp, stamp.isEarlier ? state.lastStamp.time : stamp.time),
       state: () => (isShown(state.lastStamp) ? state : (sight.stateThen() ?? sight.seenVersion?.())),
     };
   }

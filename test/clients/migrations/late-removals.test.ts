@@ -44,7 +44,7 @@ interface Story {
 
 const stored = { phone: '1' };
 const late = 'remove: [phone]';
-const storiesWith = (isNullKnown: boolean) =>
+const storiesWith = (isNullKnown: boolean, isSetKnown: boolean) =>
   Object.entries<Story>({
     'a field goes': { stored, late, job: { number: null } },
     'null clears a field, or the log warns': {
@@ -52,6 +52,12 @@ const storiesWith = (isNullKnown: boolean) =>
       late: 'set: { phone: null }',
       job: { number: isNullKnown ? null : '1' },
       warns: !isNullKnown,
+    },
+    'an empty set clears a set, or the log warns': {
+      stored: { labels: ['a'] },
+      late: 'set: { labels: [] }',
+      job: { tags: isSetKnown ? [] : ['a'] },
+      warns: !isSetKnown,
     },
     'an unseen edit stays': { stored, late, unseen: 'set: { phone: "2" }', job: { number: '2' } },
     'an edit of the old field is no removal': { stored, late: 'set: { phone: "2" }', job: { number: '1' } },
@@ -81,7 +87,7 @@ const cases = ['spoke', 'replica', 'device', 'device after a restart'].flatMap((
 describe.each(cases)('D43: a late $writer (history: $hasHistory)', ({ writer, hasHistory }) => {
   const options = { spokes: { shop: { jobs: { write: true } } }, ...(hasHistory && { history: { days: 1 } }) };
   const release = (jobs: typeof moving) => t.defineCollections({ jobs }, options);
-  const stories = storiesWith(hasHistory || writer === 'device');
+  const stories = storiesWith(hasHistory || writer === 'device', hasHistory || writer !== 'device after a restart');
   const results = new Map<string, unknown>();
   let warned: readonly unknown[];
 

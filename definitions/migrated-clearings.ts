@@ -1,0 +1,63 @@
+/** D42. Finds the values that a write takes away. docs/internals/migrations.md */
+import type { UpdateOperation } from '../replica/crdt/writes.ts';
+import type { Path } from '../replica/values/keypath.ts';
+import { storedSet } from '../replica/values/sets.ts';
+import { emptyObject, equalValues, isValueObject, type Value } from '../replica/values/value.ts';
+import type { CollectionDefinition, FieldDefinition } from './definitions.ts';
+import { isOld } from './migrate.ts';
+import { fieldBelow, rootOf } from './values.ts';
+
+/** A keypath that a write names. A field of an upsert has no kind, and a removal has no value. */
+export interface Given {
+  readonly kind?: UpdateOperation['kind'];
+  readonly path: Path;
+  readonly value?: Value;
+}
+
+/** Whether a form could send a value for an empty field. */
+export function isBlank(value: Value | undefined): boolean {
+  if (Array.isArray(value)) return value.length === 0;
+  return isValueObject(value) ? Object.keys(value).length === 0 : !value;
+}
+
+/** The removals, the blank values, and the replacements of maps, sets and counters. D40 has the other discards. */
+export function clearingsOf(definition: CollectionDefinition, given: readonly Given[]): readonly Given[] {
+  const kindAt = (path: Path) => fieldBelow(rootOf(definition), path)?.kind;
+  const ofValue = (path: Path, value: Value, merges: boolean): readonly Given[] => {
+    if (!isValueObject(value)) return isBlank(value) || kindAt(path) === 'counter' ? [{ path, value }] : [];
+    if (!merges || kindAt(path) === 'setOf') return [{ path, value }];
+    return Object.entries(value).flatMap(([key, member]) => ofValue([...path, key], member, merges));
+  };
+  return given.flatMap(({ kind, path, value }, index) => {
+    if (!isOld(definition, path[0] ?? '') && kindAt(path.slice(0, -1)) === 'setOf') return [];
+    if (value !== undefined) return ofValue(path, value, kind === undefined);
+    // M18. The server puts a removal before the `set` of a counter.
+    const next = given[index + 1];
+    const precedesSet = kindAt(path) === 'counter' && next?.kind === 'set' && equalValues(next.path, path);
+    return kind === 'remove' && !precedesSet ? [{ path }] : [];
+  });
+}
+
+/** A value that is not blank, to try the function with. It fits only the common kinds. */
+export function sampleOf(field: FieldDefinition | undefined): Value {
+  switch (field?.kind) {
+    case 'map': {
+      const members = Object.entries(field.fields).map(([key, member]) => [key, sampleOf(member)]);
+      return Object.assign(emptyObject(), Object.fromEntries(members));
+    }
+    case 'mapOf':
+      return Object.assign(emptyObject(), { sample: sampleOf(field.of) });
+    case 'setOf':
+      return storedSet([sampleOf(field.of)]);
+    case 'list':
+      return [sampleOf(field.of)];
+    case 'boolean':
+      return true;
+    case 'counter':
+    case 'int':
+    case 'float':
+      return 1;
+    default:
+      return 'sample';
+  }
+}
