@@ -9,7 +9,7 @@ import type { CollectionDefinition } from '../definitions/definitions.ts';
 import { limitedFields, overfullField, valueGivenBy } from '../definitions/index-entries.ts';
 import { readAs } from '../definitions/kinds.ts';
 import { isOld, migrated } from '../definitions/migrate.ts';
-import { clearingsOf, type Given } from '../definitions/migrated-clearings.ts';
+import { clearingsOf, type Given, oldMembersOf } from '../definitions/migrated-clearings.ts';
 import {
   type BackfillOptions,
   backfillOf,
@@ -159,7 +159,8 @@ export class MigratedWrites {
   #keepsParts({ definition }: MigratedWrite, { state }: StoredDocument, key: string): boolean {
     const node = nodeAt(state.root, [key]);
     const hasParts = node !== undefined && shownType(node) !== 'REGISTER';
-    return this.#writer.isEarlier && hasParts && isOld(definition, key) && this.#writer.tryBackfills();
+    const mayMove = isOld(definition, key) || oldMembersOf(definition).some((path) => path[0] === key);
+    return this.#writer.isEarlier && hasParts && mayMove && this.#writer.tryBackfills();
   }
 
   /** M43. Whether a backfill would put plain default data in the place of somebody's edit. */

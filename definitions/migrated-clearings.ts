@@ -1,11 +1,14 @@
 /** D42. Finds the values that a write takes away. docs/internals/migrations.md */
+
+import { memoized } from '../common/memoized.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
-import type { Path } from '../replica/values/keypath.ts';
+import { isWithin, type Path } from '../replica/values/keypath.ts';
 import { storedSet } from '../replica/values/sets.ts';
 import { emptyObject, equalValues, isValueObject, type Value } from '../replica/values/value.ts';
 import type { CollectionDefinition, FieldDefinition } from './definitions.ts';
 import { isOld } from './migrate.ts';
-import { fieldBelow, rootOf } from './values.ts';
+import { memberAt } from './required.ts';
+import { definedFields, fieldBelow, rootOf } from './values.ts';
 
 /** A keypath that a write names. A field of an upsert has no kind, and a removal has no value. */
 export interface Given {
@@ -20,6 +23,16 @@ export function isBlank(value: Value | undefined): boolean {
   return isValueObject(value) ? Object.keys(value).length === 0 : !value;
 }
 
+/** The keypaths of the deprecated members of fields that are not old. */
+export const oldMembersOf = memoized((definition: CollectionDefinition): readonly Path[] =>
+  definedFields(definition)
+    .filter(({ path, field }) => field.deprecated !== undefined && !isOld(definition, path[0] ?? ''))
+    .map(({ path }) => path),
+);
+
+export const isInOldMember = (definition: CollectionDefinition, path: Path): boolean =>
+  oldMembersOf(definition).some((member) => isWithin(path, member));
+
 /** The removals, the blank values, and the replacements of maps, sets and counters. D40 has the other discards. */
 export function clearingsOf(definition: CollectionDefinition, given: readonly Given[]): readonly Given[] {
   const kindAt = (path: Path) => fieldBelow(rootOf(definition), path)?.kind;
@@ -28,14 +41,20 @@ export function clearingsOf(definition: CollectionDefinition, given: readonly Gi
     if (!merges || kindAt(path) === 'setOf') return [{ path, value }];
     return Object.entries(value).flatMap(([key, member]) => ofValue([...path, key], member, merges));
   };
-  return given.flatMap(({ kind, path, value }, index) => {
-    if (!isOld(definition, path[0] ?? '') && kindAt(path.slice(0, -1)) === 'setOf') return [];
+  const named = given.flatMap(({ kind, path, value }, index): readonly Given[] => {
+    const mayMove = isOld(definition, path[0] ?? '') || isInOldMember(definition, path);
+    if (!mayMove && kindAt(path.slice(0, -1)) === 'setOf') return [];
     if (value !== undefined) return ofValue(path, value, kind === undefined);
     // M18. The server puts a removal before the `set` of a counter.
     const next = given[index + 1];
     const precedesSet = kindAt(path) === 'counter' && next?.kind === 'set' && equalValues(next.path, path);
     return kind === 'remove' && !precedesSet ? [{ path }] : [];
   });
+  const ofOldMembers = ({ path, value }: Given) =>
+    oldMembersOf(definition)
+      .filter((member) => member.length > path.length && isWithin(member, path))
+      .flatMap((member) => ofValue(member, memberAt(value, member.slice(path.length)) ?? emptyObject(), false));
+  return [...named, ...named.flatMap(ofOldMembers)];
 }
 
 /** A value that is not blank, to try the function with. It fits only the common kinds. */

@@ -10,11 +10,11 @@ import { byArrival, type Stamp } from '../replica/crdt/stamp.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { SeenDocument } from '../replica/transaction.ts';
-import { formatKeypath, type Path } from '../replica/values/keypath.ts';
+import { formatKeypath, isWithin, type Path } from '../replica/values/keypath.ts';
 import { equalValues, isValueObject, type Value } from '../replica/values/value.ts';
 import type { CollectionDefinition } from './definitions.ts';
 import { type Fields, isOld, migrated, without } from './migrate.ts';
-import { type Given, isBlank, sampleOf } from './migrated-clearings.ts';
+import { type Given, isBlank, isInOldMember, oldMembersOf, sampleOf } from './migrated-clearings.ts';
 import { withMember } from './migrated-conflicts.ts';
 import { memberAt } from './required.ts';
 import { fieldBelow, rootOf } from './values.ts';
@@ -74,7 +74,8 @@ export class MovedRemovals {
     const migratedKeys = new Set([...keys].filter(isMigrated));
     const candidates = cleared.filter(({ path }) => {
       const [key = ''] = path;
-      return isOld(definition, key) || (migratedKeys.has(key) && valueAt(before.state, path) === undefined);
+      if (isOld(definition, key) || isInOldMember(definition, path)) return true;
+      return migratedKeys.has(key) && valueAt(before.state, path) === undefined;
     });
     if (candidates.length === 0) return [];
     const hasBackfill = stampsIn(before, []).some((stamp) => this.#isBackfilled(stamp));
@@ -89,8 +90,8 @@ export class MovedRemovals {
       return [];
     }
     this.#clearedFields = without(missing.flatMap(({ path }) => (path.length === 1 ? path : [])));
-    return missing.flatMap(({ path, value }) =>
-      this.#differences({ path, value }).map((difference) => operationFor(difference, value === null)),
+    return missing.flatMap((clearing) =>
+      this.#differences(clearing).map((difference) => operationFor(definition, clearing, difference)),
     );
   }
 
@@ -224,11 +225,12 @@ export class MovedRemovals {
 
   /** Whether a node has a value, and nothing that the client knows as an edit of that node. */
   #isMovedFrom(source: Path, path: Path): boolean {
-    const { found, before, seen, isNamed } = this.#document;
+    const { definition, found, before, seen, isNamed } = this.#document;
     if (isNamed(path) || valueAt(before.state, path) == null) return false;
     const node = nodeAt(found.state.root, source.slice(0, 1));
     const nulls = (node?.registers ?? []).map(({ stamp }) => stamp);
-    const movers = distinctDots([...nulls, ...stampsAt(node).filter(seen.isUnconfirmed)]);
+    const own = isOld(definition, source[0] ?? '') ? stampsAt(node).filter(seen.isUnconfirmed) : [];
+    const movers = distinctDots([...nulls, ...own]);
     return stampsIn(before, path).every((stamp) => !isEdit(stamp) || isAmong(movers, stamp) || !seen.has(stamp));
   }
 
@@ -291,8 +293,10 @@ export class MovedRemovals {
   /** The migrated values at the depth of a keypath. A map gives one member, and a replacement adds a sample. */
   *#standIns(path: Path, given: Value | undefined): Generator<StandIn> {
     const { definition, before } = this.#document;
-    const [own = '', ...below] = path;
-    const keys = isOld(definition, own) ? Object.keys(definition.fields) : [own];
+    const [own = ''] = path;
+    const oldMember = oldMembersOf(definition).find((member) => isWithin(path, member));
+    const below = path.slice(oldMember?.length ?? 1);
+    const keys = oldMember || isOld(definition, own) ? Object.keys(definition.fields) : [own];
     for (const key of keys.slice(0, migrationLimits.migrateTrials)) {
       const value = below.reduce(memberLike, valueAt(before.state, [key]));
       if (value == null) continue;
@@ -305,8 +309,12 @@ export class MovedRemovals {
   }
 }
 
-const operationFor = ({ path, left }: Difference, isNull: boolean): UpdateOperation =>
-  left === undefined && !isNull ? { kind: 'remove', path } : { kind: 'set', path, value: left ?? null, as: undefined };
+function operationFor(definition: CollectionDefinition, clearing: Given, { path, left }: Difference): UpdateOperation {
+  const above = fieldBelow(rootOf(definition), path.slice(0, -1))?.kind;
+  const isMember = above === 'setOf' || (above === 'mapOf' && path.length > clearing.path.length);
+  if (left === undefined && (clearing.value !== null || isMember)) return { kind: 'remove', path };
+  return { kind: 'set', path, value: left ?? null, as: undefined };
+}
 
 const memberLike = (map: Value | undefined, key: string): Value | undefined =>
   isValueObject(map) ? (map[key] ?? Object.values(map)[0]) : map;

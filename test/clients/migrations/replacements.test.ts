@@ -21,6 +21,8 @@ const fields = {
   location: t.map(place),
   person: t.map({ first: t.string(), last: t.string() }, old),
   name: t.string(),
+  car: t.map({ make: t.string(), parts: t.setOf(t.string(), old) }),
+  parts: t.setOf(t.string()),
   hours: t.counter(old),
   total: t.counter(),
   phone: t.string(old),
@@ -37,6 +39,7 @@ const moving = t.collection('Job', fields, {
     if (Object.keys(job.costs ?? {}).length > 0) return { prices: job.costs, costs: null };
     if (job.address !== null) return { location: job.address, address: null };
     if (job.person !== null) return { name: [job.person.first, job.person.last].join(' ').trim(), person: null };
+    if (job.car?.parts.length) return { parts: job.car.parts, car: { make: job.car.make } };
     if (job.hours !== 0) return { total: job.hours, hours: null };
     return job.phone ? { number: job.phone, phone: null } : undefined;
   },
@@ -49,7 +52,7 @@ const set = (path: string, value: string) =>
   mutation(`update(collection: "jobs", id: $id, operations: [{ set: { path: "${path}", value: ${value} } }])`);
 const creation = 'mutation ($job: JSON!) { upsert(collection: "jobs", document: $job) { __typename } }';
 const reading = `query ($id: ID!) { job(id: $id) {
-  tags crew keys prices location { room shelf sizes } name total number conflicts { path } } }`;
+  tags crew keys parts prices location { room shelf sizes } name total number conflicts { path } } }`;
 
 interface Story {
   readonly stored: object;
@@ -72,6 +75,7 @@ const reset = edit('remove: [hours]');
 const ofSet = { stored: { labels: both }, job: { tags: [] }, inDoubt: { tags: both } };
 const ofMap = { stored: { costs: { a: 1 } }, job: { prices: null }, inDoubt: { prices: { a: 1 } } };
 const ofCounter = { stored: { hours: 5 }, job: { total: 0 }, inDoubt: { total: 5 } };
+const ofMember = { stored: { car: { make: 'm', parts: both } }, job: { parts: [] }, inDoubt: { parts: both } };
 const address = { room: 'r', shelf: 's', sizes: { a: 1 } };
 
 const stories = Object.entries<Story>({
@@ -124,6 +128,12 @@ const stories = Object.entries<Story>({
     inDoubt: { crew: [...both, 'u', 'x'] },
   },
   'the same set': { stored: { labels: ['a'] }, queued: [edit('set: { labels: ["a"] }')], job: { tags: ['a'] } },
+  'null for a set that has joined another set': {
+    stored: { helpers: both, crew: ['x'] },
+    queued: [edit('set: { helpers: null }')],
+    job: { crew: ['x'] },
+    inDoubt: { crew: [...both, 'x'] },
+  },
   'a larger set': {
     stored: { helpers: ['a'] },
     queued: [edit('set: { helpers: ["a", "b"] }')],
@@ -143,6 +153,19 @@ const stories = Object.entries<Story>({
     sent: set('address.sizes', '{}'),
     job: { location: { ...address, sizes: {} } },
     inDoubt: { location: address },
+  },
+  'an empty set that has left its map': { ...ofMember, sent: set('car.parts', '[]') },
+  'a map with an empty set that has left it': { ...ofMember, queued: [edit('set: { car: { make: "m", parts: [] } }')] },
+  'an empty map that a set has left': { ...ofMember, queued: [edit('set: { car: {} }')] },
+  'a discard from a set that has left its map': {
+    stored: ofMember.stored,
+    queued: [edit('discard: { car: { parts: ["a"] } }')],
+    job: { parts: ['b'] },
+  },
+  'a map that no set has left': {
+    stored: { car: { make: 'm' } },
+    queued: [edit('set: { car: { make: "n" }, parts: ["a"] }'), edit('set: { car: {} }')],
+    job: { parts: ['a'] },
   },
   'a nested null from an adapter': {
     stored: { address },
