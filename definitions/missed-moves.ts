@@ -6,8 +6,8 @@ import type { DocumentState } from '../replica/crdt/document-node.ts';
 import { liveEntries } from '../replica/crdt/live-entries.ts';
 import { isAmong } from '../replica/crdt/observed.ts';
 import type { Stamp } from '../replica/crdt/stamp.ts';
-import { isClearing, type LateRemoval } from '../replica/migration/late-removals.ts';
-import { spokeOf } from '../replica/names/spoke-names.ts';
+import { withoutFields } from '../replica/crdt/without-fields.ts';
+import { knowledgeOf, type LateRemoval } from '../replica/migration/late-removals.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { isWithin, overlaps, type Path } from '../replica/values/keypath.ts';
 import type { Versions } from '../replica/versions.ts';
@@ -48,12 +48,11 @@ export class MissedMoves {
   /** @throws {StoreUnavailableError} */
   findIn(present: StoredDocument, versions: Versions): MissedMove {
     const definition = this.#definition;
-    const { operations, state } = this.#removal;
+    const { written } = this.#removal;
     const { path } = this.#operation;
-    const written = operations.filter((operation) => !isClearing(operation) && operation.kind !== 'makeMap');
-    if (written.some((operation) => isWithin(operation.path, path))) return nothing;
-    const found = { ...present, state };
-    const isNamed = (target: Path) => written.some((operation) => overlaps(operation.path, target));
+    if (written.some((other) => isWithin(other, path))) return nothing;
+    const found = { ...present, state: withoutFields(present.state, [path]) };
+    const isNamed = (target: Path) => written.some((other) => overlaps(other, target));
     const stampsAt = (target: Path) => liveEntries(present.state.root, target).map(({ stamp }) => stamp);
     const isMissed = (stamp: Stamp) => isMoved(stamp) && this.#hadSeen(stamp);
     if (!stampsAt([]).some(isMissed)) return nothing;
@@ -83,35 +82,30 @@ export class MissedMoves {
   #cleared(versions: Versions): Cleared | undefined {
     const { kind, path, observed } = this.#operation;
     const hasHistory = versions.status() !== undefined;
+    const { lastWrite } = this.#removal;
+    if (!observed && lastWrite === 'seen') return undefined;
     let isCertain = true;
-    for (const state of hasHistory ? this.#formerStates(versions) : [this.#removal.state]) {
+    for (const state of hasHistory ? this.#formerStates(versions) : []) {
       const entries = liveEntries(state.root, path);
       if (entries.some(({ stamp }) => this.#hadSeen(stamp))) return { state, isCertain };
-      if (observed || !this.#hadSeen(state.lastStamp)) continue;
-      if (!this.#isUnconfirmed(state.lastStamp)) return undefined;
-      isCertain = false;
+      const knowledge = observed ? 'unseen' : knowledgeOf(this.#removal, state.lastStamp);
+      if (knowledge === 'seen') return undefined;
+      if (knowledge === 'unconfirmed') isCertain = false;
     }
     // H37. Only a site with history logs the removal of a missing value.
     return { isCertain: kind === 'remove' && (observed !== undefined || !hasHistory) };
   }
 
-  /** Whether the writer may know a write without the state that the log has made of it. */
-  #isUnconfirmed({ origin, log, position }: Stamp): boolean {
-    const { writer, context } = this.#removal;
-    if (log === context.log && position <= context.position) return false;
-    return spokeOf(origin) === spokeOf(writer.origin);
-  }
-
   /** The states before the removal, newest first. */
   *#formerStates(versions: Versions): Generator<DocumentState> {
-    const { writer } = this.#removal;
-    yield this.#removal.state;
+    const [first] = versions.ofTransaction(this.#removal.transaction) ?? [];
+    if (first === undefined) return;
     let left: number = migrationLimits.migrateTrials;
-    for (const version of versions.ofDocument(this.#removal)) {
+    for (const version of versions.ofDocument(this.#removal, first.firstNumber + first.documents)) {
       const state = version.stateBefore();
       if (state === undefined || left === 0) return;
       left -= 1;
-      if (state.lastStamp.log !== writer.log || state.lastStamp.position < writer.position) yield state;
+      yield state;
     }
   }
 }

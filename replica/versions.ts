@@ -105,6 +105,8 @@ export interface Versions {
   undosIn(document: DocumentName, below?: number): Iterable<DocumentVersion>;
   /** H35. Whether a later version of the same document is a completion. */
   hasCompletionAfter(version: DocumentVersion): boolean;
+  /** H47. Oldest first: the later versions of the same document that are completions. */
+  completionsAfter(version: DocumentVersion): Iterable<DocumentVersion>;
   /** Oldest first: the versions of undos, and those with `isOutlived`. @param number not within an undo */
   undosAndOutlivedAfter(number: number): Iterable<DocumentVersion>;
   /** Newest first. */

@@ -91,7 +91,7 @@ async function open(configuration: Configuration, given: Definitions, system: Sy
   const deliveries = new Deliveries(timers.now, tracing?.writes);
   const heap = system.heap ?? new HeapWatch();
   closers.push(async () => heap[Symbol.dispose]());
-  const lateRemovals = lateRemovalsFor(definitions, system);
+  const lateRemovals = definitions.collections.some(({ migrate }) => migrate) ? new LateRemovals() : undefined;
   const watchers = { writeObserver: deliveries, lateRemovals };
   const store = await openWatchedStore(configuration, definitions, system, watchers, heap, closers);
   if (store.openTraceChannel) tracing?.writes.connect(store.openTraceChannel);
@@ -134,11 +134,6 @@ function openAuditLog(path: string | undefined, { logger, timers }: System, clos
   const file = openAuditFile(path, logger);
   closers.push(async () => file.close());
   return new AuditLog(file.write, timers.now);
-}
-
-function lateRemovalsFor({ collections }: Definitions, { logger }: System): LateRemovals | undefined {
-  const names = collections.flatMap(({ name, migrate }) => (migrate ? name : []));
-  return names.length > 0 ? new LateRemovals(names, logger) : undefined;
 }
 
 /** Opens a store that refuses writes while the heap is nearly full. */

@@ -6,8 +6,12 @@ export const migrationLimits = {
   migrateRounds: 32,
   /** The fields, and the members, of a document whose results are traced. Each costs further calls of the function. */
   migrateTrials: 256,
-  /** The removals that wait to follow a moved value. Each holds a document, so the log only names further removals. */
-  lateRemovals: 10_000,
+  /** The note of a removal that waits to follow a moved value: its keypaths. A longer note only names its document. */
+  lateRemovalBytes: 64 * 1024,
+  /** All such notes, which a replica holds in memory too: some 15,000 removals. */
+  allLateRemovalBytes: 8 * 1024 * 1024,
+  /** A note in which `migrate` finds no move waits so long for a newer function: a deploy may be rolled back. */
+  shelvedRemovalMilliseconds: 30 * 86_400_000,
   /** Of what `migrate` throws for one document: a message, not a dump. */
   migrateProblemCharacters: 500,
 } as const;

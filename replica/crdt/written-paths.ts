@@ -32,6 +32,9 @@ function* differences(
   }
 }
 
+/** H47. A completion removes nothing at a key of this prefix and its removal's id, below the removal's keypath. */
+export const completionPrefix = '__completes:';
+
 /** Leaves out maps that were made only to write below them, and the root, which has no keypath. */
 export function writtenPaths(operations: readonly Write[]): readonly string[] {
   const above = new Set(
@@ -39,7 +42,7 @@ export function writtenPaths(operations: readonly Write[]): readonly string[] {
   );
   const written = new Set<string>();
   for (const { kind, path } of operations) {
-    if (path.length === 0) continue;
+    if (path.length === 0 || (kind === 'remove' && path.at(-1)?.startsWith(completionPrefix))) continue;
     const keypath = formatKeypath(path);
     if (kind !== 'makeMap' || !above.has(keypath)) written.add(keypath);
   }

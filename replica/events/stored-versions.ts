@@ -78,6 +78,10 @@ export class StoredVersions implements Versions {
     return this.#next(versionKeys.completion(version), version.number) !== undefined;
   }
 
+  completionsAfter(version: DocumentVersion): Iterable<DocumentVersion> {
+    return this.#later(versionKeys.completion(version), version);
+  }
+
   *undosAndOutlivedAfter(number: number): Iterable<DocumentVersion> {
     const next = (after: number) => this.#beside(versionKeys.undoOrOutlived, after + 1, 0);
     for (let at = next(number); at !== undefined; at = next(at)) {
@@ -92,8 +96,11 @@ export class StoredVersions implements Versions {
     return this.#versions(this.#numbers(keys, below));
   }
 
-  *laterThan(version: DocumentVersion): Iterable<DocumentVersion> {
-    const key = versionKeys.document(version);
+  laterThan(version: DocumentVersion): Iterable<DocumentVersion> {
+    return this.#later(versionKeys.document(version), version);
+  }
+
+  *#later(key: string, version: DocumentVersion): Iterable<DocumentVersion> {
     for (let at = this.#next(key, version.number); at !== undefined; at = this.#next(key, at))
       yield* this.#versions([at]);
   }

@@ -1,75 +1,82 @@
-/** D43. Notes the logged writes that clear a missing value in a document with moved values. */
-import { migrationLimits } from '../../common/limits/migrations.ts';
-import type { Logger } from '../../common/logger.ts';
+/** D43. Tells the logged writes that clear a missing value in a document with moved values. */
 import { hasBackfills, isMoved } from '../crdt/backfill.ts';
-import { type Delta, type DocumentName, type DocumentOperations, keyOf, type WireOperation } from '../crdt/delta.ts';
+import type { DocumentName, DocumentOperations, WireOperation } from '../crdt/delta.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { liveEntries } from '../crdt/live-entries.ts';
 import { isLive, nodeAt } from '../crdt/node.ts';
-import type { Ancestry, Context, LogId, Position, Writer } from '../crdt/version.ts';
-import { DeltaWriter } from '../crdt/writers.ts';
-import { Queue } from '../values/queue.ts';
+import type { Stamp } from '../crdt/stamp.ts';
+import type { Context, Writer } from '../crdt/version.ts';
+import { spokeOf } from '../names/spoke-names.ts';
+import type { Path } from '../values/keypath.ts';
 
-interface LoggedTransaction {
-  readonly delta: Delta;
-  readonly position: Position;
-  readonly isVoid: boolean;
-  /** The documents that the transaction has written. */
-  readonly after: readonly (DocumentName & { readonly before: DocumentState | undefined })[];
-}
-
-export interface LateRemoval extends DocumentOperations {
-  /** The operations that have found nothing to clear. */
-  readonly missed: readonly WireOperation[];
-  /** The document as the write has found it in the log. */
-  readonly state: DocumentState;
+export interface Remover {
   readonly writer: Writer;
   readonly context: Context;
 }
 
-export const missedMoveWarning =
-  'a write may have cleared a value that migrate has moved, and the moved value stays: check the document, and deploy migrate to all replicas and spokes';
+export interface LateRemoval extends DocumentName, Remover {
+  readonly transaction: string;
+  /** The operations that have found nothing to clear. */
+  readonly missed: readonly WireOperation[];
+  /** The keypaths to which the write has given values. */
+  readonly written: readonly Path[];
+  /** What the writer knew of the write before its own. */
+  readonly lastWrite: Knowledge;
+}
 
-export const isClearing = (operation: WireOperation): boolean =>
+/** D44. A late removal that this replica has not completed. */
+export interface PendingRemoval {
+  readonly collection: string;
+  /** Undefined if there was no room for it. */
+  readonly id: string | undefined;
+  /** Undefined if there was no room for it. */
+  read(): LateRemoval | undefined;
+  /** False once the removal is undone, or its document is gone. */
+  isDue(): boolean;
+  finish(): void;
+  /** Leaves the removal to the next start, whose function may know more moves. */
+  shelve(nowMilliseconds: number): void;
+}
+
+/** Connects the notes of a replica with the job that completes them. The replica sets `pending`, the job `wake`. */
+export class LateRemovals {
+  pending: () => readonly PendingRemoval[] = () => [];
+  /** Is called while the replica applies a transaction, so it must do no work. */
+  wake: () => void = () => {};
+}
+
+/** A writer may know an `unconfirmed` write without the state that the log has made of it. */
+export type Knowledge = 'unseen' | 'unconfirmed' | 'seen';
+
+export function knowledgeOf({ writer, context }: Remover, write: Stamp): Knowledge {
+  if (!writer.covers(write)) return 'unseen';
+  if (write.log === context.log && write.position <= context.position) return 'seen';
+  return spokeOf(write.origin) === spokeOf(writer.origin) ? 'unconfirmed' : 'seen';
+}
+
+const isClearing = (operation: WireOperation): boolean =>
   operation.kind === 'remove' || (operation.kind === 'assign' && operation.value === null && !operation.isDefault);
 
-const mayHaveMissed = (operation: WireOperation): boolean =>
+export const mayHaveMissed = (operation: WireOperation): boolean =>
   isClearing(operation) && operation.path.length > 0 && operation.observed?.length !== 0;
 
-export class LateRemovals {
-  readonly waiting = new Queue<LateRemoval>();
-  /** Is called while the replica applies a transaction, so it must only wake the work. */
-  onAdded: (() => void) | undefined;
-  readonly #collections: ReadonlySet<string>;
-  readonly #logger: Logger;
+/** D40. A discard counts in a former spelling, even if its writer had seen the new spelling. */
+const mayBeDiscard = ({ kind, path }: WireOperation): boolean => kind === 'remove' && path.length > 1;
 
-  /** @param collections those that have `migrate` */
-  constructor(collections: readonly string[], logger: Logger) {
-    this.#collections = new Set(collections);
-    this.#logger = logger;
-  }
-
-  note({ delta, after, position, isVoid }: LoggedTransaction, log: LogId, ancestry: Ancestry): void {
-    if (isVoid || delta.undoes !== undefined) return;
-    let states: ReadonlyMap<string, DocumentState | undefined> | undefined;
-    for (const touched of delta.operations) {
-      const { collection, id, operations } = touched;
-      // The writer of a backfill has the function.
-      if (!this.#collections.has(collection) || !operations.some(mayHaveMissed) || hasBackfills(touched)) continue;
-      states ??= new Map(after.map((record) => [keyOf(record), record.before]));
-      const state = states.get(keyOf(touched));
-      if (state === undefined) continue;
-      const missed = operations.filter(
-        (operation) => mayHaveMissed(operation) && !isLive(nodeAt(state.root, operation.path)),
-      );
-      if (missed.length === 0 || !liveEntries(state.root, []).some(({ stamp }) => isMoved(stamp))) continue;
-      if (missed.length > migrationLimits.migrateTrials || this.waiting.size >= migrationLimits.lateRemovals) {
-        this.#logger.warn({ collection, id }, missedMoveWarning);
-        continue;
-      }
-      const writer = new DeltaWriter(delta, ancestry, { log, position });
-      this.waiting.add({ collection, id, operations, missed, state, writer, context: delta.context });
-      this.onAdded?.();
-    }
-  }
+/** @param state the document as the write has found it @returns undefined if the write has missed no moved value */
+export function lateRemovalIn(
+  touched: DocumentOperations,
+  state: DocumentState,
+  remover: Remover,
+): Pick<LateRemoval, 'missed' | 'written' | 'lastWrite'> | undefined {
+  const { operations } = touched;
+  const lastWrite = knowledgeOf(remover, state.lastStamp);
+  const missed = operations
+    .filter((operation) => mayHaveMissed(operation) && !isLive(nodeAt(state.root, operation.path)))
+    .filter((operation) => lastWrite !== 'seen' || operation.observed || mayBeDiscard(operation));
+  // The writer of a backfill has the function.
+  if (missed.length === 0 || hasBackfills(touched)) return undefined;
+  if (!liveEntries(state.root, []).some(({ stamp }) => isMoved(stamp))) return undefined;
+  const written = operations.filter((operation) => !isClearing(operation) && operation.kind !== 'makeMap');
+  return { missed, written: written.map(({ path }) => path), lastWrite };
 }

@@ -12,6 +12,7 @@ import { ReplicaEvents } from '../events/replica-events.ts';
 import type { SeenHistories } from '../history/contexts.ts';
 import { readableFormats } from '../log/formats.ts';
 import { newOrigin } from '../log/ids.ts';
+import type { LateRemovals } from '../migration/late-removals.ts';
 import type { ReplicaTiming, RunningOptions } from '../options.ts';
 import { Changes } from '../readers/changes.ts';
 import { Readers } from '../readers/readers.ts';
@@ -99,10 +100,7 @@ export function putTogether(given: WiringOptions): Parts {
   const state = new ReplicaState({ prefix, now: () => timers.now(), viewMilliseconds });
   const readers = new Readers(state, log, waiters, statusWatch);
   if (journal) state.watch(evictionMarks(journal, tableWriter, logger));
-  if (lateRemovals)
-    state.watch({
-      applied: (transaction) => lateRemovals.note(transaction, state.prefix.head.log, state.prefix.ancestry),
-    });
+  if (lateRemovals) connect(lateRemovals, state);
 
   // A write goes down this list, and its answer comes back up from the log: applier, unsent, the client.
   const unsent = new Unsent(journal, logger);
@@ -181,6 +179,17 @@ export function putTogether(given: WiringOptions): Parts {
     erasures: new LateWrites(state, options.ownersOf),
     keys: new KeyWatches(state, idempotent),
     ...{ readers, changes, events, snapshotWriter, forgetter, seen, spokes, hub },
+  };
+}
+
+/** D44. Another prefix has its own notes. */
+function connect(lateRemovals: LateRemovals, state: ReplicaState): void {
+  const wake = () => lateRemovals.wake();
+  state.watch({ rebased: wake });
+  lateRemovals.pending = () => {
+    const { removalNotes } = state.prefix;
+    removalNotes.onNoted = wake;
+    return removalNotes.pending();
   };
 }
 

@@ -1,4 +1,5 @@
 /** H35. Finds the removals and the undos of a document that had not seen each other. */
+
 import type { DocumentName } from '../crdt/delta.ts';
 import { stampsInNode } from '../crdt/document.ts';
 import { nodeAt } from '../crdt/node.ts';
@@ -12,7 +13,9 @@ import { spokeOf } from '../names/spoke-names.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import { overlaps, type Path } from '../values/keypath.ts';
 import { completionAuthor, type DocumentVersion, type VersionSight, type Versions } from '../versions.ts';
+import { movesOf } from './completed-moves.ts';
 import { type HadOriginal, Leftovers } from './leftovers.ts';
+import { Lineages } from './lineage.ts';
 import { isShownByToken } from './recorded-token.ts';
 import { type Pair, type ReorderedVersion, reordered } from './reordered-removal.ts';
 import { isOfClient } from './restored-stamps.ts';
@@ -64,8 +67,8 @@ export class ConcurrentRemovals {
       for (const completion of yield* this.#completions(version, sight, met)) completions.push(completion);
     }
     if (fresh.some(isOfSpoke)) {
-      const isLacking = !(yield* withoutOriginals(pairs)).leftovers.isEmpty;
-      if (isLacking) completions.push(yield* withoutOriginals(pairs, yield* this.#hadOriginals(document)));
+      const isLacking = !(yield* withoutOriginals(versions, pairs)).leftovers.isEmpty;
+      if (isLacking) completions.push(yield* withoutOriginals(versions, pairs, yield* this.#hadOriginals(document)));
     }
     return completions.filter(({ leftovers }) => !leftovers.isEmpty);
   }
@@ -190,11 +193,18 @@ const isGone = (version: DocumentVersion): boolean => !isWhole(version.stateBefo
 const isSecondRemoval = ({ undo, undone }: Pair): boolean => isGone(undone) && isWhole(undo.stateAfter());
 
 /** What a spoke has restored though the hub had removed it before the mistake arrived. */
-function* withoutOriginals(pairs: readonly Pair[], hadOriginal?: HadOriginal): Steps<Completion> {
+function* withoutOriginals(versions: Versions, pairs: readonly Pair[], hadOriginal?: HadOriginal): Steps<Completion> {
   const leftovers = new Leftovers({ path: [], floors: [], covers: () => false, hadOriginal });
   // H36. If two sites have removed a document, it comes back once both have undone that.
   const isReleased = (second: DocumentVersion) =>
     isGone(second) && pairs.some((first) => encloses(first, second) && !isGone(first.undone));
-  yield* each(pairs.filter(isOfSpoke), ({ undo, undone }) => isReleased(undone) || leftovers.add(undo, undone));
+  const lineages = new Lineages(versions);
+  for (const { undo, undone } of pairs.filter(isOfSpoke)) {
+    // H47. These originals had only moved, and the mistake's completion has taken them.
+    const moves = (yield* movesOf(undone, lineages)).filter(({ completion }) => completion.number < undo.number);
+    const spared = moves.map(({ source }) => source);
+    if (!isReleased(undone)) leftovers.add(undo, undone, spared);
+    yield;
+  }
   return { leftovers, removal: undefined };
 }

@@ -12,9 +12,10 @@ import { isWhole } from '../erasure/tombstones.ts';
 import type { Path } from '../values/keypath.ts';
 import type { ServerWrites } from '../versions.ts';
 import { completionAuthor, type DocumentVersion, type Versions } from '../versions.ts';
+import { moveIn, movesOf, otherPlaces } from './completed-moves.ts';
 import { type Descent, type Lineages, rootsInEffect } from './lineage.ts';
 import { Backfills } from './migrations.ts';
-import type { ReorderedVersion } from './reordered-removal.ts';
+import type { CompletedMove, ReorderedVersion } from './reordered-removal.ts';
 import { countedBetween, type MaybeNode } from './restoration.ts';
 import { isEntryOf, stampsIn } from './rivals.ts';
 import { WriterSight } from './writer-sight.ts';
@@ -46,6 +47,8 @@ export class LaterWrites {
   /** By keypath: the writes that replace its whole node, and all writes at it or below. */
   readonly #replacing = new Map<string, LaterWrite[]>();
   readonly #within = new Map<string, LaterWrite[]>();
+  /** H47. By the root of a lineage, the completions that were read so far. */
+  readonly #movesByRoot = new Map<string, CompletedMove[]>();
   #inEffect: ReadonlySet<string> = new Set();
   /** The document as the log has it. */
   logged: DocumentNode | undefined;
@@ -74,11 +77,16 @@ export class LaterWrites {
     for (let [next] = lineages.versions.laterThan(last); next; [next] = lineages.versions.laterThan(last)) {
       const undo = asked && (yield* passingUndo(next, lineages, asked));
       last = undo ?? next;
+      if (last.author === completionAuthor) writes.#addCompletion(last);
       // H35. A completion is a part of its removal.
       if (last === undo || last.author === completionAuthor || version.includedUndos?.has(last.number)) continue;
       const descent = yield* lineages.descentOf(last);
-      for (const { kind, path } of last.isOutlived ? withoutMissed(last, version) : writesOf(last))
-        writes.#add({ kind, path, number: last.number, isOfSink: server.isOfSink(last), ...descent });
+      const moves = [...(version.moves ?? []), ...(writes.#movesByRoot.get(descent.root) ?? [])];
+      for (const { kind, path } of last.isOutlived ? withoutMissed(last, version) : writesOf(last)) {
+        const write = { kind, path, number: last.number, isOfSink: server.isOfSink(last), ...descent };
+        writes.#add(write);
+        for (const move of moves) for (const other of otherPlaces(write, move)) writes.#add({ ...write, path: other });
+      }
       writes.hasRefreshes ||= last.isFromHub;
       if (members.push(descent) % versionsAtOnce === 0) yield;
     }
@@ -188,6 +196,16 @@ export class LaterWrites {
     return [...above, ...(this.#within.get(keyOf(path)) ?? [])].sort((a, b) => a.number - b.number);
   }
 
+  /** H47. The undo of a late removal cancels the writes of its completion. */
+  #addCompletion(completion: DocumentVersion): void {
+    const move = moveIn(completion);
+    if (move === undefined || move.removal === this.#own.root) return;
+    const { removal: root, taken } = move;
+    if (!this.#movesByRoot.get(root)?.push(move)) this.#movesByRoot.set(root, [move]);
+    for (const path of taken)
+      this.#add({ kind: 'remove', path, number: completion.number, isOfSink: false, root, isInverse: false });
+  }
+
   #add(write: LaterWrite): void {
     const append = (lists: Map<string, LaterWrite[]>, key: string) =>
       lists.get(key)?.push(write) ?? lists.set(key, [write]);
@@ -238,6 +256,8 @@ export class Overwrites {
 function* stayingWrites(version: DocumentVersion, lineages: Lineages): Steps<(write: Write) => boolean> {
   const [anyUndo] = lineages.versions.undosOf(version.transaction);
   if (anyUndo === undefined) return () => version.undoes === undefined && version.author !== completionAuthor;
+  // H47. The undo may have restored the value in another field.
+  if ((yield* movesOf(version, lineages)).length > 0) return () => false;
   const undo = yield* lineages.onlyUndoOf(version);
   const fields = new Set(undo?.writes.map(({ path }) => path[0]));
   return ({ path }) => undo !== undefined && !fields.has(path[0]);

@@ -60,8 +60,8 @@ export class Leftovers {
     return !this.operationsOn(storedRoot(document)).next().done;
   }
 
-  /** Takes the undos of a document oldest first. */
-  add(undo: DocumentVersion, undone: DocumentVersion): void {
+  /** Takes the undos of a document oldest first. @param spared the keypaths whose restored entries stay */
+  add(undo: DocumentVersion, undone: DocumentVersion, spared: readonly Path[] = []): void {
     const before = undone.stateBefore();
     const mistaken = undone.stateAfter();
     const restored = undo.stateAfter();
@@ -69,7 +69,7 @@ export class Leftovers {
     const [dot, mistake] = [restored.lastStamp, mistaken?.lastStamp];
     const hasSeenMistake = !!mistake && (this.#removal.covers(mistake) || this.#seenDots.has(nameOf(mistake)));
     const visit = (path: Path, node: MaybeNode): void => {
-      if (node === undefined) return;
+      if (node === undefined || spared.some((above) => isWithin(path, above))) return;
       const nodes: Nodes = [nodeAt(before?.root, path), nodeAt(mistaken?.root, path), node];
       this.#addRestored(path, nodes, dot, { hasSeenMistake, isRedo: undone.undoes !== undefined });
       for (const [key, child] of node.map ?? []) visit([...path, key], child);

@@ -14,6 +14,16 @@ import { replacement, typeOf } from './restoration.ts';
 export interface ReorderedVersion extends DocumentVersion {
   /** The numbers of the later undos that its states include. */
   readonly includedUndos?: ReadonlySet<number>;
+  /** H47. The completions that its states include. */
+  readonly moves?: readonly CompletedMove[];
+}
+
+export interface CompletedMove {
+  /** The transaction of a late removal, and the keypath that it has found empty. */
+  readonly removal: string;
+  readonly source: Path;
+  /** The nodes to which the value had moved. */
+  readonly taken: readonly Path[];
 }
 
 export interface Pair {
@@ -99,7 +109,7 @@ function countAt(state: State, path: Path): number {
   return typeof value === 'number' ? value : Number.NaN;
 }
 
-function copy(source: State, target: DocumentDraft, path: Path): void {
+export function copy(source: State, target: DocumentDraft, path: Path): void {
   for (const intent of replacement(path, nodeAt(target.state?.root, path), nodeAt(source?.root, path)))
     target.redo(intent);
 }

@@ -15,6 +15,8 @@ export const marksCollection = '__marks';
 export const uploadsCollection = '__attachmentUploads';
 /** X6. One replica's own note, which no snapshot has. */
 export const lateWritesCollection = '__lateWrites';
+/** D44 */
+export const lateRemovalsCollection = '__lateRemovals';
 export const logAheadCollection = '__logAhead';
 /** S7. Each spoke gets its own refused writes as documents, together with the refresh that takes them back. */
 export const refusedCollection = '__refusedWrites';
@@ -30,6 +32,7 @@ export const isMissedIfLost = (name: string): boolean => !isSystemCollection(nam
 
 const derived = new Set([
   lateWritesCollection,
+  lateRemovalsCollection,
   eventsCollection,
   versionsCollection,
   sinksCollection,

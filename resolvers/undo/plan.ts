@@ -23,6 +23,7 @@ import { cascadesJob } from '../../replica/hub-records/pending-cascades.ts';
 import { matching } from '../../replica/query/plans/matching.ts';
 import { asStored, type StoredDocument } from '../../replica/query/stored-document.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
+import { leftToHub, withMoves } from '../../replica/undo/completed-moves.ts';
 import { ConcurrentRemovals } from '../../replica/undo/concurrent-removals.ts';
 import { DocumentUndo, type SkipReason } from '../../replica/undo/document-undo.ts';
 import { Lineages } from '../../replica/undo/lineage.ts';
@@ -95,11 +96,13 @@ export class UndoPlan {
     const concurrent = new ConcurrentRemovals(this.#versions);
     for (const logged of versions) {
       const present = this.#writer.stored(logged.collection, logged.id);
-      const version = yield* concurrent.completed(logged, present);
+      const version = yield* withMoves(yield* concurrent.completed(logged, present), lineages);
       const undo = new PlannedUndo(version, present, serverWritesSince(version, this.#definitions));
       // X14. The history has a document until its tombstone is in the log.
       if (this.#isErasedSince(version, undo)) continue;
       yield* undo.plan(lineages, undone === undefined);
+      if (present && !this.#writer.decides(present, []))
+        for (const path of leftToHub(version)) undo.skipped.push({ path, reason: 'UNCERTAIN' });
       this.#holdToDefinition(undo);
       if (this.#byKey.set(keyOf(version), undo).size % undoneAtOnce === 0) yield;
     }

@@ -1,14 +1,18 @@
 /** D43. The job that takes a removal to where `migrate` had moved the value. Each replica with the function runs it. */
 import type { Logger } from '../../common/logger.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
-import { MissedMoves } from '../../definitions/missed-moves.ts';
+import { type MissedMove, MissedMoves } from '../../definitions/missed-moves.ts';
 import type { WireOperation } from '../../replica/crdt/delta.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
-import { type LateRemoval, type LateRemovals, missedMoveWarning } from '../../replica/migration/late-removals.ts';
-import { asStored, type StoredDocument } from '../../replica/query/stored-document.ts';
+import type { LateRemoval, LateRemovals, PendingRemoval } from '../../replica/migration/late-removals.ts';
+import { asStored, type StoredDocument, storedRoot } from '../../replica/query/stored-document.ts';
 import type { Replica } from '../../replica/replica.ts';
+import type { DocumentWriter } from '../../replica/transaction.ts';
+import { completing } from '../../replica/undo/completed-moves.ts';
+import { lastUndo } from '../../replica/undo/lineage.ts';
 import { formatKeypath } from '../../replica/values/keypath.ts';
-import { actorOf, type JobAccess } from './tools.ts';
+import { completionAuthor } from '../../replica/versions.ts';
+import { actorOf, isPassing, type JobAccess } from './tools.ts';
 import { Alarm, wait } from './waiting.ts';
 
 export interface MoveCompletionOptions {
@@ -20,55 +24,89 @@ export interface MoveCompletionOptions {
   readonly logger: Logger;
 }
 
-const actor = actorOf('migrate');
+const actor = { ...actorOf('migrate'), author: completionAuthor };
 /** A late removal ends the rest at once. */
 const restMilliseconds = 3_600_000;
+const retryMilliseconds = 1_000;
+const warning =
+  'a write may have cleared a value that migrate has moved, and the moved value stays: check the document, and deploy migrate to all replicas and spokes';
 
 /** Never rejects. */
 export async function completeMoves(options: MoveCompletionOptions, signal: AbortSignal): Promise<void> {
-  const { lateRemovals, timers, logger } = options;
+  const { lateRemovals, definitions, timers, logger } = options;
   const alarm = new Alarm(timers, signal);
-  lateRemovals.onAdded = () => alarm.ring();
-  while (!signal.aborted || lateRemovals.waiting.size > 0) {
-    const removal = lateRemovals.waiting.removeOldest();
-    if (removal === undefined) {
+  lateRemovals.wake = () => alarm.ring();
+  while (!signal.aborted)
+    try {
+      for (const pending of lateRemovals.pending())
+        if (definitions.get(pending.collection)?.migrate) await completeAll(options, pending, signal);
       await alarm.wait(restMilliseconds);
-      continue;
+    } catch (err) {
+      if (!isPassing(err)) logger.error({ err }, 'the removals of moved values cannot be read');
+      await wait(timers, isPassing(err) ? retryMilliseconds : restMilliseconds, signal, 'backoff');
     }
-    for (const operation of removal.missed) {
-      const fields = { collection: removal.collection, id: removal.id, path: formatKeypath(operation.path) };
-      // Requests get a turn between two traces.
-      await wait(timers, 0, signal, 'breather');
-      try {
-        if (!(await complete(options, removal, operation))) logger.warn(fields, missedMoveWarning);
-      } catch (err) {
-        logger.warn({ err, ...fields }, missedMoveWarning);
-      }
-    }
-  }
 }
 
-/** @returns false if a value stays that the writer may have meant */
+/** D44. The note stays unless each operation has got its completion or its warning. */
+async function completeAll(
+  options: MoveCompletionOptions,
+  pending: PendingRemoval,
+  signal: AbortSignal,
+): Promise<void> {
+  const { timers, logger } = options;
+  if (signal.aborted) return;
+  const { collection, id } = pending;
+  const removal = pending.read();
+  if (removal === undefined) {
+    logger.warn({ collection, id }, warning);
+    return pending.finish();
+  }
+  let hasUnknown = false;
+  for (const operation of removal.missed) {
+    // Requests get a turn between two traces.
+    if (!(await wait(timers, 0, signal, 'breather'))) return;
+    const fields = { collection, id, path: formatKeypath(operation.path) };
+    try {
+      const missed = await complete(options, pending, removal, operation);
+      if (missed?.isInDoubt) logger.warn(fields, warning);
+      else hasUnknown ||= !missed?.paths.length;
+    } catch (err) {
+      if (isPassing(err)) throw err;
+      logger.warn({ err, ...fields }, warning);
+    }
+  }
+  if (hasUnknown) pending.shelve(timers.now());
+  else pending.finish();
+}
+
 async function complete(
   { replica, definitions, access }: MoveCompletionOptions,
+  pending: PendingRemoval,
   removal: LateRemoval,
   operation: WireOperation,
-): Promise<boolean> {
+): Promise<MissedMove | undefined> {
   const { collection, id } = removal;
   const definition = definitions.get(collection);
   const moves = definition && new MissedMoves(definition, removal, operation);
   const findIn = (document: StoredDocument | undefined) =>
-    document && moves?.findIn(asStored(document), replica.versions);
+    document && pending.isDue() ? moves?.findIn(asStored(document), replica.versions) : undefined;
   using view = replica.read();
   let missed = findIn(view.get(collection, id));
-  if (missed?.paths.length)
-    await access.write(actor, undefined, (_, transaction) =>
-      transaction.request((writer) => {
-        // The removal covers all that the transaction sees, and somebody may have edited the node since.
-        missed = findIn(writer.get(collection, id));
-        for (const path of missed?.paths ?? []) writer.redo(collection, id, { kind: 'remove', path });
-        return [];
-      }),
-    );
-  return !missed?.isInDoubt;
+  function write(writer: DocumentWriter): readonly string[] {
+    if (definitions.history) {
+      // H25. The removal may be undone meanwhile.
+      writer.get(lastUndo.collection, lastUndo.id);
+      writer.require(lastUndo.collection, lastUndo.id);
+    }
+    const document = writer.get(collection, id);
+    // Somebody may have edited the node since.
+    missed = findIn(document);
+    if (!missed?.paths.length) return [];
+    const move = { removal: removal.transaction, source: operation.path, taken: missed.paths };
+    writer.beginUndo({ earlier: { time: writer.time, client: undefined } });
+    for (const intent of completing(move, storedRoot(document))) writer.redo(collection, id, intent);
+    return [];
+  }
+  if (missed?.paths.length) await access.write(actor, undefined, (_, transaction) => transaction.request(write));
+  return missed;
 }

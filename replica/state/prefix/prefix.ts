@@ -28,6 +28,7 @@ import { type Contained, EarlierInEntry } from './judging.ts';
 import type { PrefixDocuments } from './prefix-documents.ts';
 import type { PrefixWatcher } from './prefix-watcher.ts';
 import { RecentHistory } from './recent-history.ts';
+import { RemovalNotes } from './removal-notes.ts';
 import { RemovedDocuments } from './removed-documents.ts';
 import { retainedBytes } from './retained-bytes.ts';
 import { rulingKey, withVoid } from './rulings.ts';
@@ -90,6 +91,7 @@ export class Prefix implements Touched {
   readonly removed: RemovedDocuments;
   readonly idempotencyKeys = new IdempotencyKeys();
   readonly events: StoredEvents;
+  readonly removalNotes: RemovalNotes;
   readonly hub = new HubRecords(this);
   readonly unsettled = new UnsettledWrites();
   /** Kept entries refer to it and may outlive the prefix, so it must not refer to documents. */
@@ -119,6 +121,7 @@ export class Prefix implements Touched {
     this.closedLogs = closedLogs;
     this.ancestry = ancestryOf(head.log, closedLogs);
     this.storedMarks = new StoredMarks(head, this.ancestry, documents, this.#putDerived.bind(this));
+    this.removalNotes = new RemovalNotes(documents, this.ancestry);
     this.origins = new Map(origins);
     const marks = new KnownMarks(logLimits.knownMarks, earlier.head, earlier.origins);
     const history = new LogHistory(head.log, (position) => marks.at(position), closedLogs);
@@ -310,6 +313,7 @@ export class Prefix implements Touched {
     }
     if (transaction.spoke) for (const record of transaction.spoke.records) this.#putDerived(record);
     if (!isVoid) this.events.apply(transaction);
+    if (!isVoid) this.removalNotes.apply(delta, after);
     this.#setNumber(delta.origin, delta.number);
     return missing;
   }

@@ -53,6 +53,7 @@ export function* chunksOf(
     const tag = `marks ${range.from} ${range.before}`;
     yield rowWith(tag, others) ?? { content: { kind: 'keys', tag }, marks: storedMarks.blocksIn(range) };
   }
+  for (const records of prefix.removalNotes.chunks(chunkDocuments)) yield { content: { kind: 'other' }, records };
   // C5. They are as of a position after all documents that a condition can name.
   const records = [...rulingsBetween(prefix, begin, prefix.head), ...hub];
   yield { content: { kind: 'other' }, records, marks: storedMarks.blocksIn(rest) };

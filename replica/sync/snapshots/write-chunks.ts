@@ -107,6 +107,7 @@ function* contentsOf(
   const rulings = rulingsBetween(prefix, begin, prefix.head);
   if (rulings.length > 0) yield { records: rulings, removed: [], keys: [], end };
   if (hub.length > 0) yield { records: hub, removed: [], keys: [], end };
+  for (const records of prefix.removalNotes.chunks(chunkDocuments)) yield { records, removed: [], keys: [], end };
   // O3. They come last.
   for (const records of events.chunks(chunkDocuments)) yield { records, removed: [], keys: [], end };
 }

@@ -1,0 +1,94 @@
+import { expect, it } from 'vitest';
+import { migrationLimits } from '../../../../common/limits/migrations.ts';
+import type { Delta, WireOperation } from '../../../../replica/crdt/delta.ts';
+import { applyOperations } from '../../../../replica/crdt/document.ts';
+import type { DocumentState } from '../../../../replica/crdt/document-node.ts';
+import { DraftWriter } from '../../../../replica/crdt/writers.ts';
+import { contextAfter } from '../../../../replica/names/spoke-names.ts';
+import { assigning } from '../../../../replica/sites/records.ts';
+import { RemovalNotes } from '../../../../replica/state/prefix/removal-notes.ts';
+
+const plain = applyOperations(undefined, assigning([['phone', '1']]), new DraftWriter('a.x', 1, 1));
+const backfill = { kind: 'move', path: ['number'], source: { path: ['phone'], origin: 'a.x', number: 1 } } as const;
+const removing = (key: string): WireOperation => ({ kind: 'remove', path: [key], floors: [] });
+const move: WireOperation = { kind: 'assign', path: ['number'], value: '1', floors: [], isDefault: true, backfill };
+const moved = applyOperations(plain, [move, removing('phone')], new DraftWriter('a.x', 2, 2));
+
+function openNotes() {
+  const stored = new Map<string, DocumentState>();
+  const documents: ConstructorParameters<typeof RemovalNotes>[0] = {
+    *ids() {
+      yield* stored.keys();
+    },
+    peek: (_, id) => stored.get(id),
+    set(_, id, state) {
+      if (state) stored.set(id, state);
+      else stored.delete(id);
+    },
+  };
+  const notes = new RemovalNotes(documents, new Map());
+  function remove(id: string, { key = 'phone', state = moved, isErased = false } = {}): void {
+    const name = { collection: 'jobs', id };
+    const operations = [{ ...name, operations: [removing(key)] }];
+    const delta: Delta = { origin: 'b.x', number: 1, context: contextAfter(0), time: 3, operations };
+    const record = { ...name, before: state, state, removedAt: undefined, bytes: 0, hasLeft: false, isErased };
+    notes.apply(delta, [record]);
+  }
+  return { notes, stored, remove, reopen: () => new RemovalNotes(documents, new Map()) };
+}
+
+it('D44: a document without moved values gets no note', () => {
+  const { stored, remove } = openNotes();
+
+  remove('j', { key: 'missing', state: plain });
+
+  expect(stored.size).toBe(0);
+});
+
+it('D44: a note goes once it is finished, or its document is erased', () => {
+  const { notes, stored, remove } = openNotes();
+  remove('finished');
+  remove('erased');
+  expect(stored.size).toBe(2);
+
+  notes.pending()[0]?.finish();
+  remove('erased', { isErased: true });
+
+  expect(stored.size).toBe(0);
+});
+
+it('D44: a shelved note is due again at each start, until it is too old', () => {
+  const { notes, stored, remove, reopen } = openNotes();
+  remove('j');
+
+  notes.pending()[0]?.shelve(0);
+
+  expect(notes.pending()).toEqual([]);
+  expect(reopen().pending()).toHaveLength(1);
+  reopen()
+    .pending()[0]
+    ?.shelve(migrationLimits.shelvedRemovalMilliseconds + 1);
+  expect(stored.size).toBe(0);
+});
+
+it('D44: a note that is too long still names its document', () => {
+  const { notes, remove } = openNotes();
+
+  remove('j', { key: 'k'.repeat(migrationLimits.lateRemovalBytes) });
+
+  expect(notes.pending().map((one) => [one.id, one.read()])).toEqual([['j', undefined]]);
+});
+
+it('D44: for lack of room, the oldest notes name only their documents, and then only their collection', () => {
+  const { notes, remove } = openNotes();
+  const key = 'k'.repeat(45_000);
+
+  for (let index = 0; index < 400; index++) remove(`${index}`, { key });
+
+  const pending = notes.pending();
+  const shortened = pending.filter((one) => one.read() === undefined).map(({ id }) => id);
+  expect(shortened).toContain('200');
+  expect(shortened).toContain(undefined);
+  expect(shortened).not.toContain('399');
+  expect((pending.length - shortened.length) * key.length).toBeLessThan(migrationLimits.allLateRemovalBytes);
+});
