@@ -7,14 +7,14 @@ import { migrationLimits } from '../common/limits/migrations.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import type { Path } from '../replica/values/keypath.ts';
+import { formatKeypath, isWithin, type Path } from '../replica/values/keypath.ts';
 import { emptyObject, equalValues, isValueObject, type Value } from '../replica/values/value.ts';
 import type { CollectionDefinition } from './definitions.ts';
-import { type Fields, isOld, migrated, without } from './migrate.ts';
-import { clearingsOf, type Given, isBlank, sampleOf } from './migrated-clearings.ts';
+import { type Fields, isOld, migrated } from './migrate.ts';
+import { clearingsOf, type Given, isBlank, oldMembersOf, sampleOf } from './migrated-clearings.ts';
 import { withMember } from './migrated-conflicts.ts';
 import { resultAt } from './migrated-inputs.ts';
-import { definedFields, fieldAt } from './values.ts';
+import { definedFields, fieldBelow, rootOf } from './values.ts';
 
 export interface PartialWrite {
   readonly definition: CollectionDefinition;
@@ -27,21 +27,22 @@ export interface PartialWrite {
 
 export class MovedParts {
   readonly #write: PartialWrite;
-  /** The keys of the old fields that hold nothing but the written parts. */
-  readonly #sources: readonly string[];
+  /** The old fields and deprecated members that hold nothing but the written parts. */
+  readonly #sources: readonly Path[];
   /** Set if a result depends on the parts that are gone. */
   refusal: TransactionConflictError | undefined;
 
   constructor(write: PartialWrite) {
-    const { definition, given, before } = write;
-    const cleared = new Set(clearingsOf(definition, given).flatMap(({ path }) => (path.length === 1 ? path : [])));
-    const parts = given.filter(
-      ({ kind, path, value }) => kind === 'increment' || path.length > 1 || isValueObject(value),
-    );
-    const keys = new Set(parts.flatMap(({ path }) => path.slice(0, 1)));
+    const { definition, given, before, after } = write;
+    const cleared = new Set(clearingsOf(definition, given).map(({ path }) => formatKeypath(path)));
+    const counted = new Set(given.flatMap(({ kind, path }) => (kind === 'increment' ? formatKeypath(path) : [])));
+    const keys = new Set(given.flatMap(({ path }) => path.slice(0, 1)));
+    const oldFields = [...keys].filter((key) => isOld(definition, key)).map((key) => [key]);
+    const oldMembers = oldMembersOf(definition).filter(([key = '']) => keys.has(key));
+    const hasParts = (path: Path) => counted.has(formatKeypath(path)) || isValueObject(valueAt(after.state, path));
     this.#write = write;
-    this.#sources = [...keys].filter(
-      (key) => isOld(definition, key) && !cleared.has(key) && isBlank(valueAt(before.state, [key])),
+    this.#sources = [...oldFields, ...oldMembers].filter(
+      (path) => !cleared.has(formatKeypath(path)) && isBlank(valueAt(before.state, path)) && hasParts(path),
     );
   }
 
@@ -50,7 +51,8 @@ export class MovedParts {
     if (this.#sources.length === 0) return results;
     const { definition, before, after } = this.#write;
     const keys = new Set([...migrated(definition, after).fields.keys(), ...results.map(({ path }) => path[0] ?? '')]);
-    const targets = [...keys].filter((key) => !this.#sources.includes(key) && valueAt(before.state, [key]) != null);
+    for (const [key = ''] of this.#sources) keys.delete(key);
+    const targets = [...keys].filter((key) => valueAt(before.state, [key]) != null);
     let operations = results;
     for (const key of targets.slice(0, migrationLimits.migrateTrials)) {
       const own = operations.filter(({ path }) => path[0] === key);
@@ -60,13 +62,16 @@ export class MovedParts {
   }
 
   #mergeInto(key: string, results: readonly UpdateOperation[]): readonly UpdateOperation[] {
-    const { definition, before, after, hadSeenEmpty } = this.#write;
+    const { definition, given, before, after, hadSeenEmpty } = this.#write;
     const run = (instead: Fields) => migrated(definition, after, new Map([...instead, [key, null]])).fields;
     const alone = run(new Map());
-    const moved = this.#sources.filter((source) => alone.has(source) && isBlank(alone.get(source)));
-    if (equalValues(alone.get(key), run(without(moved)).get(key))) return results;
+    const moved = this.#sources.filter((source) => alone.has(source[0] ?? '') && isBlank(resultAt(alone, source)));
+    if (equalValues(alone.get(key), run(this.#fieldsWith(moved, () => null)).get(key))) return results;
 
-    const uncounted = run(this.#withoutIncrements());
+    const counted = given.flatMap(({ kind, path }) =>
+      kind === 'increment' && moved.some((source) => isWithin(path, source)) ? [path] : [],
+    );
+    const uncounted = run(this.#fieldsWith(counted, () => 0));
     const increments: UpdateOperation[] = [];
     let kept = results;
     for (const { path, field } of definedFields(definition)) {
@@ -81,34 +86,34 @@ export class MovedParts {
       operation.kind === 'set' ? operation.value !== null : equalValues(kept[index + 1]?.path, operation.path),
     );
 
-    const shown = moved.filter((source) => !hadSeenEmpty([source]));
-    const whole = run(new Map(shown.map((source) => [source, this.#withOtherParts(source)])));
+    const shown = moved.filter((source) => !hadSeenEmpty(source));
+    const whole = run(this.#fieldsWith(shown, (source) => this.#withOtherParts(source)));
     const isJoined = ({ path, value }: Given) =>
       valueAt(before.state, path) != null &&
       equalValues(value, resultAt(alone, path)) &&
       !equalValues(value, resultAt(whole, path));
     if (whole.has(key) && merged.some(isJoined)) {
-      const message = `a migration has joined the parts of ${shown.join(', ')}: write the whole value`;
+      const message = `a migration has joined the parts of ${shown.map(formatKeypath).join(', ')}: write the whole value`;
       this.refusal = new TransactionConflictError(message, { isLasting: true });
     }
     return [...merged, ...increments];
   }
 
-  #withoutIncrements(): Fields {
-    const { given, after } = this.#write;
-    const fields = new Map(this.#sources.map((key) => [key, valueAt(after.state, [key]) ?? null]));
-    for (const { kind, path } of given) {
+  /** The written fields, with other values at some keypaths. */
+  #fieldsWith(paths: readonly Path[], valueFor: (path: Path) => Value): Fields {
+    const fields = new Map<string, Value>();
+    for (const path of paths) {
       const [key = '', ...below] = path;
-      if (kind === 'increment' && fields.has(key)) fields.set(key, withMember(fields.get(key), below, 0));
+      fields.set(key, withMember(fields.get(key) ?? valueAt(this.#write.after.state, [key]), below, valueFor(path)));
     }
     return fields;
   }
 
   /** Samples stand in for the parts that have moved. */
-  #withOtherParts(key: string): Value {
+  #withOtherParts(path: Path): Value {
     const { definition, after } = this.#write;
-    const value = valueAt(after.state, [key]) ?? null;
-    const sample = sampleOf(fieldAt(definition.fields, key));
+    const value = valueAt(after.state, path) ?? null;
+    const sample = sampleOf(fieldBelow(rootOf(definition), path));
     if (typeof value === 'number') return value + 1;
     return isValueObject(value) && isValueObject(sample) ? Object.assign(emptyObject(), sample, value) : value;
   }

@@ -162,6 +162,11 @@ const stories = Object.entries<Story>({
     queued: [edit('discard: { car: { parts: ["a"] } }')],
     job: { parts: ['b'] },
   },
+  'an addition to a set that has left its map': {
+    stored: ofMember.stored,
+    queued: [edit('add: { car: { parts: ["c"] } }')],
+    job: { parts: [...both, 'c'] },
+  },
   'a map that no set has left': {
     stored: { car: { make: 'm' } },
     queued: [edit('set: { car: { make: "n" }, parts: ["a"] }'), edit('set: { car: {} }')],
