@@ -23,6 +23,7 @@ import { renamedDiscards } from '../definitions/migrated-inputs.ts';
 import { MovedParts } from '../definitions/migrated-parts.ts';
 import { MovedRemovals } from '../definitions/migrated-removals.ts';
 import { fieldLost } from '../definitions/required.ts';
+import { staleResults } from '../definitions/stale-results.ts';
 import { uniqueKeysOf } from '../definitions/unique-keys.ts';
 import { failureOf } from '../definitions/value-checks.ts';
 import { definedFields, fieldBelow, referenceIn, rootOf } from '../definitions/values.ts';
@@ -40,6 +41,7 @@ import { asStored, type StoredDocument } from '../replica/query/stored-document.
 import type { DocumentWriter } from '../replica/transaction.ts';
 import { formatKeypath, overlaps, type Path } from '../replica/values/keypath.ts';
 import type { Value } from '../replica/values/value.ts';
+import type { Versions } from '../replica/versions.ts';
 
 /** A write to a collection that has `migrate`. */
 export interface MigratedWrite {
@@ -84,24 +86,24 @@ export class MigratedWrites {
   }
 
   /** D36. The work of `tideline migrate`. */
-  migrateByCommand(definition: CollectionDefinition, id: string): Outcome {
+  migrateByCommand(definition: CollectionDefinition, id: string, versions: Versions): Outcome {
     const hasBackfills = this.#writer.tryBackfills();
     const found = this.#writer.get(definition.name, id);
     // A spoke decides nothing in a shared collection, and its hub may skip backfills.
-    return found && this.migrate(definition, id, hasBackfills && this.#writer.decides(found, []));
+    return found && this.migrate(definition, id, hasBackfills && this.#writer.decides(found, []), versions);
   }
 
   /** D36. Brings a document up to date, under a condition. Undefined if the document stays as it is. */
-  migrate(definition: CollectionDefinition, id: string, keepsConflicts = false): Outcome {
+  migrate(definition: CollectionDefinition, id: string, keepsConflicts = false, versions?: Versions): Outcome {
     const [writer, collection] = [this.#writer, definition.name];
     const found = writer.get(collection, id);
     if (found === undefined) return undefined;
     const planOf = (one: StoredDocument): Plan => {
       const stored = asStored(one);
-      const plan = checkedBackfill(definition, stored, {
-        outdated: outdatedFields(definition, stored),
-        keepsConflicts,
-      });
+      const outdated = new Map(outdatedFields(definition, stored));
+      for (const { key, value, isCertain } of versions ? staleResults(definition, stored, versions) : [])
+        if (isCertain) outdated.set(key, value);
+      const plan = checkedBackfill(definition, stored, { outdated, keepsConflicts });
       return this.#weakensEdit(stored, plan.operations) ? { operations: [], problem: lacksFormat } : plan;
     };
     const first = planOf(found);

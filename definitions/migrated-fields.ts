@@ -13,6 +13,7 @@ import { type Fields, isOld, type Migrated, migrated, without } from './migrate.
 import { overdueLosers, rewrittenLosers } from './migrated-conflicts.ts';
 import { withBackfills } from './migrated-inputs.ts';
 import { leftoversAmong } from './migrated-leftovers.ts';
+import { isWrittenAfter } from './migrated-stamps.ts';
 import { fieldAt, fieldBelow, rootOf } from './values.ts';
 
 export interface Plan {
@@ -21,7 +22,7 @@ export interface Plan {
   readonly problem?: string;
 }
 
-const valueIn = (document: StoredDocument | undefined, key: string): Value =>
+export const valueIn = (document: StoredDocument | undefined, key: string): Value =>
   (document && valueAt(document.state, [key])) ?? null;
 
 const differs = (one: Migrated, other: Migrated, key: string): boolean =>
@@ -32,7 +33,7 @@ export const isDefaultAt = ({ state }: StoredDocument, key: string): boolean =>
   livenessOf(nodeAt(state.root, [key])) === 1;
 
 /** Whether a field has a value that nobody wrote into it. */
-function isBackfilled({ state }: StoredDocument, key: string): boolean {
+export function isBackfilled({ state }: StoredDocument, key: string): boolean {
   const entries = liveEntries(state.root, [key]);
   return entries.length > 0 && !entries.some(({ stamp }) => isEdit(stamp));
 }
@@ -54,12 +55,24 @@ export function backfillOf(
 ): Plan {
   const result = migrated(definition, document, outdated);
   if (result.problem !== undefined) return { operations: [], problem: result.problem };
+  const overtaken: string[] = [];
   const operations = [...new Map([...outdated, ...result.fields])].flatMap(([key, value]) => {
     const some = replaced.includes(key) ? [] : operationsFor(definition, document, [key], value, true);
-    return some.length > 0 && isEdited(definition, document, result, key) ? [] : some;
+    if (some.length === 0 || outdated.has(key) || !isEdited(definition, document, result, key)) return some;
+    if (!isOvertaken(definition, document, result, key)) return [];
+    overtaken.push(key);
+    // A removal would take an edit without a conflict.
+    return value === null ? [setting([key], null, true)] : some.filter(({ kind }) => kind !== 'remove');
   });
+  const counter = operations.find(
+    ({ path }) => overtaken.includes(path[0] ?? '') && nodeAt(document.state.root, path)?.counter,
+  );
+  if (counter) {
+    const problem = `${formatKeypath(counter.path)} and its old field both have counts: set it, and migrate again`;
+    return { operations: [], problem };
+  }
   if (operations.length === 0 && !keepsConflicts) return { operations };
-  const migration = { definition, document, outdated: [...outdated.keys()] };
+  const migration = { definition, document, outdated: [...outdated.keys()], overtaken };
   const backfills = operations.length === 0 ? [] : withBackfills(migration, operations);
   const losers: UpdateOperation[] = [];
   for (const { path } of listedConflicts(document.state)) {
@@ -97,6 +110,19 @@ function isEdited(definition: CollectionDefinition, document: StoredDocument, re
   const value = valueAt(document.state, [key]);
   if (value === undefined || isBackfilled(document, key)) return false;
   return (value === null || !result.read.has(key)) && isDerived(definition, document, result, key);
+}
+
+/** D46. Whether a result comes from a later edit of an old field that the function clears. */
+function isOvertaken(
+  definition: CollectionDefinition,
+  document: StoredDocument,
+  result: Migrated,
+  key: string,
+): boolean {
+  return [...result.read]
+    .filter((source) => isOld(definition, source) && result.fields.get(source) === null)
+    .filter((source) => isWrittenAfter(document.state.root, source, key))
+    .some((source) => differs(result, migrated(definition, document, without([source])), key));
 }
 
 /** Whether a result depends on old fields. */
@@ -162,7 +188,7 @@ export function sequelOf(
  * that has its new fields, so the function is also asked without these.
  * @returns a problem, if the function fails for the new values
  */
-function derivedAgain(
+export function derivedAgain(
   definition: CollectionDefinition,
   before: StoredDocument,
   after: StoredDocument,

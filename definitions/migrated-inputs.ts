@@ -25,6 +25,8 @@ export interface Migration {
   readonly document: StoredDocument;
   /** The keys of the backfilled fields that are computed anew (D36). */
   readonly outdated: readonly string[];
+  /** The keys of the edited fields into which a later value moves (D46). */
+  readonly overtaken?: readonly string[];
 }
 
 /** Gives each value its backfill. The removals come last, as they take the sources away. */
@@ -45,7 +47,8 @@ export function withBackfills(
     if (paired.has(formatKeypath(path))) return [];
     const inputs = inputsByKey.get(path[0] ?? '') ?? [];
     const neighbour = valueAt(document.state, path) === undefined && lastByMap.get(formatKeypath(path.slice(0, -1)));
-    return { path, value, inputs: neighbour ? [...inputs, neighbour] : inputs, origins };
+    const isOvertaken = migration.overtaken?.includes(path[0] ?? '') ?? false;
+    return { path, value, inputs: neighbour ? [...inputs, neighbour] : inputs, origins, isOvertaken };
   });
   return [
     ...[...renamed, ...stampedSets(root, targets)].flatMap((set) => withReset(definition, set)),

@@ -22,6 +22,8 @@ export interface Target {
   readonly path: Path;
   readonly value: Value;
   readonly inputs: readonly Input[];
+  /** D46. Whether the value joins an edit that the function has not read. */
+  readonly isOvertaken?: boolean;
   /** By the keypath of a new member: the member of another field that it comes from. */
   readonly origins: ReadonlyMap<string, Input>;
 }
@@ -39,6 +41,15 @@ const lastEntry = (entries: readonly LiveEntry[]): LiveEntry | undefined =>
 
 export const lastInput = (inputs: readonly Input[]): Input | undefined =>
   inputs.toSorted((a, b) => byArrival(a.last.stamp, b.last.stamp)).at(-1);
+
+/** Whether a field has an edit that came after all entries of another field. Two logs compare only by time. */
+export function isWrittenAfter(root: DocumentNode, key: string, otherKey: string): boolean {
+  const last = lastEntry(liveEntries(root, [key]).filter(({ stamp }) => isEdit(stamp)))?.stamp;
+  if (last === undefined) return false;
+  return liveEntries(root, [otherKey]).every(({ stamp }) =>
+    stamp.log === last.log ? byArrival(stamp, last) < 0 : stamp.time < last.time,
+  );
+}
 
 export const sourceOf = ({ path, stamp: { origin, number } }: LiveEntry): Source => ({ path, origin, number });
 
@@ -80,11 +91,12 @@ function creating(root: DocumentNode, { path, value, inputs, origins }: Target):
   return [stampedSet(emptyObject(), { kind, path, source }), ...members];
 }
 
-function replacing(root: DocumentNode, { path, value, inputs }: Target): readonly StampedSet[] {
+function replacing(root: DocumentNode, { path, value, inputs, isOvertaken }: Target): readonly StampedSet[] {
   const entries = liveEntries(root, path);
   const stamps = entries.map(({ stamp }) => stamp).filter(({ isDefault }) => !isDefault);
   const isEdited = stamps.some(isEdit);
   const input = lastInput(inputs.filter(({ fate }) => fate === 'removed' || (fate === 'kept' && !isEdited)));
+  if (input && isOvertaken) return [stampedSet(value, { kind: 'add', path, source: sourceOf(input.last) })];
   if (input && stamps.every((stamp) => byArrival(stamp, input.last.stamp) < 0)) {
     // An earlier backfill has removed its source, so that field cannot show a conflict of the two writes.
     const mayBeRival =

@@ -1,9 +1,15 @@
 /** The mutation behind `tideline migrate`. */
+
 import { BadUserInputError } from '../common/errors.ts';
 import { migrationLimits } from '../common/limits/migrations.ts';
+import type { CollectionDefinition } from '../definitions/definitions.ts';
+import { staleResults } from '../definitions/stale-results.ts';
+import { fieldAt } from '../definitions/values.ts';
 import { converted, each, type MaybePromise } from '../replica/environment/turns.ts';
+import { asStored, type StoredDocument } from '../replica/query/stored-document.ts';
 import { checkDocumentCount } from '../replica/transaction.ts';
 import { formatKeypath } from '../replica/values/keypath.ts';
+import type { Versions } from '../replica/versions.ts';
 import { checkAdmin } from './admin-only.ts';
 import type { Context } from './context.ts';
 import { openCollection } from './open-collections.ts';
@@ -14,17 +20,19 @@ export interface MigratedDocument {
   readonly id: string;
   /** Null if it was changed. */
   readonly problem: string | null;
+  readonly isWarning: boolean;
 }
 
 interface Arguments {
   readonly collection: string;
   readonly ids: readonly string[];
   readonly defaults?: boolean | null | undefined;
+  readonly warnings?: boolean | null | undefined;
 }
 
 export function migrateDocuments(
   _: unknown,
-  { collection, ids, defaults }: Arguments,
+  { collection, ids, defaults, warnings }: Arguments,
   context: Context,
 ): MaybePromise<readonly MigratedDocument[]> {
   openCollection(context, collection);
@@ -41,13 +49,20 @@ export function migrateDocuments(
   // A request can only return documents or texts.
   const texts = transactionOf(context).requestInSteps(function* (writer) {
     const listed: string[] = [];
+    const { versions } = context.replica;
+    const list = (entry: MigratedDocument) => listed.push(JSON.stringify(entry));
     const migrate = (id: string) => {
       const before = writer.get(collection, id);
       const { migrations } = writer;
-      const outcome = defaults ? migrations.storeDefaults(definition, id) : migrations.migrateByCommand(definition, id);
+      const outcome = defaults
+        ? migrations.storeDefaults(definition, id)
+        : migrations.migrateByCommand(definition, id, versions);
+      const present = warnings && !defaults && writer.get(collection, id);
+      if (present)
+        for (const problem of warningsOf(definition, present, versions)) list({ id, problem, isWarning: true });
       if (outcome === undefined) return;
       const problem = 'problem' in outcome ? outcome.problem.slice(0, migrationLimits.migrateProblemCharacters) : null;
-      listed.push(JSON.stringify({ id, problem } satisfies MigratedDocument));
+      list({ id, problem, isWarning: false });
       if ('after' in outcome && outcome.after)
         checkTargetsAtCommit(writer, definition, { before, after: outcome.after }, formatKeypath);
     };
@@ -55,6 +70,15 @@ export function migrateDocuments(
     return listed;
   });
   return context.turns.run(converted(texts, (all) => all.map((text): MigratedDocument => JSON.parse(text))));
+}
+
+/** D45 */
+function warningsOf(definition: CollectionDefinition, document: StoredDocument, versions: Versions): readonly string[] {
+  const nameOf = (key: string) => fieldAt(definition.fields, key)?.renamed ?? key;
+  return staleResults(definition, asStored(document), versions).map(
+    ({ key, source }) =>
+      `${nameOf(key)} does not follow from ${nameOf(source)}, which was written later: check it, and set it`,
+  );
 }
 
 /** Documents in one step: about a millisecond. */

@@ -13,6 +13,7 @@ export interface Migration {
   /** Ends the work after the current batch. */
   readonly stopped: AbortSignal;
   readonly onProblem: (id: string, problem: string) => void;
+  readonly onWarning: (id: string, warning: string) => void;
   /** @param documents those of a batch, changed or not */
   readonly onBatch: (documents: number) => void;
 }
@@ -23,7 +24,13 @@ const mutation = /* GraphQL */ `
   }
 `;
 
-/** A text of its own, because older servers lack the argument. */
+/** These are texts of their own, because older servers lack the arguments. */
+const warningMutation = /* GraphQL */ `
+  mutation Migrate($collection: String!, $ids: [ID!]!) {
+    migrateDocuments(collection: $collection, ids: $ids, warnings: true) { _id problem isWarning }
+  }
+`;
+
 const defaultsMutation = /* GraphQL */ `
   mutation StoreDefaults($collection: String!, $ids: [ID!]!) {
     migrateDocuments(collection: $collection, ids: $ids, defaults: true) { _id problem }
@@ -31,7 +38,9 @@ const defaultsMutation = /* GraphQL */ `
 `;
 
 const answerType = z.object({
-  migrateDocuments: z.array(z.object({ _id: z.string(), problem: z.string().nullable() })),
+  migrateDocuments: z.array(
+    z.object({ _id: z.string(), problem: z.string().nullable(), isWarning: z.boolean().optional() }),
+  ),
 });
 
 /** @throws {RefusedError} the collection reads no defaults @throws {UnusableServerError} */
@@ -40,24 +49,40 @@ export async function checkDefaults(server: Server, collection: string): Promise
 }
 
 /** @param progress is updated, also if the work fails @throws {RefusedError} @throws {UnusableServerError} */
-export const migrateAll = (migration: Migration, progress: Progress): Promise<void> =>
-  writeBatches({ ...migration, where: undefined, onProgress() {} }, progress, async (ids) => {
-    const changed = await migrateBatch(migration, ids);
+export async function migrateAll(migration: Migration, progress: Progress): Promise<void> {
+  const query = await mutationFor(migration);
+  await writeBatches({ ...migration, where: undefined, onProgress() {} }, progress, async (ids) => {
+    const changed = await migrateBatch(migration, query, ids);
     migration.onBatch(ids.length);
     return changed;
   });
+}
+
+async function mutationFor({ server, collection, storesDefaults }: Migration): Promise<string> {
+  if (storesDefaults) return defaultsMutation;
+  try {
+    await server.ask(warningMutation, { collection, ids: [] }, { dryRun: true });
+    return warningMutation;
+  } catch (error) {
+    // Any other cause than an older server refuses the first batch too.
+    if (error instanceof RefusedError) return mutation;
+    throw error;
+  }
+}
 
 /**
  * A unique key or `beforeCommit` refuses a whole transaction, so halves find the documents that cause it.
  * @returns the number of changed documents
  */
-async function migrateBatch(migration: Migration, ids: readonly unknown[]): Promise<number> {
-  const { server, collection, isDryRun, onProblem } = migration;
-  const query = migration.storesDefaults ? defaultsMutation : mutation;
+async function migrateBatch(migration: Migration, query: string, ids: readonly unknown[]): Promise<number> {
+  const { server, collection, isDryRun, onProblem, onWarning } = migration;
   const send = (some: readonly unknown[]) => server.ask(query, { collection, ids: some }, { dryRun: isDryRun });
   try {
     const listed = answerType.parse(await send(ids)).migrateDocuments;
-    for (const { _id, problem } of listed) if (problem !== null) onProblem(_id, problem);
+    for (const { _id, problem, isWarning } of listed) {
+      const report = isWarning ? onWarning : onProblem;
+      if (problem !== null) report(_id, problem);
+    }
     return listed.filter(({ problem }) => problem === null).length;
   } catch (error) {
     if (!(error instanceof RefusedError)) throw error;
@@ -68,6 +93,7 @@ async function migrateBatch(migration: Migration, ids: readonly unknown[]): Prom
       return 0;
     }
     const half = Math.ceil(ids.length / 2);
-    return (await migrateBatch(migration, ids.slice(0, half))) + (await migrateBatch(migration, ids.slice(half)));
+    const changed = await migrateBatch(migration, query, ids.slice(0, half));
+    return changed + (await migrateBatch(migration, query, ids.slice(half)));
   }
 }

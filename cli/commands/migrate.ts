@@ -95,13 +95,15 @@ async function migrateCollection(
       failed += 1;
       report.say(printable(`${collection} ${JSON.stringify(id)}: ${problem}`));
     };
+    const onWarning = (id: string, warning: string) =>
+      report.say(printable(`warning: ${collection} ${JSON.stringify(id)}: ${warning}`));
     const onBatch = (documents: number) => {
       read += documents;
       report.update(read, read);
     };
     const isDryRun = dryRun === true;
     await migrateAll(
-      { server, collection, batchDocuments: batch, isDryRun, storesDefaults, stopped, onProblem, onBatch },
+      { server, collection, batchDocuments: batch, isDryRun, storesDefaults, stopped, onProblem, onWarning, onBatch },
       progress,
     );
   } catch (error) {

@@ -8,6 +8,7 @@ export function addMigration(builder: Builder): void {
     fields: (t) => ({
       _id: t.exposeID('id', { description: 'The id in the collection.' }),
       problem: t.exposeString('problem', { nullable: true, description: 'Why it stays as it is; null if it changed.' }),
+      isWarning: t.exposeBoolean('isWarning', { description: 'Whether `problem` only names a field to check.' }),
     }),
   });
 
@@ -21,6 +22,9 @@ export function addMigration(builder: Builder): void {
         ids: t.arg.idList({ required: true, description: 'The `_id`s. Missing documents are passed over.' }),
         defaults: t.arg.boolean({
           description: 'Stores the defaults that the documents read, instead of running `migrate`.',
+        }),
+        warnings: t.arg.boolean({
+          description: 'Also lists each field that may have missed a later edit of its deprecated field.',
         }),
       },
       resolve: migrateDocuments,

@@ -45,7 +45,9 @@ describe.each(['guarded', 'guardedByBoth', 'unguarded', 'consuming'])('a split w
     await site.migrate(people, ['outdated', 'corrected']);
 
     expect(await site.read(people, 'outdated')).toMatchObject({ first: 'Bea', last: 'New' });
-    expect(await site.read(people, 'corrected')).toMatchObject({ first: 'Anna' });
+    // D46. A function that clears the old field must keep the later edit somewhere.
+    const corrected = people === 'consuming' ? { first: 'Ann', conflicts: ['first'] } : { first: 'Anna' };
+    expect(await site.read(people, 'corrected')).toMatchObject(corrected);
     expect(await site.migrate(people, ['outdated', 'corrected'])).toEqual([]);
   });
 
@@ -246,6 +248,19 @@ describe('tideline migrate', () => {
       ]);
     }
     expect(await site.read('parts', 'p6')).toEqual({ name: 'a' });
+  });
+
+  it('D45: warns of a field that may be stale, and exits with 0', async () => {
+    await clear('guarded');
+    await site.store('guarded', { _id: 'stale', contact });
+    await site.edit('guarded', 'stale', { contact: 'Bea Old' });
+    await site.follow(site.young);
+    await site.store('guarded', { _id: 'stale', contact: 'Cy Old' });
+
+    const { code, stderr } = await site.run('guarded');
+
+    expect(code).toBe(0);
+    expect(stderr).toContain('warning: guarded "stale": first does not follow from contact');
   });
 
   it('continues after a cursor', async () => {
