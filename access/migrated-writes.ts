@@ -185,16 +185,7 @@ export class MigratedWrites {
     const keys = [...new Set(given.flatMap(({ path }) => path.slice(0, 1)))];
     const change = { before: stored, after: asStored(written) };
     const { operations, backfills = [], problem } = sequelOf(definition, change, keys);
-    const parts =
-      stored &&
-      moved &&
-      new MovedParts({
-        definition,
-        given,
-        before: stored,
-        after: change.after,
-        hadSeenEmpty: (path) => moved.hadSeenEmpty(path),
-      });
+    const parts = stored && new MovedParts({ definition, given, before: stored, after: change.after, earlier: moved });
     const results = parts?.merge(operations) ?? operations;
     let after = this.#update(definition, this.#asOfNow(definition, written, backfills), results);
     for (const { path, value } of given) {

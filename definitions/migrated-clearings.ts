@@ -15,6 +15,8 @@ export interface Given {
   readonly kind?: UpdateOperation['kind'];
   readonly path: Path;
   readonly value?: Value;
+  /** Set for a deprecated member that a written map leaves out. */
+  readonly isImplied?: true;
 }
 
 /** Whether a form could send a value for an empty field. */
@@ -53,7 +55,12 @@ export function clearingsOf(definition: CollectionDefinition, given: readonly Gi
   const ofOldMembers = ({ path, value }: Given) =>
     oldMembersOf(definition)
       .filter((member) => member.length > path.length && isWithin(member, path))
-      .flatMap((member) => ofValue(member, memberAt(value, member.slice(path.length)) ?? emptyObject(), false));
+      .flatMap((member): readonly Given[] => {
+        const own = memberAt(value, member.slice(path.length));
+        return own === undefined
+          ? [{ path: member, value: emptyObject(), isImplied: true }]
+          : ofValue(member, own ?? emptyObject(), false);
+      });
   return [...named, ...named.flatMap(ofOldMembers)];
 }
 

@@ -9,6 +9,7 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, overlaps, type Path } from '../replica/values/keypath.ts';
 import { equalValues, isValueObject, type Value } from '../replica/values/value.ts';
 import type { CollectionDefinition } from './definitions.ts';
+import { withLoneParts } from './lone-parts.ts';
 import { type Fields, isOld, type Migrated, migrated, without } from './migrate.ts';
 import { overdueLosers, rewrittenLosers } from './migrated-conflicts.ts';
 import { withBackfills } from './migrated-inputs.ts';
@@ -56,9 +57,14 @@ export function backfillOf(
   const result = migrated(definition, document, outdated);
   if (result.problem !== undefined) return { operations: [], problem: result.problem };
   const overtaken: string[] = [];
-  const operations = [...new Map([...outdated, ...result.fields])].flatMap(([key, value]) => {
+  const results = new Map([...outdated, ...result.fields]);
+  const merged = withLoneParts(definition, document, results);
+  const operations = [...new Map([...results, ...merged])].flatMap(([key, value]) => {
     const some = replaced.includes(key) ? [] : operationsFor(definition, document, [key], value, true);
-    if (some.length === 0 || outdated.has(key) || !isEdited(definition, document, result, key)) return some;
+    // A register may have been joined from more parts, so its value stays as a conflict.
+    if (merged.has(key) && nodeAt(document.state.root, [key])?.registers.length) overtaken.push(key);
+    if (some.length === 0 || outdated.has(key) || merged.has(key) || !isEdited(definition, document, result, key))
+      return some;
     if (!isOvertaken(definition, document, result, key)) return [];
     overtaken.push(key);
     // A removal would take an edit without a conflict.

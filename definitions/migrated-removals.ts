@@ -11,20 +11,21 @@ import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { SeenDocument } from '../replica/transaction.ts';
 import { formatKeypath, isWithin, type Path } from '../replica/values/keypath.ts';
-import { equalValues, isValueObject, type Value } from '../replica/values/value.ts';
+import { emptyObject, equalValues, isValueObject, type Value } from '../replica/values/value.ts';
 import type { CollectionDefinition } from './definitions.ts';
 import { type Fields, isOld, migrated, without } from './migrate.ts';
 import { type Given, isBlank, isInOldMember, oldMembersOf, sampleOf } from './migrated-clearings.ts';
 import { withMember } from './migrated-conflicts.ts';
+import {
+  type Difference,
+  differencesAt,
+  memberLike,
+  operationsOf,
+  sumsOf,
+  tooManyRemovals,
+} from './migrated-differences.ts';
 import { memberAt } from './required.ts';
 import { fieldBelow, rootOf } from './values.ts';
-
-/** What the function makes of a node with the removed value, and without that value. */
-interface Difference {
-  readonly path: Path;
-  readonly moved: Value | undefined;
-  readonly left: Value | undefined;
-}
 
 /** A value to call the function with, and the key of the field that has it. */
 interface StandIn {
@@ -78,20 +79,24 @@ export class MovedRemovals {
       return migratedKeys.has(key) && valueAt(before.state, path) === undefined;
     });
     if (candidates.length === 0) return [];
-    const hasBackfill = stampsIn(before, []).some((stamp) => this.#isBackfilled(stamp));
+    const tried = candidates.slice(0, migrationLimits.migrateTrials);
+    const mayHaveBackfill =
+      stampsIn(before, []).some((stamp) => this.#isBackfilled(stamp)) ||
+      tried.some(({ path }) => sumsOf(definition, before, path).length > 0);
     // D33. A value that has moved at its arrival has left a blank value.
-    const mayHaveMoved = (path: Path) => hasBackfill || nodeAt(before.state.root, path.slice(0, 1)) !== undefined;
+    const mayHaveMoved = (path: Path) => mayHaveBackfill || nodeAt(before.state.root, path.slice(0, 1)) !== undefined;
     const mayTake = (path: Path) =>
       valueAt(found.state, path) != null || (mayHaveMoved(path) && !this.hadSeenEmpty(path));
     const missing = candidates.filter(({ path, value }) => value === undefined || mayTake(path));
     // Each trace reads the whole field.
     if (missing.filter(({ path }) => valueAt(before.state, path) == null).length > migrationLimits.migrateTrials) {
-      this.#refuse(`a migration may have moved these values: remove at most ${migrationLimits.migrateTrials} at once`);
+      this.refusal = tooManyRemovals();
       return [];
     }
     this.#clearedFields = without(missing.flatMap(({ path }) => (path.length === 1 ? path : [])));
+    for (const clearing of tried) this.#doubtEdits(clearing);
     return missing.flatMap((clearing) =>
-      this.#differences(clearing).map((difference) => operationFor(definition, clearing, difference)),
+      this.#differences(clearing).flatMap((difference) => operationsOf(definition, clearing, difference)),
     );
   }
 
@@ -109,6 +114,11 @@ export class MovedRemovals {
       return !equalValues(valueAt(after.state, path), memberAt(results.get(key), below));
     });
     if (left) this.#refuseUnknown(left.source);
+  }
+
+  /** Whether `follow` may have missed a value. */
+  get hasDoubts(): boolean {
+    return this.#doubts.length > 0;
   }
 
   /** Whether the client is known to have seen no value at a keypath. */
@@ -137,12 +147,9 @@ export class MovedRemovals {
     return isDerived(stamp) || (stamp.isDefault && !creations.some((creation) => isSameDot(creation, stamp)));
   }
 
-  #refuse(message: string): void {
-    this.refusal = new TransactionConflictError(message, { isLasting: true });
-  }
-
   #refuseUnknown(path: Path): void {
-    this.#refuse(`a migration has moved ${formatKeypath(path)}, and its former value is unknown: edit it again`);
+    const message = `a migration has moved ${formatKeypath(path)}, and its former value is unknown: edit it again`;
+    this.refusal = new TransactionConflictError(message, { isLasting: true });
   }
 
   #differences(clearing: Given): readonly Difference[] {
@@ -152,7 +159,7 @@ export class MovedRemovals {
     if (path.length > 1 && !isBlank(present)) return [];
     const value = valueAt(found.state, path);
     if (value != null) {
-      const differences = this.#trace(found, path, value);
+      const differences = this.#traceKnown(found, path, value);
       // D33 writes no results for an unchanged value.
       if (differences.length > 0 && equalValues(value, present) && equalValues(value, clearing.value)) return [];
       if (differences.length > 0 || !isBlank(value)) return this.#noting(path, differences);
@@ -160,7 +167,7 @@ export class MovedRemovals {
     const state = seen.state();
     const shown = state && valueAt(state, path);
     if (state && shown != null) {
-      const differences = this.#trace({ ...found, state }, path, shown);
+      const differences = this.#traceKnown({ ...found, state }, path, shown);
       if (differences.length > 0 || !isBlank(shown)) return this.#noting(path, differences);
     }
     if (!this.#hasOwnWrite(path)) return state || this.hadSeenEmpty(path) ? [] : this.#guess(clearing, seen.has);
@@ -191,8 +198,40 @@ export class MovedRemovals {
     }
   }
 
-  /** The nodes to which a value has moved. None if the function leaves the value in its place. */
-  #trace(document: StoredDocument, path: Path, value: Value, hidden: Fields = new Map()): readonly Difference[] {
+  /** Notes the edits of new fields that may hold a cleared value which no state shows. */
+  #doubtEdits({ path, value: given, isImplied }: Given): void {
+    const { definition, found, before, seen, isNamed } = this.#document;
+    if (isImplied || !isBlank(valueAt(found.state, path))) return;
+    // D33. A member that has moved at its arrival has left nothing in its map.
+    for (const { key, value } of isInOldMember(definition, path) ? this.#standIns(path, given) : [])
+      for (const target of this.#effects(before, path, value, without([key])))
+        if (!isNamed(target.path))
+          this.#doubt(path, target.path, ({ stamp }) => isEdit(stamp) && seen.isUnconfirmed(stamp));
+    const sums = sumsOf(definition, before, path).filter((key) => !isNamed([key]));
+    if (sums.length === 0 || seen.state() || this.hadSeenEmpty(path)) return;
+    if (sums.some((key) => stampsIn(before, [key]).some(isEdit))) this.#refuseUnknown(path);
+  }
+
+  /** A known value also leaves a sum, whatever its stamp, if nothing else has changed that sum. */
+  #traceKnown(document: StoredDocument, source: Path, value: Value): readonly Difference[] {
+    const { definition, before, isNamed } = this.#document;
+    const sums = sumsOf(definition, document, source);
+    return this.#effects(document, source, value).flatMap((difference) => {
+      const { path, moved, left } = difference;
+      if (!sums.includes(path[0] ?? '') || isNamed(path)) return this.#movedPartsOf(source, difference);
+      const present = valueAt(before.state, path);
+      if (equalValues(present, moved)) return [difference];
+      if (present != null && !equalValues(present, left)) this.#refuseUnknown(source);
+      return [];
+    });
+  }
+
+  #trace(document: StoredDocument, path: Path, value: Value, hidden: Fields): readonly Difference[] {
+    return this.#effects(document, path, value, hidden).flatMap((difference) => this.#movedPartsOf(path, difference));
+  }
+
+  /** The nodes to which a value moves. None if the function leaves the value in its place. */
+  #effects(document: StoredDocument, path: Path, value: Value, hidden: Fields = new Map()): readonly Difference[] {
     const { definition } = this.#document;
     const [key = '', ...below] = path;
     const stored = hidden.has(key) ? undefined : valueAt(document.state, [key]);
@@ -209,8 +248,7 @@ export class MovedRemovals {
     const leftAt = (name: string) => (left.has(name) ? left.get(name) : valueAt(document.state, [name]));
     return [...moved]
       .filter(([name, result]) => !equalValues(result, lacking.get(name)))
-      .flatMap(([name, result]) => differencesAt([name], result ?? undefined, leftAt(name) ?? undefined, path.length))
-      .flatMap((difference) => this.#movedPartsOf(path, difference));
+      .flatMap(([name, result]) => differencesAt([name], result ?? undefined, leftAt(name) ?? undefined, path.length));
   }
 
   /** A map can have moved members beside edited members. */
@@ -268,7 +306,10 @@ export class MovedRemovals {
     if (!isOld(definition, own)) return [];
     const isSeenMove = (stamp: Stamp) => isMoved(stamp) && seen.has(stamp);
     const moved = Object.keys(definition.fields).filter(
-      (key) => !isNamed([key]) && stampsIn(before, [key]).some(isSeenMove),
+      (key) =>
+        !isNamed([key]) &&
+        !equalValues(valueAt(before.state, [key]), emptyObject()) &&
+        stampsIn(before, [key]).some(isSeenMove),
     );
     const isOrphan = (key: string) =>
       migrated(definition, before, without([key])).read.has(own) &&
@@ -307,24 +348,4 @@ export class MovedRemovals {
     if (given != null)
       yield { key: own, value: isBlank(given) ? sampleOf(fieldBelow(rootOf(definition), path)) : given };
   }
-}
-
-function operationFor(definition: CollectionDefinition, clearing: Given, { path, left }: Difference): UpdateOperation {
-  const above = fieldBelow(rootOf(definition), path.slice(0, -1))?.kind;
-  const isMember = above === 'setOf' || (above === 'mapOf' && path.length > clearing.path.length);
-  if (left === undefined && (clearing.value !== null || isMember)) return { kind: 'remove', path };
-  return { kind: 'set', path, value: left ?? null, as: undefined };
-}
-
-const memberLike = (map: Value | undefined, key: string): Value | undefined =>
-  isValueObject(map) ? (map[key] ?? Object.values(map)[0]) : map;
-
-/** @param depth that of the removed node: the removal of a map's last member leaves the map */
-function differencesAt(path: Path, moved: Value | undefined, left: Value | undefined, depth: number): Difference[] {
-  if (equalValues(moved, left)) return [];
-  const hasMembers = isValueObject(left) || (left === undefined && path.length < depth);
-  if (!isValueObject(moved) || !hasMembers) return [{ path, moved, left }];
-  return Object.entries(moved).flatMap(([key, member]) =>
-    differencesAt([...path, key], member ?? undefined, memberAt(left, [key]) ?? undefined, depth),
-  );
 }

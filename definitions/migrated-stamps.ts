@@ -100,7 +100,10 @@ function replacing(root: DocumentNode, { path, value, inputs, isOvertaken }: Tar
   if (input && stamps.every((stamp) => byArrival(stamp, input.last.stamp) < 0)) {
     // An earlier backfill has removed its source, so that field cannot show a conflict of the two writes.
     const mayBeRival =
-      input.fate === 'removed' && !isEdited && !stamps.every((stamp) => hasSeen(root, input.last.stamp, stamp));
+      input.fate === 'removed' &&
+      !isEdited &&
+      !nodeAt(root, path)?.counter &&
+      !stamps.every((stamp) => hasSeen(root, input.last.stamp, stamp));
     return [stampedSet(value, { kind: mayBeRival ? 'add' : kindFor(input), path, source: sourceOf(input.last) })];
   }
   const node = nodeAt(root, path);

@@ -2,18 +2,21 @@
 import { migrationLimits } from '../common/limits/migrations.ts';
 import { isMoved } from '../replica/crdt/backfill.ts';
 import type { WireOperation } from '../replica/crdt/delta.ts';
+import { valueAt } from '../replica/crdt/document.ts';
 import type { DocumentState } from '../replica/crdt/document-node.ts';
 import { liveEntries } from '../replica/crdt/live-entries.ts';
 import { isAmong } from '../replica/crdt/observed.ts';
 import type { Stamp } from '../replica/crdt/stamp.ts';
 import { withoutFields } from '../replica/crdt/without-fields.ts';
+import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import { knowledgeOf, type LateRemoval } from '../replica/migration/late-removals.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import { isWithin, overlaps, type Path } from '../replica/values/keypath.ts';
+import { formatKeypath, isWithin, overlaps, type Path } from '../replica/values/keypath.ts';
 import type { Versions } from '../replica/versions.ts';
 import type { CollectionDefinition } from './definitions.ts';
-import { isOld } from './migrate.ts';
-import { renamedDiscards } from './migrated-inputs.ts';
+import { isOld, migrated, without } from './migrate.ts';
+import { differencesAt } from './migrated-differences.ts';
+import { renamedDiscards, resultAt } from './migrated-inputs.ts';
 import { MovedRemovals } from './migrated-removals.ts';
 import { fieldBelow, rootOf } from './values.ts';
 
@@ -50,12 +53,16 @@ export class MissedMoves {
     const definition = this.#definition;
     const { written } = this.#removal;
     const { path } = this.#operation;
-    if (written.some((other) => isWithin(other, path))) return nothing;
+    const replacement = written.filter((other) => isWithin(other, path));
+    // A backfill that has taken the new value has hidden which members the write gave again.
+    const isIntact = replacement.every((other) => valueAt(present.state, other) !== undefined);
     const found = { ...present, state: withoutFields(present.state, [path]) };
     const isNamed = (target: Path) => written.some((other) => overlaps(other, target));
     const stampsAt = (target: Path) => liveEntries(present.state.root, target).map(({ stamp }) => stamp);
     const isMissed = (stamp: Stamp) => isMoved(stamp) && this.#hadSeen(stamp);
-    if (!stampsAt([]).some(isMissed)) return nothing;
+    // D38. A moved number has the stamp of its last count alone.
+    const isReset = fieldBelow(rootOf(definition), path)?.kind === 'counter';
+    if (!stampsAt([]).some(isReset ? isMoved : isMissed)) return nothing;
     const isDiscard =
       !isOld(definition, path[0] ?? '') && fieldBelow(rootOf(definition), path.slice(0, -1))?.kind === 'setOf';
     const cleared: Cleared | undefined = isDiscard ? { isCertain: true } : this.#cleared(versions);
@@ -64,13 +71,30 @@ export class MissedMoves {
     const seen = { has: this.#hadSeen, isUnconfirmed: () => false, state: () => cleared.state };
     const moved = new MovedRemovals({ definition, found, before: found, seen, isNamed });
     const followed = isDiscard ? renamedDiscards(definition, found, [path]) : moved.follow([{ path }]);
-    const due = followed.filter((target) => !isNamed(target.path) && stampsAt(target.path).some(isMissed));
+    const due = followed
+      .flatMap((target) => (replacement.length > 0 ? this.#leftOut(present, target) : target))
+      .filter((target) => !isNamed(target.path) && stampsAt(target.path).some(isMissed));
     const isRequired = (target: Path) => definition.required?.some((required) => isWithin(required, target));
+    const rewritten = new Set(followed.flatMap((target) => (target.kind === 'set' ? formatKeypath(target.path) : [])));
     const paths = due
-      .filter(({ kind }) => cleared.isCertain && kind === 'remove')
+      .filter(({ kind }) => cleared.isCertain && isIntact && kind === 'remove')
       .map((target) => target.path)
-      .filter((target) => stampsAt(target).every(isMissed) && !isRequired(target));
-    return { paths, isInDoubt: paths.length < due.length || moved.refusal !== undefined };
+      .filter(
+        (target) => stampsAt(target).every(isMissed) && !isRequired(target) && !rewritten.has(formatKeypath(target)),
+      );
+    return {
+      paths,
+      isInDoubt: paths.length < due.length || moved.refusal !== undefined || (isReset && moved.hasDoubts),
+    };
+  }
+
+  /** Narrows a removal to what a replacement does not give again. The next backfill moves the new value (D46). */
+  #leftOut(present: StoredDocument, target: UpdateOperation): readonly UpdateOperation[] {
+    const { path } = target;
+    const { fields } = migrated(this.#definition, present, without(path.slice(0, 1)));
+    return differencesAt(path, valueAt(present.state, path), resultAt(fields, path) ?? undefined, 0)
+      .filter(({ left }) => left === undefined)
+      .map((difference) => ({ ...target, path: difference.path }));
   }
 
   readonly #hadSeen = (stamp: Stamp): boolean => {

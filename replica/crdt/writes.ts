@@ -368,7 +368,7 @@ export class DocumentDraft {
   }
 
   #assign(path: Path, node: DocumentNode | undefined, value: Value, isDefault: boolean): void {
-    const moved = value === null && !isDefault && this.#earlier?.removalOfMoved(this.#root, path, 'null');
+    const moved = !value && !isDefault && this.#earlier?.removalOfMoved(this.#root, path, 'null');
     if (moved) this.#apply(moved);
     const floors = node === undefined || node instanceof RegisterNode ? nothing : floorsOf(node, path, false);
     this.#apply({ kind: 'assign', path, value, floors, isDefault });

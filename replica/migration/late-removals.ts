@@ -7,7 +7,7 @@ import { isLive, nodeAt } from '../crdt/node.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import type { Context, Writer } from '../crdt/version.ts';
 import { spokeOf } from '../names/spoke-names.ts';
-import type { Path } from '../values/keypath.ts';
+import { formatKeypath, type Path } from '../values/keypath.ts';
 
 export interface Remover {
   readonly writer: Writer;
@@ -57,8 +57,26 @@ export function knowledgeOf({ writer, context }: Remover, write: Stamp): Knowled
 const isClearing = (operation: WireOperation): boolean =>
   operation.kind === 'remove' || (operation.kind === 'assign' && operation.value === null && !operation.isDefault);
 
+/** A function may take `""`, 0 or false for no value. */
+const isBlanking = (operation: WireOperation): boolean =>
+  operation.kind === 'assign' && !operation.value && !operation.isDefault;
+
+/** D33. The keys of the fields in which a write clears its own values: its function has moved these. */
+function fieldsMovedBy(operations: readonly WireOperation[]): ReadonlySet<string | undefined> {
+  const written = new Set<string>();
+  const keys = new Set<string | undefined>();
+  for (const operation of operations) {
+    const { path } = operation;
+    if (isValue(operation)) for (const depth of path.keys()) written.add(formatKeypath(path.slice(0, depth + 1)));
+    else if (isClearing(operation) && written.has(formatKeypath(path))) keys.add(path[0]);
+  }
+  return keys;
+}
+
+const isValue = (operation: WireOperation): boolean => !isClearing(operation) && operation.kind !== 'makeMap';
+
 export const mayHaveMissed = (operation: WireOperation): boolean =>
-  isClearing(operation) && operation.path.length > 0 && operation.observed?.length !== 0;
+  (isClearing(operation) || isBlanking(operation)) && operation.path.length > 0 && operation.observed?.length !== 0;
 
 /** D40. A discard counts in a former spelling, even if its writer had seen the new spelling. */
 const mayBeDiscard = ({ kind, path }: WireOperation): boolean => kind === 'remove' && path.length > 1;
@@ -77,6 +95,8 @@ export function lateRemovalIn(
   // The writer of a backfill has the function.
   if (missed.length === 0 || hasBackfills(touched)) return undefined;
   if (!liveEntries(state.root, []).some(({ stamp }) => isMoved(stamp))) return undefined;
-  const written = operations.filter((operation) => !isClearing(operation) && operation.kind !== 'makeMap');
-  return { missed, written: written.map(({ path }) => path), lastWrite };
+  const followed = fieldsMovedBy(operations);
+  const open = missed.filter(({ path }) => !followed.has(path[0]));
+  const written = operations.filter(isValue).map(({ path }) => path);
+  return open.length === 0 ? undefined : { missed: open, written, lastWrite };
 }

@@ -104,6 +104,8 @@ it('D46: a lone edit adds to a moved set, and the command reports a counter with
   expect(
     await asAdmin(site.at(0), '{ set: job(id: "set") { tags } counter: job(id: "counter") { hours time } }'),
   ).toEqual({ set: { tags: ['a', 'b'] }, counter: { hours: 1, time: 5 } });
+  await run('updateJob(id: "counter", increment: { hours: 2 })');
+  expect(await asAdmin(site.at(0), '{ job(id: "counter") { hours time } }')).toEqual({ job: { hours: null, time: 8 } });
 });
 
 describe.each([true, false])('D45, D46: after a lone edit (history: %s)', (hasHistory) => {

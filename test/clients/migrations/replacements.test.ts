@@ -25,6 +25,10 @@ const fields = {
   parts: t.setOf(t.string()),
   hours: t.counter(old),
   total: t.counter(),
+  extra: t.counter(old),
+  sum: t.counter(),
+  remark: t.string(old),
+  text: t.string(),
   phone: t.string(old),
   number: t.string(),
 };
@@ -41,6 +45,8 @@ const moving = t.collection('Job', fields, {
     if (job.person !== null) return { name: [job.person.first, job.person.last].join(' ').trim(), person: null };
     if (job.car?.parts.length) return { parts: job.car.parts, car: { make: job.car.make } };
     if (job.hours !== 0) return { total: job.hours, hours: null };
+    if (job.extra !== 0) return { sum: job.sum + job.extra, extra: null };
+    if (job.remark) return { text: (job.text ?? '') + job.remark, remark: null };
     return job.phone ? { number: job.phone, phone: null } : undefined;
   },
 });
@@ -52,7 +58,7 @@ const set = (path: string, value: string) =>
   mutation(`update(collection: "jobs", id: $id, operations: [{ set: { path: "${path}", value: ${value} } }])`);
 const creation = 'mutation ($job: JSON!) { upsert(collection: "jobs", document: $job) { __typename } }';
 const reading = `query ($id: ID!) { job(id: $id) {
-  tags crew keys parts prices location { room shelf sizes } name total number conflicts { path } } }`;
+  tags crew keys parts prices location { room shelf sizes } name sum text total number conflicts { path } } }`;
 
 interface Story {
   readonly stored: object;
@@ -206,6 +212,40 @@ const stories = Object.entries<Story>({
     inDoubt: { total: 7 },
   },
   'an increment': { stored: { hours: 5 }, queued: [edit('increment: { hours: 5 }')], job: { total: 10 } },
+  'a reset of a number that was added to an edit': {
+    stored: { extra: 5, sum: 3 },
+    queued: [edit('remove: [extra]')],
+    job: { sum: 3 },
+    inDoubt: { sum: 8 },
+  },
+  'a reset of such a number after another edit': {
+    stored: { extra: 5, sum: 3 },
+    queued: [edit('remove: [extra]')],
+    later: edit('increment: { sum: 1 }'),
+    inDoubt: { sum: 9 },
+  },
+  'null for a text that was added to an edit': {
+    stored: { remark: 'b', text: 'a' },
+    queued: [edit('set: { remark: null }')],
+    job: { text: 'a' },
+    inDoubt: { text: 'ab' },
+  },
+  'a reset leaves an edit that has kept the number out': {
+    stored: { hours: 5, total: 3 },
+    queued: [reset],
+    later: edit('increment: { total: 2 }'),
+    job: { total: 5 },
+  },
+  'a discard of an own member that has left its map': {
+    stored: { car: { make: 'm' } },
+    queued: [edit('add: { car: { parts: ["c"] } }'), edit('discard: { car: { parts: ["c"] } }')],
+    inDoubt: { parts: ['c'] },
+  },
+  'an empty set after an own member that has left its map': {
+    stored: { car: { make: 'm' } },
+    queued: [edit('add: { car: { parts: ["c"] } }'), edit('set: { car: { make: "m", parts: [] } }')],
+    inDoubt: { parts: ['c'] },
+  },
   'an empty text': {
     stored: { phone: '1' },
     queued: [edit('set: { phone: "" }')],
