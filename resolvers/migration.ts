@@ -3,12 +3,14 @@
 import { BadUserInputError } from '../common/errors.ts';
 import { migrationLimits } from '../common/limits/migrations.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
+import { namedPath } from '../definitions/renames.ts';
 import { staleResults } from '../definitions/stale-results.ts';
-import { fieldAt } from '../definitions/values.ts';
+import { definedFields, fieldAt, rootOf } from '../definitions/values.ts';
+import { valueAt } from '../replica/crdt/document.ts';
 import { converted, each, type MaybePromise } from '../replica/environment/turns.ts';
 import { asStored, type StoredDocument } from '../replica/query/stored-document.ts';
 import { checkDocumentCount } from '../replica/transaction.ts';
-import { formatKeypath } from '../replica/values/keypath.ts';
+import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import type { Versions } from '../replica/versions.ts';
 import { checkAdmin } from './admin-only.ts';
 import type { Context } from './context.ts';
@@ -21,6 +23,7 @@ export interface MigratedDocument {
   /** Null if it was changed. */
   readonly problem: string | null;
   readonly isWarning: boolean;
+  readonly clearedFields?: readonly string[] | undefined;
 }
 
 interface Arguments {
@@ -62,7 +65,8 @@ export function migrateDocuments(
         for (const problem of warningsOf(definition, present, versions)) list({ id, problem, isWarning: true });
       if (outcome === undefined) return;
       const problem = 'problem' in outcome ? outcome.problem.slice(0, migrationLimits.migrateProblemCharacters) : null;
-      list({ id, problem, isWarning: false });
+      const clearedFields = before && present ? clearedBetween(definition, before, present) : undefined;
+      list({ id, problem, isWarning: false, clearedFields });
       if ('after' in outcome && outcome.after)
         checkTargetsAtCommit(writer, definition, { before, after: outcome.after }, formatKeypath);
     };
@@ -79,6 +83,18 @@ function warningsOf(definition: CollectionDefinition, document: StoredDocument, 
     ({ key, source }) =>
       `${nameOf(key)} does not follow from ${nameOf(source)}, which was written later: check it, and set it`,
   );
+}
+
+/** D47. The deprecated fields that have lost their values. */
+function clearedBetween(
+  definition: CollectionDefinition,
+  before: StoredDocument,
+  after: StoredDocument,
+): readonly string[] {
+  const has = (document: StoredDocument, path: Path) => (valueAt(asStored(document).state, path) ?? null) !== null;
+  return definedFields(definition)
+    .filter(({ field, path }) => field.deprecated !== undefined && has(before, path) && !has(after, path))
+    .map(({ path }) => formatKeypath(namedPath(rootOf(definition), path)));
 }
 
 /** Documents in one step: about a millisecond. */

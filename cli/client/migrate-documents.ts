@@ -14,6 +14,8 @@ export interface Migration {
   readonly stopped: AbortSignal;
   readonly onProblem: (id: string, problem: string) => void;
   readonly onWarning: (id: string, warning: string) => void;
+  /** Is called for each document in which `migrate` has cleared this deprecated field. */
+  readonly onCleared: (field: string) => void;
   /** @param documents those of a batch, changed or not */
   readonly onBatch: (documents: number) => void;
 }
@@ -27,7 +29,7 @@ const mutation = /* GraphQL */ `
 /** These are texts of their own, because older servers lack the arguments. */
 const warningMutation = /* GraphQL */ `
   mutation Migrate($collection: String!, $ids: [ID!]!) {
-    migrateDocuments(collection: $collection, ids: $ids, warnings: true) { _id problem isWarning }
+    migrateDocuments(collection: $collection, ids: $ids, warnings: true) { _id problem isWarning clearedFields }
   }
 `;
 
@@ -39,7 +41,12 @@ const defaultsMutation = /* GraphQL */ `
 
 const answerType = z.object({
   migrateDocuments: z.array(
-    z.object({ _id: z.string(), problem: z.string().nullable(), isWarning: z.boolean().optional() }),
+    z.object({
+      _id: z.string(),
+      problem: z.string().nullable(),
+      isWarning: z.boolean().optional(),
+      clearedFields: z.array(z.string()).default([]),
+    }),
   ),
 });
 
@@ -75,11 +82,12 @@ async function mutationFor({ server, collection, storesDefaults }: Migration): P
  * @returns the number of changed documents
  */
 async function migrateBatch(migration: Migration, query: string, ids: readonly unknown[]): Promise<number> {
-  const { server, collection, isDryRun, onProblem, onWarning } = migration;
+  const { server, collection, isDryRun, onProblem, onWarning, onCleared } = migration;
   const send = (some: readonly unknown[]) => server.ask(query, { collection, ids: some }, { dryRun: isDryRun });
   try {
     const listed = answerType.parse(await send(ids)).migrateDocuments;
-    for (const { _id, problem, isWarning } of listed) {
+    for (const { _id, problem, isWarning, clearedFields } of listed) {
+      for (const field of clearedFields) onCleared(field);
       const report = isWarning ? onWarning : onProblem;
       if (problem !== null) report(_id, problem);
     }

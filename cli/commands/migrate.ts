@@ -76,6 +76,11 @@ async function collectionsWithMigrate(server: Server): Promise<readonly string[]
   return definitionsType.parse(data).collections.flatMap(({ name, definition }) => (definition?.migrate ? name : []));
 }
 
+/** D47 */
+const clearingWarning = (field: string): string =>
+  `migrate clears ${field}, which clients can still write. If an old app removes its value, above all at a server ` +
+  'without migrate, the moved value may stay. To avoid that, let migrate keep the field until no client uses it';
+
 /** @returns the number of documents for which it failed */
 async function migrateCollection(
   server: Server,
@@ -97,13 +102,29 @@ async function migrateCollection(
     };
     const onWarning = (id: string, warning: string) =>
       report.say(printable(`warning: ${collection} ${JSON.stringify(id)}: ${warning}`));
+    const cleared = new Set<string>();
+    const onCleared = (field: string) => {
+      if (!cleared.has(field)) report.say(printable(`warning: ${collection}: ${clearingWarning(field)}`));
+      cleared.add(field);
+    };
     const onBatch = (documents: number) => {
       read += documents;
       report.update(read, read);
     };
     const isDryRun = dryRun === true;
     await migrateAll(
-      { server, collection, batchDocuments: batch, isDryRun, storesDefaults, stopped, onProblem, onWarning, onBatch },
+      {
+        server,
+        collection,
+        batchDocuments: batch,
+        isDryRun,
+        storesDefaults,
+        stopped,
+        onProblem,
+        onWarning,
+        onCleared,
+        onBatch,
+      },
       progress,
     );
   } catch (error) {

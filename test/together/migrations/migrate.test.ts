@@ -263,6 +263,21 @@ describe('tideline migrate', () => {
     expect(stderr).toContain('warning: guarded "stale": first does not follow from contact');
   });
 
+  it.each([
+    ['consuming', 1],
+    ['guarded', 0],
+  ])('D47: for %s, gives %i warning about a cleared field that clients can write', async (people, warnings) => {
+    await clear(people);
+    await site.store(people, ...['a', 'b'].map((_id) => ({ _id, contact })));
+
+    for (const flags of [['--dry-run'], []]) {
+      const { code, stderr } = await site.run(people, '--batch', '1', ...flags);
+
+      expect(code).toBe(0);
+      expect(stderr.match(/warning: \w+: migrate clears contact,/g) ?? []).toHaveLength(warnings);
+    }
+  });
+
   it('continues after a cursor', async () => {
     await clear('guarded');
     await site.store('guarded', ...['a', 'b', 'c', 'd'].map((_id) => ({ _id, contact })));
