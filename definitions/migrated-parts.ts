@@ -35,7 +35,7 @@ export class MovedParts {
   readonly #write: PartialWrite;
   /** The old fields and deprecated members that hold nothing but the written parts. */
   readonly #sources: readonly Path[];
-  /** The parts of these that an ordinary write clears. */
+  /** The parts of these that the write clears, without having seen them there. */
   readonly #clearings: readonly Given[];
   /** Set if a result depends on the parts that are gone. */
   refusal: TransactionConflictError | undefined;
@@ -48,7 +48,10 @@ export class MovedParts {
     const keys = new Set(given.flatMap(({ path }) => path.slice(0, 1)));
     const oldFields = [...keys].filter((key) => isOld(definition, key)).map((key) => [key]);
     const oldMembers = oldMembersOf(definition).filter(([key = '']) => keys.has(key));
-    const unfollowed = earlier ? [] : clearings.filter(({ value }) => value == null || isValueObject(value));
+    // A form sends blank values for an empty field, but only a user names a member to remove.
+    const unfollowed = clearings.filter(({ path, value }) =>
+      earlier ? value === undefined && earlier.hadSeenEmpty(path) : value == null || isValueObject(value),
+    );
     const hasMembers = (source: Path) =>
       isValueObject(valueAt(after.state, source)) || unfollowed.some(({ path }) => isWithin(path, source));
     const hasParts = (path: Path) =>

@@ -1,4 +1,4 @@
-/** An old app stays open after a deploy, and writes without `causality` to a part of a field that has moved. */
+/** An old app stays open after a deploy, and writes to a part of a field that has moved. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import * as t from '../../../definitions/language.ts';
 import { bearer, tokenOf } from '../../server/identity/tokens.ts';
@@ -64,7 +64,7 @@ const person = { first: 'A', last: 'B' };
 const add = (label: string) => edit(`add: { labels: ["${label}"] }`);
 const increment = edit('increment: { hours: 5 }');
 
-const stories = Object.entries<Story>({
+const allStories = Object.entries<Story>({
   additions: { stored: { labels }, writes: [add('c'), add('d')], job: { tags: [...labels, 'c', 'd'] } },
   discards: {
     stored: { labels },
@@ -141,7 +141,11 @@ const stories = Object.entries<Story>({
   },
 });
 
-describe.each(['the command', 'the write'])('D42: an ordinary write to a value that %s has moved', (way) => {
+const ways = ['the command', 'the write'].flatMap((way) => ['an app', 'a device'].map((writer) => [writer, way]));
+
+describe.each(ways)('D42: %s is online, and writes to a value that %s has moved', (writer, way) => {
+  // The server knows that a device has shown a map empty, so its nulls clear nothing: see replacements.test.ts.
+  const stories = allStories.filter(([, { writes }]) => writer === 'an app' || !writes.join().includes('upsertJob'));
   const results = new Map<string, unknown>();
   const refusals = new Map<string, unknown>();
 
@@ -155,18 +159,25 @@ describe.each(['the command', 'the write'])('D42: an ordinary write to a value t
     await site.deploy({ collections: t.defineCollections({ teams, jobs: moving }) });
     const ids = stories.map(([id]) => id);
     if (way === 'the command') await asAdmin(site.at(0), migrating, { ids });
-    const headers = bearer(await tokenOf({ sub: 'ann' }));
+    const token = await tokenOf({ sub: 'ann' });
+    const device = await world.openDevice({ name: 'ann', server: site.at(0), token });
+    const { client } = device.openTab({ sync: [{ collection: 'jobs' }] });
+    await client.synced();
 
     for (const turn of [0, 1]) {
       for (const [id, { writes }] of stories) {
         const write = writes[turn];
         if (write === undefined) continue;
-        const { errors } = await site.at(turn).ask(write, { id }, headers);
+        const { errors = [] } =
+          writer === 'a device'
+            ? await client.execute(write, { id })
+            : await site.at(turn).ask(write, { id }, bearer(token));
         for (const error of errors) refusals.set(id, error.extensions?.code);
       }
       await world.settled();
     }
 
+    for (const { variables, error } of client.status.get().refused) refusals.set(String(variables?.id), error.code);
     await asAdmin(site.at(0), migrating, { ids });
     for (const id of ids) results.set(id, await asAdmin(site.at(0), reading, { id }));
   }, 60_000);

@@ -239,7 +239,7 @@ const stories = Object.entries<Story>({
   'a discard of an own member that has left its map': {
     stored: { car: { make: 'm' } },
     queued: [edit('add: { car: { parts: ["c"] } }'), edit('discard: { car: { parts: ["c"] } }')],
-    inDoubt: { parts: ['c'] },
+    job: { parts: [] },
   },
   'an empty set after an own member that has left its map': {
     stored: { car: { make: 'm' } },
