@@ -8,10 +8,11 @@ import type { DocumentNode } from '../replica/crdt/document-node.ts';
 import { liveEntries } from '../replica/crdt/live-entries.ts';
 import { nodeAt, shownType } from '../replica/crdt/node.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
+import { isBlank } from '../replica/values/blank.ts';
 import { emptyObject, equalValues, isValueObject, type Value } from '../replica/values/value.ts';
 import type { CollectionDefinition } from './definitions.ts';
 import { type Fields, isOld, migrated, without } from './migrate.ts';
-import { isBlank, oldMembersOf } from './migrated-clearings.ts';
+import { oldMembersOf } from './migrated-clearings.ts';
 import { withMember } from './migrated-conflicts.ts';
 import { resultAt } from './migrated-inputs.ts';
 

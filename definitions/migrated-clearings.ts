@@ -2,6 +2,7 @@
 
 import { memoized } from '../common/memoized.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
+import { isBlank } from '../replica/values/blank.ts';
 import { isWithin, type Path } from '../replica/values/keypath.ts';
 import { storedSet } from '../replica/values/sets.ts';
 import { emptyObject, equalValues, isValueObject, type Value } from '../replica/values/value.ts';
@@ -17,12 +18,6 @@ export interface Given {
   readonly value?: Value;
   /** Set for a deprecated member that a written map leaves out. */
   readonly isImplied?: true;
-}
-
-/** Whether a form could send a value for an empty field. */
-export function isBlank(value: Value | undefined): boolean {
-  if (Array.isArray(value)) return value.length === 0;
-  return isValueObject(value) ? Object.keys(value).length === 0 : !value;
 }
 
 /** The keypaths of the deprecated members of fields that are not old. */

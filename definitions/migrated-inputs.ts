@@ -8,6 +8,7 @@ import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import { emptyObject, equalValues, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import type { CollectionDefinition } from './definitions.ts';
 import { type Fields, isOld, migrated, without } from './migrate.ts';
+import { isInOldMember } from './migrated-clearings.ts';
 import {
   type Input,
   inputAt,
@@ -39,6 +40,7 @@ export function withBackfills(
   const sets = operations.filter((operation) => operation.kind === 'set');
   const written = new Set(sets.map(({ path }) => formatKeypath(path)));
   const removed = operations.map(({ path }) => path).filter((path) => !written.has(formatKeypath(path)));
+  if (sets.length === 0) return removed.map((path) => loneRemoval(migration, path));
   const inputsByKey = inputsOfFields(migration, operations, removed);
   const { renamed, lastByMap } = renamedMembers(migration, removed);
   const paired = new Set(renamed.map(({ path }) => formatKeypath(path)));
@@ -54,6 +56,13 @@ export function withBackfills(
     ...[...renamed, ...stampedSets(root, targets)].flatMap((set) => withReset(definition, set)),
     ...removed.map((path) => ({ kind: 'remove', path }) as const),
   ];
+}
+
+/** D49. The new place may have the value already. Without any backfill, the removal would look like a user's. */
+function loneRemoval({ definition, document }: Migration, path: Path): UpdateOperation {
+  const mayMove = isOld(definition, path[0] ?? '') || isInOldMember(definition, path);
+  const [input] = mayMove ? inputAt(document.state.root, path, 'removed') : [];
+  return { kind: 'remove', path, backfill: input && { kind: 'move', path, source: sourceOf(input.last) } };
 }
 
 /** M18. A number becomes a counter only where nothing is shown. */

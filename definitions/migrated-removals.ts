@@ -10,11 +10,12 @@ import { byArrival, type Stamp } from '../replica/crdt/stamp.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { SeenDocument } from '../replica/transaction.ts';
+import { isBlank } from '../replica/values/blank.ts';
 import { formatKeypath, isWithin, type Path } from '../replica/values/keypath.ts';
 import { emptyObject, equalValues, isValueObject, type Value } from '../replica/values/value.ts';
 import type { CollectionDefinition } from './definitions.ts';
 import { type Fields, isOld, migrated, without } from './migrate.ts';
-import { type Given, isBlank, isInOldMember, oldMembersOf, sampleOf } from './migrated-clearings.ts';
+import { type Given, isInOldMember, oldMembersOf, sampleOf } from './migrated-clearings.ts';
 import { withMember } from './migrated-conflicts.ts';
 import {
   type Difference,
@@ -45,6 +46,8 @@ export interface MigratedDocument {
   readonly found: StoredDocument;
   readonly before: StoredDocument;
   readonly seen: SeenDocument;
+  /** D48. Whether an edit may be a value that has moved at its arrival, although its null is gone. */
+  mayHaveArrived?(stamp: Stamp): boolean;
   /** Whether the write itself says what a node becomes. */
   isNamed(path: Path): boolean;
 }
@@ -263,13 +266,14 @@ export class MovedRemovals {
 
   /** Whether a node has a value, and nothing that the client knows as an edit of that node. */
   #isMovedFrom(source: Path, path: Path): boolean {
-    const { definition, found, before, seen, isNamed } = this.#document;
+    const { definition, found, before, seen, isNamed, mayHaveArrived } = this.#document;
     if (isNamed(path) || valueAt(before.state, path) == null) return false;
     const node = nodeAt(found.state.root, source.slice(0, 1));
     const nulls = (node?.registers ?? []).map(({ stamp }) => stamp);
     const own = isOld(definition, source[0] ?? '') ? stampsAt(node).filter(seen.isUnconfirmed) : [];
     const movers = distinctDots([...nulls, ...own]);
-    return stampsIn(before, path).every((stamp) => !isEdit(stamp) || isAmong(movers, stamp) || !seen.has(stamp));
+    const hasArrived = (stamp: Stamp) => isAmong(movers, stamp) || mayHaveArrived?.(stamp);
+    return stampsIn(before, path).every((stamp) => !isEdit(stamp) || hasArrived(stamp) || !seen.has(stamp));
   }
 
   /** The former value is gone, so each migrated value stands in for it. Only a plain move gives that value again. */

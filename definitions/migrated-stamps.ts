@@ -4,6 +4,7 @@ import type { DocumentNode } from '../replica/crdt/document-node.ts';
 import { type LiveEntry, liveEntries } from '../replica/crdt/live-entries.ts';
 import { isLive, nodeAt, shownType } from '../replica/crdt/node.ts';
 import { isSameDot } from '../replica/crdt/observed.ts';
+import { isRestored } from '../replica/crdt/originals.ts';
 import { byArrival, type Stamp } from '../replica/crdt/stamp.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
@@ -44,10 +45,13 @@ export const lastInput = (inputs: readonly Input[]): Input | undefined =>
 
 /** Whether a field has an edit that came after all entries of another field. Two logs compare only by time. */
 export function isWrittenAfter(root: DocumentNode, key: string, otherKey: string): boolean {
-  const last = lastEntry(liveEntries(root, [key]).filter(({ stamp }) => isEdit(stamp)))?.stamp;
+  const edits = liveEntries(root, [key]).filter(({ stamp }) => isEdit(stamp));
+  const last = lastEntry(edits.toSorted((a, b) => a.stamp.time - b.stamp.time))?.stamp;
   if (last === undefined) return false;
+  // H24. The entries of one undo have the times of their originals.
+  const hasOrder = (stamp: Stamp) => stamp.log === last.log && !(isRestored(last) && isSameDot(stamp, last));
   return liveEntries(root, [otherKey]).every(({ stamp }) =>
-    stamp.log === last.log ? byArrival(stamp, last) < 0 : stamp.time < last.time,
+    hasOrder(stamp) ? byArrival(stamp, last) < 0 : stamp.time < last.time,
   );
 }
 

@@ -1,21 +1,25 @@
 /** D43. Finds the moved values that a logged removal has missed. docs/internals/migrations.md */
 import { migrationLimits } from '../common/limits/migrations.ts';
-import { isMoved } from '../replica/crdt/backfill.ts';
+import { isEdit, isMoved } from '../replica/crdt/backfill.ts';
 import type { WireOperation } from '../replica/crdt/delta.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import type { DocumentState } from '../replica/crdt/document-node.ts';
 import { liveEntries } from '../replica/crdt/live-entries.ts';
+import { nodeAt } from '../replica/crdt/node.ts';
 import { isAmong } from '../replica/crdt/observed.ts';
 import type { Stamp } from '../replica/crdt/stamp.ts';
 import { withoutFields } from '../replica/crdt/without-fields.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
-import { knowledgeOf, type LateRemoval } from '../replica/migration/late-removals.ts';
+import { type Finding, hadSeen, knowledgeOf, type LateRemoval } from '../replica/migration/late-removals.ts';
+import { spokeOf } from '../replica/names/spoke-names.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
+import { isCompleted, type Remainder } from '../replica/undo/completed-moves.ts';
+import { isOfClient } from '../replica/undo/restored-stamps.ts';
 import { formatKeypath, isWithin, overlaps, type Path } from '../replica/values/keypath.ts';
-import type { Versions } from '../replica/versions.ts';
+import type { DocumentVersion, Versions } from '../replica/versions.ts';
 import type { CollectionDefinition } from './definitions.ts';
 import { isOld, migrated, without } from './migrate.ts';
-import { differencesAt } from './migrated-differences.ts';
+import { differencesAt, sumsOf } from './migrated-differences.ts';
 import { renamedDiscards, resultAt } from './migrated-inputs.ts';
 import { MovedRemovals } from './migrated-removals.ts';
 import { fieldBelow, rootOf } from './values.ts';
@@ -23,6 +27,8 @@ import { fieldBelow, rootOf } from './values.ts';
 export interface MissedMove {
   /** The nodes that the removal should have taken. */
   readonly paths: readonly Path[];
+  /** What the sums are without the removed value. */
+  readonly remainders: readonly Remainder[];
   /** Whether a value stays that the writer may have meant. */
   readonly isInDoubt: boolean;
 }
@@ -34,18 +40,32 @@ interface Cleared {
   readonly isCertain: boolean;
 }
 
-const nothing: MissedMove = { paths: [], isInDoubt: false };
+const nothing: MissedMove = { paths: [], remainders: [], isInDoubt: false };
+
+/** Narrows the removal of a map to its members, if the map also has entries that must stay. */
+function separated(
+  state: DocumentState,
+  target: UpdateOperation,
+  isMissed: (stamp: Stamp) => boolean,
+): readonly UpdateOperation[] {
+  const { kind, path } = target;
+  const map = kind === 'remove' && nodeAt(state.root, path)?.map;
+  if (!map || liveEntries(state.root, path).every(({ stamp }) => isMissed(stamp))) return [target];
+  return [...map.keys()].flatMap((key) => separated(state, { kind: 'remove', path: [...path, key] }, isMissed));
+}
 
 /** Serves one operation of a late removal. */
 export class MissedMoves {
   readonly #definition: CollectionDefinition;
   readonly #removal: LateRemoval;
   readonly #operation: WireOperation;
+  readonly #finding: Finding;
 
   constructor(definition: CollectionDefinition, removal: LateRemoval, operation: WireOperation) {
     this.#definition = definition;
     this.#removal = removal;
     this.#operation = operation;
+    this.#finding = removal.findings[removal.missed.indexOf(operation)] ?? { wasLive: false, arrived: [] };
   }
 
   /** @throws {StoreUnavailableError} */
@@ -59,21 +79,32 @@ export class MissedMoves {
     const found = { ...present, state: withoutFields(present.state, [path]) };
     const isNamed = (target: Path) => written.some((other) => overlaps(other, target));
     const stampsAt = (target: Path) => liveEntries(present.state.root, target).map(({ stamp }) => stamp);
-    const isMissed = (stamp: Stamp) => isMoved(stamp) && this.#hadSeen(stamp);
+    const isMissed = this.#isMissed;
+    const mayHaveArrived = this.#mayHaveArrived;
+    const mayBeMissed = (stamp: Stamp) => isMissed(stamp) || mayHaveArrived(stamp);
+    const sums = this.#sumsIn(found);
     // D38. A moved number has the stamp of its last count alone.
     const isReset = fieldBelow(rootOf(definition), path)?.kind === 'counter';
-    if (!stampsAt([]).some(isReset ? isMoved : isMissed)) return nothing;
+    const isCandidate = (stamp: Stamp) => mayBeMissed(stamp) || (isReset && isMoved(stamp));
+    if (sums.length === 0 && !stampsAt([]).some(isCandidate)) return nothing;
+    if (sums.length > 0 && this.#isCompleted(versions)) return nothing;
     const isDiscard =
       !isOld(definition, path[0] ?? '') && fieldBelow(rootOf(definition), path.slice(0, -1))?.kind === 'setOf';
     const cleared: Cleared | undefined = isDiscard ? { isCertain: true } : this.#cleared(versions);
     if (cleared === undefined) return nothing;
 
     const seen = { has: this.#hadSeen, isUnconfirmed: () => false, state: () => cleared.state };
-    const moved = new MovedRemovals({ definition, found, before: found, seen, isNamed });
+    const moved = new MovedRemovals({ definition, found, before: found, seen, isNamed, mayHaveArrived });
     const followed = isDiscard ? renamedDiscards(definition, found, [path]) : moved.follow([{ path }]);
+    const isSum = (target: UpdateOperation) => sums.includes(target.path[0] ?? '');
+    const ofSums = followed.filter(isSum);
+    const isExact = cleared.isCertain && isIntact && cleared.state !== undefined && this.#hadSeenAll(cleared.state);
+    const remainders = isExact ? ofSums.filter((target) => target.kind === 'set') : [];
     const due = followed
+      .filter((target) => !isSum(target))
       .flatMap((target) => (replacement.length > 0 ? this.#leftOut(present, target) : target))
-      .filter((target) => !isNamed(target.path) && stampsAt(target.path).some(isMissed));
+      .flatMap((target) => separated(present.state, target, isMissed))
+      .filter((target) => !isNamed(target.path) && stampsAt(target.path).some(mayBeMissed));
     const isRequired = (target: Path) => definition.required?.some((required) => isWithin(required, target));
     const rewritten = new Set(followed.flatMap((target) => (target.kind === 'set' ? formatKeypath(target.path) : [])));
     const paths = due
@@ -82,10 +113,8 @@ export class MissedMoves {
       .filter(
         (target) => stampsAt(target).every(isMissed) && !isRequired(target) && !rewritten.has(formatKeypath(target)),
       );
-    return {
-      paths,
-      isInDoubt: paths.length < due.length || moved.refusal !== undefined || (isReset && moved.hasDoubts),
-    };
+    const leavesValue = paths.length < due.length || (ofSums.length > 0 && remainders.length === 0);
+    return { paths, remainders, isInDoubt: leavesValue || moved.refusal !== undefined || (isReset && moved.hasDoubts) };
   }
 
   /** Narrows a removal to what a replacement does not give again. The next backfill moves the new value (D46). */
@@ -98,34 +127,77 @@ export class MissedMoves {
   }
 
   readonly #hadSeen = (stamp: Stamp): boolean => {
-    const { observed } = this.#operation;
-    return observed ? isAmong(observed, stamp) : this.#removal.writer.covers(stamp);
+    const { replaced = [], arrived } = this.#finding;
+    return hadSeen(this.#removal, this.#operation, stamp) || isAmong(replaced, stamp) || isAmong(arrived, stamp);
+  };
+
+  readonly #isMissed = (stamp: Stamp): boolean =>
+    (isMoved(stamp) && this.#hadSeen(stamp)) || isAmong(this.#finding.arrived, stamp);
+
+  /** D48. The keys of the edited fields to which the function may have added the cleared value. */
+  #sumsIn(document: StoredDocument): readonly string[] {
+    const { kind, path } = this.#operation;
+    // A form's second null finds its first null, which has added nothing to a sum.
+    const mayBeRepeated = kind === 'assign' && this.#finding.arrived.length > 0;
+    const mayHoldValue = mayBeRepeated ? this.#mayHaveArrived : isEdit;
+    return sumsOf(this.#definition, document, path).filter((key) =>
+      liveEntries(document.state.root, [key]).some(({ stamp }) => mayHoldValue(stamp)),
+    );
+  }
+
+  #hadSeenAll({ root }: DocumentState): boolean {
+    return liveEntries(root, this.#operation.path).every(({ stamp }) => this.#hadSeen(stamp));
+  }
+
+  /** D33. Only the client's last value has left its null. The results of its former values look like edits. */
+  readonly #mayHaveArrived = (stamp: Stamp): boolean => {
+    const client = this.#removal.writer.earlier?.client;
+    if (client === undefined || this.#finding.arrived.length === 0) return false;
+    return isOfClient(stamp, client) && this.#hadSeen(stamp);
   };
 
   /** Undefined if the writer had seen the keypath empty. */
   #cleared(versions: Versions): Cleared | undefined {
     const { kind, path, observed } = this.#operation;
+    const { wasLive, arrived, replaced } = this.#finding;
+    const { lastWrite, writer } = this.#removal;
     const hasHistory = versions.status() !== undefined;
-    const { lastWrite } = this.#removal;
-    if (!observed && lastWrite === 'seen') return undefined;
+    const isSightExact = observed !== undefined || replaced !== undefined;
+    if (!isSightExact && lastWrite === 'seen') return undefined;
     let isCertain = true;
-    for (const state of hasHistory ? this.#formerStates(versions) : []) {
-      const entries = liveEntries(state.root, path);
-      if (entries.some(({ stamp }) => this.#hadSeen(stamp))) return { state, isCertain };
-      const knowledge = observed ? 'unseen' : knowledgeOf(this.#removal, state.lastStamp);
+    let isVacant = false;
+    // D33. No state has a value that has moved at its arrival.
+    for (const state of hasHistory && arrived.length === 0 ? this.#formerStates(versions) : []) {
+      const entries = valueAt(state, path) == null ? [] : liveEntries(state.root, path);
+      if (isVacant && entries.some(({ stamp }) => this.#hadSeen(stamp))) return { state, isCertain };
+      isVacant ||= entries.length === 0;
+      const knowledge = isSightExact ? 'unseen' : knowledgeOf(this.#removal, state.lastStamp);
       if (knowledge === 'seen') return undefined;
       if (knowledge === 'unconfirmed') isCertain = false;
+      // S30. Only a spoke may know a later state without the transactions that led there.
+      else if (spokeOf(writer.origin) === undefined) isCertain = true;
     }
+    if (replaced) return { isCertain: true };
     // H37. Only a site with history logs the removal of a missing value.
-    return { isCertain: kind === 'remove' && (observed !== undefined || !hasHistory) };
+    return { isCertain: kind === 'remove' && (observed !== undefined || !(hasHistory || wasLive)) };
+  }
+
+  /** A sum may have come back to its former value, so only the history tells that another replica has done the work. */
+  #isCompleted(versions: Versions): boolean {
+    const [removal] = this.#versionsUpToRemoval(versions);
+    return removal !== undefined && isCompleted(removal, this.#operation.path, versions);
+  }
+
+  /** Newest first. */
+  #versionsUpToRemoval(versions: Versions): Iterable<DocumentVersion> {
+    const [first] = versions.ofTransaction(this.#removal.transaction) ?? [];
+    return first ? versions.ofDocument(this.#removal, first.firstNumber + first.documents) : [];
   }
 
   /** The states before the removal, newest first. */
   *#formerStates(versions: Versions): Generator<DocumentState> {
-    const [first] = versions.ofTransaction(this.#removal.transaction) ?? [];
-    if (first === undefined) return;
     let left: number = migrationLimits.migrateTrials;
-    for (const version of versions.ofDocument(this.#removal, first.firstNumber + first.documents)) {
+    for (const version of this.#versionsUpToRemoval(versions)) {
       const state = version.stateBefore();
       if (state === undefined || left === 0) return;
       left -= 1;

@@ -6,6 +6,8 @@ export const migrationLimits = {
   migrateRounds: 32,
   /** The fields, and the members, of a document whose results are traced. Each costs further calls of the function. */
   migrateTrials: 256,
+  /** The fields of a site from which values have moved. A replica forgets the oldest: a schema has far fewer. */
+  vacatedFields: 1024,
   /** The note of a removal that waits to follow a moved value: its keypaths. A longer note only names its document. */
   lateRemovalBytes: 64 * 1024,
   /** All such notes, which a replica holds in memory too: some 15,000 removals. */

@@ -12,31 +12,21 @@ import type { DotName, Floor, WireOperation } from './delta.ts';
 import type { DocumentNode, DocumentState } from './document-node.ts';
 import { floorsOf } from './floors.ts';
 import { Edit } from './map.ts';
+import { MoveHints } from './move-hints.ts';
 import { isLive, nodeAt, sameNode } from './node.ts';
 import { distinctDots, isAmong, naming } from './observed.ts';
 import { isRestored } from './originals.ts';
+import type { Sight } from './sight.ts';
 import { byArrival, Stamp } from './stamp.ts';
 import { RegisterNode } from './tree.ts';
 import type { Writer } from './version.ts';
 import { NarrowWriter } from './writers.ts';
 
-/** What a client had seen of one document. */
-export interface Sight {
-  /** True if that is the whole document, as far as this is known without a look at its entries. */
-  readonly isWhole: boolean;
-  /** Whether the client had seen an entry, or has written it. */
-  has(stamp: Stamp): boolean;
-  /** H24. Whether the original of a restored entry was not found, so that `has` may be wrong to say no. */
-  isInDoubt?(stamp: Stamp): boolean;
-  /** The document as the client's token shows it; undefined if that is not known any more. */
-  stateThen(): DocumentState | undefined;
-  /** H37. The newest version in the history that is not after the client's token or, without a token, its time. */
-  seenVersion?(): DocumentState | undefined;
-}
-
 const presentRoot: WireOperation = { kind: 'makeMap', path: [], isDefault: false };
 
 export class SeenPart {
+  /** Undefined for a document that the transaction creates. */
+  readonly hints: MoveHints | undefined;
   readonly #writer: Writer;
   readonly #sight: Sight;
   /**
@@ -45,8 +35,6 @@ export class SeenPart {
   readonly #unseen: readonly DotName[];
   /** H24. An undo's entries stand for those of many dots, so each is judged alone. */
   #hasUnseenRestored = false;
-  /** D43. The dots of the moved entries whose sources the client had seen. */
-  readonly #moved: readonly DotName[];
   /** Undefined while the client had seen the whole document. */
   #part: { root: DocumentNode | undefined; readonly edit: Edit } | undefined;
 
@@ -63,7 +51,7 @@ export class SeenPart {
         else unseen.push(stamp);
       });
     this.#unseen = distinctDots(unseen);
-    this.#moved = distinctDots(moved);
+    this.hints = state && new MoveHints(writer, sight, distinctDots(moved));
     this.restart(state);
   }
 
@@ -122,31 +110,13 @@ export class SeenPart {
   }
 
   /** H37. Names what the client had seen at a path that others have written since. An undo may restore that. */
-  removalOfReplaced(whole: DocumentNode | undefined, path: Path): WireOperation | undefined {
+  removalOfReplaced(whole: DocumentNode | undefined, path: Path, hint?: WireOperation): WireOperation | undefined {
     const then = !this.#sight.isWhole && nodeAt(this.#sight.seenVersion?.()?.root, path);
     if (!then || sameNode(then, nodeAt(whole, path))) return undefined;
     const [stamps, kept] = [stampsOf(then), this.#keptBy(whole, { kind: 'remove', path, floors: [] })];
     const seen = stamps.filter((stamp) => this.#sight.has(stamp) && !isAmong(kept, stamp));
     const floors = seen.length === stamps.length ? floorsOf(then, path, true) : [];
-    const moved = nodeAt(whole, path) ? [] : this.#moved;
-    return { observed: distinctDots([...seen, ...moved]), kind: 'remove', path, floors };
-  }
-
-  /**
-   * D43. Drops nothing, but tells the replicas with `migrate` that the client has cleared a value that may have moved.
-   * @param by a form also sends null or an empty map for an empty field, so these need the client's state to count
-   */
-  removalOfMoved(
-    whole: DocumentNode | undefined,
-    path: Path,
-    by: 'remove' | 'null' | 'map',
-  ): WireOperation | undefined {
-    const observed = this.#moved;
-    if (observed.length === 0 || nodeAt(whole, path)) return undefined;
-    const then = this.#sight.stateThen() ?? this.#sight.seenVersion?.();
-    if (!then && by !== 'remove') return { observed, kind: 'assign', path, value: null, floors: [], isDefault: false };
-    const hadValue = !then || isLive(nodeAt(then.root, path));
-    return hadValue ? { observed, kind: 'remove', path, floors: [] } : undefined;
+    return { observed: distinctDots([...seen, ...(hint?.observed ?? [])]), kind: 'remove', path, floors };
   }
 
   /** H24. @throws {TransactionConflictError} it is not known whether the client had seen a restored entry */

@@ -1,7 +1,7 @@
 /** Turns users' writes into wire operations, based on what the writer sees. docs/internals/data-model.md, "Writes". */
 
 import { BadUserInputError, IdImmutableError } from '../../common/errors.ts';
-import { isWithin, type Path } from '../values/keypath.ts';
+import { isWithin, type Path, pathBelow } from '../values/keypath.ts';
 import { equalValues, isValueObject, levelsOf, type Value, type ValueObject } from '../values/value.ts';
 import { applyEffect, applyOperation } from './apply.ts';
 import type { Backfill, Backfilling } from './backfill.ts';
@@ -11,8 +11,9 @@ import type { DocumentNode, DocumentState } from './document-node.ts';
 import { floorsOf } from './floors.ts';
 import { Edit } from './map.ts';
 import { counterIsLive, emptyNode, isLive, mapIsLive, nodeAt, shownType } from './node.ts';
-import { SeenPart, type Sight } from './seen-part.ts';
+import { SeenPart } from './seen-part.ts';
 import { shownValue } from './shown.ts';
+import type { Sight } from './sight.ts';
 import type { Totals } from './totals.ts';
 import { CounterNode, RegisterNode } from './tree.ts';
 import { type IsCounter, isKept, type UpsertOptions } from './upsert-options.ts';
@@ -260,8 +261,8 @@ export class DocumentDraft {
   }
 
   #clear(path: Path, node: DocumentNode | undefined, by: 'remove' | 'map'): void {
-    const replaced = this.keepsHistory && this.#earlier?.removalOfReplaced(this.#root, path);
-    const former = replaced || this.#earlier?.removalOfMoved(this.#root, path, by);
+    const hint = this.#earlier?.hints?.ofClearing(this.#root, path, by === 'remove');
+    const former = (this.keepsHistory && this.#earlier?.removalOfReplaced(this.#root, path, hint)) || hint;
     if (node || former || (this.keepsHistory && by === 'remove')) this.#reset(path, node ?? emptyNode);
     if (former) this.#apply(former);
   }
@@ -368,8 +369,8 @@ export class DocumentDraft {
   }
 
   #assign(path: Path, node: DocumentNode | undefined, value: Value, isDefault: boolean): void {
-    const moved = !value && !isDefault && this.#earlier?.removalOfMoved(this.#root, path, 'null');
-    if (moved) this.#apply(moved);
+    const hint = !isDefault && this.#earlier?.hints?.ofAssignment(this.#root, path, value);
+    if (hint) this.#apply(hint);
     const floors = node === undefined || node instanceof RegisterNode ? nothing : floorsOf(node, path, false);
     this.#apply({ kind: 'assign', path, value, floors, isDefault });
   }
@@ -395,6 +396,3 @@ export class DocumentDraft {
     if (operation.kind !== 'remove') earlier?.checkSiblings(this.#root, operation.path);
   }
 }
-
-/** A literal array has no spare capacity; an array from a spread has. */
-const pathBelow = (path: Path, key: string): Path => (path.length === 0 ? [key] : [...path, key]);

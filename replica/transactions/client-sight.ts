@@ -9,7 +9,8 @@ import { documentExists, stampsInNode, touchPosition } from '../crdt/document.ts
 import type { DocumentState } from '../crdt/document-node.ts';
 import { nodeAt } from '../crdt/node.ts';
 import { isRestored } from '../crdt/originals.ts';
-import { forEachStamp, type Sight } from '../crdt/seen-part.ts';
+import { forEachStamp } from '../crdt/seen-part.ts';
+import type { Sight } from '../crdt/sight.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import { type Context, covers, type Dot, type Earlier, noOthers, type Position, type Time } from '../crdt/version.ts';
 import { anyTombstoneOf, awaitsErasure, type ErasureMark, erasureAt, type OwnersOf } from '../erasure/tombstones.ts';
@@ -83,11 +84,20 @@ export class ClientSight implements MissedRemovals {
     const { basedOn, collections } = this.#write;
     const isBased = basedOn !== undefined && (collections?.includes(collection) ?? true);
     const token = isBased ? this.#token : undefined;
+    const isUnconfirmed = (stamp: Stamp) => this.#isUnconfirmed(collection, stamp);
+    const vacancyOf = (key: string) => this.#vacancyOf(collection, key);
     // W4. A token shows no evicted document.
     if (token === undefined || state === undefined || (hidden && token.evicted)) {
       const has = (stamp: Stamp) => isKnown(stamp) || (!isBased && this.#isOlder(stamp));
       const seenVersion = this.#versionBy({ collection, id }, isBased ? undefined : (stamp) => this.#isOlder(stamp));
-      return { isWhole: false, has: withCreation(has, state), stateThen: () => undefined, seenVersion };
+      return {
+        isWhole: false,
+        has: withCreation(has, state),
+        stateThen: () => undefined,
+        seenVersion,
+        isUnconfirmed,
+        vacancyOf,
+      };
     }
     const position = seenPosition(token, id, state);
     const context: Context = { log: token.log, position, numberBefore: 0, others: token.journaled };
@@ -96,6 +106,8 @@ export class ClientSight implements MissedRemovals {
     return {
       isWhole: lastStamp.log === token.log && lastStamp.position <= position,
       has: withCreation((stamp) => isKnown(stamp) || shows(stamp) === true, state),
+      isUnconfirmed,
+      vacancyOf,
       isInDoubt: (stamp) => shows(stamp) === undefined,
       stateThen: () => this.#stateAt(context, collection, id),
       seenVersion: this.#versionBy({ collection, id }, (stamp) =>
@@ -109,7 +121,7 @@ export class ClientSight implements MissedRemovals {
     const isShown = (stamp: Stamp) => this.hasSeen(collection, stamp, stamp.time);
     return {
       has: sight.has,
-      isUnconfirmed: (stamp) => this.#isOwn(stamp) && !isShown(stamp),
+      isUnconfirmed: (stamp) => this.#isUnconfirmed(collection, stamp),
       // The time of an earlier write says nothing of its arrival.
       hasReceived: (stamp) => this.hasSeen(collection, stamp, stamp.isEarlier ? state.lastStamp.time : stamp.time),
       state: () => (isShown(state.lastStamp) ? state : (sight.stateThen() ?? sight.seenVersion?.())),
@@ -246,6 +258,16 @@ export class ClientSight implements MissedRemovals {
     const { client, isDefaultClient } = this.#write;
     if (client === undefined || !isOfClient(stamp, client)) return false;
     return !isDefaultClient || !stamp.isEarlier || this.#isOlder(stamp);
+  }
+
+  #isUnconfirmed(collection: string, stamp: Stamp): boolean {
+    return this.#isOwn(stamp) && !this.hasSeen(collection, stamp, stamp.time);
+  }
+
+  #vacancyOf(collection: string, key: string): 'yes' | 'no' | 'unknown' {
+    const { removalNotes, hub } = this.#prefix;
+    if (removalNotes.isVacated(collection, key)) return 'yes';
+    return hub.settings.shared.includes(collection) ? 'unknown' : 'no';
   }
 
   #isOlder({ time }: Pick<Stamp, 'time'>): boolean {

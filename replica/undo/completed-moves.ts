@@ -1,8 +1,9 @@
 /** H47. The completion of a late removal (D43) is a part of that removal. docs/internals/undo.md */
 import { isMoved } from '../crdt/backfill.ts';
 import type { Intent } from '../crdt/delta.ts';
+import type { DocumentState } from '../crdt/document-node.ts';
 import { liveEntries } from '../crdt/live-entries.ts';
-import { isLive, nodeAt, sameNode } from '../crdt/node.ts';
+import { isLive, livenessOf, nodeAt, sameNode } from '../crdt/node.ts';
 import { distinctDots, isAmong } from '../crdt/observed.ts';
 import { withoutFields } from '../crdt/without-fields.ts';
 import { DraftWriter } from '../crdt/writers.ts';
@@ -10,12 +11,27 @@ import { DocumentDraft } from '../crdt/writes.ts';
 import { completionPrefix, type Write } from '../crdt/written-paths.ts';
 import type { Steps } from '../environment/turns.ts';
 import { isWithin, type Path } from '../values/keypath.ts';
-import type { DocumentVersion } from '../versions.ts';
+import { equalValues, type Value } from '../values/value.ts';
+import type { DocumentVersion, Versions } from '../versions.ts';
 import type { Lineages } from './lineage.ts';
 import { type CompletedMove, copy, type ReorderedVersion } from './reordered-removal.ts';
-import { type MaybeNode, removalOf } from './restoration.ts';
+import { type MaybeNode, removalOf, typeOf } from './restoration.ts';
 
 type LoggedMove = CompletedMove & { readonly completion: DocumentVersion };
+
+/** D48. What is left of a sum. */
+export interface Remainder {
+  readonly path: Path;
+  readonly value: Value;
+}
+
+/** Gives a sum its remainder, after the completion has taken the sum. */
+export function leaving({ path, value }: Remainder, root: MaybeNode): Intent {
+  const common = { observed: [], path, isDefault: false };
+  return typeOf(nodeAt(root, path)) === 'COUNTER'
+    ? { kind: 'makeCounter', base: Number(value), ...common }
+    : { kind: 'assign', value, floors: [], ...common };
+}
 
 /** The operations of a completion. The first drops nothing, and names the removal. */
 export function completing({ removal, source, taken }: CompletedMove, root: MaybeNode): readonly Intent[] {
@@ -28,7 +44,7 @@ export function completing({ removal, source, taken }: CompletedMove, root: Mayb
 
 /** Undefined for a completion of H35, and if another replica's completion had taken all. */
 export function moveIn(completion: DocumentVersion): LoggedMove | undefined {
-  const [name = [], ...paths] = completion.writes.map(({ path }) => path);
+  const [name = [], ...paths] = completion.writes.filter(({ kind }) => kind === 'remove').map(({ path }) => path);
   const key = name.at(-1);
   if (!key?.startsWith(completionPrefix)) return undefined;
   const root = completion.stateBefore()?.root;
@@ -50,6 +66,12 @@ export function* movesOf(version: DocumentVersion, lineages: Lineages): Steps<re
   return moves;
 }
 
+/** Whether a removal has got its completion at a keypath. */
+export function isCompleted(removal: DocumentVersion, source: Path, versions: Versions): boolean {
+  const name = [...source, completionPrefix + removal.transaction];
+  return [...versions.completionsAfter(removal)].some(({ writes }) => equalValues(writes[0]?.path, name));
+}
+
 /** A version as if it had removed the moved values itself. */
 export function* withMoves(version: ReorderedVersion, lineages: Lineages): Steps<ReorderedVersion> {
   const moves = yield* movesOf(version, lineages);
@@ -67,7 +89,7 @@ export function* withMoves(version: ReorderedVersion, lineages: Lineages): Steps
   const taken = moves.flatMap((move) => move.taken);
   const before = draft.state;
   const logged = version.stateAfter();
-  const after = logged && withoutFields(logged, taken);
+  const after = logged && moves.reduce(withRemainders, withoutFields(logged, taken));
   return {
     ...version,
     moves,
@@ -77,6 +99,17 @@ export function* withMoves(version: ReorderedVersion, lineages: Lineages): Steps
     stateBefore: () => before,
     stateAfter: () => after,
   };
+}
+
+/** D48. A sum is a top-level field. */
+function withRemainders(state: DocumentState, { completion }: LoggedMove): DocumentState {
+  const root = completion.stateAfter()?.root;
+  const map = state.root.map?.copy();
+  for (const { kind, path } of completion.writes) {
+    const node = kind !== 'remove' && nodeAt(root, path);
+    if (node) map?.setChild(path[0] ?? '', node, livenessOf(map.get(path[0] ?? '')), livenessOf(node));
+  }
+  return map ?? state;
 }
 
 /** The other keypaths at which a write counts: an undo takes both places of a moved value for one. */

@@ -102,3 +102,6 @@ export const isWithin = (path: Path, other: Path): boolean =>
 
 /** Whether one of two paths is within the other. */
 export const overlaps = (one: Path, other: Path): boolean => isWithin(one, other) || isWithin(other, one);
+
+/** A literal array has no spare capacity; an array from a spread has. */
+export const pathBelow = (path: Path, key: string): Path => (path.length === 0 ? [key] : [...path, key]);

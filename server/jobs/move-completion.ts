@@ -8,9 +8,9 @@ import type { LateRemoval, LateRemovals, PendingRemoval } from '../../replica/mi
 import { asStored, type StoredDocument, storedRoot } from '../../replica/query/stored-document.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
-import { completing } from '../../replica/undo/completed-moves.ts';
+import { completing, leaving } from '../../replica/undo/completed-moves.ts';
 import { lastUndo } from '../../replica/undo/lineage.ts';
-import { formatKeypath } from '../../replica/values/keypath.ts';
+import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
 import { completionAuthor } from '../../replica/versions.ts';
 import { actorOf, isPassing, type JobAccess } from './tools.ts';
 import { Alarm, wait } from './waiting.ts';
@@ -30,6 +30,9 @@ const restMilliseconds = 3_600_000;
 const retryMilliseconds = 1_000;
 const warning =
   'a write may have cleared a value that migrate has moved, and the moved value stays: check the document, and deploy migrate to all replicas and spokes';
+
+const takenBy = (missed: MissedMove | undefined): readonly Path[] =>
+  missed ? [...missed.paths, ...missed.remainders.map(({ path }) => path)] : [];
 
 /** Never rejects. */
 export async function completeMoves(options: MoveCompletionOptions, signal: AbortSignal): Promise<void> {
@@ -69,7 +72,7 @@ async function completeAll(
     try {
       const missed = await complete(options, pending, removal, operation);
       if (missed?.isInDoubt) logger.warn(fields, warning);
-      else hasUnknown ||= !missed?.paths.length;
+      else hasUnknown ||= takenBy(missed).length === 0;
     } catch (err) {
       if (isPassing(err)) throw err;
       logger.warn({ err, ...fields }, warning);
@@ -98,15 +101,20 @@ async function complete(
       writer.get(lastUndo.collection, lastUndo.id);
       writer.require(lastUndo.collection, lastUndo.id);
     }
+    // Of several replicas, only the first may write a remainder.
+    if (missed?.remainders.length && writer.get(collection, id)) writer.require(collection, id);
     const document = writer.get(collection, id);
     // Somebody may have edited the node since.
     missed = findIn(document);
-    if (!missed?.paths.length) return [];
-    const move = { removal: removal.transaction, source: operation.path, taken: missed.paths };
+    const taken = takenBy(missed);
+    if (taken.length === 0) return [];
+    const move = { removal: removal.transaction, source: operation.path, taken };
+    const root = storedRoot(document);
+    const remainders = missed?.remainders.map((remainder) => leaving(remainder, root)) ?? [];
     writer.beginUndo({ earlier: { time: writer.time, client: undefined } });
-    for (const intent of completing(move, storedRoot(document))) writer.redo(collection, id, intent);
+    for (const intent of [...completing(move, root), ...remainders]) writer.redo(collection, id, intent);
     return [];
   }
-  if (missed?.paths.length) await access.write(actor, undefined, (_, transaction) => transaction.request(write));
+  if (takenBy(missed).length > 0) await access.write(actor, undefined, (_, transaction) => transaction.request(write));
   return missed;
 }

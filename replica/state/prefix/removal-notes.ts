@@ -7,30 +7,34 @@ import { migrationLimits } from '../../../common/limits/migrations.ts';
 import { snapshotLimits } from '../../../common/limits/snapshots.ts';
 import type { ChunkRecord } from '../../codec/chunk-codec.ts';
 import { decodeDelta, encodeDelta } from '../../codec/delta-codec.ts';
-import { type Delta, type DocumentOperations, keyOf } from '../../crdt/delta.ts';
+import { type Delta, type DocumentName, type DocumentOperations, keyOf } from '../../crdt/delta.ts';
 import { documentExists } from '../../crdt/document.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Ancestry } from '../../crdt/version.ts';
 import { DeltaWriter } from '../../crdt/writers.ts';
 import { atOnce } from '../../environment/turns.ts';
-import { type LateRemoval, lateRemovalIn, mayHaveMissed, type PendingRemoval } from '../../migration/late-removals.ts';
+import type { LateRemoval, PendingRemoval, Replacement } from '../../migration/late-removals.ts';
+import { hasValue, MissedClearings, type MissedPart, mayHaveMissed } from '../../migration/missed-clearings.ts';
 import { eventIdOf, hashedId } from '../../names/event-id.ts';
 import { recordDocument, recordIn } from '../../sites/records.ts';
 import { lateRemovalsCollection } from '../../values/collections.ts';
 import { completionAuthor } from '../../versions.ts';
 import type { ChangedRecord } from './changes-ahead.ts';
 import type { PrefixDocuments } from './prefix-documents.ts';
+import { VacatedFields } from './vacated-fields.ts';
 
 /** Stored as JSON. For lack of room, a note loses its removal first, and then its id. */
 interface Note {
   readonly collection: string;
   readonly id?: string;
   readonly removal?: NotedRemoval;
+  /** D49. These wait for a removal of their values, so their note is never due. */
+  readonly replacements?: readonly Replacement[];
   /** When a function first found no move for the removal. */
   readonly shelvedAtMilliseconds?: number;
 }
 
-interface NotedRemoval extends Pick<LateRemoval, 'transaction' | 'written' | 'lastWrite'> {
+interface NotedRemoval extends Pick<LateRemoval, 'transaction' | 'findings' | 'written' | 'lastWrite'> {
   /** The causal context and the missed operations, encoded and in base64. */
   readonly delta: string;
   /** H47. The newest member of the removal's lineage. */
@@ -39,10 +43,23 @@ interface NotedRemoval extends Pick<LateRemoval, 'transaction' | 'written' | 'la
 }
 
 const documentKeyOf = ({ collection, id = '' }: Note): string => keyOf({ collection, id });
-const recordIdOf = (note: Note): string => hashedId(`${note.removal?.transaction} ${documentKeyOf(note)}`);
+const recordIdOf = (note: Note): string =>
+  hashedId(`${note.replacements ? 'replacements' : note.removal?.transaction} ${documentKeyOf(note)}`);
+const vacatedRecordId = 'vacated';
+const recordOf = (content: Note | VacatedFields) => recordDocument(JSON.stringify(content));
 /** What a note takes beside its text. */
 const recordBytes = 200;
 const bytesOf = (note: Note): number => JSON.stringify(note).length + recordBytes;
+
+function notedRemoval(whole: Delta, { collection, id }: DocumentName, late: MissedPart): NotedRemoval {
+  const { origin, number, context, time, observed, earlier } = whole;
+  const { missed, ...rest } = late;
+  const operations = [{ collection, id, operations: missed }];
+  const bytes = atOnce(encodeDelta({ origin, number, context, time, observed, earlier, operations }));
+  const delta = Buffer.from(bytes).toString('base64');
+  const transaction = eventIdOf(whole);
+  return { ...rest, transaction, delta, newest: transaction, isUndone: false };
+}
 
 export class RemovalNotes {
   /** Is called for each new or changed note. */
@@ -53,6 +70,7 @@ export class RemovalNotes {
   readonly #notesByDocument = new Map<string, Set<Note>>();
   /** The notes that are neither undone nor shelved by this process. */
   readonly #due = new Set<Note>();
+  #vacated = new VacatedFields();
   #bytes = 0;
   #isLoaded = false;
 
@@ -64,18 +82,15 @@ export class RemovalNotes {
   /** @param records in the order of the delta's documents, without those that a loaded snapshot has ahead */
   apply(delta: Delta, records: readonly ChangedRecord[]): void {
     this.#load();
+    // D49. A removal reads the replacements that it ends, so it is noted first.
+    if (delta.undoes === undefined && delta.author !== completionAuthor) this.#noteAll(delta, records);
     if (this.#notesById.size > 0) for (const record of records) this.#follow(delta, record);
-    if (delta.undoes !== undefined || delta.author === completionAuthor) return;
-    let index = 0;
-    for (const touched of delta.operations) {
-      const record = records[index];
-      if (record?.id !== touched.id || record.collection !== touched.collection) continue;
-      index += 1;
-      // X3. The keypaths of a late write may hold erased values.
-      if (!record.before || record.isLate || record.isErased) continue;
-      if (touched.operations.some(mayHaveMissed) && documentExists(record.state))
-        this.#note(delta, touched, record.before);
-    }
+  }
+
+  /** D48. Whether `migrate` has moved a value out of a field, in any document. */
+  isVacated(collection: string, key: string): boolean {
+    this.#load();
+    return this.#vacated.has(collection, key);
   }
 
   pending(): readonly PendingRemoval[] {
@@ -97,9 +112,11 @@ export class RemovalNotes {
   *chunks(chunkDocuments: number): Generator<readonly ChunkRecord[]> {
     this.#load();
     const records: ChunkRecord[] = [];
+    if (!this.#vacated.isEmpty)
+      records.push({ collection: lateRemovalsCollection, id: vacatedRecordId, state: recordOf(this.#vacated) });
     let bytes = 0;
     for (const [id, note] of [...this.#notesById]) {
-      records.push({ collection: lateRemovalsCollection, id, state: recordDocument(JSON.stringify(note)) });
+      records.push({ collection: lateRemovalsCollection, id, state: recordOf(note) });
       bytes += bytesOf(note);
       if (records.length < chunkDocuments && bytes < snapshotLimits.chunkBytes) continue;
       yield records.splice(0);
@@ -108,19 +125,42 @@ export class RemovalNotes {
     if (records.length > 0) yield records;
   }
 
-  #note(whole: Delta, touched: DocumentOperations, state: DocumentState): void {
-    const { origin, number, context, time, observed, earlier } = whole;
-    const late = lateRemovalIn(touched, state, { writer: new DeltaWriter(whole, this.#ancestry, undefined), context });
-    if (late === undefined) return;
+  #noteAll(delta: Delta, records: readonly ChangedRecord[]): void {
+    let index = 0;
+    for (const touched of delta.operations) {
+      if (this.#vacated.learnFrom(delta, touched))
+        this.#documents.set(lateRemovalsCollection, vacatedRecordId, recordOf(this.#vacated));
+      const record = records[index];
+      if (record?.id !== touched.id || record.collection !== touched.collection) continue;
+      index += 1;
+      // X3. The keypaths of a late write may hold erased values.
+      if (!record.before || record.isLate || record.isErased) continue;
+      const mayMatter = !this.#vacated.isEmpty || touched.operations.some(mayHaveMissed);
+      if (mayMatter && documentExists(record.state)) this.#note(delta, touched, record.before, record.state);
+    }
+  }
+
+  #note(delta: Delta, touched: DocumentOperations, state: DocumentState, after: DocumentState): void {
     const { collection, id } = touched;
-    const { missed, written, lastWrite } = late;
-    const operations = [{ collection, id, operations: missed }];
-    const bytes = atOnce(encodeDelta({ origin, number, context, time, observed, earlier, operations }));
-    const delta = Buffer.from(bytes).toString('base64');
-    const transaction = eventIdOf(whole);
-    const removal = { transaction, written, lastWrite, delta, newest: transaction, isUndone: false };
-    const note = { collection, id, removal };
-    const fits = missed.length <= migrationLimits.migrateTrials && bytesOf(note) <= migrationLimits.lateRemovalBytes;
+    const notes = this.#notesById.size > 0 ? this.#notesByDocument.get(keyOf(touched)) : undefined;
+    const replacements = [...(notes ?? [])].flatMap((note) => note.replacements ?? []);
+    const clearings = new MissedClearings({
+      writer: new DeltaWriter(delta, this.#ancestry, undefined),
+      context: delta.context,
+      touched,
+      state,
+      replacements,
+      isVacated: (key) => this.#vacated.has(collection, key),
+    });
+    const late = clearings.removal();
+    if (late) this.#add({ collection, id, removal: notedRemoval(delta, touched, late) }, late.missed.length);
+    const all = [...replacements, ...clearings.replacements(after)];
+    if (all.length > replacements.length) this.#add({ collection, id, replacements: all }, all.length);
+  }
+
+  #add(note: Note & DocumentName, keypaths: number): void {
+    const { collection, id } = note;
+    const fits = keypaths <= migrationLimits.migrateTrials && bytesOf(note) <= migrationLimits.lateRemovalBytes;
     this.#put(fits ? note : { collection, id });
     this.#makeRoom();
   }
@@ -128,16 +168,23 @@ export class RemovalNotes {
   /** An undo suspends the note of its removal, and a redo resumes it. The notes of an erased document go. */
   #follow(delta: Delta, record: ChangedRecord): void {
     const { undoes } = delta;
-    const isGone = record.isErased || !documentExists(record.state);
-    if (!isGone && undoes === undefined) return;
+    const { state } = record;
     for (const note of [...(this.#notesByDocument.get(keyOf(record)) ?? [])]) {
       const { removal } = note;
-      if (isGone) this.#delete(note);
+      if (record.isErased || !documentExists(state)) this.#delete(note);
+      else if (note.replacements) this.#endReplacements(note, state);
       else if (removal && (undoes === removal.transaction || undoes === removal.newest)) {
         const isUndone = undoes === removal.transaction || !removal.isUndone;
         this.#put({ ...note, removal: { ...removal, newest: eventIdOf(delta), isUndone } });
       }
     }
+  }
+
+  /** D49. A replacement ends when its value is removed or moved. */
+  #endReplacements(note: Note, state: DocumentState): void {
+    const replacements = note.replacements?.filter(({ path }) => hasValue(state, path)) ?? [];
+    if (replacements.length === 0) this.#delete(note);
+    else if (replacements.length !== note.replacements?.length) this.#put({ ...note, replacements });
   }
 
   #shelve(note: Note, nowMilliseconds: number): void {
@@ -160,18 +207,18 @@ export class RemovalNotes {
 
   #decoded({ collection, id, removal }: Note): LateRemoval | undefined {
     if (id === undefined || removal === undefined) return undefined;
-    const { transaction, written, lastWrite } = removal;
+    const { transaction, findings, written, lastWrite } = removal;
     const delta = decodeDelta(Buffer.from(removal.delta, 'base64'));
     const missed = delta.operations.flatMap(({ operations }) => operations);
     const writer = new DeltaWriter(delta, this.#ancestry, undefined);
-    return { collection, id, transaction, missed, written, lastWrite, writer, context: delta.context };
+    return { collection, id, transaction, missed, findings, written, lastWrite, writer, context: delta.context };
   }
 
   #put(note: Note): void {
     const recordId = recordIdOf(note);
     const former = this.#notesById.get(recordId);
     if (former) this.#delete(former);
-    this.#documents.set(lateRemovalsCollection, recordId, recordDocument(JSON.stringify(note)));
+    this.#documents.set(lateRemovalsCollection, recordId, recordOf(note));
     this.#remember(recordId, note);
     this.onNoted?.();
   }
@@ -181,7 +228,7 @@ export class RemovalNotes {
     const notes = this.#notesByDocument.get(key) ?? new Set<Note>();
     this.#notesByDocument.set(key, notes.add(note));
     this.#notesById.set(recordId, note);
-    if (!note.removal?.isUndone) this.#due.add(note);
+    if (!note.replacements && !note.removal?.isUndone) this.#due.add(note);
     this.#bytes += bytesOf(note);
   }
 
@@ -204,7 +251,9 @@ export class RemovalNotes {
     for (const recordId of this.#documents.ids(lateRemovalsCollection))
       try {
         const text = recordIn(this.#documents.peek(lateRemovalsCollection, recordId));
-        if (typeof text === 'string') this.#remember(recordId, JSON.parse(text));
+        if (typeof text !== 'string') continue;
+        if (recordId === vacatedRecordId) this.#vacated = new VacatedFields(JSON.parse(text));
+        else this.#remember(recordId, JSON.parse(text));
       } catch (error) {
         // P92. The check of the table reports damage, which must not stop the log here.
         if (!isUndecodable(error)) throw error;

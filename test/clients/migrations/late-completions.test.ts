@@ -3,12 +3,17 @@ import { describe, expect, it } from 'vitest';
 import * as t from '../../../definitions/language.ts';
 import { all, chartFields, collections, edit, member, openClinic, options, personAt } from '../undo/clinic.ts';
 
-const fields = { ...chartFields, note: t.string({ deprecated: 'Use remark.' }), remark: t.string() };
+const old = { deprecated: 'It has moved.' };
+const fields = { ...chartFields, note: t.string(old), remark: t.string(), calls: t.counter(old), memo: t.string(old) };
 const access = all(member);
 const plain = t.collection('Chart', fields, { access });
 const moving = t.collection('Chart', fields, {
   access,
-  migrate: ({ note, tags }) => (note === null ? { tags: tags.map((tag) => tag.trim()) } : { remark: note, note: null }),
+  migrate({ note, tags, calls, visits, memo, title }) {
+    if (calls !== 0) return { visits: visits + calls, calls: null };
+    if (memo !== null) return { title: `${title} ${memo}`, memo: null };
+    return note === null ? { tags: tags.map((tag) => tag.trim()) } : { remark: note, note: null };
+  },
 });
 const older = t.collection('Chart', fields, { access, migrate: ({ title }) => ({ title: title?.trim() ?? null }) });
 const migration = 'migrateDocuments(collection: "charts", ids: ["c"]) { _id }';
@@ -97,6 +102,86 @@ describe.each([true, false])('D44: a late removal is completed (history: %s)', (
     expect(await moved()).toEqual(removed);
     expect(hub.log.filter(({ message }) => message.includes('migrate'))).toEqual([]);
   });
+});
+
+describe('D48: a late removal from sums', () => {
+  const whole = { visits: 6, title: 'first memo', lost: [] };
+  const rest = { visits: 1, title: 'first', lost: [] };
+
+  async function openSums(replicas = 1) {
+    const story = await openStory({ replicas });
+    await story.bob.did(edit('increment: { visits: 1, calls: 5 }, set: { memo: "memo" }'));
+    await story.world.settled(60_000);
+    story.spoke.line.cut();
+    const late = await story.annAtSpoke.did(edit('remove: [calls, memo]'));
+    await story.migrate();
+    expect(await story.read()).toMatchObject(whole);
+    return { ...story, late };
+  }
+
+  it.each([1, 2])('counts once, and H47 undoes and redoes it (%i replicas)', async (replicas) => {
+    const { world, site, ann, late, heal, read } = await openSums(replicas);
+    await heal();
+    expect(await read()).toMatchObject(rest);
+
+    const undo = await ann.did(`undo(transaction: "${late}", whole: true) { restored }`);
+
+    expect(await read()).toMatchObject(whole);
+    expect(await ann.undo(undo)).toEqual([1]);
+    expect(await read()).toMatchObject(rest);
+    expect(site.at(replicas - 1).log.filter(({ message }) => message.includes('has moved'))).toEqual([]);
+    expect(world.errors).toEqual([]);
+  });
+
+  it('does not count again after a restart, although the sum has its former number', async () => {
+    const { world, site, bob, release, heal, read } = await openSums(2);
+    await heal();
+    await bob.did(edit('increment: { visits: 5 }'));
+
+    await site.deploy(release(moving));
+    await world.settled(60_000);
+
+    expect(await read()).toMatchObject({ visits: 6 });
+  });
+
+  it('H47: its undo yields to a later count, and says so', async () => {
+    const { ann, bob, late, heal, read } = await openSums();
+    await heal();
+    await bob.did(edit('increment: { visits: 10 }'));
+
+    expect(await ann.undo(late)).toEqual([1, 'c visits WRITTEN_SINCE']);
+
+    expect(await read()).toMatchObject({ ...whole, visits: 11 });
+  });
+});
+
+it.each(['checkpoint', 'snapshot'])('D48, D49: a %s has the vacated fields and the replacements', async (source) => {
+  const { world, site, ann, admin, offline, release, migrate, moved } = await openStory();
+  const hub = site.at(0);
+  async function reload() {
+    await hub.restart({ system: { timing: { snapshotMinimumBytes: 1 } }, ...release(plain) });
+    for (const letter of 'abc')
+      await admin.did(`upsertWard(ward: { name: "${letter.repeat(100_000)}" }) { __typename }`);
+    await world.pass(60_000);
+    hub.kill();
+    if (source === 'snapshot') hub.wipe();
+    await hub.start(release(plain));
+  }
+  const device = await offline();
+  await device.did(edit('set: { note: "third" }'));
+  await migrate();
+  await reload();
+  await device.returns();
+  await reload();
+
+  const late = await ann.did(edit('remove: [note]'));
+  await site.deploy(release(moving));
+  await world.pass(60_000);
+
+  expect(await moved()).toEqual({ ...kept, remark: undefined });
+  expect(await ann.undo(late)).toEqual([1]);
+  await admin.did(migration);
+  expect(await moved()).toEqual({ ...kept, remark: 'third' });
 });
 
 describe('H47: the undo of a late removal', () => {

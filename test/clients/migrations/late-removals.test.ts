@@ -1,7 +1,7 @@
 /** A server without the function removes a value that another server has moved meanwhile. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import * as t from '../../../definitions/language.ts';
-import { tokenOf } from '../../server/identity/tokens.ts';
+import { bearer, tokenOf } from '../../server/identity/tokens.ts';
 import { World } from '../../world/world.ts';
 import { asAdmin, migrating, settings } from './releases.ts';
 
@@ -50,8 +50,12 @@ const reading = 'query ($id: ID!) { job(id: $id) { number line tags keys total s
 
 interface Story {
   readonly stored: object;
-  readonly late?: string;
+  /** An edit that the writer has seen. */
+  readonly seen?: string;
+  readonly late?: string | readonly string[];
   readonly unseen?: string;
+  /** An unseen edit at the server with the function. */
+  readonly afterMove?: string;
   /** Edits by a writer who has seen the move. */
   readonly informed?: readonly string[];
   readonly job: object;
@@ -135,6 +139,89 @@ const storiesWith = (isNullKnown: boolean, isSetKnown: boolean) =>
     },
   });
 
+const edited = { stored, seen: 'set: { phone: "9" }' };
+const sum = { stored: { extra: 5 }, seen: 'increment: { sum: 1 }' };
+const vacatedStoriesWith = (hasHistory: boolean, isRemovalKnown: boolean, isSequenceKnown: boolean) =>
+  Object.entries<Story>({
+    'D49: a replaced value goes with its successor': {
+      ...edited,
+      late: ['set: { phone: "2" }', 'set: { phone: "3" }', late],
+      job: { number: null },
+    },
+    'D49: a replaced value goes with a successor that is cleared after a sync': {
+      ...edited,
+      late: 'set: { phone: "2" }',
+      informed: ['set: { phone: null }'],
+      job: { number: null },
+    },
+    'D49: the move of an equal successor is no removal': {
+      stored,
+      late: 'set: { phone: "1" }',
+      job: { number: '1' },
+    },
+    'D49: a value that the successor had not seen stays': {
+      stored,
+      unseen: 'set: { phone: "9" }',
+      late: ['set: { phone: "2" }', late],
+      job: { number: '9' },
+    },
+    'D49: an edit of the new field outlives the successor': {
+      stored,
+      afterMove: 'set: { number: "9" }',
+      late: ['set: { phone: "2" }', late],
+      job: { number: '9' },
+    },
+    'D48: a set goes after an addition, or the log warns': {
+      stored: { codes: ['a'] },
+      late: ['add: { codes: ["b"] }', 'remove: [codes]'],
+      job: { keys: isSequenceKnown ? [] : ['a'] },
+      warns: !isSequenceKnown,
+    },
+    'D48: a set goes beside a member that moved at its arrival, or the log warns': {
+      stored: { codes: ['a'] },
+      afterMove: 'add: { codes: ["u"] }',
+      late: 'remove: [codes]',
+      job: { keys: isRemovalKnown ? ['u'] : ['a', 'u'] },
+      warns: !isRemovalKnown,
+    },
+    'D48: a counter goes after an increment, or the log warns': {
+      stored: { hours: 5 },
+      late: ['increment: { hours: 1 }', 'remove: [hours]'],
+      job: { total: isSequenceKnown ? 0 : 5 },
+      warns: !isSequenceKnown,
+    },
+    'D48: a value leaves its sum, or the log warns': {
+      ...sum,
+      late: 'remove: [extra]',
+      job: { sum: hasHistory ? 1 : 6 },
+      warns: !hasHistory,
+    },
+    'D48: the log warns of a sum that has changed': {
+      ...sum,
+      afterMove: 'increment: { sum: 2 }',
+      late: 'remove: [extra]',
+      job: { sum: 8 },
+      warns: true,
+    },
+    'D48: the log warns of a sum with an unseen count': {
+      ...sum,
+      unseen: 'increment: { extra: 2 }',
+      late: 'remove: [extra]',
+      job: { sum: 8 },
+      warns: true,
+    },
+    'D48: a writer who saw the old field empty leaves the sum': {
+      ...sum,
+      informed: ['remove: [extra]'],
+      job: { sum: 6 },
+    },
+    'D48: a writer who saw the old fields empty takes only its own parts': {
+      stored: { hours: 5, codes: ['a'] },
+      informed: ['increment: { hours: 1 }, add: { codes: ["b"] }', 'remove: [hours, codes]'],
+      job: { total: 5, keys: ['a'] },
+    },
+  });
+
 /** A device sends only typed mutations. */
 const genericStories = Object.entries<Story>({
   'a 0 resets a counter': { stored: { hours: 5 }, late: set('hours', '0'), job: { total: 0 } },
@@ -159,25 +246,33 @@ const genericStories = Object.entries<Story>({
   },
 });
 
-const cases = ['spoke', 'replica', 'device', 'device after a restart'].flatMap((writer) =>
+const cases = ['spoke', 'replica', 'device', 'device after a restart', 'device at a spoke'].flatMap((writer) =>
   [true, false].map((hasHistory) => ({ writer, hasHistory })),
 );
 
 describe.each(cases)('D43: a late $writer (history: $hasHistory)', ({ writer, hasHistory }) => {
   const options = { spokes: { shop: { jobs: { write: true } } }, ...(hasHistory && { history: { days: 1 } }) };
   const release = (jobs: typeof moving) => t.defineCollections({ jobs }, options);
-  const stories = storiesWith(hasHistory || writer === 'device', hasHistory || writer !== 'device after a restart');
+  const stories = storiesWith(
+    hasHistory || ['device', 'device at a spoke'].includes(writer),
+    hasHistory || writer !== 'device after a restart',
+  );
+  const isRemovalKnown = hasHistory || writer.startsWith('device');
+  // A spoke's second write does not tell which state the spoke had after its first.
+  stories.push(...vacatedStoriesWith(hasHistory, isRemovalKnown, isRemovalKnown && writer !== 'spoke'));
   if (!writer.startsWith('device')) stories.push(...genericStories);
+  const hasSpoke = writer.endsWith('spoke');
   const finals = new Map<string, unknown>();
   const results = new Map<string, unknown>();
   let warned: readonly unknown[];
 
   beforeAll(async () => {
     await using world = await World.open();
-    const site = await world.openSite({ collections: release(plain), settings, replicas: writer === 'spoke' ? 1 : 2 });
+    const site = await world.openSite({ collections: release(plain), settings, replicas: hasSpoke ? 1 : 2 });
     const near = site.at(0);
     for (const [_id, story] of stories) await asAdmin(near, creation, { job: { _id, ...story.stored } });
-    const spoke = writer === 'spoke' ? await site.openSpoke('shop', { kind: 'shop' }) : undefined;
+    for (const [id, { seen }] of stories) if (seen) await asAdmin(near, edit(seen), { id });
+    const spoke = hasSpoke ? await site.openSpoke('shop', { kind: 'shop' }) : undefined;
     const far = spoke?.at(0) ?? site.at(1);
     const token = await tokenOf({ sub: 'ann' });
     const device = writer.startsWith('device')
@@ -191,13 +286,15 @@ describe.each(cases)('D43: a late $writer (history: $hasHistory)', ({ writer, ha
     if (line) line.cut();
     else far.cutFromRedis();
     for (const [id, story] of stories) {
-      if (story.late) await write(story.late, id);
+      for (const changes of [story.late ?? []].flat()) await write(changes, id);
       if (story.unseen) await asAdmin(near, edit(story.unseen), { id });
     }
 
     await near.restart({ collections: release(moving) });
     await asAdmin(near, migrating, { ids: stories.map(([id]) => id) });
+    for (const [id, { afterMove }] of stories) if (afterMove) await asAdmin(near, edit(afterMove), { id });
     await world.pass(1_000);
+    if (writer === 'device at a spoke') await world.pass(60_000);
     if (writer === 'device after a restart') {
       await world.settled(10_000);
       // A restart empties the memory of recent states.
@@ -211,6 +308,7 @@ describe.each(cases)('D43: a late $writer (history: $hasHistory)', ({ writer, ha
 
     for (const [id] of stories) results.set(id, await asAdmin(far, reading, { id }));
     await asAdmin(near, migrating, { ids: stories.map(([id]) => id) });
+    await world.settled(10_000);
     for (const [id] of stories) finals.set(id, await asAdmin(near, reading, { id }));
     const warnings = near.log.filter(({ message }) => message.includes('migrate has moved'));
     warned = warnings.map((warning) => 'id' in warning.fields && warning.fields.id);
@@ -221,5 +319,52 @@ describe.each(cases)('D43: a late $writer (history: $hasHistory)', ({ writer, ha
     expect(results.get(id)).toEqual({ job: expect.objectContaining(job) });
     expect(finals.get(id)).toEqual({ job: expect.objectContaining(migrated) });
     expect(warned.includes(id)).toBe(warns);
+  });
+});
+
+describe.each([true, false])('D48: a queue meets two releases (history: %s)', (hasHistory) => {
+  const release = (jobs: typeof moving) => t.defineCollections({ jobs }, hasHistory ? { history: { days: 1 } } : {});
+  /** The function moves the values of `first` at their arrival. The server of `second` lacks it. */
+  const stories = [
+    { first: ['set: { phone: "2" }'], second: [late], job: { number: null } },
+    { first: ['set: { phone: "2" }'], second: ['set: { phone: "3" }', late], job: { number: null } },
+    { first: ['set: { phone: "2" }'], second: ['set: { phone: null }'], job: { number: '2' }, warns: true },
+    { first: ['set: { phone: "2" }', 'set: { number: "3" }'], second: [late], job: { number: '3' }, warns: true },
+    { first: ['add: { codes: ["a", "b"] }'], second: ['discard: { codes: ["a"] }'], job: { keys: ['b'] } },
+    { first: ['increment: { extra: 2 }'], second: ['remove: [extra]'], job: { sum: 3 }, warns: true },
+    { first: ['set: { phone: "2" }'], isInformed: true, second: [late], job: { number: '2' } },
+    { first: ['set: { phone: "2" }'], isInformed: true, second: ['set: { phone: null }'], job: { number: '2' } },
+    {
+      first: ['set: { phone: "2" }', late, 'set: { phone: null }'],
+      second: ['set: { phone: null }'],
+      job: { number: null },
+    },
+  ];
+
+  it.each(stories)('$first, then $second (informed: $isInformed)', async (story) => {
+    await using world = await World.open();
+    const site = await world.openSite({ collections: release(plain), settings, replicas: 2 });
+    const near = site.at(0);
+    await asAdmin(near, creation, { job: { _id: 'j', sum: 1 } });
+    await near.restart({ collections: release(moving) });
+    await world.settled(10_000);
+    const headers = { ...bearer(await tokenOf({ sub: 'ann' })), 'content-type': 'application/json' };
+    const read = async () => (await near.ask(reading, { id: 'j' }, headers)).token;
+    async function send(server, queue, basedOn) {
+      for (const changes of queue) {
+        const causality = { basedOn, writtenAt: Date.now(), client: 'phone' };
+        const body = JSON.stringify({ query: edit(changes), variables: { id: 'j' }, extensions: { causality } });
+        const response = await fetch(`${server.url}/graphql`, { method: 'POST', headers, body });
+        expect(await response.json()).not.toHaveProperty('errors');
+        await world.settled(10_000);
+      }
+    }
+    const token = await read();
+
+    await send(near, story.first, token);
+    await send(site.at(1), story.second, story.isInformed ? await read() : token);
+
+    expect(await asAdmin(near, reading, { id: 'j' })).toEqual({ job: expect.objectContaining(story.job) });
+    expect(near.log.some(({ message }) => message.includes('migrate has moved'))).toBe(story.warns ?? false);
   });
 });

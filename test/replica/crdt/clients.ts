@@ -1,6 +1,6 @@
 /** Clients of the sites, which read at one replica, and later write at any. */
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';
-import type { Sight } from '../../../replica/crdt/seen-part.ts';
+import type { Sight } from '../../../replica/crdt/sight.ts';
 import type { Earlier, Time } from '../../../replica/crdt/version.ts';
 import type { ClientKnowledge, Made } from './model.ts';
 

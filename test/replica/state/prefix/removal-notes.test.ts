@@ -5,7 +5,7 @@ import { applyOperations } from '../../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../../replica/crdt/document-node.ts';
 import { DraftWriter } from '../../../../replica/crdt/writers.ts';
 import { contextAfter } from '../../../../replica/names/spoke-names.ts';
-import { assigning } from '../../../../replica/sites/records.ts';
+import { assigning, recordIn } from '../../../../replica/sites/records.ts';
 import { RemovalNotes } from '../../../../replica/state/prefix/removal-notes.ts';
 
 const plain = applyOperations(undefined, assigning([['phone', '1']]), new DraftWriter('a.x', 1, 1));
@@ -91,4 +91,17 @@ it('D44: for lack of room, the oldest notes name only their documents, and then 
   expect(shortened).toContain(undefined);
   expect(shortened).not.toContain('399');
   expect((pending.length - shortened.length) * key.length).toBeLessThan(migrationLimits.allLateRemovalBytes);
+});
+
+it('D48: the oldest vacated field makes room, and no key is stored as text', () => {
+  const { notes, stored, reopen } = openNotes();
+  const keys = Array.from({ length: migrationLimits.vacatedFields }, (_, index) => `secret ${index}`);
+  const operations = [{ collection: 'jobs', id: 'j', operations: [move, ...keys.map(removing)] }];
+
+  notes.apply({ origin: 'a.x', number: 2, context: contextAfter(1), time: 2, operations }, []);
+
+  const reopened = reopen();
+  expect(['phone', ...keys].filter((key) => reopened.isVacated('jobs', key))).toEqual(keys);
+  expect(reopened.isVacated('tasks', 'secret 0')).toBe(false);
+  expect(recordIn(stored.get('vacated'))).not.toContain('secret');
 });

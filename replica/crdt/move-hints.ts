@@ -1,0 +1,126 @@
+/**
+ * D43. An earlier write names only the entries that it drops. A hint also names those that its client had seen at a
+ * keypath before `migrate` moved them. docs/internals/migrations.md
+ */
+import { migrationLimits } from '../../common/limits/migrations.ts';
+import { isBlank } from '../values/blank.ts';
+import type { Path } from '../values/keypath.ts';
+import type { Value } from '../values/value.ts';
+import { isMoved } from './backfill.ts';
+import type { DotName, WireOperation } from './delta.ts';
+import type { DocumentNode } from './document-node.ts';
+import { liveEntries } from './live-entries.ts';
+import { nodeAt } from './node.ts';
+import { distinctDots, isAmong, isSameDot } from './observed.ts';
+import { shownValue } from './shown.ts';
+import type { Sight } from './sight.ts';
+import type { Stamp } from './stamp.ts';
+
+/** No transaction has this number. */
+const hintNumber = 0;
+
+export const isHint = ({ observed }: WireOperation): boolean =>
+  observed?.some(({ number }) => number === hintNumber) ?? false;
+
+const stampsIn = (root: DocumentNode | undefined, path: Path): readonly Stamp[] =>
+  liveEntries(root, path).map(({ stamp }) => stamp);
+
+/** D33. A value that has moved at its arrival has left a null with its dot in the old field. */
+export function nullStampsOf(root: DocumentNode | undefined, path: Path): readonly Stamp[] {
+  const registers = nodeAt(root, path.slice(0, 1))?.registers ?? [];
+  return registers.filter(({ value }) => value === null).map(({ stamp }) => stamp);
+}
+
+/** Serves one document in one transaction. */
+export class MoveHints {
+  readonly #transaction: DotName;
+  readonly #sight: Sight;
+  readonly #moved: readonly DotName[];
+  #movedBefore: readonly DotName[] | undefined;
+  #unconfirmed: readonly DotName[] | undefined;
+  #assignments = 0;
+
+  /** @param moved the dots of the moved entries whose sources the client had seen */
+  constructor(transaction: DotName, sight: Sight, moved: readonly DotName[]) {
+    this.#transaction = transaction;
+    this.#sight = sight;
+    this.#moved = moved;
+  }
+
+  /** @param isRemoval a form also sends null or an empty map for an empty field, so these need the client's state */
+  ofClearing(root: DocumentNode | undefined, path: Path, isRemoval: boolean): WireOperation | undefined {
+    if (!this.#mayHaveMoved(root, path)) return undefined;
+    const missed = isRemoval || !this.#isSeenBlank(root, path) ? this.#missed(root, path) : undefined;
+    const arrived = this.#arrived(root, path);
+    if (missed === undefined && arrived.length === 0) return undefined;
+    const observed = this.#named([...(missed ?? []), ...arrived]);
+    const isKnown = missed !== undefined && this.#moved.length > 0 && this.#seenRoot() !== undefined;
+    if (isRemoval || isKnown) return { observed, kind: 'remove', path, floors: [] };
+    return { observed, kind: 'assign', path, value: null, floors: [], isDefault: false };
+  }
+
+  /** D49. The assignment itself then replaces the value of its hint. */
+  ofAssignment(root: DocumentNode | undefined, path: Path, value: Value): WireOperation | undefined {
+    if (!value) return this.ofClearing(root, path, false);
+    // D44. Past this limit, a note names only its document.
+    if (this.#sight.isWhole || this.#assignments > migrationLimits.migrateTrials) return undefined;
+    const vacancy = this.#sight.vacancyOf?.(path[0] ?? '');
+    const mayReplace = vacancy === 'yes' || (vacancy === 'unknown' && this.#moved.length > 0);
+    const hint = mayReplace && this.ofClearing(root, path, false);
+    if (!hint) return undefined;
+    this.#assignments += 1;
+    return { observed: hint.observed, kind: 'assign', path, value, floors: [], isDefault: false };
+  }
+
+  #named(dots: readonly DotName[]): readonly DotName[] {
+    return distinctDots([...dots, { origin: this.#transaction.origin, number: hintNumber }]);
+  }
+
+  #seenRoot(): DocumentNode | undefined {
+    return (this.#sight.stateThen() ?? this.#sight.seenVersion?.())?.root;
+  }
+
+  #mayHaveMoved(root: DocumentNode | undefined, path: Path): boolean {
+    const [key] = path;
+    if (this.#sight.isWhole || key === undefined) return false;
+    const vacancy = this.#sight.vacancyOf?.(key) ?? 'no';
+    const hasMoved = this.#moved.length > 0;
+    if (!nodeAt(root, path)) return hasMoved || vacancy !== 'no';
+    if (vacancy === 'no' || (vacancy === 'unknown' && !hasMoved)) return false;
+    // D33. The function clears what the transaction itself has written.
+    return !stampsIn(root, path).some((stamp) => isSameDot(stamp, this.#transaction));
+  }
+
+  /** A form sends its empty field again at each save. */
+  #isSeenBlank(root: DocumentNode | undefined, path: Path): boolean {
+    const node = nodeAt(root, path);
+    return node !== undefined && isBlank(shownValue(node)) && stampsIn(root, path).some(this.#sight.has);
+  }
+
+  /** Undefined if the client had seen no value at the keypath, or if that value is still there. */
+  #missed(root: DocumentNode | undefined, path: Path): readonly DotName[] | undefined {
+    const sight = this.#sight;
+    const present = stampsIn(root, path);
+    const seenRoot = this.#seenRoot();
+    const isReceived = (stamp: Stamp) => sight.has(stamp) && !sight.isUnconfirmed?.(stamp);
+    if (seenRoot === undefined) return present.some(isReceived) ? undefined : this.#moved;
+    const seenNode = nodeAt(seenRoot, path);
+    if (seenNode === undefined || shownValue(seenNode) == null) return undefined;
+    const presentDots = distinctDots(present);
+    const gone = stampsIn(seenRoot, path).filter((stamp) => sight.has(stamp) && !isAmong(presentDots, stamp));
+    if (present.length === 0) return [...gone, ...this.#moved];
+    if (gone.length === 0) return undefined;
+    // D46. The client may have seen new parts beside the moved value.
+    this.#movedBefore ??= distinctDots(stampsIn(seenRoot, []).filter(isMoved));
+    const movedBefore = this.#movedBefore;
+    return [...gone, ...this.#moved.filter((dot) => !isAmong(movedBefore, dot) && !isAmong(presentDots, dot))];
+  }
+
+  /** D33. The client's unconfirmed entries, if a value of the client may have left the field at its arrival. */
+  #arrived(root: DocumentNode | undefined, path: Path): readonly DotName[] {
+    const isUnconfirmed = (stamp: Stamp) => this.#sight.isUnconfirmed?.(stamp) && !isSameDot(stamp, this.#transaction);
+    if (!nullStampsOf(root, path).some(isUnconfirmed)) return [];
+    this.#unconfirmed ??= distinctDots(stampsIn(root, []).filter(isUnconfirmed));
+    return this.#unconfirmed;
+  }
+}

@@ -1,0 +1,20 @@
+import type { DocumentState } from './document-node.ts';
+import type { Stamp } from './stamp.ts';
+
+/** What a client had seen of one document. */
+export interface Sight {
+  /** True if that is the whole document, as far as this is known without a look at its entries. */
+  readonly isWhole: boolean;
+  /** Whether the client had seen an entry, or has written it. */
+  has(stamp: Stamp): boolean;
+  /** H24. Whether the original of a restored entry was not found, so that `has` may be wrong to say no. */
+  isInDoubt?(stamp: Stamp): boolean;
+  /** The document as the client's token shows it; undefined if that is not known any more. */
+  stateThen(): DocumentState | undefined;
+  /** H37. The newest version in the history that is not after the client's token or, without a token, its time. */
+  seenVersion?(): DocumentState | undefined;
+  /** Whether the client has written an entry, but had not got it back from the server. */
+  isUnconfirmed?(stamp: Stamp): boolean;
+  /** D48. Whether `migrate` has moved values out of a field. A spoke does not get the transactions of its hub. */
+  vacancyOf?(key: string): 'yes' | 'no' | 'unknown';
+}

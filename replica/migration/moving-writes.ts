@@ -1,0 +1,44 @@
+/** D48. Tells by its operations that a write has moved values. docs/internals/migrations.md */
+import { hasBackfills } from '../crdt/backfill.ts';
+import type { DocumentOperations, WireOperation } from '../crdt/delta.ts';
+import { formatKeypath, overlaps } from '../values/keypath.ts';
+
+export const isClearing = (operation: WireOperation): boolean =>
+  operation.kind === 'remove' || (operation.kind === 'assign' && operation.value === null && !operation.isDefault);
+
+export const isValue = (operation: WireOperation): boolean => !isClearing(operation) && operation.kind !== 'makeMap';
+
+const noKeys: ReadonlySet<string> = new Set();
+
+/** D33. The keys of the fields in which a write clears its own values: its function has moved these. */
+export function fieldsMovedAtArrival(operations: readonly WireOperation[]): ReadonlySet<string> {
+  const written = new Set<string>();
+  const keys = new Set<string>();
+  for (const operation of operations) {
+    const { path } = operation;
+    if (isValue(operation)) for (const depth of path.keys()) written.add(formatKeypath(path.slice(0, depth + 1)));
+    else if (isClearing(operation) && written.has(formatKeypath(path))) keys.add(path[0] ?? '');
+  }
+  return keys;
+}
+
+/**
+ * May have further fields that the write removes beside its backfill.
+ * @param hasClient only its own client has seen a value that moves at its arrival
+ */
+export function fieldsVacatedBy(touched: DocumentOperations, hasClient: boolean): ReadonlySet<string> {
+  const { operations } = touched;
+  if (operations.length === 1 || !operations.some(isClearing)) return noKeys;
+  const arrived = hasClient ? fieldsMovedAtArrival(operations) : noKeys;
+  return hasBackfills(touched) ? new Set([...arrived, ...operations.flatMap(sourceKeysOf)]) : arrived;
+}
+
+function sourceKeysOf(operation: WireOperation): readonly string[] {
+  const { kind, path, backfill } = operation;
+  if (backfill === undefined) return kind === 'remove' && path.length === 1 ? path : [];
+  if (backfill.kind !== 'move' && backfill.kind !== 'add') return [];
+  const source = backfill.source.path;
+  // D40. Clients go on using a set whose members are respelled.
+  const isRespelled = source[0] === path[0] && operation.kind === 'assign' && operation.value === true;
+  return isRespelled || overlaps(source, path) ? [] : source.slice(0, 1);
+}
