@@ -11,8 +11,9 @@ import { equalValues, isValueObject, type Value } from '../replica/values/value.
 import type { CollectionDefinition } from './definitions.ts';
 import { withLoneParts } from './lone-parts.ts';
 import { type Fields, isOld, type Migrated, migrated, without } from './migrate.ts';
-import { overdueLosers, rewrittenLosers } from './migrated-conflicts.ts';
-import { withBackfills } from './migrated-inputs.ts';
+import { oldMembersOf } from './migrated-clearings.ts';
+import { overdueLosers, rewrittenLosers, withMember } from './migrated-conflicts.ts';
+import { resultAt, withBackfills } from './migrated-inputs.ts';
 import { leftoversAmong } from './migrated-leftovers.ts';
 import { isWrittenAfter } from './migrated-stamps.ts';
 import { fieldAt, fieldBelow, rootOf } from './values.ts';
@@ -63,9 +64,11 @@ export function backfillOf(
     const some = replaced.includes(key) ? [] : operationsFor(definition, document, [key], value, true);
     // A register may have been joined from more parts, so its value stays as a conflict.
     if (merged.has(key) && nodeAt(document.state.root, [key])?.registers.length) overtaken.push(key);
-    if (some.length === 0 || outdated.has(key) || merged.has(key) || !isEdited(definition, document, result, key))
-      return some;
-    if (!isOvertaken(definition, document, result, key)) return [];
+    if (some.length === 0 || outdated.has(key) || merged.has(key) || !hasUnreadEdit(document, result, key)) return some;
+    const sources = clearedSourcesOf(definition, document, result, key);
+    if (!sources.some((source) => source.length > 1) && !isDerived(definition, document, result, key)) return some;
+    // D46. Only a later edit of a cleared source joins the edit of its new field.
+    if (!sources.some((source) => isWrittenAfter(document.state.root, source, key))) return [];
     overtaken.push(key);
     // A removal would take an edit without a conflict.
     return value === null ? [setting([key], null, true)] : some.filter(({ kind }) => kind !== 'remove');
@@ -113,22 +116,29 @@ export function outdatedFields(definition: CollectionDefinition, document: Store
 
 /** D32. Whether a result comes from old fields, and would replace what somebody has written or cleared since. */
 function isEdited(definition: CollectionDefinition, document: StoredDocument, result: Migrated, key: string): boolean {
-  const value = valueAt(document.state, [key]);
-  if (value === undefined || isBackfilled(document, key)) return false;
-  return (value === null || !result.read.has(key)) && isDerived(definition, document, result, key);
+  return hasUnreadEdit(document, result, key) && isDerived(definition, document, result, key);
 }
 
-/** D46. Whether a result comes from a later edit of an old field that the function clears. */
-function isOvertaken(
+/** The function cannot tell a written null from a missing value. */
+function hasUnreadEdit(document: StoredDocument, result: Migrated, key: string): boolean {
+  const value = valueAt(document.state, [key]);
+  return value !== undefined && !isBackfilled(document, key) && (value === null || !result.read.has(key));
+}
+
+/** The old fields and deprecated members that the function clears, and that a result comes from. */
+function clearedSourcesOf(
   definition: CollectionDefinition,
   document: StoredDocument,
   result: Migrated,
   key: string,
-): boolean {
-  return [...result.read]
-    .filter((source) => isOld(definition, source) && result.fields.get(source) === null)
-    .filter((source) => isWrittenAfter(document.state.root, source, key))
-    .some((source) => differs(result, migrated(definition, document, without([source])), key));
+): readonly Path[] {
+  const fields = [...result.read].filter((source) => isOld(definition, source)).map((source) => [source]);
+  return [...fields, ...oldMembersOf(definition)].filter((source) => {
+    const [own = '', ...below] = source;
+    if (!result.fields.has(own) || resultAt(result.fields, source) != null) return false;
+    const rest = withMember(valueIn(document, own), below, undefined);
+    return differs(result, migrated(definition, document, new Map([[own, rest]])), key);
+  });
 }
 
 /** Whether a result depends on old fields. */

@@ -43,9 +43,9 @@ const lastEntry = (entries: readonly LiveEntry[]): LiveEntry | undefined =>
 export const lastInput = (inputs: readonly Input[]): Input | undefined =>
   inputs.toSorted((a, b) => byArrival(a.last.stamp, b.last.stamp)).at(-1);
 
-/** Whether a field has an edit that came after all entries of another field. Two logs compare only by time. */
-export function isWrittenAfter(root: DocumentNode, key: string, otherKey: string): boolean {
-  const edits = liveEntries(root, [key]).filter(({ stamp }) => isEdit(stamp));
+/** Whether a node has an edit that came after all entries of another field. Two logs compare only by time. */
+export function isWrittenAfter(root: DocumentNode, path: Path, otherKey: string): boolean {
+  const edits = liveEntries(root, path).filter(({ stamp }) => isEdit(stamp));
   const last = lastEntry(edits.toSorted((a, b) => a.stamp.time - b.stamp.time))?.stamp;
   if (last === undefined) return false;
   // H24. The entries of one undo have the times of their originals.
@@ -100,7 +100,9 @@ function replacing(root: DocumentNode, { path, value, inputs, isOvertaken }: Tar
   const stamps = entries.map(({ stamp }) => stamp).filter(({ isDefault }) => !isDefault);
   const isEdited = stamps.some(isEdit);
   const input = lastInput(inputs.filter(({ fate }) => fate === 'removed' || (fate === 'kept' && !isEdited)));
-  if (input && isOvertaken) return [stampedSet(value, { kind: 'add', path, source: sourceOf(input.last) })];
+  // A map that loses a member is a changed input.
+  const rival = isOvertaken && (input ?? lastInput(inputs));
+  if (rival) return [stampedSet(value, { kind: 'add', path, source: sourceOf(rival.last) })];
   if (input && stamps.every((stamp) => byArrival(stamp, input.last.stamp) < 0)) {
     // An earlier backfill has removed its source, so that field cannot show a conflict of the two writes.
     const mayBeRival =

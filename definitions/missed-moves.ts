@@ -18,6 +18,7 @@ import { isOfClient } from '../replica/undo/restored-stamps.ts';
 import { formatKeypath, isWithin, overlaps, type Path } from '../replica/values/keypath.ts';
 import type { DocumentVersion, Versions } from '../replica/versions.ts';
 import type { CollectionDefinition } from './definitions.ts';
+import type { LateClearing } from './late-clearings.ts';
 import { isOld, migrated, without } from './migrate.ts';
 import { differencesAt, sumsOf } from './migrated-differences.ts';
 import { renamedDiscards, resultAt } from './migrated-inputs.ts';
@@ -60,12 +61,14 @@ export class MissedMoves {
   readonly #removal: LateRemoval;
   readonly #operation: WireOperation;
   readonly #finding: Finding;
+  readonly #isGuessed: boolean;
 
-  constructor(definition: CollectionDefinition, removal: LateRemoval, operation: WireOperation) {
+  constructor(definition: CollectionDefinition, removal: LateRemoval, clearing: LateClearing) {
     this.#definition = definition;
     this.#removal = removal;
-    this.#operation = operation;
-    this.#finding = removal.findings[removal.missed.indexOf(operation)] ?? { wasLive: false, arrived: [] };
+    this.#operation = clearing.operation;
+    this.#finding = clearing.finding;
+    this.#isGuessed = clearing.isGuessed ?? false;
   }
 
   /** @throws {StoreUnavailableError} */
@@ -158,6 +161,7 @@ export class MissedMoves {
 
   /** Undefined if the writer had seen the keypath empty. */
   #cleared(versions: Versions): Cleared | undefined {
+    if (this.#isGuessed) return { isCertain: false };
     const { kind, path, observed } = this.#operation;
     const { wasLive, arrived, replaced } = this.#finding;
     const { lastWrite, writer } = this.#removal;

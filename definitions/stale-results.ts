@@ -35,7 +35,7 @@ export function staleResults(
   const sources = keys.filter((key) => isOld(definition, key)).slice(0, migrationLimits.migrateTrials);
   const stale: StaleResult[] = [];
   for (const source of sources) {
-    const older = newKeys.filter((key) => isWrittenAfter(root, source, key));
+    const older = newKeys.filter((key) => isWrittenAfter(root, [source], key));
     if (older.length === 0) continue;
     for (const [key, value] of resultsOf(definition, document, source)) {
       if (!older.includes(key) || equalValues(value, valueIn(document, key))) continue;

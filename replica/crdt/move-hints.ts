@@ -10,6 +10,7 @@ import { isMoved } from './backfill.ts';
 import type { DotName, WireOperation } from './delta.ts';
 import type { DocumentNode } from './document-node.ts';
 import { liveEntries } from './live-entries.ts';
+import type { MapNode } from './map-node.ts';
 import { nodeAt } from './node.ts';
 import { distinctDots, isAmong, isSameDot } from './observed.ts';
 import { shownValue } from './shown.ts';
@@ -21,6 +22,11 @@ const hintNumber = 0;
 
 export const isHint = ({ observed }: WireOperation): boolean =>
   observed?.some(({ number }) => number === hintNumber) ?? false;
+
+/** D50. Such a hint only says that the state of its client is unknown. */
+export const isEmptyHint = (operation: WireOperation): boolean => operation.observed?.length === 1 && isHint(operation);
+
+export const mayBeSet = (map: MapNode): boolean => [...map].every(([, member]) => member.registers[0]?.value === true);
 
 const stampsIn = (root: DocumentNode | undefined, path: Path): readonly Stamp[] =>
   liveEntries(root, path).map(({ stamp }) => stamp);
@@ -59,9 +65,26 @@ export class MoveHints {
     return { observed, kind: 'assign', path, value: null, floors: [], isDefault: false };
   }
 
+  /** D50. The hints for the members of a cleared map that is still there. These come before the clearing. */
+  ofMembers(root: DocumentNode | undefined, path: Path): readonly WireOperation[] {
+    if (!nodeAt(root, path)?.map || !this.#mayHaveMoved(root, path)) return [];
+    const seen = nodeAt(this.#seenRoot(), path);
+    // The hint of a set stands for its members, which may be many.
+    const keys = seen?.map && !mayBeSet(seen.map) ? [...seen.map.keys()] : [];
+    return keys.slice(0, migrationLimits.migrateTrials).flatMap((key) => {
+      const member = [...path, key];
+      return nodeAt(root, member) ? this.ofMembers(root, member) : (this.ofClearing(root, member, true) ?? []);
+    });
+  }
+
   /** D49. The assignment itself then replaces the value of its hint. */
-  ofAssignment(root: DocumentNode | undefined, path: Path, value: Value): WireOperation | undefined {
-    if (!value) return this.ofClearing(root, path, false);
+  ofAssignment(root: DocumentNode | undefined, path: Path, value: Value): readonly WireOperation[] {
+    const hint = value ? this.#ofReplacement(root, path, value) : this.ofClearing(root, path, false);
+    const members = this.ofMembers(root, path);
+    return hint ? [...members, hint] : members;
+  }
+
+  #ofReplacement(root: DocumentNode | undefined, path: Path, value: Value): WireOperation | undefined {
     // D44. Past this limit, a note names only its document.
     if (this.#sight.isWhole || this.#assignments > migrationLimits.migrateTrials) return undefined;
     const vacancy = this.#sight.vacancyOf?.(path[0] ?? '');
@@ -103,7 +126,11 @@ export class MoveHints {
     const present = stampsIn(root, path);
     const seenRoot = this.#seenRoot();
     const isReceived = (stamp: Stamp) => sight.has(stamp) && !sight.isUnconfirmed?.(stamp);
-    if (seenRoot === undefined) return present.some(isReceived) ? undefined : this.#moved;
+    if (seenRoot === undefined) {
+      if (!present.some(isReceived)) return this.#moved;
+      // D50. The map may have had further members.
+      return nodeAt(root, path)?.map && this.#moved.length > 0 ? [] : undefined;
+    }
     const seenNode = nodeAt(seenRoot, path);
     if (seenNode === undefined || shownValue(seenNode) == null) return undefined;
     const presentDots = distinctDots(present);

@@ -261,6 +261,7 @@ export class DocumentDraft {
   }
 
   #clear(path: Path, node: DocumentNode | undefined, by: 'remove' | 'map'): void {
+    for (const hint of this.#earlier?.hints?.ofMembers(this.#root, path) ?? nothing) this.#apply(hint);
     const hint = this.#earlier?.hints?.ofClearing(this.#root, path, by === 'remove');
     const former = (this.keepsHistory && this.#earlier?.removalOfReplaced(this.#root, path, hint)) || hint;
     if (node || former || (this.keepsHistory && by === 'remove')) this.#reset(path, node ?? emptyNode);
@@ -369,8 +370,8 @@ export class DocumentDraft {
   }
 
   #assign(path: Path, node: DocumentNode | undefined, value: Value, isDefault: boolean): void {
-    const hint = !isDefault && this.#earlier?.hints?.ofAssignment(this.#root, path, value);
-    if (hint) this.#apply(hint);
+    const hints = !isDefault && this.#earlier?.hints?.ofAssignment(this.#root, path, value);
+    if (hints) for (const hint of hints) this.#apply(hint);
     const floors = node === undefined || node instanceof RegisterNode ? nothing : floorsOf(node, path, false);
     this.#apply({ kind: 'assign', path, value, floors, isDefault });
   }

@@ -1,10 +1,10 @@
 /** D43. The logged writes that may have cleared a value which `migrate` had moved. docs/internals/migrations.md */
 import type { DocumentName, DotName, WireOperation } from '../crdt/delta.ts';
-import { isAmong } from '../crdt/observed.ts';
+import { distinctDots, isAmong } from '../crdt/observed.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import type { Context, Writer } from '../crdt/version.ts';
 import { spokeOf } from '../names/spoke-names.ts';
-import type { Path } from '../values/keypath.ts';
+import { formatKeypath, type Path } from '../values/keypath.ts';
 
 export interface Remover {
   readonly writer: Writer;
@@ -15,12 +15,28 @@ export interface Remover {
 export interface Replacement extends Pick<Finding, 'arrived'> {
   readonly path: Path;
   /** The dots of the moved entries that its writer had seen. An increment replaces nothing, and has no list. */
-  readonly seen?: readonly DotName[];
+  readonly seen?: readonly DotName[] | undefined;
+}
+
+/** Leaves one replacement for each keypath. */
+export function mergedReplacements(replacements: readonly Replacement[]): readonly Replacement[] {
+  const byKeypath = new Map<string, Replacement>();
+  for (const { path, seen, arrived } of replacements) {
+    const former = byKeypath.get(formatKeypath(path));
+    byKeypath.set(formatKeypath(path), {
+      path,
+      seen: seen && former?.seen ? distinctDots([...former.seen, ...seen]) : (seen ?? former?.seen),
+      arrived: distinctDots([...(former?.arrived ?? []), ...arrived]),
+    });
+  }
+  return [...byKeypath.values()];
 }
 
 /** What an operation has found at its keypath. */
 export interface Finding {
   readonly wasLive: boolean;
+  /** D50. The map itself has not moved unseen, but a member may have. */
+  readonly isOnlyForMembers: boolean;
   /** D33. The dots of the client's own values that may have moved at their arrival. */
   readonly arrived: readonly DotName[];
   /** D49. Set if the keypath had a replacement: what that had seen. */

@@ -5,7 +5,7 @@ import type { DocumentOperations, DotName, WireOperation } from '../crdt/delta.t
 import { valueAt } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { liveEntries } from '../crdt/live-entries.ts';
-import { isHint, nullStampsOf } from '../crdt/move-hints.ts';
+import { isHint, mayBeSet, nullStampsOf } from '../crdt/move-hints.ts';
 import { isLive, nodeAt } from '../crdt/node.ts';
 import { distinctDots, isAmong } from '../crdt/observed.ts';
 import type { Stamp } from '../crdt/stamp.ts';
@@ -65,7 +65,9 @@ export class MissedClearings {
   /** Undefined if the write has missed no moved value. */
   removal(): MissedPart | undefined {
     const { operations } = this.#write.touched;
-    const missed = this.#open(operations.filter((operation) => mayHaveMissed(operation) && this.#isLate(operation)));
+    const clearings = operations.filter(mayHaveMissed);
+    const late = [...this.#ofReplacedMembers(clearings), ...clearings.filter((operation) => this.#isLate(operation))];
+    const missed = this.#open(late);
     if (missed.length === 0) return undefined;
     const findings = missed.map((operation) => this.#findingOf(operation));
     const written = operations.filter(isValue).map(({ path }) => path);
@@ -74,13 +76,13 @@ export class MissedClearings {
 
   /** D49. The write's new values in the places of values that may have moved. */
   replacements(after: DocumentState): readonly Replacement[] {
-    const { touched, state } = this.#write;
+    const { touched } = this.#write;
     const isReplacing = (operation: WireOperation) =>
       mayReplace(operation) &&
       mayDrop(operation) &&
       this.#mayBeUninformed(operation) &&
       this.#isVacated(operation) &&
-      (!isLive(nodeAt(state.root, operation.path)) || this.#mayHaveSeenMore(operation)) &&
+      this.#mayReplaceMoved(operation) &&
       hasValue(after, operation.path);
     // D44. Past this limit, a note names only its document.
     const replacing = this.#open(touched.operations.filter(isReplacing)).slice(0, migrationLimits.migrateTrials + 1);
@@ -89,6 +91,21 @@ export class MissedClearings {
       if (kind === 'increment') return { path, arrived: [] };
       const seen = this.#movedStamps().filter((stamp) => hadSeen(this.#write, operation, stamp));
       return { path, seen: distinctDots(seen), arrived: this.#arrivedAt(operation) };
+    });
+  }
+
+  /** D50. A map that is still there may stay for good, so only its members get replacements. */
+  #mayReplaceMoved(operation: WireOperation): boolean {
+    const node = nodeAt(this.#write.state.root, operation.path);
+    if (!isLive(node)) return true;
+    return (!node?.map || mayBeSet(node.map)) && this.#mayHaveSeenMore(operation);
+  }
+
+  /** D50. The clearing of a map also clears the replacements among its members. */
+  #ofReplacedMembers(clearings: readonly WireOperation[]): readonly WireOperation[] {
+    return this.#write.replacements.flatMap(({ path }) => {
+      const above = clearings.find((clearing) => clearing.path.length < path.length && isWithin(path, clearing.path));
+      return above ? [{ observed: above.observed && [], kind: 'remove', path, floors: [] } as const] : [];
     });
   }
 
@@ -107,7 +124,11 @@ export class MissedClearings {
     if (this.#replacementsTakenBy(operation).length > 0) return true;
     const mayBeUninformed = this.#mayBeUninformed(operation);
     if (isLive(nodeAt(this.#write.state.root, operation.path)))
-      return mayBeUninformed && this.#isVacated(operation) && this.#mayHaveSeenMore(operation);
+      return (
+        mayBeUninformed &&
+        this.#isVacated(operation) &&
+        (this.#mayHaveSeenMore(operation) || this.#mayMissMember(operation))
+      );
     if (mayBeUninformed && this.#isVacated(operation)) return true;
     return (mayBeUninformed || mayBeDiscard(operation)) && this.#movedStamps().length > 0;
   }
@@ -126,11 +147,19 @@ export class MissedClearings {
     return stamps.every((stamp) => knowledgeOf(write, stamp) !== 'seen');
   }
 
+  /** D50. The members of a map often share a dot, so the dots do not tell whether a member has left. */
+  #mayMissMember(operation: WireOperation): boolean {
+    if (this.#lastWrite === 'seen' || !nodeAt(this.#write.state.root, operation.path)?.map) return false;
+    return this.#movedStamps().some((stamp) => hadSeen(this.#write, operation, stamp));
+  }
+
   #findingOf(operation: WireOperation): Finding {
     const { root } = this.#write.state;
+    const wasLive = isLive(nodeAt(root, operation.path));
     const taken = this.#replacementsTakenBy(operation);
     return {
-      wasLive: isLive(nodeAt(root, operation.path)),
+      wasLive,
+      isOnlyForMembers: wasLive && taken.length === 0 && !this.#mayHaveSeenMore(operation),
       arrived: distinctDots([...this.#arrivedAt(operation), ...taken.flatMap(({ arrived }) => arrived)]),
       replaced: taken.some(({ seen }) => seen) ? distinctDots(taken.flatMap(({ seen = [] }) => seen)) : undefined,
     };

@@ -1,8 +1,8 @@
 /** D43. The job that takes a removal to where `migrate` had moved the value. Each replica with the function runs it. */
 import type { Logger } from '../../common/logger.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
+import { type LateClearing, lateClearingsOf } from '../../definitions/late-clearings.ts';
 import { type MissedMove, MissedMoves } from '../../definitions/missed-moves.ts';
-import type { WireOperation } from '../../replica/crdt/delta.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import type { LateRemoval, LateRemovals, PendingRemoval } from '../../replica/migration/late-removals.ts';
 import { asStored, type StoredDocument, storedRoot } from '../../replica/query/stored-document.ts';
@@ -56,7 +56,7 @@ async function completeAll(
   pending: PendingRemoval,
   signal: AbortSignal,
 ): Promise<void> {
-  const { timers, logger } = options;
+  const { definitions, timers, logger } = options;
   if (signal.aborted) return;
   const { collection, id } = pending;
   const removal = pending.read();
@@ -64,13 +64,15 @@ async function completeAll(
     logger.warn({ collection, id }, warning);
     return pending.finish();
   }
-  let hasUnknown = false;
-  for (const operation of removal.missed) {
+  const definition = definitions.get(collection);
+  const clearings = definition ? lateClearingsOf(definition, removal) : [];
+  let hasUnknown = clearings.length === 0;
+  for (const clearing of clearings) {
     // Requests get a turn between two traces.
     if (!(await wait(timers, 0, signal, 'breather'))) return;
-    const fields = { collection, id, path: formatKeypath(operation.path) };
+    const fields = { collection, id, path: formatKeypath(clearing.operation.path) };
     try {
-      const missed = await complete(options, pending, removal, operation);
+      const missed = await complete(options, pending, removal, clearing);
       if (missed?.isInDoubt) logger.warn(fields, warning);
       else hasUnknown ||= takenBy(missed).length === 0;
     } catch (err) {
@@ -86,11 +88,11 @@ async function complete(
   { replica, definitions, access }: MoveCompletionOptions,
   pending: PendingRemoval,
   removal: LateRemoval,
-  operation: WireOperation,
+  clearing: LateClearing,
 ): Promise<MissedMove | undefined> {
   const { collection, id } = removal;
   const definition = definitions.get(collection);
-  const moves = definition && new MissedMoves(definition, removal, operation);
+  const moves = definition && new MissedMoves(definition, removal, clearing);
   const findIn = (document: StoredDocument | undefined) =>
     document && pending.isDue() ? moves?.findIn(asStored(document), replica.versions) : undefined;
   using view = replica.read();
@@ -108,7 +110,7 @@ async function complete(
     missed = findIn(document);
     const taken = takenBy(missed);
     if (taken.length === 0) return [];
-    const move = { removal: removal.transaction, source: operation.path, taken };
+    const move = { removal: removal.transaction, source: clearing.operation.path, taken };
     const root = storedRoot(document);
     const remainders = missed?.remainders.map((remainder) => leaving(remainder, root)) ?? [];
     writer.beginUndo({ earlier: { time: writer.time, client: undefined } });

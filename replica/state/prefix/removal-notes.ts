@@ -13,7 +13,12 @@ import type { DocumentState } from '../../crdt/document-node.ts';
 import type { Ancestry } from '../../crdt/version.ts';
 import { DeltaWriter } from '../../crdt/writers.ts';
 import { atOnce } from '../../environment/turns.ts';
-import type { LateRemoval, PendingRemoval, Replacement } from '../../migration/late-removals.ts';
+import {
+  type LateRemoval,
+  mergedReplacements,
+  type PendingRemoval,
+  type Replacement,
+} from '../../migration/late-removals.ts';
 import { hasValue, MissedClearings, type MissedPart, mayHaveMissed } from '../../migration/missed-clearings.ts';
 import { eventIdOf, hashedId } from '../../names/event-id.ts';
 import { recordDocument, recordIn } from '../../sites/records.ts';
@@ -154,8 +159,10 @@ export class RemovalNotes {
     });
     const late = clearings.removal();
     if (late) this.#add({ collection, id, removal: notedRemoval(delta, touched, late) }, late.missed.length);
-    const all = [...replacements, ...clearings.replacements(after)];
-    if (all.length > replacements.length) this.#add({ collection, id, replacements: all }, all.length);
+    const added = clearings.replacements(after);
+    if (added.length === 0) return;
+    const all = mergedReplacements([...replacements, ...added]);
+    this.#add({ collection, id, replacements: all }, all.length);
   }
 
   #add(note: Note & DocumentName, keypaths: number): void {

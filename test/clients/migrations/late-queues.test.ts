@@ -16,6 +16,8 @@ const fields = {
   total: t.counter(),
   extra: t.counter(old),
   sum: t.counter(),
+  plot: t.map({ dirt: t.string(old), side: t.string() }),
+  soil: t.string(),
 };
 const access = { read: t.signedIn, update: t.signedIn };
 const twins = t.collection('Twin', fields, { access });
@@ -23,6 +25,7 @@ const plain = t.collection('Job', fields, { access });
 const moving = t.collection('Job', fields, {
   access,
   migrate(job) {
+    if (job.plot?.dirt) return { soil: job.plot.dirt, plot: { side: job.plot.side } };
     if (job.codes.length > 0) return { keys: job.codes, codes: null };
     if (job.hours !== 0) return { total: job.hours, hours: null };
     if (job.extra !== 0) return { sum: job.sum + job.extra, extra: null };
@@ -33,6 +36,17 @@ const moving = t.collection('Job', fields, {
 /** The seen counts are powers of two above all that a queue adds, so a total tells its parts. */
 const bitsOf = (total: number) => [1, 2, 4, 8, 16, 32].filter((bit) => total & bit);
 const kinds = [
+  {
+    seen: 'set: { plot: { dirt: "clay", side: "N" } }',
+    edits: [
+      'set: { plot: { dirt: "clay", side: "S" } }',
+      'set: { plot: { dirt: "sand", side: "N" } }',
+      'set: { plot: { dirt: null, side: "N" } }',
+      'set: { plot: { side: "S" } }',
+      'remove: [plot]',
+    ],
+    partsOf: ({ plot, soil }) => [plot?.dirt, plot?.side, soil].filter(Boolean),
+  },
   {
     seen: 'set: { phone: "1" }',
     edits: ['set: { phone: "1" }', 'set: { phone: "2" }', 'set: { phone: null }', 'remove: [phone]'],
@@ -76,14 +90,14 @@ const stories = kinds.flatMap((kind) => {
   return queues.filter(isTaken).map((queue) => ({ ...kind, queue, id: queue.join('; ') }));
 });
 const ids = stories.map(({ id }) => id);
-const selection = `{ ${Object.keys(fields).join(' ')} }`;
+const selection = '{ phone number codes keys hours total extra sum plot { dirt side } soil }';
 const reading = `query ($id: ID!) { job(id: $id) ${selection} twin(id: $id) ${selection} }`;
 const creation =
   'mutation ($id: ID!) { upsertJob(job: { _id: $id }) { __typename } upsertTwin(twin: { _id: $id }) { __typename } }';
 const edit = (changes: string) =>
   `mutation ($id: ID!) { updateJob(id: $id, ${changes}) { __typename } updateTwin(id: $id, ${changes}) { __typename } }`;
 
-describe.each([true, false])('D48, D49: late queues (history: %s)', (hasHistory) => {
+describe.each([true, false])('D48, D49, D50: late queues (history: %s)', (hasHistory) => {
   const spokes = { shop: { jobs: { write: true }, twins: { write: true } } };
   const release = (jobs: typeof moving) =>
     t.defineCollections({ jobs, twins }, { spokes, ...(hasHistory && { history: { days: 1 } }) });

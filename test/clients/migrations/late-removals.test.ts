@@ -23,12 +23,15 @@ const fields = {
   sum: t.counter(),
   person: t.map({ first: t.string(), last: t.string() }, old),
   name: t.string(),
+  plot: t.map({ dirt: t.string(old), side: t.string() }),
+  soil: t.string(),
 };
 const access = { read: t.signedIn, update: t.signedIn };
 const plain = t.collection('Job', fields, { access });
 const moving = t.collection('Job', fields, {
   access,
-  migrate({ phone, street, town, labels, tags, codes, hours, extra, sum, person }) {
+  migrate({ phone, street, town, labels, tags, codes, hours, extra, sum, person, plot }) {
+    if (plot?.dirt) return { soil: plot.dirt, plot: { side: plot.side } };
     if (codes.length > 0) return { keys: codes, codes: null };
     if (hours !== 0) return { total: hours, hours: null };
     if (extra !== 0) return { sum: sum + extra, extra: null };
@@ -46,7 +49,7 @@ function edit(changes: string): string {
 }
 const set = (path: string, value: string) => `operations: [{ set: { path: "${path}", value: ${value} } }]`;
 const creation = 'mutation ($job: JSON!) { upsert(collection: "jobs", document: $job) { __typename } }';
-const reading = 'query ($id: ID!) { job(id: $id) { number line tags keys total sum name conflicts { path } } }';
+const reading = 'query ($id: ID!) { job(id: $id) { number line tags keys total sum name soil conflicts { path } } }';
 
 interface Story {
   readonly stored: object;
@@ -222,6 +225,54 @@ const vacatedStoriesWith = (hasHistory: boolean, isRemovalKnown: boolean, isSequ
     },
   });
 
+const plot = { plot: { dirt: 'clay', side: 'N' } };
+const newDirt = 'set: { plot: { dirt: "sand", side: "N" } }';
+const mapClearings = ['remove: [plot]', 'set: { plot: null }', 'set: { plot: { side: "S" } }'];
+const memberStoriesWith = (isKnown: boolean, isRelayed: boolean): [string, Story][] => [
+  ...mapClearings.flatMap((clearing) =>
+    Object.entries<Story>({
+      [`D50: ${clearing} takes a moved member, or the log warns`]: {
+        stored: plot,
+        late: clearing,
+        job: { soil: isKnown ? null : 'clay' },
+        warns: !isKnown,
+      },
+      [`D50: ${clearing} takes a replaced member`]: {
+        stored: plot,
+        late: newDirt,
+        informed: [clearing],
+        job: { soil: null },
+      },
+    }),
+  ),
+  ...Object.entries<Story>({
+    'D50: a writer who saw the map without the member clears nothing': {
+      stored: plot,
+      informed: ['set: { plot: { side: "S" } }'],
+      job: { soil: 'clay' },
+      // The hub gets the same operations from a spoke that has not seen the move.
+      warns: isRelayed,
+    },
+    'D50: a member that is given again stays': {
+      stored: plot,
+      late: 'set: { plot: { dirt: "clay", side: "S" } }',
+      job: { soil: 'clay' },
+    },
+    'D46: a late member conflicts with an edit of its new field': {
+      stored: plot,
+      afterMove: 'set: { soil: "loam" }',
+      late: newDirt,
+      job: { soil: 'loam' },
+      migrated: { conflicts: [{ path: 'soil' }] },
+    },
+    'D32: an edit of the new field outlives an older member': {
+      stored: plot,
+      seen: 'set: { soil: "loam" }',
+      job: { soil: 'loam', conflicts: [] },
+    },
+  }),
+];
+
 /** A device sends only typed mutations. */
 const genericStories = Object.entries<Story>({
   'a 0 resets a counter': { stored: { hours: 5 }, late: set('hours', '0'), job: { total: 0 } },
@@ -257,6 +308,8 @@ describe.each(cases)('D43: a late $writer (history: $hasHistory)', ({ writer, ha
     hasHistory || ['device', 'device at a spoke'].includes(writer),
     hasHistory || writer !== 'device after a restart',
   );
+  const isRelayed = writer === 'device at a spoke';
+  stories.push(...memberStoriesWith(hasHistory || isRelayed || writer === 'device', isRelayed));
   const isRemovalKnown = hasHistory || writer.startsWith('device');
   // A spoke's second write does not tell which state the spoke had after its first.
   stories.push(...vacatedStoriesWith(hasHistory, isRemovalKnown, isRemovalKnown && writer !== 'spoke'));
