@@ -4,7 +4,7 @@
  */
 import { migrationLimits } from '../../common/limits/migrations.ts';
 import { isBlank } from '../values/blank.ts';
-import type { Path } from '../values/keypath.ts';
+import { isWithin, type Path } from '../values/keypath.ts';
 import type { Value } from '../values/value.ts';
 import { isMoved } from './backfill.ts';
 import type { DotName, WireOperation } from './delta.ts';
@@ -68,12 +68,23 @@ export class MoveHints {
   /** D50. The hints for the members of a cleared map that is still there. These come before the clearing. */
   ofMembers(root: DocumentNode | undefined, path: Path): readonly WireOperation[] {
     if (!nodeAt(root, path)?.map || !this.#mayHaveMoved(root, path)) return [];
+    return [...this.#ofSeenMembers(root, path), ...this.#ofArrivedMembers(root, path)];
+  }
+
+  #ofArrivedMembers(root: DocumentNode | undefined, map: Path): readonly WireOperation[] {
+    return (this.#sight.arrivals ?? [])
+      .filter(({ path }) => path.length > map.length && isWithin(path, map))
+      .filter((arrival) => isAmong(this.#unconfirmedIn(root), arrival))
+      .map((arrival) => ({ observed: this.#named([arrival]), kind: 'remove', path: arrival.path, floors: [] }));
+  }
+
+  #ofSeenMembers(root: DocumentNode | undefined, path: Path): readonly WireOperation[] {
     const seen = nodeAt(this.#seenRoot(), path);
     // The hint of a set stands for its members, which may be many.
     const keys = seen?.map && !mayBeSet(seen.map) ? [...seen.map.keys()] : [];
     return keys.slice(0, migrationLimits.migrateTrials).flatMap((key) => {
       const member = [...path, key];
-      return nodeAt(root, member) ? this.ofMembers(root, member) : (this.ofClearing(root, member, true) ?? []);
+      return nodeAt(root, member) ? this.#ofSeenMembers(root, member) : (this.ofClearing(root, member, true) ?? []);
     });
   }
 
@@ -145,9 +156,15 @@ export class MoveHints {
 
   /** D33. The client's unconfirmed entries, if a value of the client may have left the field at its arrival. */
   #arrived(root: DocumentNode | undefined, path: Path): readonly DotName[] {
-    const isUnconfirmed = (stamp: Stamp) => this.#sight.isUnconfirmed?.(stamp) && !isSameDot(stamp, this.#transaction);
-    if (!nullStampsOf(root, path).some(isUnconfirmed)) return [];
-    this.#unconfirmed ??= distinctDots(stampsIn(root, []).filter(isUnconfirmed));
+    return nullStampsOf(root, path).some((stamp) => this.#isUnconfirmed(stamp)) ? this.#unconfirmedIn(root) : [];
+  }
+
+  #unconfirmedIn(root: DocumentNode | undefined): readonly DotName[] {
+    this.#unconfirmed ??= distinctDots(stampsIn(root, []).filter((stamp) => this.#isUnconfirmed(stamp)));
     return this.#unconfirmed;
+  }
+
+  #isUnconfirmed(stamp: Stamp): boolean {
+    return this.#sight.isUnconfirmed?.(stamp) === true && !isSameDot(stamp, this.#transaction);
   }
 }

@@ -1,5 +1,12 @@
+import type { Path } from '../values/keypath.ts';
+import type { DotName } from './delta.ts';
 import type { DocumentState } from './document-node.ts';
 import type { Stamp } from './stamp.ts';
+
+/** D50. A member that `migrate` has moved within the transaction that wrote it. */
+export interface Arrival extends DotName {
+  readonly path: Path;
+}
 
 /** What a client had seen of one document. */
 export interface Sight {
@@ -17,4 +24,5 @@ export interface Sight {
   isUnconfirmed?(stamp: Stamp): boolean;
   /** D48. Whether `migrate` has moved values out of a field. A spoke does not get the transactions of its hub. */
   vacancyOf?(key: string): 'yes' | 'no' | 'unknown';
+  readonly arrivals?: readonly Arrival[];
 }

@@ -8,9 +8,11 @@ import { liveEntries } from '../crdt/live-entries.ts';
 import { isHint, mayBeSet, nullStampsOf } from '../crdt/move-hints.ts';
 import { isLive, nodeAt } from '../crdt/node.ts';
 import { distinctDots, isAmong } from '../crdt/observed.ts';
+import type { Arrival } from '../crdt/sight.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import { isBlank } from '../values/blank.ts';
 import { formatKeypath, isWithin, type Path } from '../values/keypath.ts';
+import { equalValues } from '../values/value.ts';
 import {
   type Finding,
   hadSeen,
@@ -28,6 +30,7 @@ export interface LoggedWrite extends Remover {
   readonly state: DocumentState;
   /** D49. The late replacements that the document has got. */
   readonly replacements: readonly Replacement[];
+  readonly arrivals: readonly Arrival[];
   isVacated(key: string): boolean;
 }
 
@@ -166,8 +169,11 @@ export class MissedClearings {
   }
 
   #arrivedAt(operation: WireOperation): readonly DotName[] {
-    const nulls = isHint(operation) ? nullStampsOf(this.#write.state.root, operation.path) : [];
-    return distinctDots(nulls.filter((stamp) => hadSeen(this.#write, operation, stamp)));
+    if (!isHint(operation)) return [];
+    const { state, arrivals } = this.#write;
+    const { path, observed = [] } = operation;
+    const members = arrivals.filter((arrival) => equalValues(arrival.path, path));
+    return distinctDots([...nullStampsOf(state.root, path), ...members].filter((dot) => isAmong(observed, dot)));
   }
 
   #replacementsTakenBy({ path }: WireOperation): readonly Replacement[] {

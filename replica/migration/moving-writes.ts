@@ -1,7 +1,7 @@
 /** D48. Tells by its operations that a write has moved values. docs/internals/migrations.md */
 import { hasBackfills } from '../crdt/backfill.ts';
 import type { DocumentOperations, WireOperation } from '../crdt/delta.ts';
-import { formatKeypath, overlaps } from '../values/keypath.ts';
+import { formatKeypath, overlaps, type Path } from '../values/keypath.ts';
 
 export const isClearing = (operation: WireOperation): boolean =>
   operation.kind === 'remove' || (operation.kind === 'assign' && operation.value === null && !operation.isDefault);
@@ -10,17 +10,20 @@ export const isValue = (operation: WireOperation): boolean => !isClearing(operat
 
 const noKeys: ReadonlySet<string> = new Set();
 
-/** D33. The keys of the fields in which a write clears its own values: its function has moved these. */
-export function fieldsMovedAtArrival(operations: readonly WireOperation[]): ReadonlySet<string> {
+/** D33. The keypaths at which a write clears its own values: its function has moved these. */
+export function pathsMovedAtArrival(operations: readonly WireOperation[]): readonly Path[] {
   const written = new Set<string>();
-  const keys = new Set<string>();
+  const paths: Path[] = [];
   for (const operation of operations) {
     const { path } = operation;
     if (isValue(operation)) for (const depth of path.keys()) written.add(formatKeypath(path.slice(0, depth + 1)));
-    else if (isClearing(operation) && written.has(formatKeypath(path))) keys.add(path[0] ?? '');
+    else if (isClearing(operation) && written.has(formatKeypath(path))) paths.push(path);
   }
-  return keys;
+  return paths;
 }
+
+export const fieldsMovedAtArrival = (operations: readonly WireOperation[]): ReadonlySet<string> =>
+  new Set(pathsMovedAtArrival(operations).flatMap((path) => path.slice(0, 1)));
 
 /**
  * May have further fields that the write removes beside its backfill.

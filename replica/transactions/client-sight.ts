@@ -86,6 +86,7 @@ export class ClientSight implements MissedRemovals {
     const token = isBased ? this.#token : undefined;
     const isUnconfirmed = (stamp: Stamp) => this.#isUnconfirmed(collection, stamp);
     const vacancyOf = (key: string) => this.#vacancyOf(collection, key);
+    const arrivals = this.#prefix.removalNotes.arrivals.of({ collection, id });
     // W4. A token shows no evicted document.
     if (token === undefined || state === undefined || (hidden && token.evicted)) {
       const has = (stamp: Stamp) => isKnown(stamp) || (!isBased && this.#isOlder(stamp));
@@ -97,6 +98,7 @@ export class ClientSight implements MissedRemovals {
         seenVersion,
         isUnconfirmed,
         vacancyOf,
+        arrivals,
       };
     }
     const position = seenPosition(token, id, state);
@@ -108,6 +110,7 @@ export class ClientSight implements MissedRemovals {
       has: withCreation((stamp) => isKnown(stamp) || shows(stamp) === true, state),
       isUnconfirmed,
       vacancyOf,
+      arrivals,
       isInDoubt: (stamp) => shows(stamp) === undefined,
       stateThen: () => this.#stateAt(context, collection, id),
       seenVersion: this.#versionBy({ collection, id }, (stamp) =>

@@ -26,6 +26,7 @@ import { lateRemovalsCollection } from '../../values/collections.ts';
 import { completionAuthor } from '../../versions.ts';
 import type { ChangedRecord } from './changes-ahead.ts';
 import type { PrefixDocuments } from './prefix-documents.ts';
+import { RecentArrivals } from './recent-arrivals.ts';
 import { VacatedFields } from './vacated-fields.ts';
 
 /** Stored as JSON. For lack of room, a note loses its removal first, and then its id. */
@@ -69,6 +70,7 @@ function notedRemoval(whole: Delta, { collection, id }: DocumentName, late: Miss
 export class RemovalNotes {
   /** Is called for each new or changed note. */
   onNoted: (() => void) | undefined;
+  readonly arrivals = new RecentArrivals();
   readonly #documents: Pick<PrefixDocuments, 'ids' | 'peek' | 'set'>;
   readonly #ancestry: Ancestry;
   readonly #notesById = new Map<string, Note>();
@@ -135,6 +137,7 @@ export class RemovalNotes {
     for (const touched of delta.operations) {
       if (this.#vacated.learnFrom(delta, touched))
         this.#documents.set(lateRemovalsCollection, vacatedRecordId, recordOf(this.#vacated));
+      this.arrivals.learnFrom(delta, touched);
       const record = records[index];
       if (record?.id !== touched.id || record.collection !== touched.collection) continue;
       index += 1;
@@ -155,6 +158,7 @@ export class RemovalNotes {
       touched,
       state,
       replacements,
+      arrivals: this.arrivals.of(touched),
       isVacated: (key) => this.#vacated.has(collection, key),
     });
     const late = clearings.removal();
