@@ -33,9 +33,13 @@ const moving = t.collection('Job', fields, {
   },
 });
 
+type Job = Record<'phone' | 'number' | 'soil', string | null> &
+  Record<'codes' | 'keys', string[]> &
+  Record<'hours' | 'total' | 'extra' | 'sum', number> & { plot: Record<string, string | null> | null };
+
 /** The seen counts are powers of two above all that a queue adds, so a total tells its parts. */
 const bitsOf = (total: number) => [1, 2, 4, 8, 16, 32].filter((bit) => total & bit);
-const kinds = [
+const kinds: { seen: string; edits: string[]; partsOf(job: Job): unknown[] }[] = [
   {
     seen: 'set: { plot: { dirt: "clay", side: "N" } }',
     edits: [
@@ -139,10 +143,10 @@ describe.each([true, false])('D48, D49, D50: late queues (history: %s)', (hasHis
 
       const warned = near.log
         .filter(({ message }) => message.includes('migrate has moved'))
-        .map(({ fields }) => fields.id);
+        .map((warning) => 'id' in warning.fields && warning.fields.id);
       const faults = [];
       for (const { id, partsOf } of stories) {
-        const { job, twin } = await asAdmin(near, reading, { id });
+        const { job, twin } = (await asAdmin(near, reading, { id })) as Record<'job' | 'twin', Job>;
         const lost = partsOf(twin).filter((part) => !partsOf(job).includes(part));
         const kept = partsOf(job).filter((part) => !partsOf(twin).includes(part));
         if (lost.length > 0) faults.push(`${id} loses ${lost}`);

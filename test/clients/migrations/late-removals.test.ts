@@ -411,7 +411,7 @@ describe.each([true, false])('D48: a queue meets two releases (history: %s)', (h
     await world.settled(10_000);
     const headers = { ...bearer(await tokenOf({ sub: 'ann' })), 'content-type': 'application/json' };
     const read = async () => (await near.ask(reading, { id: 'j' }, headers)).token;
-    async function send(server, queue, basedOn) {
+    async function send(server: typeof near, queue: readonly string[], basedOn: unknown) {
       for (const changes of queue) {
         const causality = { basedOn, writtenAt: Date.now(), client: 'phone' };
         const body = JSON.stringify({ query: edit(changes), variables: { id: 'j' }, extensions: { causality } });
