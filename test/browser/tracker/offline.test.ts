@@ -2,6 +2,7 @@
 import { decodeJwt, SignJWT } from 'jose';
 import type { CDPSession, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { longestQuietWait } from '../../../clients/connection/retry-after.ts';
 import { jwtSecret } from '../../server/identity/tokens.ts';
 import {
   addIssue,
@@ -369,13 +370,16 @@ describe('A user of the tracker without a network', { timeout: 120_000 }, () => 
     await ann.getByText('The latest activity shows when you are online.').waitFor();
     await setTitle(ann, 'Dig a <b>lake</b>');
     await stateOf(ann).toContain('1 change waiting');
-    const late = Date.now() + 3500;
+    // By then, the description that she has never loaded reports that the server does not answer.
+    const late = Date.now() + longestQuietWait + 500;
     await choose(bob, 'Status', 'Done');
     await choose(bob, 'Assignee', 'Ann');
     await bob.getByPlaceholder('Add a label').fill('water');
     await bob.keyboard.press('Enter');
     await typeAtEnd(bob, 'Two metres deep, with a shallow end for frogs.');
     await expect.poll(Date.now).toBeGreaterThan(late);
+    await stateOf(ann).toContain('Offline');
+    expect(await ann.getByText('The page cannot synchronize').count()).toBe(0);
 
     await bringAnnBack();
 

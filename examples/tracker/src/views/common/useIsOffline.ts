@@ -4,6 +4,9 @@ import { useStatus } from '../../api/client.ts';
 
 const connectingMilliseconds = 2000;
 
+/** Any other error gives a better reason for the missing connection. */
+const offlineCodes: ReadonlySet<string> = new Set(['NO_ANSWER', 'STORAGE_FAILED']);
+
 /** Whether the server is out of reach. A page that has just begun to connect does not say so yet. */
 export function useIsOffline(): boolean {
   const { isConnected, error } = useStatus();
@@ -16,5 +19,5 @@ export function useIsOffline(): boolean {
       setHasWaited(false);
     };
   }, [isConnected]);
-  return !useNetwork().online || (hasWaited && (error === undefined || error.code === 'STORAGE_FAILED'));
+  return !useNetwork().online || (hasWaited && (error === undefined || offlineCodes.has(error.code)));
 }

@@ -34,7 +34,8 @@ export function SessionNotice() {
           </Group>
         </Alert>
       ) : (
-        error && (
+        error &&
+        error.code !== 'NO_ANSWER' && (
           <Alert {...look} icon={<CircleAlert />}>
             {reasons[error.code] ?? `The page cannot synchronize, and keeps trying: ${error.message}`}
           </Alert>
