@@ -14,7 +14,7 @@ import type { MapNode } from './map-node.ts';
 import { nodeAt } from './node.ts';
 import { distinctDots, isAmong, isSameDot } from './observed.ts';
 import { shownValue } from './shown.ts';
-import type { Sight } from './sight.ts';
+import type { Arrival, Sight } from './sight.ts';
 import type { Stamp } from './stamp.ts';
 
 /** No transaction has this number. */
@@ -25,6 +25,11 @@ export const isHint = ({ observed }: WireOperation): boolean =>
 
 /** D50. Such a hint only says that the state of its client is unknown. */
 export const isEmptyHint = (operation: WireOperation): boolean => operation.observed?.length === 1 && isHint(operation);
+
+export function hintOfArrival(arrival: Arrival): WireOperation {
+  const observed = distinctDots([arrival, { origin: arrival.origin, number: hintNumber }]);
+  return { observed, kind: 'remove', path: arrival.path, floors: [] };
+}
 
 export const mayBeSet = (map: MapNode): boolean => [...map].every(([, member]) => member.registers[0]?.value === true);
 
@@ -75,7 +80,7 @@ export class MoveHints {
     return (this.#sight.arrivals ?? [])
       .filter(({ path }) => path.length > map.length && isWithin(path, map))
       .filter((arrival) => isAmong(this.#unconfirmedIn(root), arrival))
-      .map((arrival) => ({ observed: this.#named([arrival]), kind: 'remove', path: arrival.path, floors: [] }));
+      .map(hintOfArrival);
   }
 
   #ofSeenMembers(root: DocumentNode | undefined, path: Path): readonly WireOperation[] {

@@ -5,9 +5,9 @@ import type { DocumentOperations, DotName, WireOperation } from '../crdt/delta.t
 import { valueAt } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { liveEntries } from '../crdt/live-entries.ts';
-import { isHint, mayBeSet, nullStampsOf } from '../crdt/move-hints.ts';
+import { hintOfArrival, isHint, mayBeSet, nullStampsOf } from '../crdt/move-hints.ts';
 import { isLive, nodeAt } from '../crdt/node.ts';
-import { distinctDots, isAmong } from '../crdt/observed.ts';
+import { distinctDots, isAmong, isSameDot } from '../crdt/observed.ts';
 import type { Arrival } from '../crdt/sight.ts';
 import type { Stamp } from '../crdt/stamp.ts';
 import { isBlank } from '../values/blank.ts';
@@ -69,7 +69,11 @@ export class MissedClearings {
   removal(): MissedPart | undefined {
     const { operations } = this.#write.touched;
     const clearings = operations.filter(mayHaveMissed);
-    const late = [...this.#ofReplacedMembers(clearings), ...clearings.filter((operation) => this.#isLate(operation))];
+    const late = [
+      ...this.#ofReplacedMembers(clearings),
+      ...this.#ofStagedArrivals(clearings),
+      ...clearings.filter((operation) => this.#isLate(operation)),
+    ];
     const missed = this.#open(late);
     if (missed.length === 0) return undefined;
     const findings = missed.map((operation) => this.#findingOf(operation));
@@ -109,6 +113,20 @@ export class MissedClearings {
     return this.#write.replacements.flatMap(({ path }) => {
       const above = clearings.find((clearing) => clearing.path.length < path.length && isWithin(path, clearing.path));
       return above ? [{ observed: above.observed && [], kind: 'remove', path, floors: [] } as const] : [];
+    });
+  }
+
+  /** D50. A replica learns of an arrival from its log, so the next write of a queue may come too early for a hint. */
+  #ofStagedArrivals(clearings: readonly WireOperation[]): readonly WireOperation[] {
+    const { arrivals, state, writer, context } = this.#write;
+    return arrivals.flatMap((arrival) => {
+      const { path } = arrival;
+      const presence = nodeAt(state.root, path.slice(0, -1))?.map?.presence ?? [];
+      const stamp = presence.find((one) => isSameDot(one, arrival));
+      if (stamp === undefined || stamp.client !== writer.earlier?.client) return [];
+      const wasStaged = stamp.log === context.log && stamp.position > context.position;
+      const isCleared = clearings.some((clearing) => isWithin(path, clearing.path));
+      return wasStaged && isCleared ? hintOfArrival(arrival) : [];
     });
   }
 

@@ -429,3 +429,24 @@ describe.each([true, false])('D48: a queue meets two releases (history: %s)', (h
     expect(near.log.some(({ message }) => message.includes('migrate has moved'))).toBe(story.warns ?? false);
   });
 });
+
+it.each(mapClearings)('D50: %s takes a member that the write just before it has brought', async (clearing) => {
+  await using world = await World.open();
+  const site = await world.openSite({ collections: t.defineCollections({ jobs: moving }), settings });
+  const server = site.at(0);
+  await asAdmin(server, creation, { job: { _id: 'j' } });
+  const device = await world.openDevice({ name: 'ann', token: await tokenOf({ sub: 'ann' }), server });
+  const { client } = device.openTab({ sync: [{ collection: 'jobs' }] });
+  await client.synced();
+  device.line.cut();
+  for (const changes of [newDirt, clearing]) await client.execute(edit(changes), { id: 'j' });
+  server.cutFromRedis();
+
+  device.line.heal();
+  await world.pass(30_000);
+  server.healRedis();
+  await world.settled(10_000);
+
+  expect(await asAdmin(server, reading, { id: 'j' })).toMatchObject({ job: { soil: null } });
+  expect(client.status.get()).toMatchObject({ waiting: 0, refused: [] });
+});
