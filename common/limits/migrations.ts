@@ -8,8 +8,6 @@ export const migrationLimits = {
   migrateTrials: 256,
   /** The fields of a site from which values have moved. A replica forgets the oldest: a schema has far fewer. */
   vacatedFields: 1024,
-  /** The members that have moved at their arrival, which a replica remembers for the next writes of their clients. */
-  recentArrivals: 10_000,
   /** The note of a removal that waits to follow a moved value: its keypaths. A longer note only names its document. */
   lateRemovalBytes: 64 * 1024,
   /** All such notes, which a replica holds in memory too: some 15,000 removals. */

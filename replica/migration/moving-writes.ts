@@ -1,6 +1,7 @@
 /** D48. Tells by its operations that a write has moved values. docs/internals/migrations.md */
 import { hasBackfills } from '../crdt/backfill.ts';
-import type { DocumentOperations, WireOperation } from '../crdt/delta.ts';
+import type { Delta, DocumentOperations, WireOperation } from '../crdt/delta.ts';
+import type { Arrival } from '../crdt/sight.ts';
 import { formatKeypath, overlaps, type Path } from '../values/keypath.ts';
 
 export const isClearing = (operation: WireOperation): boolean =>
@@ -11,7 +12,7 @@ export const isValue = (operation: WireOperation): boolean => !isClearing(operat
 const noKeys: ReadonlySet<string> = new Set();
 
 /** D33. The keypaths at which a write clears its own values: its function has moved these. */
-export function pathsMovedAtArrival(operations: readonly WireOperation[]): readonly Path[] {
+function pathsMovedAtArrival(operations: readonly WireOperation[]): readonly Path[] {
   const written = new Set<string>();
   const paths: Path[] = [];
   for (const operation of operations) {
@@ -20,6 +21,14 @@ export function pathsMovedAtArrival(operations: readonly WireOperation[]): reado
     else if (isClearing(operation) && written.has(formatKeypath(path))) paths.push(path);
   }
   return paths;
+}
+
+/** D50. A member that moves at its arrival leaves no trace in its map, and only its own client has seen it. */
+export function arrivalsIn({ origin, number, earlier }: Delta, { operations }: DocumentOperations): readonly Arrival[] {
+  if (earlier?.client === undefined) return [];
+  if (!operations.some((operation) => operation.path.length > 1 && isClearing(operation))) return [];
+  const members = pathsMovedAtArrival(operations).filter((path) => path.length > 1);
+  return members.map((path) => ({ path, origin, number }));
 }
 
 export const fieldsMovedAtArrival = (operations: readonly WireOperation[]): ReadonlySet<string> =>

@@ -86,7 +86,7 @@ export class ClientSight implements MissedRemovals {
     const token = isBased ? this.#token : undefined;
     const isUnconfirmed = (stamp: Stamp) => this.#isUnconfirmed(collection, stamp);
     const vacancyOf = (key: string) => this.#vacancyOf(collection, key);
-    const arrivals = this.#prefix.removalNotes.arrivals.of({ collection, id });
+    const arrivals = this.#prefix.removalNotes.arrivalsOf({ collection, id });
     // W4. A token shows no evicted document.
     if (token === undefined || state === undefined || (hidden && token.evicted)) {
       const has = (stamp: Stamp) => isKnown(stamp) || (!isBased && this.#isOlder(stamp));

@@ -10,6 +10,8 @@ import { decodeDelta, encodeDelta } from '../../codec/delta-codec.ts';
 import { type Delta, type DocumentName, type DocumentOperations, keyOf } from '../../crdt/delta.ts';
 import { documentExists } from '../../crdt/document.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
+import { isSameDot } from '../../crdt/observed.ts';
+import type { Arrival } from '../../crdt/sight.ts';
 import type { Ancestry } from '../../crdt/version.ts';
 import { DeltaWriter } from '../../crdt/writers.ts';
 import { atOnce } from '../../environment/turns.ts';
@@ -20,13 +22,13 @@ import {
   type Replacement,
 } from '../../migration/late-removals.ts';
 import { hasValue, MissedClearings, type MissedPart, mayHaveMissed } from '../../migration/missed-clearings.ts';
+import { arrivalsIn } from '../../migration/moving-writes.ts';
 import { eventIdOf, hashedId } from '../../names/event-id.ts';
 import { recordDocument, recordIn } from '../../sites/records.ts';
 import { lateRemovalsCollection } from '../../values/collections.ts';
 import { completionAuthor } from '../../versions.ts';
 import type { ChangedRecord } from './changes-ahead.ts';
 import type { PrefixDocuments } from './prefix-documents.ts';
-import { RecentArrivals } from './recent-arrivals.ts';
 import { VacatedFields } from './vacated-fields.ts';
 
 /** Stored as JSON. For lack of room, a note loses its removal first, and then its id. */
@@ -36,6 +38,10 @@ interface Note {
   readonly removal?: NotedRemoval;
   /** D49. These wait for a removal of their values, so their note is never due. */
   readonly replacements?: readonly Replacement[];
+  /** D50. These wait for a later write of their client, so their note is never due. */
+  readonly arrivals?: readonly Arrival[];
+  /** The time of the newest arrival. */
+  readonly time?: Delta['time'];
   /** When a function first found no move for the removal. */
   readonly shelvedAtMilliseconds?: number;
 }
@@ -49,13 +55,18 @@ interface NotedRemoval extends Pick<LateRemoval, 'transaction' | 'findings' | 'w
 }
 
 const documentKeyOf = ({ collection, id = '' }: Note): string => keyOf({ collection, id });
-const recordIdOf = (note: Note): string =>
-  hashedId(`${note.replacements ? 'replacements' : note.removal?.transaction} ${documentKeyOf(note)}`);
+const recordIdOf = (note: Note): string => hashedId(`${subjectOf(note)} ${documentKeyOf(note)}`);
 const vacatedRecordId = 'vacated';
 const recordOf = (content: Note | VacatedFields) => recordDocument(JSON.stringify(content));
 /** What a note takes beside its text. */
 const recordBytes = 200;
 const bytesOf = (note: Note): number => JSON.stringify(note).length + recordBytes;
+
+/** A document has one note for each subject. */
+function subjectOf(note: Note): string | undefined {
+  if (note.arrivals) return 'arrivals';
+  return note.replacements ? 'replacements' : note.removal?.transaction;
+}
 
 function notedRemoval(whole: Delta, { collection, id }: DocumentName, late: MissedPart): NotedRemoval {
   const { origin, number, context, time, observed, earlier } = whole;
@@ -70,13 +81,14 @@ function notedRemoval(whole: Delta, { collection, id }: DocumentName, late: Miss
 export class RemovalNotes {
   /** Is called for each new or changed note. */
   onNoted: (() => void) | undefined;
-  readonly arrivals = new RecentArrivals();
   readonly #documents: Pick<PrefixDocuments, 'ids' | 'peek' | 'set'>;
   readonly #ancestry: Ancestry;
   readonly #notesById = new Map<string, Note>();
   readonly #notesByDocument = new Map<string, Set<Note>>();
   /** The notes that are neither undone nor shelved by this process. */
   readonly #due = new Set<Note>();
+  /** The oldest come first. */
+  #arrivalNotes = new Set<Note>();
   #vacated = new VacatedFields();
   #bytes = 0;
   #isLoaded = false;
@@ -98,6 +110,11 @@ export class RemovalNotes {
   isVacated(collection: string, key: string): boolean {
     this.#load();
     return this.#vacated.has(collection, key);
+  }
+
+  arrivalsOf(document: DocumentName): readonly Arrival[] {
+    this.#load();
+    return this.#notesOf(document).flatMap((note) => note.arrivals ?? []);
   }
 
   pending(): readonly PendingRemoval[] {
@@ -137,28 +154,44 @@ export class RemovalNotes {
     for (const touched of delta.operations) {
       if (this.#vacated.learnFrom(delta, touched))
         this.#documents.set(lateRemovalsCollection, vacatedRecordId, recordOf(this.#vacated));
-      this.arrivals.learnFrom(delta, touched);
       const record = records[index];
       if (record?.id !== touched.id || record.collection !== touched.collection) continue;
       index += 1;
       // X3. The keypaths of a late write may hold erased values.
-      if (!record.before || record.isLate || record.isErased) continue;
+      if (record.isLate || record.isErased) continue;
+      this.#noteArrivals(delta, touched);
+      if (!record.before) continue;
       const mayMatter = !this.#vacated.isEmpty || touched.operations.some(mayHaveMissed);
       if (mayMatter && documentExists(record.state)) this.#note(delta, touched, record.before, record.state);
     }
   }
 
+  #notesOf(document: DocumentName): readonly Note[] {
+    if (this.#notesById.size === 0) return [];
+    return [...(this.#notesByDocument.get(keyOf(document)) ?? [])];
+  }
+
+  #noteArrivals(delta: Delta, touched: DocumentOperations): void {
+    const added = arrivalsIn(delta, touched);
+    if (added.length === 0) return;
+    const known = this.arrivalsOf(touched);
+    // The notes of a snapshot may be ahead of its documents.
+    if (known.some((arrival) => isSameDot(arrival, delta))) return;
+    const { collection, id } = touched;
+    const arrivals = [...known, ...added].slice(-migrationLimits.migrateTrials);
+    this.#add({ collection, id, arrivals, time: delta.time }, arrivals.length);
+  }
+
   #note(delta: Delta, touched: DocumentOperations, state: DocumentState, after: DocumentState): void {
     const { collection, id } = touched;
-    const notes = this.#notesById.size > 0 ? this.#notesByDocument.get(keyOf(touched)) : undefined;
-    const replacements = [...(notes ?? [])].flatMap((note) => note.replacements ?? []);
+    const replacements = this.#notesOf(touched).flatMap((note) => note.replacements ?? []);
     const clearings = new MissedClearings({
       writer: new DeltaWriter(delta, this.#ancestry, undefined),
       context: delta.context,
       touched,
       state,
       replacements,
-      arrivals: this.arrivals.of(touched),
+      arrivals: this.arrivalsOf(touched),
       isVacated: (key) => this.#vacated.has(collection, key),
     });
     const late = clearings.removal();
@@ -180,7 +213,7 @@ export class RemovalNotes {
   #follow(delta: Delta, record: ChangedRecord): void {
     const { undoes } = delta;
     const { state } = record;
-    for (const note of [...(this.#notesByDocument.get(keyOf(record)) ?? [])]) {
+    for (const note of this.#notesOf(record)) {
       const { removal } = note;
       if (record.isErased || !documentExists(state)) this.#delete(note);
       else if (note.replacements) this.#endReplacements(note, state);
@@ -207,6 +240,11 @@ export class RemovalNotes {
   }
 
   #makeRoom(): void {
+    // D50. Most arrivals never meet a removal, so they go first.
+    for (const note of this.#arrivalNotes) {
+      if (this.#bytes <= migrationLimits.allLateRemovalBytes) return;
+      this.#delete(note);
+    }
     for (const note of this.#notesById.values()) {
       if (this.#bytes <= migrationLimits.allLateRemovalBytes) return;
       const { collection, id, removal } = note;
@@ -239,7 +277,8 @@ export class RemovalNotes {
     const notes = this.#notesByDocument.get(key) ?? new Set<Note>();
     this.#notesByDocument.set(key, notes.add(note));
     this.#notesById.set(recordId, note);
-    if (!note.replacements && !note.removal?.isUndone) this.#due.add(note);
+    if (note.arrivals) this.#arrivalNotes.add(note);
+    else if (!note.replacements && !note.removal?.isUndone) this.#due.add(note);
     this.#bytes += bytesOf(note);
   }
 
@@ -251,6 +290,7 @@ export class RemovalNotes {
     if (notes?.size === 0) this.#notesByDocument.delete(key);
     this.#notesById.delete(recordId);
     this.#due.delete(note);
+    this.#arrivalNotes.delete(note);
     this.#bytes -= bytesOf(note);
     this.#documents.set(lateRemovalsCollection, recordId, undefined);
   }
@@ -269,5 +309,7 @@ export class RemovalNotes {
         // P92. The check of the table reports damage, which must not stop the log here.
         if (!isUndecodable(error)) throw error;
       }
+    const byAge = [...this.#arrivalNotes].sort((one, other) => (one.time ?? 0) - (other.time ?? 0));
+    this.#arrivalNotes = new Set(byAge);
   }
 }

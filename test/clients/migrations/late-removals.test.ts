@@ -1,55 +1,12 @@
 /** A server without the function removes a value that another server has moved meanwhile. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import * as t from '../../../definitions/language.ts';
-import { bearer, tokenOf } from '../../server/identity/tokens.ts';
+import { tokenOf } from '../../server/identity/tokens.ts';
 import { World } from '../../world/world.ts';
+import { creation, edit, mapClearings, moving, newDirt, plain, reading } from './moved-jobs.ts';
 import { asAdmin, migrating, settings } from './releases.ts';
 
-const old = { deprecated: 'It has moved.' };
-const fields = {
-  note: t.string(),
-  phone: t.string(old),
-  number: t.string(),
-  street: t.string(old),
-  town: t.string(old),
-  line: t.string(),
-  labels: t.setOf(t.string(), old),
-  tags: t.setOf(t.string()),
-  codes: t.setOf(t.string(), old),
-  keys: t.setOf(t.string()),
-  hours: t.counter(old),
-  total: t.counter(),
-  extra: t.counter(old),
-  sum: t.counter(),
-  person: t.map({ first: t.string(), last: t.string() }, old),
-  name: t.string(),
-  plot: t.map({ dirt: t.string(old), side: t.string() }),
-  soil: t.string(),
-};
-const access = { read: t.signedIn, update: t.signedIn };
-const plain = t.collection('Job', fields, { access });
-const moving = t.collection('Job', fields, {
-  access,
-  migrate({ phone, street, town, labels, tags, codes, hours, extra, sum, person, plot }) {
-    if (plot?.dirt) return { soil: plot.dirt, plot: { side: plot.side } };
-    if (codes.length > 0) return { keys: codes, codes: null };
-    if (hours !== 0) return { total: hours, hours: null };
-    if (extra !== 0) return { sum: sum + extra, extra: null };
-    if (person) return { name: [person.first, person.last].join(' ').trim(), person: null };
-    if (phone) return { number: phone, phone: null };
-    if (street || town) return { line: [street, town].filter(Boolean).join(', '), street: null, town: null };
-    if (labels.length > 0) return { tags: labels, labels: null };
-    return { tags: tags.map((tag) => tag.trim()) };
-  },
-});
-
-function edit(changes: string): string {
-  const field = changes.startsWith('operations') ? 'update(collection: "jobs",' : 'updateJob(';
-  return `mutation ($id: ID!) { ${field} id: $id, ${changes}) { __typename } }`;
-}
 const set = (path: string, value: string) => `operations: [{ set: { path: "${path}", value: ${value} } }]`;
-const creation = 'mutation ($job: JSON!) { upsert(collection: "jobs", document: $job) { __typename } }';
-const reading = 'query ($id: ID!) { job(id: $id) { number line tags keys total sum name soil conflicts { path } } }';
 
 interface Story {
   readonly stored: object;
@@ -226,8 +183,6 @@ const vacatedStoriesWith = (hasHistory: boolean, isRemovalKnown: boolean, isSequ
   });
 
 const plot = { plot: { dirt: 'clay', side: 'N' } };
-const newDirt = 'set: { plot: { dirt: "sand", side: "N" } }';
-const mapClearings = ['remove: [plot]', 'set: { plot: null }', 'set: { plot: { side: "S" } }'];
 const memberStoriesWith = (isKnown: boolean, isRelayed: boolean): [string, Story][] => [
   ...mapClearings.flatMap((clearing) =>
     Object.entries<Story>({
@@ -373,80 +328,4 @@ describe.each(cases)('D43: a late $writer (history: $hasHistory)', ({ writer, ha
     expect(finals.get(id)).toEqual({ job: expect.objectContaining(migrated) });
     expect(warned.includes(id)).toBe(warns);
   });
-});
-
-describe.each([true, false])('D48: a queue meets two releases (history: %s)', (hasHistory) => {
-  const release = (jobs: typeof moving) => t.defineCollections({ jobs }, hasHistory ? { history: { days: 1 } } : {});
-  /** The function moves the values of `first` at their arrival. The server of `second` lacks it. */
-  const stories = [
-    { first: ['set: { phone: "2" }'], second: [late], job: { number: null } },
-    { first: ['set: { phone: "2" }'], second: ['set: { phone: "3" }', late], job: { number: null } },
-    { first: ['set: { phone: "2" }'], second: ['set: { phone: null }'], job: { number: '2' }, warns: true },
-    { first: ['set: { phone: "2" }', 'set: { number: "3" }'], second: [late], job: { number: '3' }, warns: true },
-    { first: ['add: { codes: ["a", "b"] }'], second: ['discard: { codes: ["a"] }'], job: { keys: ['b'] } },
-    { first: [newDirt], second: ['remove: [plot]'], job: { soil: null } },
-    { first: [newDirt, 'set: { plot: { side: "S" } }'], second: [], job: { soil: null } },
-    { first: [newDirt], second: ['set: { plot: { dirt: null } }'], job: { soil: null } },
-    { first: [newDirt, newDirt], second: [newDirt], job: { soil: 'sand' } },
-    { first: [newDirt, 'set: { soil: "loam" }'], second: ['remove: [plot]'], job: { soil: 'loam' } },
-    { first: [newDirt], second: [newDirt, 'remove: [plot]'], job: { soil: null } },
-    { first: [newDirt, 'set: { plot: { side: "S" }, soil: "loam" }'], second: [], job: { soil: 'loam' } },
-    { first: [newDirt, newDirt], isInformed: true, second: ['remove: [plot]'], job: { soil: 'sand' } },
-    { first: ['increment: { extra: 2 }'], second: ['remove: [extra]'], job: { sum: 3 }, warns: true },
-    { first: ['set: { phone: "2" }'], isInformed: true, second: [late], job: { number: '2' } },
-    { first: ['set: { phone: "2" }'], isInformed: true, second: ['set: { phone: null }'], job: { number: '2' } },
-    {
-      first: ['set: { phone: "2" }', late, 'set: { phone: null }'],
-      second: ['set: { phone: null }'],
-      job: { number: null },
-    },
-  ];
-
-  it.each(stories)('$first, then $second (informed: $isInformed)', async (story) => {
-    await using world = await World.open();
-    const site = await world.openSite({ collections: release(plain), settings, replicas: 2 });
-    const near = site.at(0);
-    await asAdmin(near, creation, { job: { _id: 'j', sum: 1 } });
-    await near.restart({ collections: release(moving) });
-    await world.settled(10_000);
-    const headers = { ...bearer(await tokenOf({ sub: 'ann' })), 'content-type': 'application/json' };
-    const read = async () => (await near.ask(reading, { id: 'j' }, headers)).token;
-    async function send(server: typeof near, queue: readonly string[], basedOn: unknown) {
-      for (const changes of queue) {
-        const causality = { basedOn, writtenAt: Date.now(), client: 'phone' };
-        const body = JSON.stringify({ query: edit(changes), variables: { id: 'j' }, extensions: { causality } });
-        const response = await fetch(`${server.url}/graphql`, { method: 'POST', headers, body });
-        expect(await response.json()).not.toHaveProperty('errors');
-        await world.settled(10_000);
-      }
-    }
-    const token = await read();
-
-    await send(near, story.first, token);
-    await send(site.at(1), story.second, story.isInformed ? await read() : token);
-
-    expect(await asAdmin(near, reading, { id: 'j' })).toEqual({ job: expect.objectContaining(story.job) });
-    expect(near.log.some(({ message }) => message.includes('migrate has moved'))).toBe(story.warns ?? false);
-  });
-});
-
-it.each(mapClearings)('D50: %s takes a member that the write just before it has brought', async (clearing) => {
-  await using world = await World.open();
-  const site = await world.openSite({ collections: t.defineCollections({ jobs: moving }), settings });
-  const server = site.at(0);
-  await asAdmin(server, creation, { job: { _id: 'j' } });
-  const device = await world.openDevice({ name: 'ann', token: await tokenOf({ sub: 'ann' }), server });
-  const { client } = device.openTab({ sync: [{ collection: 'jobs' }] });
-  await client.synced();
-  device.line.cut();
-  for (const changes of [newDirt, clearing]) await client.execute(edit(changes), { id: 'j' });
-  server.cutFromRedis();
-
-  device.line.heal();
-  await world.pass(30_000);
-  server.healRedis();
-  await world.settled(10_000);
-
-  expect(await asAdmin(server, reading, { id: 'j' })).toMatchObject({ job: { soil: null } });
-  expect(client.status.get()).toMatchObject({ waiting: 0, refused: [] });
 });

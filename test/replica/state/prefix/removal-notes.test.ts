@@ -18,7 +18,7 @@ function openNotes() {
   const stored = new Map<string, DocumentState>();
   const documents: ConstructorParameters<typeof RemovalNotes>[0] = {
     *ids() {
-      yield* stored.keys();
+      yield* [...stored.keys()].sort();
     },
     peek: (_, id) => stored.get(id),
     set(_, id, state) {
@@ -34,7 +34,18 @@ function openNotes() {
     const record = { ...name, before: state, state, removedAt: undefined, bytes: 0, hasLeft: false, isErased };
     notes.apply(delta, [record]);
   }
-  return { notes, stored, remove, reopen: () => new RemovalNotes(documents, new Map()) };
+  function arrive(id: string, { key = 'dirt', number = 1, isLate = false, at = notes } = {}): void {
+    const name = { collection: 'jobs', id };
+    const path = ['plot', key];
+    const written: WireOperation = { kind: 'assign', path, value: 'sand', floors: [], isDefault: false };
+    const operations = [{ ...name, operations: [written, { ...removing(key), path }] }];
+    const earlier = { time: 1, client: 'phone' };
+    const delta: Delta = { origin: 'b.x', number, context: contextAfter(0), time: number, earlier, operations };
+    at.apply(delta, [
+      { ...name, before: undefined, state: plain, removedAt: undefined, bytes: 0, hasLeft: false, isLate },
+    ]);
+  }
+  return { notes, stored, remove, arrive, reopen: () => new RemovalNotes(documents, new Map()) };
 }
 
 it('D44: a document without moved values gets no note', () => {
@@ -104,4 +115,42 @@ it('D48: the oldest vacated field makes room, and no key is stored as text', () 
   expect(['phone', ...keys].filter((key) => reopened.isVacated('jobs', key))).toEqual(keys);
   expect(reopened.isVacated('tasks', 'secret 0')).toBe(false);
   expect(recordIn(stored.get('vacated'))).not.toContain('secret');
+});
+
+it('D50: an arrival is stored once, and is never due', () => {
+  const { arrive, reopen } = openNotes();
+
+  for (const number of [1, 2, 1]) arrive('j', { number });
+
+  const reopened = reopen();
+  expect(reopened.arrivalsOf({ collection: 'jobs', id: 'j' }).map(({ number }) => number)).toEqual([1, 2]);
+  expect(reopened.pending()).toEqual([]);
+});
+
+it('D50, X3: no arrival keeps a key of an erased document', () => {
+  const { stored, arrive, remove } = openNotes();
+  const text = () => [...stored.values()].map(recordIn).join();
+  arrive('j', { key: 'secret' });
+  expect(text()).toContain('secret');
+
+  remove('j', { isErased: true });
+  arrive('j', { key: 'secret', number: 2, isLate: true });
+
+  expect(text()).not.toContain('secret');
+});
+
+it('D50: the oldest arrivals make room first, also after a restart', () => {
+  const { arrive, remove, reopen } = openNotes();
+  const key = 'k'.repeat(45_000);
+  const ids = Array.from({ length: 250 }, (_, index) => `${index}`);
+  remove('waiting');
+  for (const id of ids.slice(0, 150)) arrive(id, { key, number: Number(id) + 1 });
+  const reopened = reopen();
+
+  for (const id of ids.slice(150)) arrive(id, { key, number: Number(id) + 1, at: reopened });
+
+  const kept = ids.filter((id) => reopened.arrivalsOf({ collection: 'jobs', id }).length > 0);
+  expect(kept).toEqual(ids.slice(-kept.length));
+  expect(kept.length * key.length).toBeLessThan(migrationLimits.allLateRemovalBytes);
+  expect(reopened.pending().map((one) => one.read()?.id)).toEqual(['waiting']);
 });
