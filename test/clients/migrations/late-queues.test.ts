@@ -4,34 +4,10 @@ import * as t from '../../../definitions/language.ts';
 import { seed, times } from '../../seed.ts';
 import { tokenOf } from '../../server/identity/tokens.ts';
 import { World } from '../../world/world.ts';
+import { access, fields, moving, plain } from './moved-jobs.ts';
 import { asAdmin, migrating, settings } from './releases.ts';
 
-const old = { deprecated: 'It has moved.' };
-const fields = {
-  phone: t.string(old),
-  number: t.string(),
-  codes: t.setOf(t.string(), old),
-  keys: t.setOf(t.string()),
-  hours: t.counter(old),
-  total: t.counter(),
-  extra: t.counter(old),
-  sum: t.counter(),
-  plot: t.map({ dirt: t.string(old), side: t.string() }),
-  soil: t.string(),
-};
-const access = { read: t.signedIn, update: t.signedIn };
 const twins = t.collection('Twin', fields, { access });
-const plain = t.collection('Job', fields, { access });
-const moving = t.collection('Job', fields, {
-  access,
-  migrate(job) {
-    if (job.plot?.dirt) return { soil: job.plot.dirt, plot: { side: job.plot.side } };
-    if (job.codes.length > 0) return { keys: job.codes, codes: null };
-    if (job.hours !== 0) return { total: job.hours, hours: null };
-    if (job.extra !== 0) return { sum: job.sum + job.extra, extra: null };
-    return job.phone ? { number: job.phone, phone: null } : undefined;
-  },
-});
 
 type Job = Record<'phone' | 'number' | 'soil', string | null> &
   Record<'codes' | 'keys', string[]> &

@@ -2,7 +2,7 @@
 import * as t from '../../../definitions/language.ts';
 
 const old = { deprecated: 'It has moved.' };
-const fields = {
+export const fields = {
   note: t.string(),
   phone: t.string(old),
   number: t.string(),
@@ -22,7 +22,7 @@ const fields = {
   plot: t.map({ dirt: t.string(old), side: t.string() }),
   soil: t.string(),
 };
-const access = { read: t.signedIn, update: t.signedIn };
+export const access = { read: t.signedIn, update: t.signedIn };
 export const plain = t.collection('Job', fields, { access });
 export const moving = t.collection('Job', fields, {
   access,
