@@ -65,6 +65,12 @@ export class Coverage {
     return this.#whole.has(row.collection) || filters.some(mayMatch) || windows.some(isWithin);
   }
 
+  /** Whether a scope without an edge is known to bring the row. */
+  mustHold(row: Row, evidence: Evidence): boolean {
+    const filters = this.#filters.get(row.collection) ?? [];
+    return this.#whole.has(row.collection) || filters.some((filter) => this.#holds(filter, row, evidence));
+  }
+
   /** @param besides counts as a further scope */
   covers(collection: string, filter: Filter | undefined, evidence: Evidence, besides?: Filter): boolean {
     const filters = this.#filters.get(collection) ?? [];

@@ -110,6 +110,8 @@ export interface LocalEngine {
   namedBy(operation: QueuedOperation): readonly string[];
   /** V26. The response keys of removals and writes by filter, which pass over a hidden document without an error. */
   lenientKeysOf(request: LocalRequest): readonly string[];
+  /** Guesses whether a row belongs to a scope that is not loaded. It ignores `first`, and says no if it cannot tell. */
+  matcherOf(scope: LoadedScope): (row: SyncRow) => boolean;
   /** For a query or subscription. Calls the listener at once, and then with each other answer. @returns its end */
   watch(request: LocalRequest, listener: (answer: LocalAnswer) => void): () => void;
 }

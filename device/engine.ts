@@ -2,6 +2,7 @@
 import type { DocumentNode, FormattedExecutionResult } from 'graphql';
 import { memoized } from '../common/memoized.ts';
 import type { Manifest } from '../resolvers/manifest.ts';
+import type { SyncRow } from '../resolvers/sync/rows.ts';
 import { apiOf } from './api.ts';
 import { bindResolvers } from './bindings.ts';
 import { Coverage } from './coverage.ts';
@@ -23,6 +24,7 @@ import { Plan, planOf } from './plan.ts';
 import type { Ground } from './reader.ts';
 import { Reads } from './reads.ts';
 import { needsServer, notSynced, sameJson } from './results.ts';
+import { ConfirmedRow } from './row.ts';
 import { type Effect, Store } from './store.ts';
 import { errorsIn } from './validation.ts';
 import { Watch } from './watch.ts';
@@ -101,6 +103,13 @@ export class Engine implements LocalEngine {
     const { collections } = this.#ground.api.definitions;
     const lenient = collections.flatMap(({ type, names }) => [`remove${type}`, names.removeMany, names.updateMany]);
     return plan.fields.filter(({ name }) => lenient.includes(name)).map(({ key }) => key);
+  }
+
+  matcherOf({ collection, where }: LoadedScope): (row: SyncRow) => boolean {
+    const coverage = new Coverage(this.#ground.api, [{ collection, where }]);
+    const confirmed = (target: string, id: string) => this.#store.confirmed(target, id);
+    const evidence = { confirmed, slot: confirmed };
+    return (row) => coverage.mustHold(new ConfirmedRow(collection, String(row.value._id), row), evidence);
   }
 
   watch(request: LocalRequest, listener: Listener): () => void {

@@ -4,9 +4,9 @@ import type { RowUpdate } from '../../device/engine-types.ts';
 import type { ScopeChange, SyncRow } from '../../resolvers/sync/rows.ts';
 import { newKey } from '../connection/connection.ts';
 import type { DeviceStorage, Entries } from '../storage/storage.ts';
+import type { HashedManifest, SyncBatch } from '../sync/batch.ts';
 import { idOf, ScopeRows } from './scope-rows.ts';
 import type { KeyedScope } from './scopes.ts';
-import type { HashedManifest, SyncBatch } from './sync-reader.ts';
 
 const stateKey = 'copy state';
 /** Changes whenever a tab sends operations. A read of `stateKey` finds it, too. */
@@ -27,6 +27,7 @@ interface StoredState {
   readonly version: string;
   readonly token: string | undefined;
   readonly basedOn: string | undefined;
+  readonly syncedAt?: number | undefined;
   readonly manifest: string | undefined;
   /** `chunks` has the version of each. */
   readonly scopes: readonly (KeyedScope & { readonly chunks: readonly string[] })[];
@@ -38,6 +39,8 @@ const stateIn = (found: Entries) => found.get(stateKey) as StoredState | undefin
 export class ConfirmedCopy {
   token: string | undefined;
   basedOn: string | undefined;
+  /** @see SyncBatch.syncedAt */
+  syncedAt: number | undefined;
   manifest: HashedManifest | undefined;
   readonly #byKey = new Map<string, { scope: KeyedScope; readonly rows: ScopeRows }>();
   /** By collection, the ids whose changes are not shown yet. */
@@ -78,7 +81,7 @@ export class ConfirmedCopy {
   }
 
   /** @throws {RangeError} a patch does not fit, and the copy is half changed */
-  apply({ scopes, changes, token, version, manifest }: SyncBatch): void {
+  apply({ scopes, changes, token, version, manifest, syncedAt }: SyncBatch): void {
     this.keepOnly(({ key }) => scopes.some((scope) => scope.key === key));
     for (const change of changes) {
       const scope = scopes.find(({ key }) => key === change.scope);
@@ -86,6 +89,7 @@ export class ConfirmedCopy {
     }
     for (const { key, size } of scopes) if (size !== this.#byKey.get(key)?.scope.size) this.#amend(key, { size });
     [this.token, this.basedOn, this.manifest] = [token, version, manifest ?? this.manifest];
+    this.syncedAt = syncedAt ?? this.syncedAt;
   }
 
   keepOnly(isKept: (scope: KeyedScope) => boolean): void {
@@ -114,7 +118,7 @@ export class ConfirmedCopy {
 
   /** The entries that bring the storage up to date. Call `saved` once it has them, and change nothing before. */
   unsaved(version: string): { readonly entries: Entries; saved(): void } {
-    const [{ token, basedOn, manifest }, held] = [this, [...this.#byKey.values()]];
+    const [{ token, basedOn, syncedAt, manifest }, held] = [this, [...this.#byKey.values()]];
     const entries = new Map<string, unknown>();
     for (const { key, chunks } of this.#stored?.scopes ?? [])
       for (let place = this.#byKey.get(key)?.rows.chunks.length ?? 0; place < chunks.length; place += 1)
@@ -129,7 +133,7 @@ export class ConfirmedCopy {
         return version;
       }),
     }));
-    const state: StoredState = { version, token, basedOn, manifest: manifest?.hash, scopes };
+    const state: StoredState = { version, token, basedOn, syncedAt, manifest: manifest?.hash, scopes };
     if (state.manifest !== this.#stored?.manifest) entries.set(manifestKey, JSON.stringify(manifest));
     const saved = () => {
       this.#stored = state;
@@ -185,6 +189,7 @@ export class ConfirmedCopy {
     if (found.has(manifestKey)) this.manifest = JSON.parse(String(found.get(manifestKey)));
     this.#sending = found.get(sendingKey);
     [this.#stored, this.token, this.basedOn] = [state, state?.token, state?.basedOn];
+    this.syncedAt = state?.syncedAt;
   }
 
   #change(scope: KeyedScope, { initial, rows = [], patches = [], removed = [], edge }: ScopeChange): void {

@@ -8,11 +8,11 @@ import { newKey } from '../connection/connection.ts';
 import type { Status } from '../connection/status.ts';
 import type { OutboxWrite } from '../outbox/outbox-write.ts';
 import { type DeviceStorage, StorageError, storageErrorOf } from '../storage/storage.ts';
+import type { HashedManifest, SyncBatch } from '../sync/batch.ts';
 import { basisKeys, ConfirmedCopy } from './confirmed-copy.ts';
 import type { OperationQueue } from './operation-queue.ts';
 import { nameOf, type ScopeName } from './scopes.ts';
 import type { ShownState } from './shown-state.ts';
-import type { HashedManifest, SyncBatch } from './sync-reader.ts';
 
 export interface DeviceStoreOptions {
   readonly storage: DeviceStorage;
@@ -42,6 +42,8 @@ export class DeviceStore {
   readonly #status: Status;
   #tasks: Promise<unknown> = Promise.resolve();
   readonly #batches: SyncBatch[] = [];
+  /** The task that applies `#batches`. */
+  #taking = Promise.resolve();
   /** The keys of operations that the copy includes, and that the storage still has. */
   readonly #included = new Set<string>();
   /** The operations that are shown while they are being stored. */
@@ -102,16 +104,17 @@ export class DeviceStore {
     }
   }
 
-  /** Batches that arrive during a commit share the next. */
-  take(batch: SyncBatch): void {
+  /** Batches that arrive during a commit share the next. Resolves once the batch is stored and shown, or dropped. */
+  take(batch: SyncBatch): Promise<void> {
     const loaded = batch.changes.reduce((sum, { rows }) => sum + (rows?.length ?? 0), 0);
     if (this.#options.status.get().loading) this.#status.set({ loading: { loaded } });
-    if (this.#batches.push(batch) > 1) return;
-    void this.inTurn(async () => {
+    if (this.#batches.push(batch) > 1) return this.#taking;
+    this.#taking = this.inTurn(async () => {
       const rest = Math.floor(this.#options.shown.operationCount / operationsPerMillisecond);
       if (rest > 0) await new Promise((resolve) => setTimeout(resolve, rest));
       await this.#applyBatches();
     });
+    return this.#taking;
   }
 
   /** A new device can queue mutations while its rows load. */

@@ -12,12 +12,12 @@ import type {
 import { temporaryErrors } from '../connection/request-error.ts';
 import { nothingSeen, type OutboxWrite } from '../outbox/outbox-write.ts';
 import { inOrder } from '../outbox/write-queue.ts';
+import type { HashedManifest } from '../sync/batch.ts';
 import type { ConfirmedCopy } from './confirmed-copy.ts';
 import { type OperationWrite, operationIn } from './operation-queue.ts';
 import { documentOf } from './requests.ts';
 import { RowAttachments } from './row-attachments.ts';
 import type { KeyedScope } from './scopes.ts';
-import type { HashedManifest } from './sync-reader.ts';
 
 export const neverSynced: Uncovered = {
   kind: 'uncovered',

@@ -1,19 +1,14 @@
 /** Follows the subscription `sync`, and hands its events over only as whole versions (V1). */
 import { syncLimits } from '../../common/limits/devices.ts';
 import { syncDocument } from '../../common/sync-documents.ts';
-import type { Manifest } from '../../resolvers/manifest.ts';
 import type { ScopeChange } from '../../resolvers/sync/rows.ts';
 import { type Connection, newKey } from '../connection/connection.ts';
 import { finalErrors, loadErrorOf, RequestError } from '../connection/request-error.ts';
 import type { Status } from '../connection/status.ts';
 import type { User } from '../connection/users.ts';
+import type { HashedManifest, SyncBatch } from '../sync/batch.ts';
 import type { Inclusion, Inclusions } from './inclusions.ts';
 import { type KeyedScope, nameOf, type ScopeName, tooManyScopes, type WindowSizes } from './scopes.ts';
-
-export interface HashedManifest {
-  readonly manifest: Manifest;
-  readonly hash: string;
-}
 
 interface SyncEvent extends Inclusion {
   readonly changes: readonly ScopeChange[];
@@ -21,18 +16,6 @@ interface SyncEvent extends Inclusion {
   readonly token: string;
   readonly keySalt: string | null;
   readonly manifest: HashedManifest | null;
-}
-
-/** Leads from one whole version to the next. */
-export interface SyncBatch {
-  /** All that the device has afterwards. */
-  readonly scopes: readonly KeyedScope[];
-  readonly changes: readonly ScopeChange[];
-  readonly token: string;
-  readonly version: string;
-  readonly manifest: HashedManifest | undefined;
-  /** The keys of the operations that the rows include from here on. */
-  readonly included: readonly string[];
 }
 
 export interface SyncReaderOptions {
