@@ -48,6 +48,21 @@ describe('a line', () => {
     expect(await download(line.url)).toBe(500_000);
   });
 
+  it('passes only short requests between its cuts, and only new ones after a dead spot', async () => {
+    await using world = await World.open();
+    const line = lineTo(world, 500_000);
+    line.limit(100_000);
+    line.cutEvery(8_000);
+    expect(await download(line.url)).toBe(500_000);
+    await expect(download(line.url)).rejects.toThrow(TypeError);
+    line.heal();
+    const ended = line.deadSpot(10_000);
+    const lost = download(line.url);
+    await ended;
+    expect(await download(line.url)).toBe(500_000);
+    await expect(world.within(60_000, lost)).rejects.toMatchObject({ code: 'OVERDUE' });
+  });
+
   it('delivers frozen bytes later, and hanging ones never', async () => {
     await using world = await World.open();
     const line = lineTo(world, 500_000);

@@ -10,6 +10,7 @@ import { Trace } from '../simulation/trace.ts';
 import { Device, type DeviceOptions } from './device.ts';
 import type { Destination, Line } from './network/line.ts';
 import { Network } from './network/network.ts';
+import { HttpProxy, type ProxyBehaviour } from './network/proxy.ts';
 import { Browser } from './platform/browser.ts';
 import { takeOverNode } from './platform/node.ts';
 import { Page } from './platform/page.ts';
@@ -98,6 +99,11 @@ export class World implements Surroundings, AsyncDisposable {
 
   openLine(to: Destination): Line {
     return this.network.openLine('line', to);
+  }
+
+  /** A device names the proxy as its `server`. */
+  openProxy(servers: readonly Destination[], behaviour: ProxyBehaviour = {}): HttpProxy {
+    return new HttpProxy(this.network, this.page.process, servers, behaviour);
   }
 
   /** Gives an address to a server of the test, such as a webhook's receiver. */

@@ -43,3 +43,12 @@ function decoded(response: Response, signal: AbortSignal): Response {
   });
   return new Response(plain, response);
 }
+
+/** As in React Native, a response arrives whole, and has no `body`. */
+export const withoutStreams =
+  (streaming: typeof fetch): typeof fetch =>
+  async (input, init) => {
+    const response = await streaming(input, init);
+    const whole = new Response(response.body && (await response.arrayBuffer()), response);
+    return Object.defineProperties(whole, { url: { value: response.url }, body: { value: undefined } });
+  };

@@ -28,6 +28,8 @@ export class Line implements FailingProxy {
   /** What a client names to take this line. */
   readonly url: string;
   asked = 0;
+  /** How many WebSockets have opened. */
+  webSockets = 0;
   isCut = false;
   readonly #parts: LineParts;
   readonly #up: Wire = { ...healthy };
@@ -36,6 +38,7 @@ export class Line implements FailingProxy {
   #connections: Connection[] = [];
   #destinations: readonly Destination[];
   #accepted = 0;
+  #nextCut: Disposable | undefined;
   #passed = (_bytes: number) => {};
 
   constructor(parts: LineParts, destination: Destination) {
@@ -53,6 +56,11 @@ export class Line implements FailingProxy {
     return { ...this.#answered };
   }
 
+  /** What has arrived at either end, with all headers. */
+  get bytes(): { readonly up: number; readonly down: number } {
+    return { up: this.asked, down: this.#answered.http + this.#answered.webSocket };
+  }
+
   /** New connections take turns among the destinations that listen, as behind a load balancer. */
   leadTo(...destinations: readonly Destination[]): void {
     this.#destinations = destinations;
@@ -60,7 +68,29 @@ export class Line implements FailingProxy {
 
   cut(): void {
     this.isCut = true;
+    this.reset();
+  }
+
+  /** Ends the present connections. New connections work. */
+  reset(): void {
     for (const connection of this.#connections.splice(0)) connection.reset();
+  }
+
+  /** Resets the line at intervals, until `heal`. */
+  cutEvery(milliseconds: number): void {
+    this.#nextCut?.[Symbol.dispose]();
+    this.#nextCut = this.#parts.scheduler.after(milliseconds, () => {
+      this.reset();
+      this.cutEvery(milliseconds);
+    });
+  }
+
+  /** Nothing passes for so long, and nobody is told. Afterwards, only new connections work. */
+  async deadSpot(milliseconds: number): Promise<void> {
+    this.freeze();
+    await new Promise<void>((passed) => this.#parts.scheduler.after(milliseconds, passed));
+    this.hang();
+    this.reopen();
   }
 
   /** The present connections fall silent for good, as after a change of networks. New connections work. */
@@ -71,7 +101,7 @@ export class Line implements FailingProxy {
   freeze(what: 'everything' | 'answers' = 'everything'): void {
     this.#up.isFrozen = what === 'everything';
     this.#down.isFrozen = true;
-    this.#reopen();
+    this.#thaw();
   }
 
   freezeAfter(bytes: number): Promise<void> {
@@ -98,18 +128,29 @@ export class Line implements FailingProxy {
     this.#up.bytesPerSecond = upwardBytesPerSecond;
   }
 
+  /** Ends a cut or a freeze, and keeps the speed and the delay. */
+  reopen(): void {
+    this.#up.isFrozen = false;
+    this.#down.isFrozen = false;
+    this.#thaw();
+  }
+
   /** Ends cuts, freezes, delays and limits. A hanging connection stays silent. */
   heal(): void {
+    this.#nextCut?.[Symbol.dispose]();
     Object.assign(this.#up, healthy);
     Object.assign(this.#down, healthy);
-    this.#reopen();
+    this.#thaw();
   }
 
   connect(process: Process): Socket {
     const { scheduler, name } = this.#parts;
     let protocol: 'http' | 'webSocket' = 'http';
     const arrived = (bytes: Buffer, direction: 'up' | 'down') => {
-      if (bytes.toString('latin1', 0, 12) === 'HTTP/1.1 101') protocol = 'webSocket';
+      if (bytes.toString('latin1', 0, 12) === 'HTTP/1.1 101') {
+        protocol = 'webSocket';
+        this.webSockets += 1;
+      }
       if (direction === 'up') this.asked += bytes.length;
       else this.#answered[protocol] += bytes.length;
       this.#parts.arrived(name, bytes, direction);
@@ -130,7 +171,7 @@ export class Line implements FailingProxy {
     this.cut();
   }
 
-  #reopen(): void {
+  #thaw(): void {
     this.isCut = false;
     for (const connection of this.#connections) connection.thaw();
   }

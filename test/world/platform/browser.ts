@@ -14,6 +14,8 @@ export class Browser {
   readonly localItems: Record<string, string> = {};
   /** Pages over plain http have none. */
   hasLocks = true;
+  /** React Native has no web streams, so its `fetch` gives whole responses. */
+  hasStreams = true;
   channelMilliseconds = 1;
   readonly #channels = new Set<{ readonly name: string; hear(data: unknown): void }>();
   readonly #locks = new Map<string, Promise<unknown>>();

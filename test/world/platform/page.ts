@@ -4,7 +4,7 @@ import type { ClientRequestArgs } from 'node:http';
 import { WebSocket } from 'ws';
 import { Process } from '../../simulation/process.ts';
 import type { Random } from '../../simulation/random.ts';
-import { fetchThrough } from '../network/fetch.ts';
+import { fetchThrough, withoutStreams } from '../network/fetch.ts';
 import type { Socket } from '../network/socket.ts';
 import type { Surroundings } from '../surroundings.ts';
 import type { Browser, BrowserPage } from './browser.ts';
@@ -41,12 +41,22 @@ export class Page extends EventTarget implements BrowserPage {
   }
 }
 
+const streams: Readonly<Record<string, unknown>> = {
+  ReadableStream,
+  TransformStream,
+  TextDecoderStream,
+  CompressionStream,
+  DecompressionStream,
+};
+const noStreams = Object.fromEntries(Object.keys(streams).map((name) => [name, undefined]));
+
 function globalsOf(page: Page, browser: Browser, world: Surroundings) {
   const { name, timers } = page.process;
   const random = world.randomOf(name);
   const timeout = (milliseconds: number) => timeoutSignal(timers, milliseconds);
   const log = (...parts: unknown[]) => world.trace.add(name, () => `logs ${parts.join(' ')}`);
   const error = (...parts: unknown[]) => world.report(name, parts.join(' '));
+  const fetch = fetchThrough((port) => page.connect(port));
   return {
     ...timerFunctions(timers),
     setImmediate: undefined,
@@ -69,7 +79,8 @@ function globalsOf(page: Page, browser: Browser, world: Surroundings) {
     removeEventListener: (type: string, listener: (event: Event) => void): void =>
       page.removeEventListener(type, listener),
     dispatchEvent: (event: Event): boolean => page.dispatchEvent(event),
-    fetch: fetchThrough((port) => page.connect(port)),
+    ...(browser.hasStreams ? streams : noStreams),
+    fetch: browser.hasStreams ? fetch : withoutStreams(fetch),
     WebSocket: webSocketClassOf(page),
   };
 }
