@@ -6,7 +6,7 @@
 
 import { createHash } from 'node:crypto';
 import { memoized } from '../common/memoized.ts';
-import { tagOf, withTag } from '../replica/names/causality-token.ts';
+import { tagOf, withoutTag, withTag } from '../replica/names/causality-token.ts';
 import type { Rights } from './rights.ts';
 import { shortHash, textOf } from './text.ts';
 
@@ -26,6 +26,12 @@ export const tokenFor = (rights: Rights, token: string, siteFormat: number): str
   siteFormat === 1 ? token : taggedFor(rights, token);
 
 export const isTokenOf = (rights: Rights, token: string): boolean => tagOf(token)?.startsWith(tagFor(rights)) ?? false;
+
+/** The token with the hash of these rights in place of its own. The rest of its tag stays. */
+export function retaggedFor(rights: Rights, token: string): string {
+  const rest = tagOf(token)?.slice(tagFor(rights).length);
+  return taggedFor(rights, withoutTag(token), rest);
+}
 
 /** @see taggedFor */
 export const unloggedIn = (token: string): string | undefined => partsOf(token)?.unlogged;

@@ -20,7 +20,7 @@ import { fieldsReadBy, RuleTimeline } from '../rule-timeline.ts';
 import { SeenTransactions } from '../seen-transactions.ts';
 import { checkQuery, checkRead, sightRules } from '../sight.ts';
 import { textOf } from '../text.ts';
-import { isTokenOf, taggedFor, tokenFor, unloggedIn } from '../token-tags.ts';
+import { isTokenOf, retaggedFor, taggedFor, tokenFor, unloggedIn } from '../token-tags.ts';
 import { aggregates, GuardedLiveQuery, lists, preparedLive } from './guarded-live.ts';
 import { type CopyListener, LiveCopy } from './live-copy.ts';
 import { type LostFileListener, watchLostFiles } from './lost-files.ts';
@@ -214,6 +214,11 @@ export class GuardedReplica {
   /** Undefined for a token that was given to somebody with other rights. */
   known(after: string | undefined): string | undefined {
     return after !== undefined && isTokenOf(this.rights, after) ? after : undefined;
+  }
+
+  /** V49. Makes a token `known`. The caller has checked that its holder saw the same rows as these rights show. */
+  adopted(token: string): string {
+    return retaggedFor(this.rights, token);
   }
 
   #tagged<Event extends { readonly token: string }>(event: Event): Event {
