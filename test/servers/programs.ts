@@ -1,4 +1,5 @@
 /** The programs besides Node that tests start. A test that imports this file is not part of `npm test`. */
+import { machine } from 'node:os';
 import { join } from 'node:path';
 import { root } from '../tidy/source-files.ts';
 import { onPath } from './child.ts';
@@ -16,6 +17,8 @@ export interface Program {
   readonly lighter?: string;
   /** Other names or paths that serve as well. */
   readonly others?: readonly string[];
+  /** Its tests are skipped on other systems. */
+  readonly needsLinux?: boolean;
 }
 
 export const programs = {
@@ -39,6 +42,14 @@ export const programs = {
       '/Applications/Chromium.app/Contents/MacOS/Chromium',
     ],
   },
+  firefox: { debian: 'firefox-esr', others: ['firefox-esr'], needsLinux: true },
+  // The browser that comes with WebKitGTK.
+  MiniBrowser: {
+    debian: 'libwebkit2gtk-4.1-0',
+    others: [`/usr/lib/${machine()}-linux-gnu/webkit2gtk-4.1/MiniBrowser`],
+    needsLinux: true,
+  },
+  Xvfb: { debian: 'xvfb', needsLinux: true },
   // On Debian, only root has /usr/sbin on PATH.
   nginx: { debian: 'nginx', conda: 'nginx=1.31.1', brew: 'nginx', others: ['/usr/sbin/nginx'] },
   caddy: { debian: 'caddy', conda: 'caddy=2.11.2', brew: 'caddy' },

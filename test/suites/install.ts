@@ -15,7 +15,8 @@ const hasConda = onPath('micromamba') !== undefined;
 
 const isProgram = (name: string): name is ProgramName => Object.hasOwn(programs, name);
 const sourcesOf = (name: ProgramName): Program => programs[name];
-const isMissing = (name: ProgramName) => findProgram(name) === undefined;
+const isNeeded = (name: ProgramName) => process.platform === 'linux' || !sourcesOf(name).needsLinux;
+const isMissing = (name: ProgramName) => isNeeded(name) && findProgram(name) === undefined;
 
 /** @returns whether the command succeeded */
 function run(command: string, ...args: readonly string[]): Promise<boolean> {
