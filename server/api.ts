@@ -167,6 +167,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     maximumSockets: system.maximumSockets ?? socketLimits.sockets,
     admissions,
     turns: replica.turns,
+    secrets,
     compressesSockets: configuration.compression === 'all',
     maximumUploadBytes,
     budget,

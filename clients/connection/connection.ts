@@ -5,6 +5,7 @@
  */
 
 import { addressOf } from './address.ts';
+import { Bulk, type BulkOperation, type BulkOptions, type BulkOutcome, type TakeData } from './bulk.ts';
 import { clockOf } from './device-clock.ts';
 import { naming, type Query } from './documents.ts';
 import { Endpoint } from './endpoint.ts';
@@ -72,6 +73,7 @@ export class Connection {
   readonly #endpoint: Endpoint;
   readonly #users: Users;
   readonly #subscriptions: Subscriptions;
+  readonly #bulk: Bulk;
   #lifetime = new AbortController();
 
   constructor(options: ConnectionOptions) {
@@ -85,6 +87,13 @@ export class Connection {
         void this.#subscriptions.closeSocket();
       },
       steady: (claims) => this.#subscriptions.useClaims(claims),
+    });
+    this.#bulk = new Bulk({
+      endpoint: this.#endpoint,
+      users: this.#users,
+      rateLimit: this.#rateLimit,
+      reachability: this.#reachability,
+      fetch: this.fetch,
     });
     this.#subscriptions = new Subscriptions({
       endpoint: this.#endpoint,
@@ -261,6 +270,11 @@ export class Connection {
     options: FollowOptions = {},
   ): Promise<void> {
     return this.#subscriptions.follow(query, variables, next, signal, options);
+  }
+
+  /** @see Bulk.run */
+  bulk<Data>(operation: BulkOperation, next: TakeData<Data>, options: BulkOptions): Promise<BulkOutcome> {
+    return this.#bulk.run(operation, next, options);
   }
 
   /** @see Subscriptions.shown */

@@ -18,14 +18,37 @@ const escaped = (text: string) => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 const guardedNames = ({ path, field: { read, renamed, interimNames = [] } }: DefinedField): readonly string[] =>
   read === undefined ? [] : [String(path.at(-1)), ...interimNames, ...(renamed ? [renamed] : [])];
 
+const credentialPattern = new RegExp(credentials.map(escaped).join('|'));
+
+export const hasCredential = (text: string): boolean => credentialPattern.test(text);
+
+/** The fields that have a rule for reading. */
+export interface Guarded {
+  readonly names: ReadonlySet<string>;
+  readonly mayHoldFiles: boolean;
+}
+
+const mayHoldFiles = (field: DefinedField['field']): boolean =>
+  'of' in field ? mayHoldFiles(field.of) : field.kind === 'attachment' || field.kind === 'map';
+
+const guardedAmong = (fields: readonly DefinedField[]): Guarded => ({
+  names: new Set(fields.flatMap(guardedNames)),
+  mayHoldFiles: fields.some(({ field }) => field.read !== undefined && mayHoldFiles(field)),
+});
+
 export class Secrets implements SecretFinder {
+  /** Of all collections. */
+  readonly guarded: Guarded;
   readonly sparesFetchProxies: boolean;
+  readonly #guardedByCollection: ReadonlyMap<unknown, Guarded>;
   readonly #inRequest: RegExp | undefined;
   readonly #inJson: RegExp;
 
   constructor({ collections }: Pick<Definitions, 'collections'>, { sparesFetchProxies = false } = {}) {
     this.sparesFetchProxies = sparesFetchProxies;
-    const names = [...new Set(collections.flatMap((one) => definedFields(one)).flatMap(guardedNames))].map(escaped);
+    this.guarded = guardedAmong(collections.flatMap((one) => definedFields(one)));
+    this.#guardedByCollection = new Map(collections.map((one) => [one.name, guardedAmong(definedFields(one))]));
+    const names = [...this.guarded.names].map(escaped);
     this.#inRequest = names.length > 0 ? new RegExp(`(?<!\\w)(?:${names.join('|')})(?:Ids?)?(?!\\w)`) : undefined;
     this.#inJson = new RegExp([...credentials.map(escaped), ...names.map((name) => `["./]${name}["./]`)].join('|'));
   }
@@ -45,6 +68,10 @@ export class Secrets implements SecretFinder {
         for (const member of Object.entries(value)) unseen.push(...member);
     }
     return false;
+  }
+
+  guardedIn(collection: unknown): Guarded {
+    return this.#guardedByCollection.get(collection) ?? this.guarded;
   }
 
   areIn(json: string): boolean {

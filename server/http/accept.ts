@@ -1,6 +1,7 @@
 /** Reads the Accept header for the fast path and for yoga, which knows no quality values. Source: RFC 9110, 12.5.1. */
 import { LRUCache } from 'lru-cache';
 import Negotiator from 'negotiator';
+import { bulkType } from '../../common/bulk-format.ts';
 
 export const json = 'application/json';
 export const graphqlResponse = 'application/graphql-response+json';
@@ -22,6 +23,8 @@ const negotiator = (accept: string) => new Negotiator({ headers: { accept } });
 const typesByHeader = new LRUCache<string, readonly string[]>({ max: 100, memoMethod: negotiated });
 
 function negotiated(accept: string): readonly string[] {
+  // V46. Devices name only this type, so that former releases refuse it. Errors are sent as JSON.
+  if (accept.startsWith(bulkType)) return [bulkType, json];
   const client = negotiator(accept.replace(unknownParameters, ''));
   const acceptable = offered.filter((type) => client.mediaType([inUtf8(type)]) !== undefined);
   // Of equally good ranges the first counts, not the most specific one.
@@ -31,6 +34,9 @@ function negotiated(accept: string): readonly string[] {
 /** The media types of responses that a client accepts, the most wanted first. */
 export const acceptedTypes = (accept: string | undefined): readonly string[] =>
   accept === undefined || accept === '' ? offered : typesByHeader.memo(accept.slice(0, readCharacters));
+
+export const acceptsSubscription = (accept: string | undefined): boolean =>
+  acceptedTypes(accept).some((type) => type === eventStream || type === bulkType);
 
 /** The media type of a single result; undefined if the client accepts no JSON. */
 export const mediaTypeOf = (accept: string | undefined): JsonType | undefined =>

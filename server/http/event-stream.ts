@@ -1,11 +1,13 @@
 /**
  * One subscription over server-sent events, in the distinct connections mode of graphql-sse: an event `next` for each
- * result, then `complete`.
+ * result, then `complete`. A device may ask for compressed frames instead (V46).
  * L42. It shares executions and serialised events with all other transports, and the same limits apply.
  */
 import type { ServerResponse } from 'node:http';
 import type { GraphQLError } from 'graphql';
+import { bulkType } from '../../common/bulk-format.ts';
 import { socketLimits } from '../../common/limits/sockets.ts';
+import type { Secrets } from '../compression/secrets.ts';
 import type { Execution } from '../execution/execution.ts';
 import type { Identity } from '../identity/identity.ts';
 import type { Prepared } from '../operation/request.ts';
@@ -17,15 +19,28 @@ import type { Reader } from '../subscriptions/subscriptions.ts';
 import { type Dismissals, untilIdle } from '../traffic/dismissals.ts';
 import type { SocketBuffer, SocketBuffers } from '../traffic/socket-buffers.ts';
 import { takenBytes } from '../traffic/taken-bytes.ts';
+import { acceptedTypes } from './accept.ts';
+import { BulkFrames } from './bulk-frames.ts';
+import type { StreamFormat } from './stream-format.ts';
 
 export const ping = ':\n\n';
-const complete = 'event: complete\ndata:\n\n';
+
+const serverSentEvents: StreamFormat = {
+  ping,
+  complete: 'event: complete\ndata:\n\n',
+  begin: beginEventStream,
+  encode: (payload) => payload.serverSentEvent,
+};
 
 class EventStreamOutlet implements Outlet {
   readonly #response: ServerResponse;
   readonly #buffer: SocketBuffer;
+  readonly #format: StreamFormat;
+  /** Called if the format ends the response before its subscription has ended. */
+  onLast = () => {};
 
-  constructor(response: ServerResponse, socketBuffers: SocketBuffers) {
+  constructor(response: ServerResponse, socketBuffers: SocketBuffers, format: StreamFormat) {
+    this.#format = format;
     this.#response = response;
     this.#buffer = socketBuffers.open(this, () => response.destroy());
     response.once('close', () => this.#buffer.close());
@@ -45,19 +60,22 @@ class EventStreamOutlet implements Outlet {
     return socket === null ? 0 : takenBytes(socket);
   }
 
-  write(_id: string, payload: Payload): void {
+  write(id: string, payload: Payload): void {
     if (!isOpen(this.#response)) return;
-    if (!this.#response.headersSent) beginEventStream(this.#response);
-    const { bytes, shared } = payload.serverSentEvent;
+    if (!this.#response.headersSent) this.#format.begin(this.#response);
+    const { bytes, shared, isLast } = this.#format.encode(payload);
     this.#response.write(bytes, shared && this.#buffer.share(shared));
     this.#buffer.written();
+    if (!isLast) return;
+    this.end(id, undefined);
+    this.onLast();
   }
 
   end(id: string, error: GraphQLError | undefined): void {
     if (error !== undefined) this.write(id, new Payload({ errors: [error] }));
     if (!isOpen(this.#response)) return;
-    if (!this.#response.headersSent) beginEventStream(this.#response);
-    this.#response.end(complete);
+    if (!this.#response.headersSent) this.#format.begin(this.#response);
+    this.#response.end(this.#format.complete);
   }
 
   closeUnread(): void {
@@ -76,6 +94,8 @@ export function beginEventStream(response: ServerResponse): void {
 export interface EventStreamOptions {
   readonly execution: Execution;
   readonly identity: Identity;
+  /** Undefined if compression is off. */
+  readonly secrets?: Secrets | undefined;
   readonly socketBuffers: SocketBuffers;
   readonly dismissals: Dismissals;
   /** A monotonic clock, in milliseconds. */
@@ -86,22 +106,25 @@ export interface EventStreamOptions {
 export async function streamEvents(
   prepared: Prepared,
   response: ServerResponse,
-  { execution, identity, socketBuffers, dismissals, elapsed }: EventStreamOptions,
+  { execution, identity, socketBuffers, dismissals, elapsed, secrets }: EventStreamOptions,
   subscribe = (reader: Reader) => execution.subscribe(prepared, reader),
 ): Promise<Result | undefined> {
-  const outlet = new EventStreamOutlet(response, socketBuffers);
+  const isBulk = acceptedTypes(response.req.headers.accept).includes(bulkType);
+  const format = isBulk ? new BulkFrames(prepared, secrets) : serverSentEvents;
+  const outlet = new EventStreamOutlet(response, socketBuffers, format);
   const { principal, client } = prepared.request;
   const connection = new Connection({ outlet, client, elapsed });
   const closed = new Promise<void>((resolve) => response.once('close', resolve));
   const subscription = await subscribe({ connection, id: '', isWaiting: () => !response.closed });
   if (!(subscription instanceof Subscription)) return subscription;
   response.once('close', () => subscription.leave());
+  outlet.onLast = () => subscription.leave();
   response.on('drain', () => connection.drained());
   if (!isOpen(response)) return undefined;
-  if (!response.headersSent) beginEventStream(response);
-  response.write(ping);
+  if (!response.headersSent) format.begin(response);
+  response.write(format.ping);
   const pings = setInterval(() => {
-    if (response.writableLength === 0) response.write(ping);
+    if (isOpen(response) && response.writableLength === 0) response.write(format.ping);
   }, socketLimits.signOfLifeMilliseconds);
   const looks = setInterval(() => connection.look(), socketLimits.lookMilliseconds);
   // Clients reconnect after a stream that breaks off, and then send a new token.

@@ -14,6 +14,7 @@ import { checkIntegers, jsonProblem, keepDigits } from '../../replica/values/jso
 import { type HasRoom, isForm } from '../../uploads/http/form.ts';
 import { readMultipartOperation } from '../../uploads/http/multipart.ts';
 import type { UploadSession } from '../../uploads/upload-session.ts';
+import type { Secrets } from '../compression/secrets.ts';
 import type { Execution } from '../execution/execution.ts';
 import type { Identity } from '../identity/identity.ts';
 import { clientError, publicError, requestError } from '../operation/graphql-errors.ts';
@@ -26,7 +27,7 @@ import type { Sender } from '../traffic/clients.ts';
 import type { Dismissals } from '../traffic/dismissals.ts';
 import { allRoughBytes } from '../traffic/json-pieces.ts';
 import type { SocketBuffers } from '../traffic/socket-buffers.ts';
-import { acceptedTypes, eventStream, mediaTypeOf } from './accept.ts';
+import { acceptedTypes, acceptsSubscription, mediaTypeOf } from './accept.ts';
 import { checkBatch, runBatch } from './batch.ts';
 import { streamEvents } from './event-stream.ts';
 import { withStatus } from './graphql-status.ts';
@@ -40,6 +41,8 @@ export interface GraphQLHandlerOptions {
   readonly dismissals: Dismissals;
   readonly execution: Execution;
   readonly identity: Identity;
+  /** Undefined if compression is off. */
+  readonly secrets?: Secrets | undefined;
   readonly logger: Logger;
   /** A monotonic clock, in milliseconds. */
   readonly elapsed: () => number;
@@ -282,7 +285,7 @@ function operations(options: GraphQLHandlerOptions, streams: Set<ServerResponse>
         const prepared = execution.prepare(requestOf(params, req, sender));
         if (!(prepared instanceof Prepared)) return { errors: prepared.map(withStatus) };
         if (prepared.operation.definition.operation === 'subscription') {
-          if (!acceptedTypes(req.headers.accept).includes(eventStream)) return notAcceptable(notSubscribed);
+          if (!acceptsSubscription(req.headers.accept)) return notAcceptable(notSubscribed);
           streams.add(res);
           res.once('close', () => streams.delete(res));
           // Undefined once the response is closed: yoga has nothing left to send.

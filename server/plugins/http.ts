@@ -8,7 +8,7 @@ import { type GraphQLParams, isAsyncIterable, type Plugin, processRegularResult 
 import { ServerBusyError } from '../../common/errors.ts';
 import { turns } from '../../replica/store/machine.ts';
 import type { Transport } from '../execution/interceptor.ts';
-import { acceptedTypes, eventStream, json, mediaTypeOf } from '../http/accept.ts';
+import { acceptedTypes, acceptsSubscription, eventStream, json, mediaTypeOf } from '../http/accept.ts';
 import { notBatched, runBatch } from '../http/batch.ts';
 import { streamEvents } from '../http/event-stream.ts';
 import {
@@ -185,7 +185,7 @@ export class PluggedHttp implements GraphQLHandler {
   /** The subscription opens at once, but its stream writes nothing until the plugins have seen the response. */
   #subscriber({ req, res, progress }: Context): Transport['subscribe'] {
     return async (prepared, relay) => {
-      if (!acceptedTypes(req.headers.accept).includes(eventStream)) return notAcceptable(notSubscribed);
+      if (!acceptsSubscription(req.headers.accept)) return notAcceptable(notSubscribed);
       this.#streams.add(res);
       res.once('close', () => this.#streams.delete(res));
       return await new Promise((resolve, reject) => {

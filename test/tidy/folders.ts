@@ -23,6 +23,7 @@ export const folders: readonly Folder[] = [
   {
     path: 'clients/',
     packages: [
+      'fflate',
       'graphql',
       'graphql-ws',
       'idb',

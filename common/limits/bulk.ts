@@ -1,0 +1,9 @@
+import { kibibyte } from './units.ts';
+
+/** The limits of the compressed responses in which a device loads its rows. */
+export const bulkLimits = {
+  /** How long a response should take on a line that buffers it. A cut loses that much. */
+  bufferedMilliseconds: 6_000,
+  /** The smallest response that a device asks for: four seconds at 32 kbit/s. */
+  leastResponseBytes: 16 * kibibyte,
+} as const;
