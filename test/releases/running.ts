@@ -9,11 +9,17 @@ import { clientOf, type Environment, urlOf } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
 import { root } from '../tidy/source-files.ts';
 
-export async function buildRelease(release: string, definitions: string) {
+/** @returns a temporary folder, which the caller removes */
+export async function unpackRelease(release: string): Promise<string> {
   const cwd = await mkdtemp(join(tmpdir(), 'tideline-release-'));
   execFileSync(program('git'), ['archive', '--output', join(cwd, 'release.tar'), release], { cwd: root });
   execFileSync('tar', ['-xf', 'release.tar'], { cwd });
   await symlink(join(root, 'node_modules'), join(cwd, 'node_modules'), 'junction');
+  return cwd;
+}
+
+export async function buildRelease(release: string, definitions: string) {
+  const cwd = await unpackRelease(release);
   await writeFile(join(cwd, 'served.ts'), definitions);
   execFileSync(process.execPath, ['scripts/build.js'], { cwd });
 

@@ -10,7 +10,7 @@ import { type Bundle, bundle } from './platform/bundles.ts';
 import { Page } from './platform/page.ts';
 import type { Surroundings } from './surroundings.ts';
 
-type ClientBundle = Bundle<{ createClient(options: ClientOptions): Client }>;
+export type ClientBundle = Bundle<{ createClient(options: ClientOptions): Client }>;
 
 export interface DeviceOptions {
   readonly name: string;
@@ -60,10 +60,11 @@ export class Device extends Browser {
     return new Device(world, options, load);
   }
 
-  openTab(options: Partial<ClientOptions> = {}): Tab {
+  /** @param load another version of the client */
+  openTab(options: Partial<ClientOptions> = {}, load = this.#load): Tab {
     this.#tabs += 1;
     const page = new Page(this.#world, this, `${this.name}.${this.#tabs}`);
-    const client = this.#load(page.globals).createClient({
+    const client = load(page.globals).createClient({
       url: `${this.line.url}/graphql`,
       accessToken: () => this.token,
       storage: this.#storageOf(page.process),

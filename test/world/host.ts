@@ -1,6 +1,4 @@
 /** The machine of a server: the clock, disk, files and link to Redis that outlive its processes. */
-import { readableFormats } from '../../replica/log/formats.ts';
-import { openReplica } from '../../replica/running/running-replica.ts';
 import type { Store, StoreOptions } from '../../replica/store/store.ts';
 import { silentLogger } from '../servers/silent-logger.ts';
 import { Connection, goodConditions, type Link } from '../simulation/connection.ts';
@@ -11,6 +9,7 @@ import { Process } from '../simulation/process.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Sizes } from '../simulation/sizes.ts';
 import { MemoryBlobs } from '../uploads/blobs/memory.ts';
+import { presentProgram } from './program.ts';
 import type { SiteRedis } from './redis.ts';
 import type { Surroundings } from './surroundings.ts';
 
@@ -44,7 +43,7 @@ export class Host {
     return this.#running?.process;
   }
 
-  boot(sizes?: Sizes): HostProcess {
+  boot(sizes?: Sizes, { openReplica, readableFormats } = presentProgram): HostProcess {
     if (this.#running) throw new Error(`${this.name} runs already`);
     const { scheduler } = this.#world;
     const { name, link, random } = this;

@@ -2,18 +2,17 @@
 import { createServer } from 'node:http';
 import { awaitExpectation } from '../../common/http/expectation.ts';
 import type { Logger } from '../../common/logger.ts';
-import { checkDefinitions } from '../../definitions/check.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
-import { readConfiguration } from '../../server/config/configuration.ts';
 import type { System } from '../../server/system.ts';
 import { HeapWatch } from '../../server/telemetry/heap-watch.ts';
-import { openTideline, type Tideline } from '../../server/tideline.ts';
+import type { Tideline } from '../../server/tideline.ts';
 import { clientOf, type EmbeddedServer, type Environment } from '../servers/tideline.ts';
 import type { Sizes } from '../simulation/sizes.ts';
 import { root } from '../tidy/source-files.ts';
 import { Host, type HostProcess } from './host.ts';
 import type { Line } from './network/line.ts';
+import { type Program, presentProgram } from './program.ts';
 import type { SiteRedis } from './redis.ts';
 import type { Surroundings } from './surroundings.ts';
 
@@ -26,6 +25,8 @@ export interface Deployment {
   readonly system?: Partial<System>;
   /** Small caches and turns, with which a few documents take the ways of millions. */
   readonly sizes?: Sizes;
+  /** Another version of the server. */
+  readonly program?: Program;
   /** Makes the server part of a spoke. */
   readonly lineToHub?: Line;
 }
@@ -93,7 +94,7 @@ export class WorldServer extends Host implements EmbeddedServer {
   /** Like `start`, but resolves once the port is open. */
   async listen(change: Deployment = {}): Promise<void> {
     this.#deployment = changed(this.#deployment, change);
-    const booted = this.boot(this.#deployment.sizes);
+    const booted = this.boot(this.#deployment.sizes, this.#deployment.program);
     this.#listening = undefined;
     this.#world.stir(this.name, () => 'starts');
     const tideline = await this.#open(booted).catch((error: unknown) => {
@@ -141,6 +142,7 @@ export class WorldServer extends Host implements EmbeddedServer {
   async #open({ process, openStore }: HostProcess): Promise<Tideline> {
     const { network, scheduler } = this.#world;
     const { collections, settings, system, lineToHub } = this.#deployment;
+    const { readConfiguration, checkDefinitions, openTideline } = this.#deployment.program ?? presentProgram;
     const environment = {
       REPLICA_ID: this.name,
       ...(lineToHub && { HUB_URL: network.entrance(lineToHub, process) }),
