@@ -3,6 +3,8 @@
  * V5. They reach the server in their order, but for V23, each as one transaction. Those that wait share a request.
  */
 import { syncLimits } from '../../common/limits/devices.ts';
+import { lineLimits } from '../../common/limits/lines.ts';
+import { utf8Length } from '../../common/utf8.ts';
 import type { Footprint, QueuedOperation } from '../../device/engine-types.ts';
 import { newKey } from '../connection/connection.ts';
 import { type RequestError, raise } from '../connection/request-error.ts';
@@ -14,6 +16,7 @@ import { type Causality, idempotencyKeyOf, type OutboxWrite, operationRequest } 
 import { claimed, judged, type Verdict } from '../outbox/transitions.ts';
 import type { Turn, WriteSource } from '../outbox/write-source.ts';
 import type { LastAnswer, WriteStore } from '../outbox/write-store.ts';
+import { BatchSize } from './batch-size.ts';
 import { Creations } from './creations.ts';
 import type { RequestBody } from './requests.ts';
 
@@ -43,8 +46,8 @@ export interface Uploads {
   mend(write: OperationWrite, refusal: RequestError): Promise<boolean>;
 }
 
-/** Proxies refuse more than a megabyte by default. */
-const batchCharacters = 512 * 1024;
+/** A batch that takes so long has met a slower line, or none. */
+const longestBatchMilliseconds = 5 * lineLimits.batchMilliseconds;
 
 /** After a failure. Otherwise each of many refusals would send the whole outbox again. */
 const shortBatch = 8;
@@ -82,6 +85,7 @@ export class OperationQueue implements WriteSource {
   /** The operation that ended the last batch. Only a request of its own gets it a verdict. */
   #failedKey: string | undefined;
   #batchLength: number = syncLimits.batchedOperations;
+  readonly #batchSize = new BatchSize();
 
   constructor({ outbox, store, user, status, isLeader, shownVersion, answered }: OperationQueueOptions) {
     this.name = `operations of ${user}`;
@@ -159,7 +163,9 @@ export class OperationQueue implements WriteSource {
       }
     }
     if (!(await this.#hasUploads([write], signal))) return undefined;
+    const sentAt = performance.now();
     const verdict = await turn.post();
+    if (verdict !== undefined) this.#batchSize.answered(bytesOf([write]), sentAt, performance.now());
     if (verdict?.kind === 'accepted') this.arrived(write, verdict.token, verdict.answer);
     if (verdict?.kind !== 'refused' || !(await this.uploads?.mend(write, verdict.error))) return verdict;
     // W36. Its next attempt finds its key fenced, and goes on under the next.
@@ -182,10 +188,10 @@ export class OperationQueue implements WriteSource {
   }
 
   #batchOf(turn: Turn): readonly OutboxWrite[] {
-    let characters = 0;
+    let room = this.#batchSize.bytesAt(performance.now());
     return leading(turn.due(this.#batchLength), (write) => {
-      characters += JSON.stringify(write.request).length;
-      return characters <= batchCharacters && !this.outbox.isHeld(write) ? write : undefined;
+      room -= bytesOf([write]);
+      return room >= 0 && !this.outbox.isHeld(write) ? write : undefined;
     });
   }
 
@@ -212,15 +218,30 @@ export class OperationQueue implements WriteSource {
   async #post(writes: readonly OutboxWrite[], signal: AbortSignal): Promise<readonly BatchAnswer[]> {
     const { connection, token, clock } = this.outbox;
     const bodies = writes.map((write) => this.bodyOf(write));
+    const sentAt = performance.now();
     try {
-      const options = { user: this.user, signal, token, member: '0', failed: raise };
-      return (await connection.post<readonly BatchAnswer[]>('', bodies, options)).data;
+      const options = {
+        user: this.user,
+        signal,
+        token,
+        member: '0',
+        failed: raise,
+        isPrompt: true,
+        mostMilliseconds: longestBatchMilliseconds,
+      };
+      const { data } = await connection.post<readonly BatchAnswer[]>('', bodies, options);
+      this.#batchSize.answered(bytesOf(writes), sentAt, performance.now());
+      return data;
     } catch {
+      // The sync may have confirmed the batch before its answer came.
+      if (!signal.aborted) this.#batchSize.failed(bytesOf(writes));
       clock.doubt();
       return [];
     }
   }
 }
+
+const bytesOf = (writes: readonly OutboxWrite[]) => utf8Length(JSON.stringify(writes.map(({ request }) => request)));
 
 const keysOf = (writes: readonly OutboxWrite[]) => writes.map(({ key }) => key);
 

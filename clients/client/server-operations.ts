@@ -1,6 +1,8 @@
 /** The operations that the server answers for a device, once it has the device's earlier writes. */
+import { lineLimits } from '../../common/limits/lines.ts';
 import { probes } from '../connection/documents.ts';
 import { RequestError, raise } from '../connection/request-error.ts';
+import { sleep } from '../connection/retry-after.ts';
 import { anySignal, timeoutSignal } from '../connection/signals.ts';
 import type { OutboxWrite } from '../outbox/outbox-write.ts';
 import { resultFrom } from './requests.ts';
@@ -17,19 +19,45 @@ const afterSecondAttempt = (error: unknown, attempt: number) => attempt > 0 && r
 
 /** A token that the server refuses counts as no answer. */
 export async function isOnline({ connection, user }: Session): Promise<boolean> {
-  const options = { user, signal: timeoutSignal(5 * probeMilliseconds), waiting: raise, failed: afterSecondAttempt };
-  return await connection.request(probes.typename, {}, options).then(Boolean, () => false);
+  const ended = new AbortController();
+  // W50. On a busy line, the probe waits behind other bytes.
+  void connection.watchdog.fallsSilent(ended.signal).then(() => ended.abort());
+  const signal = anySignal([ended.signal, timeoutSignal(lineLimits.queueMilliseconds)]);
+  const options = { user, signal, isPrompt: true, waiting: raise, failed: afterSecondAttempt };
+  return await connection
+    .request(probes.typename, {}, options)
+    .then(Boolean, () => false)
+    .finally(() => ended.abort());
 }
 
-/** Waits for a condition as long as the server answers. @returns whether it holds */
+/** Whether the line has brought bytes of an answer within so many milliseconds, which saves a probe. */
+const hasHeard = ({ connection }: Session, milliseconds: number): boolean =>
+  connection.status.get().isConnected && performance.now() - connection.watchdog.heardAt < milliseconds;
+
+/**
+ * Waits for a condition as long as the server answers. The time of a long upload does not count against the patience.
+ * @returns whether it holds
+ */
 export async function whileOnline(session: Session, holds: () => boolean): Promise<boolean> {
-  for (let waited = 0; waited < patienceMilliseconds && !holds(); waited += probeMilliseconds) {
-    const isKnown = waited === 0 && session.connection.status.get().isConnected;
-    const [online, held] = [isKnown || isOnline(session), session.until(holds, timeoutSignal(probeMilliseconds))];
+  const { status, watchdog } = session.connection;
+  for (let waited = 0; waited < patienceMilliseconds && !holds(); ) {
+    // The upload has its own probes.
+    const isUploading = watchdog.uploadMilliseconds > probeMilliseconds && status.get().error === undefined;
+    const isKnown = (waited === 0 || isUploading) && status.get().isConnected;
+    const online = isKnown || isOnline(session);
+    const held = session.until(holds, timeoutSignal(probeMilliseconds));
     if ((await Promise.race([online, held.then(() => holds() || online)])) === false || session.signal.aborted) break;
     await held;
+    if (!isUploading) waited += probeMilliseconds;
   }
   return holds();
+}
+
+/** A slow answer and a silent network look alike, until a probe gets no answer either. */
+async function untilOffline(session: Session, signal: AbortSignal): Promise<void> {
+  const interval = 3 * probeMilliseconds;
+  do await sleep(performance.now() + interval, signal);
+  while (!signal.aborted && (hasHeard(session, interval) || (await isOnline(session)) || hasHeard(session, interval)));
 }
 
 /** V23. An upload may take hours, so what needs the server waits only so long for the operations behind it. */
@@ -45,9 +73,9 @@ export function haveArrived({ store, queue }: Session): () => boolean {
 
 /** @returns undefined if the server does not answer */
 export async function askServer(session: Session, body: object): Promise<Result | undefined> {
-  const [{ connection, user, queue }, ended] = [session, new AbortController()];
-  // A slow answer and a silent network look alike, until a probe gets no answer either.
-  const probing = setInterval(async () => (await isOnline(session)) || ended.abort(), 3 * probeMilliseconds);
+  const { connection, user, queue } = session;
+  const ended = new AbortController();
+  void untilOffline(session, ended.signal).then(() => ended.abort());
   try {
     const signal = anySignal([session.signal, ended.signal]);
     const options = { user, signal, token: queue.outbox.token, member: 'data', waiting: raise };
@@ -55,7 +83,6 @@ export async function askServer(session: Session, body: object): Promise<Result 
   } catch (error) {
     return error instanceof RequestError ? resultFrom('server', error.answer ?? { errors: error.errors }) : undefined;
   } finally {
-    clearInterval(probing);
     ended.abort();
   }
 }

@@ -4,23 +4,25 @@
  * user who made it.
  */
 
+import { lineLimits } from '../../common/limits/lines.ts';
 import { addressOf } from './address.ts';
 import { Bulk, type BulkOperation, type BulkOptions, type BulkOutcome, type TakeData } from './bulk.ts';
 import { clockOf } from './device-clock.ts';
 import { naming, type Query } from './documents.ts';
 import { Endpoint } from './endpoint.ts';
-import { type Answer, authorizationOf, exchange, type Fetch, failureOf, parsed, post } from './http.ts';
+import { type Answer, authorizationOf, type Fetch, failureOf, parsed, post, SilenceError } from './http.ts';
 import { jsonFieldsOf } from './json.ts';
 import { pause } from './pause.ts';
 import { newKey } from './random.ts';
 import { Reachability } from './reachability.ts';
 import { BlockedError, finalErrors, isServerFault, notSignedIn, RequestError, raise } from './request-error.ts';
 import { RateLimit, Refusals } from './retry-after.ts';
-import { anySignal, throwIfAborted } from './signals.ts';
+import { anySignal, throwIfAborted, timeoutSignal } from './signals.ts';
 import { type SyncStatus, statusOf } from './status.ts';
 import type { Store } from './store.ts';
 import { type FollowOptions, type Patient, Subscriptions } from './subscriptions.ts';
 import { type Glance, isSomebody, type Listener, longestLook, nobody, type User, Users } from './users.ts';
+import type { Expectation, Watchdog } from './watchdog.ts';
 
 export type { Answer } from './http.ts';
 export { newKey };
@@ -42,7 +44,7 @@ export interface ConnectionOptions {
   readonly fetch?: Fetch | undefined;
 }
 
-export interface RequestOptions extends Patient {
+export interface RequestOptions extends Patient, Pick<Expectation, 'isPrompt' | 'mostMilliseconds'> {
   /** The `Idempotency-Key` of a mutation, if it may be sent again later; by default, each request has its own. */
   readonly idempotencyKey?: string;
   /** Gives the stamp from before the first attempt with this key. Called for each attempt, after `ready`. */
@@ -68,7 +70,10 @@ export class Connection {
   readonly status: Store<SyncStatus> = statusOf(this);
   readonly fetch: Fetch = (url, init) => (this.#options.fetch ?? fetch)(url, init);
   readonly #options: ConnectionOptions;
-  readonly #reachability = new Reachability((isConnected) => statusOf(this).setConnected(isConnected));
+  readonly #reachability = new Reachability((isConnected) => {
+    if (isConnected) this.watchdog.alive();
+    statusOf(this).setConnected(isConnected);
+  });
   readonly #rateLimit = new RateLimit();
   readonly #endpoint: Endpoint;
   readonly #users: Users;
@@ -108,6 +113,10 @@ export class Connection {
   /** The endpoint of the last request, or of the first. */
   get lastAddress(): string | undefined {
     return this.#endpoint.lastAddress;
+  }
+
+  get watchdog(): Watchdog {
+    return this.#endpoint.watchdog;
   }
 
   /** Ends at the next `dispose`. */
@@ -174,7 +183,7 @@ export class Connection {
    * @param json the body, or a function that makes it for each attempt
    */
   async post<Data>(path: string, json: object | (() => object), options: RequestOptions = {}): Promise<Answer<Data>> {
-    const { idempotencyKey = newKey(), signal, member, waiting, ready, failed } = options;
+    const { idempotencyKey = newKey(), signal, member, waiting, ready, failed, isPrompt, mostMilliseconds } = options;
     const textOf = (fields: object) =>
       JSON.stringify(Array.isArray(fields) ? fields.map((one) => jsonFieldsOf(one, [])) : jsonFieldsOf(fields, []));
     const fixed = typeof json === 'function' ? undefined : textOf(json);
@@ -182,6 +191,7 @@ export class Connection {
     let { user } = options;
     const former = this.#users.latest?.user;
     let hasLooked = false;
+    let stalls = 0;
     let lost: string | undefined;
     const diagnose = this.#endpoint.diagnosis(
       'gives no answer that this page may read, though the GraphQL endpoint does',
@@ -215,8 +225,8 @@ export class Connection {
             ...(token && { 'causality-token': token }),
           };
           isSent = true;
-          const request = { fetch: this.fetch, url, body, accessToken, headers, signal };
-          return await exchange<Data>(request, this.#reachability, member);
+          const expectation = { stalls, isPrompt, mostMilliseconds };
+          return await this.#endpoint.exchange<Data>({ url, body, accessToken, headers, signal, member, expectation });
         }
       } catch (error) {
         throwIfAborted(signal);
@@ -231,6 +241,11 @@ export class Connection {
         else refusals.met(error);
         this.#endpoint.leave(address);
         if (isSent) failed?.(error, attempt);
+        if (error instanceof SilenceError) {
+          if (error.hasStalled) stalls += 1;
+          // W51. The silence has been the pause.
+          continue;
+        }
       }
       if (!isSent && renewed !== undefined) waiting?.(notSignedIn(), attempt);
       await pause(attempt, signal, renewed);
@@ -296,7 +311,8 @@ export class Connection {
     const body = JSON.stringify(jsonFieldsOf({ ...naming(query), variables }, []));
     const accessToken = await this.#users.token();
     const headers = { accept: 'text/event-stream' };
-    const response = await post({ fetch: this.fetch, url, body, accessToken, headers });
+    const signal = timeoutSignal(lineLimits.answerMilliseconds);
+    const response = await post({ fetch: this.fetch, url, body, accessToken, headers, signal });
     let text = '';
     // Safari cannot iterate over a stream.
     const pieces = response.body?.pipeThrough(new TextDecoderStream()).getReader();

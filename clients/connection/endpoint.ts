@@ -2,11 +2,12 @@
 
 import { type Address, addressOf } from './address.ts';
 import { probes } from './documents.ts';
-import { exchange, type Fetch } from './http.ts';
+import { type Answer, type Exchange, exchange, type Fetch, post } from './http.ts';
 import type { Reachability } from './reachability.ts';
 import { BlockedError, notReached, RequestError } from './request-error.ts';
 import { timeoutSignal } from './signals.ts';
 import { type User, userOf } from './users.ts';
+import { Watchdog } from './watchdog.ts';
 
 export type Waiting = (error: RequestError, attempt: number) => void;
 
@@ -14,6 +15,7 @@ export type Waiting = (error: RequestError, attempt: number) => void;
 const longestProbe = 5_000;
 
 export class Endpoint {
+  readonly watchdog: Watchdog;
   readonly #url: string | (() => string);
   readonly #accessToken: () => string | undefined;
   readonly #reachability: Reachability;
@@ -33,6 +35,9 @@ export class Endpoint {
     this.#reachability = reachability;
     this.#url = url;
     this.#accessToken = accessToken;
+    const body = JSON.stringify({ query: probes.typename });
+    const probe = (signal: AbortSignal) => post({ fetch, url: this.address, body, accessToken: accessToken(), signal });
+    this.watchdog = new Watchdog(probe, () => reachability.lost());
   }
 
   get address(): Address {
@@ -54,6 +59,11 @@ export class Endpoint {
   /** The server at this address failed: the next attempt may find another one. */
   leave(address: Address | undefined): void {
     if (this.#address === address) this.#address = undefined;
+  }
+
+  /** One attempt. @see exchange */
+  exchange<Data>(request: Omit<Exchange, 'fetch'>): Promise<Answer<Data>> {
+    return exchange({ ...request, fetch: this.#fetch }, this.#reachability, this.watchdog);
   }
 
   /** Asks whose token this is. @throws {BlockedError} @throws {Error} there is no answer */
@@ -99,8 +109,8 @@ export class Endpoint {
   async #ask<Data>(query: string, accessToken: string | undefined, signal?: AbortSignal): Promise<Data> {
     const url = this.address;
     try {
-      const request = { fetch: this.#fetch, url, body: JSON.stringify({ query }), accessToken, signal };
-      return (await exchange<{ data: Data }>(request, this.#reachability, 'data')).data.data;
+      const request = { url, body: JSON.stringify({ query }), accessToken, signal, member: 'data' };
+      return (await this.exchange<{ data: Data }>({ ...request, expectation: { isPrompt: true } })).data.data;
     } catch (error) {
       this.leave(url);
       throw error;

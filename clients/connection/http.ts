@@ -1,5 +1,7 @@
 /** One request over HTTP, and what its answer means. It may come from a proxy, or from the app's own server. */
 
+import { lineLimits } from '../../common/limits/lines.ts';
+import { utf8Length } from '../../common/utf8.ts';
 import type { Address } from './address.ts';
 import type { Reachability } from './reachability.ts';
 import {
@@ -10,7 +12,9 @@ import {
   RequestError,
   temporaryErrors,
 } from './request-error.ts';
-import { anySignal, timeoutSignal } from './signals.ts';
+import { retryAfterIn } from './retry-after.ts';
+import { anySignal } from './signals.ts';
+import type { Expectation, Watchdog, WatchedRequest } from './watchdog.ts';
 
 export interface Answer<Data> {
   readonly data: Data;
@@ -31,8 +35,23 @@ export interface Post {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** How long an answer may take, in milliseconds. Later, the request is sent again. */
-const longestAnswer = 60_000;
+export interface Exchange extends Post {
+  /** A member that Tideline's answer has, if that is known. */
+  readonly member?: string | undefined;
+  readonly expectation: Expectation;
+}
+
+/** A request has ended after seconds without a byte. */
+export class SilenceError extends Error {
+  readonly code = 'NO_ANSWER';
+  /** @see WatchedRequest.hasStalled */
+  readonly hasStalled: boolean;
+
+  constructor(url: Address, hasStalled: boolean) {
+    super(`${url.href} ${hasStalled ? 'does not answer in time' : 'loses the connection before it answers'}`);
+    this.hasStalled = hasStalled;
+  }
+}
 
 /** Codes with which a server turns a request away unread. Rules and custom resolvers use some of them, too. */
 const admissionCodes: ReadonlySet<unknown> = new Set([
@@ -48,31 +67,28 @@ export const authorizationOf = (accessToken: string | undefined): Record<string,
   accessToken === undefined ? {} : { authorization: `Bearer ${accessToken}` };
 
 export function post({ fetch, url, body, accessToken, headers, signal }: Post): Promise<Response> {
-  const limit = timeoutSignal(longestAnswer);
   return fetch(url.href, {
     method: 'POST',
     headers: { 'content-type': 'application/json', ...headers, ...authorizationOf(accessToken) },
     body,
-    signal: signal ? anySignal([signal, limit]) : limit,
+    signal: signal ?? null,
   });
 }
 
-/**
- * @param member one that Tideline's answer has, if that is known
- * @throws {BlockedError} @throws {RequestError} the server refused it @throws {Error} there is no answer
- */
+/** @throws {BlockedError} @throws {RequestError} the server refused it @throws {Error} there is no answer */
 export async function exchange<Data>(
-  request: Post,
+  request: Exchange,
   reachability: Reachability,
-  member?: string,
+  watchdog: Watchdog,
 ): Promise<Answer<Data>> {
-  const cut = new AbortController();
-  const ended = reachability.watch(() => cut.abort());
-  const signal = request.signal ? anySignal([request.signal, cut.signal]) : cut.signal;
+  const { member, expectation } = request;
+  const watched = watchdog.watch({ ...expectation, bytes: utf8Length(request.body) });
+  const ended = reachability.watch(() => watched.end());
+  const signal = request.signal ? anySignal([request.signal, watched.signal]) : watched.signal;
   let isTideline = false;
   try {
     const response = await post({ ...request, signal });
-    const data = parsed<Data>(await response.text());
+    const data = parsed<Data>(await textOf(response, watched));
     const isAnswer =
       response.ok && data !== undefined && data.errors === undefined && (member === undefined || member in data);
     isTideline = isAnswer || errorsIn(data) !== undefined;
@@ -83,12 +99,29 @@ export async function exchange<Data>(
       token: headers.get('causality-token') ?? undefined,
       date: Date.parse(headers.get('date') ?? '') || undefined,
     };
+  } catch (error) {
+    const wasSilent = performance.now() - watched.heardAt >= lineLimits.quietMilliseconds;
+    throw wasSilent && !isTideline ? new SilenceError(request.url, watched.hasStalled) : error;
   } finally {
     ended();
-    cut.abort();
+    watched.end();
     if (isTideline) reachability.answered();
     else if (!request.signal?.aborted) reachability.lost();
   }
+}
+
+async function textOf(response: Response, watched: WatchedRequest): Promise<string> {
+  watched.heard();
+  // React Native has no streams, and node-fetch has Node's.
+  const pieces = typeof TextDecoder === 'undefined' ? undefined : response.body?.getReader?.();
+  if (pieces === undefined) return await response.text();
+  const decoder = new TextDecoder();
+  let text = '';
+  for (let piece = await pieces.read(); !piece.done; piece = await pieces.read()) {
+    watched.heard();
+    text += decoder.decode(piece.value, { stream: true });
+  }
+  return text + decoder.decode();
 }
 
 type Body = { readonly data?: unknown; readonly errors?: readonly GraphQLAnswerError[] };
@@ -116,7 +149,7 @@ const isOfFormerRelease = ({ message, extensions }: GraphQLAnswerError): boolean
 
 export function failureOf(url: Address, { ok, status, headers }: Response, body: Body | undefined): Error {
   const errors = errorsIn(body);
-  const retryAfter = retryAfterIn(headers.get('retry-after'));
+  const retryAfter = retryAfterIn(headers);
   if (errors?.some(isOfFormerRelease))
     return new RequestError(temporaryErrors('STORE_UNAVAILABLE', `${url.href} runs an older release: upgrade it`));
   if (errors !== undefined) {
@@ -135,10 +168,4 @@ export function failureOf(url: Address, { ok, status, headers }: Response, body:
   if (status === 401) return new BlockedError(finalErrors('UNAUTHENTICATED', `${url.href} ${answered}: sign in again`));
   if (status !== 413) return notReached(url, `${answered}, and not as Tideline does`);
   return new RequestError(finalErrors('PAYLOAD_TOO_LARGE', `${url.href} ${answered}: send less at once`));
-}
-
-/** @param header seconds, or a date @returns seconds */
-function retryAfterIn(header: string | null): number | undefined {
-  const seconds = /^\d+$/.test(header ?? '') ? Number(header) : (Date.parse(header ?? '') - Date.now()) / 1_000;
-  return seconds > 0 ? Math.ceil(seconds) : undefined;
 }

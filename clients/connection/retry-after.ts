@@ -8,6 +8,13 @@ export const longestQuietWait = 10_000;
 /** A wrong header of a proxy stops a page for no longer, in seconds. */
 export const longestRetryAfter = 3_600;
 
+/** The header has seconds, or a date. @returns seconds */
+export function retryAfterIn(headers: Headers): number | undefined {
+  const header = headers.get('retry-after') ?? '';
+  const seconds = /^\d+$/.test(header) ? Number(header) : (Date.parse(header) - Date.now()) / 1_000;
+  return seconds > 0 ? Math.ceil(seconds) : undefined;
+}
+
 /** The rate limit of a connection. It is the user's, so it holds back all requests and subscriptions. */
 export class RateLimit {
   #last: Refusal | undefined;

@@ -67,7 +67,8 @@ export class SiteClock {
     let measured: Measurement | undefined;
     try {
       type Data = { readonly viewer: { readonly idempotencyStamp: string } | null };
-      const { data, date } = await this.#connection.request<Data>(probes.stamp, {}, { user, signal, waiting, ready });
+      const options = { user, signal, waiting, ready, isPrompt: true };
+      const { data, date } = await this.#connection.request<Data>(probes.stamp, {}, options);
       stamp = data.viewer?.idempotencyStamp;
       // The header leaves out the fraction of its second.
       if (date !== undefined) measured = this.#device.measure(date + 500, sent);

@@ -180,6 +180,7 @@ export class Delivery {
       const { token, data: answer } = await connection.post(path, json, {
         ...keyed,
         member,
+        isPrompt: isOperation(request),
         user,
         signal,
         waiting,

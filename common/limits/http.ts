@@ -18,9 +18,11 @@ export const httpLimits = {
   answerPieceCharacters: 64 * kibibyte,
   /** A smaller response fits into TCP's first window, so compression would save it no round trip. */
   leastCompressedAnswerBytes: 12 * kibibyte,
-  /** A body must bring this much per window, or its sender is disconnected: the slowest mobile network is faster. */
-  slowestBodyBytesPerSecond: 2 * kibibyte,
-  bodyWindowMilliseconds: 10_000,
+  /** A body must bring this much per window, or its sender is disconnected: an eighth of a line of 32 kbit/s. */
+  slowestBodyBytesPerSecond: 512,
+  bodyWindowMilliseconds: 30_000,
+  /** How long a response may stand still: the system takes 256 KiB at once, and a shared slow line moves 1 KiB a second. */
+  unreadAnswerMilliseconds: 300_000,
   /** The interval at which the files of the certificate are read: programs renew them days before they expire. */
   certificateLookMilliseconds: 10_000,
   /** Refused origins and hosts that are logged, once each: an attacker may send any number of them. */

@@ -6,7 +6,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { httpLimits } from '../../common/limits/http.ts';
-import { socketLimits } from '../../common/limits/sockets.ts';
 import { takenBytes } from './taken-bytes.ts';
 import { withinTime } from './within-time.ts';
 
@@ -18,8 +17,7 @@ export interface Pace {
 
 const usualPace: Pace = {
   windowMilliseconds: httpLimits.bodyWindowMilliseconds,
-  unreadMilliseconds:
-    socketLimits.unreadMilliseconds + (socketLimits.takenAtOnceBytes * 1_000) / socketLimits.slowestBytesPerSecond,
+  unreadMilliseconds: httpLimits.unreadAnswerMilliseconds,
 };
 
 /** Checks per window: a slow client is detected at most a quarter of a window late. */

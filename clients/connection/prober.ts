@@ -1,0 +1,88 @@
+/** Sends small requests until the line passes one. All silent requests of a connection share these probes. */
+import { lineLimits } from '../../common/limits/lines.ts';
+import { longestRetryAfter, retryAfterIn, sleep } from './retry-after.ts';
+import { anySignal, timeoutSignal } from './signals.ts';
+
+export type Probe = (signal: AbortSignal) => Promise<Response>;
+
+/** What an answered probe shows. */
+export interface Finding {
+  readonly sentAt: number;
+  /** How many probes before it have vanished. */
+  readonly lost: number;
+  /** Whether the server is down or busy. */
+  readonly isRefused: boolean;
+}
+
+const { queueMilliseconds, restMilliseconds, searchMilliseconds } = lineLimits;
+
+/** One probe at a time outlasts a full queue. The others end soon, as a browser has only six connections. */
+const lifetimeOf = (place: number): number =>
+  place % (queueMilliseconds / searchMilliseconds) === 0 ? queueMilliseconds : 2 * searchMilliseconds;
+
+/** The first probe may need a new connection: four round trips of a slow line. */
+const firstWaitMilliseconds = 3_200;
+
+/** A line that has only paused delivers all probes at about the same time. */
+const overtakingMilliseconds = 200;
+
+export class Prober {
+  /** Of the last answered probe, in milliseconds. */
+  roundTrip = 0;
+  readonly #probe: Probe;
+  #restsUntil = 0;
+  #search: { readonly found: Promise<Finding | undefined>; readonly ended: AbortController } | undefined;
+  #askers = 0;
+
+  constructor(probe: Probe) {
+    this.#probe = probe;
+  }
+
+  /** @returns undefined if the signal ends first */
+  async find(signal: AbortSignal): Promise<Finding | undefined> {
+    await sleep(this.#restsUntil, signal);
+    if (signal.aborted) return undefined;
+    if (this.#search?.ended.signal.aborted !== false) {
+      const ended = new AbortController();
+      this.#search = { ended, found: this.#run(ended.signal).finally(() => ended.abort()) };
+    }
+    const { found, ended } = this.#search;
+    this.#askers += 1;
+    const finding = await new Promise<Finding | undefined>((resolve) => {
+      const leave = () => resolve(undefined);
+      signal.addEventListener('abort', leave);
+      void found.then(resolve).then(() => signal.removeEventListener('abort', leave));
+    });
+    this.#askers -= 1;
+    if (this.#askers === 0) ended.abort();
+    return finding;
+  }
+
+  async #run(ended: AbortSignal): Promise<Finding | undefined> {
+    const answered = new AbortController();
+    const findings: Finding[] = [];
+    const take = (finding: Finding) => {
+      findings.push(finding);
+      answered.abort();
+    };
+    for (let place = 0; findings.length === 0 && !ended.aborted; place += 1) {
+      void this.#send(place, ended).then(take, () => undefined);
+      const wait = place === 0 ? Math.max(firstWaitMilliseconds, 2 * this.roundTrip) : searchMilliseconds;
+      await sleep(performance.now() + wait, ended, answered.signal);
+    }
+    if (findings[0]?.lost !== 0) await sleep(performance.now() + overtakingMilliseconds, ended);
+    return findings.sort((one, other) => one.lost - other.lost)[0];
+  }
+
+  async #send(place: number, ended: AbortSignal): Promise<Finding> {
+    const sentAt = performance.now();
+    const { status, headers } = await this.#probe(anySignal([ended, timeoutSignal(lifetimeOf(place))]));
+    this.roundTrip = Math.min(performance.now() - sentAt, queueMilliseconds);
+    const isRefused = status === 429 || status >= 500;
+    if (isRefused) {
+      const seconds = Math.min(retryAfterIn(headers) ?? 0, longestRetryAfter);
+      this.#restsUntil = performance.now() + Math.max(restMilliseconds, 1_000 * seconds);
+    }
+    return { sentAt, lost: place, isRefused };
+  }
+}
