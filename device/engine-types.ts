@@ -1,6 +1,7 @@
 /** What the device client and its engine say to each other. */
 
 import type { DocumentNode, FormattedExecutionResult } from 'graphql';
+import type { Steps } from '../replica/environment/turns.ts';
 import type { NamedRows } from '../resolvers/device-operation.ts';
 import type { SyncRow } from '../resolvers/sync/rows.ts';
 import type { RecordFields } from '../uploads/records/attachments.ts';
@@ -97,6 +98,9 @@ export interface Trial {
   readonly creates?: readonly string[] | undefined;
 }
 
+/** Runs steps to their end, now or later. */
+export type StepRunner = (steps: Steps<void>) => unknown;
+
 /** Implemented by `new Engine(manifest, optimistic)` in engine.ts. No method throws. */
 export interface LocalEngine {
   /** Shows the confirmed rows with the operations replayed, in one step, and then calls the watches that changed. */
@@ -112,6 +116,9 @@ export interface LocalEngine {
   lenientKeysOf(request: LocalRequest): readonly string[];
   /** Guesses whether a row belongs to a scope that is not loaded. It ignores `first`, and says no if it cannot tell. */
   matcherOf(scope: LoadedScope): (row: SyncRow) => boolean;
-  /** For a query or subscription. Calls the listener at once, and then with each other answer. @returns its end */
-  watch(request: LocalRequest, listener: (answer: LocalAnswer) => void): () => void;
+  /**
+   * For a query or subscription. Calls the listener with the first answer, and then with each other answer.
+   * @param run does the work up to the first answer; by default at once @returns the end of the watch
+   */
+  watch(request: LocalRequest, listener: (answer: LocalAnswer) => void, run?: StepRunner): () => void;
 }

@@ -1,6 +1,7 @@
 /** V10. Runs the typed GraphQL API over the rows of a device. docs/internals/device-engine.md. */
 import type { DocumentNode, FormattedExecutionResult } from 'graphql';
 import { memoized } from '../common/memoized.ts';
+import { atOnce, type Steps } from '../replica/environment/turns.ts';
 import type { Manifest } from '../resolvers/manifest.ts';
 import type { SyncRow } from '../resolvers/sync/rows.ts';
 import { apiOf } from './api.ts';
@@ -14,6 +15,7 @@ import type {
   LocalEngine,
   LocalRequest,
   QueuedOperation,
+  StepRunner,
   Trial,
 } from './engine-types.ts';
 import { footprintOf, namedIn } from './footprint.ts';
@@ -28,11 +30,20 @@ import { ConfirmedRow } from './row.ts';
 import { type Effect, Store } from './store.ts';
 import { errorsIn } from './validation.ts';
 import { Watch } from './watch.ts';
+import { Watches, type WatchSource } from './watches.ts';
 import { changedEdges } from './window.ts';
 
 export type OptimisticFunctions = Functions;
 
-type Listener = (answer: LocalAnswer) => void;
+/** Views that no watch reads are not worth following more changes at once. */
+const manyChanges = 100;
+
+/** Engines of one manifest share it, so that their watches keep their plans. */
+const boundApiOf = memoized((manifest: Manifest) => {
+  const api = apiOf(manifest);
+  bindResolvers(api);
+  return api;
+});
 
 /** All that coverage depends on, but for the place of an edge. */
 const outlineOf = ({ collection, where, orderBy, first, edge }: LoadedScope) => [
@@ -46,14 +57,18 @@ const outlineOf = ({ collection, where, orderBy, first, edge }: LoadedScope) => 
 export class Engine implements LocalEngine {
   readonly #optimistic: OptimisticFunctions;
   readonly #store = new Store((operation, over) => this.#replay(operation, over));
-  readonly #watches = new Map<Watch, Listener>();
+  readonly #source: WatchSource = {
+    store: this.#store,
+    ground: () => this.#ground,
+    planOf: (request) => this.#planOf(request),
+  };
   readonly #faultsOf = memoized((document: DocumentNode) => errorsIn(document, this.#ground.api));
+  #watches = new Watches(this.#source);
   #scopes: readonly LoadedScope[] = [];
   #ground: Ground;
 
   constructor(manifest: Manifest, optimistic: OptimisticFunctions = {}) {
-    const api = apiOf(manifest);
-    bindResolvers(api);
+    const api = boundApiOf(manifest);
     this.#optimistic = optimistic;
     this.#ground = { api, coverage: new Coverage(api, []), version: this.#store };
   }
@@ -64,16 +79,24 @@ export class Engine implements LocalEngine {
     if (hasOtherScopes) this.#ground = { ...this.#ground, coverage: new Coverage(this.#ground.api, scopes) };
     this.#scopes = scopes;
     const rows = [...(update.rows ?? []), ...changedEdges(former, scopes)];
+    if (rows.length > manyChanges) this.#store.dropIdleViews(this.#watches.reads());
     const changes = this.#store.update({ ...update, rows }, hasOtherScopes);
-    if (changes.isEmpty) return;
-    // All watches learn of the changes first, as a listener may cause further ones.
-    for (const watch of this.#watches.keys()) watch.notice(changes);
-    for (const [watch, listener] of this.#watches) this.#tell(watch, listener);
-    this.#store.sweep(this.#watches.keys());
+    if (!changes.isEmpty) this.#watches.show(changes);
+  }
+
+  /** V58. Makes the indexes and views that the watches of another engine need, so that `succeed` is quick. */
+  rehearse(former: Engine): Steps<void> {
+    return this.#watches.rehearse(former.#watches);
+  }
+
+  /** V58. Takes over the watches of an engine that is no longer used, and calls those whose answers change. */
+  succeed(former: Engine): void {
+    this.#watches = former.#watches;
+    this.#watches.moveTo(this.#source);
   }
 
   query(request: LocalRequest): LocalAnswer {
-    this.#store.sweep(this.#watches.keys());
+    this.#store.sweep(this.#watches.reads());
     return new Watch(this.#planOf(request)).answer(this.#ground);
   }
 
@@ -112,22 +135,8 @@ export class Engine implements LocalEngine {
     return (row) => coverage.mustHold(new ConfirmedRow(collection, String(row.value._id), row), evidence);
   }
 
-  watch(request: LocalRequest, listener: Listener): () => void {
-    const watch = new Watch(this.#planOf(request));
-    this.#watches.set(watch, listener);
-    this.#tell(watch, listener);
-    this.#store.sweep(this.#watches.keys());
-    return () => void this.#watches.delete(watch);
-  }
-
-  #tell(watch: Watch, listener: Listener): void {
-    const answer = watch.next(this.#ground);
-    try {
-      if (answer) listener(answer);
-    } catch (error) {
-      // The host reports the error, and the other watches still get their answers.
-      void Promise.reject(error);
-    }
+  watch(request: LocalRequest, listener: (answer: LocalAnswer) => void, run: StepRunner = atOnce): () => void {
+    return this.#watches.open(request, listener, run);
   }
 
   #planOf(request: LocalRequest): Plan | FormattedExecutionResult {

@@ -3,6 +3,7 @@ import { compileFilter } from '../replica/query/filters/filter.ts';
 import { ByDocument, entryOf } from './keyed.ts';
 import type { Slot } from './row.ts';
 import type { Rows } from './table.ts';
+import { matchesAmong } from './views.ts';
 
 export interface Version {
   rows(collection: string): Rows;
@@ -42,6 +43,7 @@ const overlaid = (base: Rows, writes: ReadonlyMap<string, Slot>): Rows => ({
 
   view(kind, filter, detail) {
     if (writes.size === 0) return base.view(kind, filter, detail);
-    return new kind({ isMatch: compileFilter(filter), candidates: () => this.candidates(filter) }, detail);
+    const candidates = () => this.candidates(filter);
+    return new kind(matchesAmong(candidates, compileFilter(filter)), detail);
   },
 });

@@ -38,6 +38,8 @@ const memory = {
   retainList: uncounted,
 };
 
+const firstRow: PageCut = { first: 1, last: undefined, after: undefined, before: undefined, offset: 0 };
+
 const unknownFile = () => needsServer('an attachment that the device does not know');
 
 export const hasId = (id: string): Filter => ({ kind: 'eq', path: idPath, value: id });
@@ -182,7 +184,7 @@ export class LocalReader implements SharedReader, Evidence {
     });
     if (short) return short;
     // Any row shows whether the selection needs the server anyway.
-    const documents = page.documents.length > 0 ? page.documents : view.all().slice(0, 1);
+    const documents = page.documents.length > 0 ? page.documents : view.page(firstRow).documents;
     return { ...page, documents, totalCount: () => miss() };
   }
 

@@ -68,6 +68,12 @@ export class WrittenRow extends Row {
 /** Null: a queued operation has removed the document. Undefined: the device has no such row. */
 export type Slot = Row | null | undefined;
 
+/** An index or a view: it is made by a scan, and then kept up to date by each change. */
+export interface Follower {
+  add(row: Row): void;
+  remove(row: Row): void;
+}
+
 export const isGenerated = (slot: Slot): boolean => slot instanceof WrittenRow && slot.isGenerated;
 
 export const showSame = (a: Slot, b: Slot): boolean =>

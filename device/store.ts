@@ -4,6 +4,7 @@ import { overlaps, type Path } from '../replica/values/keypath.ts';
 import type { EngineUpdate, QueuedOperation, RowUpdate } from './engine-types.ts';
 import { ByDocument, entryOf } from './keyed.ts';
 import { Layer, type Version } from './layer.ts';
+import { Pace } from './pace.ts';
 import { Changes, type IdRead, type Reads, type Scan } from './reads.ts';
 import { ConfirmedRow, isGenerated, type Slot, showSame } from './row.ts';
 import { Table } from './table.ts';
@@ -32,6 +33,7 @@ interface Replayed extends Pick<Effect, 'replaced'> {
 const idleViews = 32;
 
 export class Store implements Version {
+  readonly pace = new Pace();
   readonly #replay: Replay;
   readonly #tables = new Map<string, Table>();
   /** The confirmed rows of the documents that the outbox writes. */
@@ -44,7 +46,7 @@ export class Store implements Version {
   }
 
   rows(collection: string): Table {
-    return entryOf(this.#tables, collection, () => new Table());
+    return entryOf(this.#tables, collection, () => new Table(this.pace));
   }
 
   confirmed(collection: string, id: string): Slot {
@@ -96,14 +98,20 @@ export class Store implements Version {
   }
 
   /** Drops the views that no watch reads, once there are many. */
-  sweep(watches: Iterable<{ readonly reads: Reads }>): void {
-    const count = () => [...this.#tables.values()].reduce((sum, { views }) => sum + views.size, 0);
-    if (count() <= this.#mostViews) return;
+  sweep(watched: Iterable<Reads>): void {
+    if (this.#viewCount() > this.#mostViews) this.dropIdleViews(watched);
+  }
+
+  dropIdleViews(watched: Iterable<Reads>): void {
     const used = new Set<Predicate>();
-    for (const { reads } of watches) reads.addScansTo(used);
+    for (const reads of watched) reads.addScansTo(used);
     for (const { views } of this.#tables.values())
       for (const [key, { matches }] of views) if (!used.has(matches.isMatch)) views.delete(key);
-    this.#mostViews = count() + idleViews;
+    this.#mostViews = this.#viewCount() + idleViews;
+  }
+
+  #viewCount(): number {
+    return [...this.#tables.values()].reduce((sum, { views }) => sum + views.size, 0);
   }
 
   #confirm([collection, id, synced]: RowUpdate, shown: Changes, dirty: Changes): void {

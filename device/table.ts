@@ -1,14 +1,19 @@
 /** The shown rows of a collection. Its indexes and views are made when a query first needs them. */
 import { memoized } from '../common/memoized.ts';
-import { type FieldReader, fieldReader, isIdPath } from '../replica/query/filters/fields.ts';
-import { compileFilter, type Filter } from '../replica/query/filters/filter.ts';
+import { SharedSteps, type Steps } from '../replica/environment/turns.ts';
+import { isIdPath } from '../replica/query/filters/fields.ts';
+import { compileFilter, type Filter, type Predicate } from '../replica/query/filters/filter.ts';
 import { spellFilter } from '../replica/query/filters/spelling.ts';
 import { isMembersPath } from '../replica/query/members.ts';
+import { isSearchPath, searchAt } from '../replica/query/text/search.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { Value } from '../replica/values/value.ts';
+import { HashIndex } from './hash-index.ts';
 import { entryOf } from './keyed.ts';
-import type { Row, Slot } from './row.ts';
-import type { View, ViewClass } from './views.ts';
+import type { Pace } from './pace.ts';
+import type { Follower, Row, Slot } from './row.ts';
+import { type Matches, matchesAmong, type View, type ViewClass } from './views.ts';
+import { WordIndex } from './word-index.ts';
 
 /** The rows of a collection at one point of the outbox. */
 export interface Rows {
@@ -21,6 +26,21 @@ export interface Rows {
 /** A view of so few candidates is made again sooner than it is kept up to date. */
 const fewRows = 32;
 
+/** A search among so few rows splits their texts, and needs no index of all. */
+const fewTexts = 256;
+
+interface Change {
+  readonly before: Slot;
+  readonly after: Slot;
+}
+
+/** The indexes of one kind, by name. Reads that need the same index share its steps. */
+class Indexes<Index> {
+  readonly ready = new Map<string, Index>();
+  readonly begun = new Map<string, SharedSteps<Index>>();
+}
+
+const always = compileFilter(undefined);
 const nameOfFilter = memoized((filter: Filter) => JSON.stringify(spellFilter(filter)));
 const nameOfPath = memoized((path: Path) => JSON.stringify(path));
 
@@ -28,8 +48,16 @@ export class Table implements Rows {
   readonly views = new Map<string, View>();
   readonly #rows = new Map<string, Row>();
   readonly #removed = new Set<string>();
-  readonly #indexes = new Map<string, HashIndex>();
+  readonly #hashIndexes = new Indexes<HashIndex>();
+  readonly #wordIndexes = new Indexes<WordIndex>();
+  /** For each scan under way, the changes since it began. */
+  readonly #backlogs = new Set<Change[]>();
+  readonly #pace: Pace;
   #changesInUpdate = 0;
+
+  constructor(pace: Pace) {
+    this.#pace = pace;
+  }
 
   get(id: string): Slot {
     return this.#rows.get(id) ?? (this.#removed.has(id) ? null : undefined);
@@ -40,41 +68,87 @@ export class Table implements Rows {
   }
 
   set(id: string, slot: Slot): void {
-    if (this.views.size + this.#indexes.size > 0) this.#follow(this.#rows.get(id), slot);
+    const followers = this.views.size + this.#hashIndexes.ready.size + this.#wordIndexes.ready.size;
+    if (followers + this.#backlogs.size > 0) this.#follow({ before: this.#rows.get(id), after: slot });
     if (slot) this.#rows.set(id, slot);
     else this.#rows.delete(id);
     if (slot === null) this.#removed.add(id);
     else this.#removed.delete(id);
   }
 
+  /** As of now, whatever changes while they are read. */
   candidates(filter: Filter | undefined): Iterable<Row> {
     const lists = this.#lookUp(filter);
-    if (lists === undefined) return this.#rows.values();
-    return lists.length > 1 ? new Set(lists.flat()) : (lists[0] ?? []);
+    const search = searchIn(filter);
+    if (search && lengthOf(lists) > fewTexts) return this.#found(search);
+    if (lists === undefined) return [...this.#rows.values()];
+    return lists.length > 1 ? distinct(lists.map((list) => [...list])) : [...(lists[0] ?? [])];
   }
 
   view<Kind extends View, Detail>(kind: ViewClass<Kind, Detail>, filter: Filter | undefined, detail: Detail): Kind {
-    const make = () => new kind({ isMatch: compileFilter(filter), candidates: () => this.candidates(filter) }, detail);
-    if (lengthOf(this.#lookUp(filter)) <= fewRows) return make();
-    const view = entryOf(this.views, `${filter && nameOfFilter(filter)} ${JSON.stringify(detail)}`, make);
-    return view instanceof kind ? view : make();
+    if (lengthOf(this.#lookUp(filter)) > fewRows) {
+      const name = `${filter && nameOfFilter(filter)} ${JSON.stringify(detail)}`;
+      const view = entryOf(this.views, name, () => new kind(this.#matchesOf(filter), detail));
+      if (view instanceof kind) return view;
+    }
+    const candidates = () => this.candidates(filter);
+    return new kind(matchesAmong(candidates, compileFilter(filter)), detail);
   }
 
-  #follow(before: Slot, after: Slot): void {
+  #matchesOf(filter: Filter | undefined): Matches {
+    const isMatch = compileFilter(filter);
+    return {
+      isMatch,
+      scan: (make, keep) => this.#pace.finish(this.#caughtUp(make(this.candidates(filter)), keep, isMatch)),
+    };
+  }
+
+  /** V55. Runs a scan of the present rows, and then gives its result the changes that have come meanwhile. */
+  *#caughtUp<Made extends Follower>(scan: Steps<Made>, keep: (made: Made) => void, isMatch?: Predicate): Steps<Made> {
+    const backlog: Change[] = [];
+    this.#backlogs.add(backlog);
+    try {
+      const made = yield* scan;
+      // Even a short scan counts as a step, as one read may have thousands.
+      yield;
+      for (const change of backlog) follow(made, change, isMatch);
+      keep(made);
+      return made;
+    } finally {
+      this.#backlogs.delete(backlog);
+    }
+  }
+
+  #indexIn<Index extends Follower>(
+    { ready, begun }: Indexes<Index>,
+    name: string,
+    make: (rows: readonly Row[]) => Steps<Index>,
+  ): Index {
+    const keep = (index: Index) => {
+      begun.delete(name);
+      ready.set(name, index);
+    };
+    const begin = () => new SharedSteps(this.#caughtUp(make([...this.#rows.values()]), keep));
+    return ready.get(name) ?? this.#pace.finish(entryOf(begun, name, begin).all());
+  }
+
+  #follow(change: Change): void {
     this.#changesInUpdate += 1;
-    // A flood of changes would cost more one by one than new scans do.
+    // A flood of changes would cost more one by one than new scans do. Splitting all texts again would cost more still.
     if (this.#changesInUpdate > fewRows + this.#rows.size / 16) {
       this.views.clear();
-      this.#indexes.clear();
+      this.#hashIndexes.ready.clear();
     }
-    for (const index of this.#indexes.values()) {
-      if (before) index.remove(before);
-      if (after) index.add(after);
-    }
-    for (const view of this.views.values()) {
-      if (before && view.matches.isMatch(before)) view.remove(before);
-      if (after && view.matches.isMatch(after)) view.add(after);
-    }
+    for (const backlog of this.#backlogs) backlog.push(change);
+    for (const index of this.#hashIndexes.ready.values()) follow(index, change);
+    for (const index of this.#wordIndexes.ready.values()) follow(index, change);
+    for (const view of this.views.values()) follow(view, change, view.matches.isMatch);
+  }
+
+  #found(search: Path): Iterable<Row> {
+    const { fields } = searchAt(search);
+    const make = (rows: readonly Row[]) => new WordIndex(fields).filled(rows);
+    return this.#indexIn(this.#wordIndexes, JSON.stringify(fields), make).matches(search);
   }
 
   /** Lists that have all matches between them; undefined if no index serves the filter. */
@@ -106,7 +180,7 @@ export class Table implements Rows {
 
   #having(path: Path, values: readonly Value[]): Lists {
     if (isIdPath(path)) return [[...new Set(values)].flatMap((id) => (typeof id === 'string' && this.get(id)) || [])];
-    const index = entryOf(this.#indexes, nameOfPath(path), () => new HashIndex(path, this.#rows.values()));
+    const index = this.#indexIn(this.#hashIndexes, nameOfPath(path), (rows) => new HashIndex(path).filled(rows));
     return values.map((value) => index.get(value));
   }
 }
@@ -116,41 +190,22 @@ type Lists = readonly (readonly Row[])[];
 const lengthOf = (lists: Lists | undefined): number =>
   lists?.reduce((sum, { length }) => sum + length, 0) ?? Number.POSITIVE_INFINITY;
 
-/** Equal for equal values, and for a few others. */
-const hashOf = (value: Value): unknown =>
-  typeof value === 'object' ? null : typeof value === 'bigint' ? Number(value) : value;
-
-class HashIndex {
-  readonly #rows = new Map<unknown, Row[]>();
-  readonly #read: FieldReader;
-  readonly #isOfMembers: boolean;
-
-  constructor(path: Path, rows: Iterable<Row>) {
-    this.#read = fieldReader(path);
-    this.#isOfMembers = isMembersPath(path);
-    for (const row of rows) this.add(row);
-  }
-
-  get(value: Value): readonly Row[] {
-    return this.#rows.get(hashOf(value)) ?? [];
-  }
-
-  add(row: Row): void {
-    for (const hash of this.#hashesOf(row)) if (!this.#rows.get(hash)?.push(row)) this.#rows.set(hash, [row]);
-  }
-
-  remove(row: Row): void {
-    for (const hash of this.#hashesOf(row)) {
-      const rows = this.#rows.get(hash) ?? [];
-      const last = rows.pop();
-      if (last && last !== row) rows[rows.indexOf(row)] = last;
-      if (rows.length === 0) this.#rows.delete(hash);
+function* distinct(lists: Lists): Generator<Row> {
+  const seen = new Set<Row>();
+  for (const list of lists)
+    for (const row of list) {
+      if (!seen.has(row)) yield row;
+      seen.add(row);
     }
-  }
+}
 
-  #hashesOf(row: Row): readonly unknown[] {
-    const value = this.#read(row);
-    if (value === undefined) return [];
-    return this.#isOfMembers && Array.isArray(value) ? [...new Set(value.map(hashOf))] : [hashOf(value)];
-  }
+/** The keypath of the search that all matches of a filter must match. */
+function searchIn(filter: Filter | undefined): Path | undefined {
+  if (filter?.kind === 'and') return filter.filters.map(searchIn).find(Boolean);
+  return filter?.kind === 'gt' && isSearchPath(filter.path) ? filter.path : undefined;
+}
+
+function follow(follower: Follower, { before, after }: Change, isMatch: Predicate = always): void {
+  if (before && isMatch(before)) follower.remove(before);
+  if (after && isMatch(after)) follower.add(after);
 }

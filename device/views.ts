@@ -1,5 +1,5 @@
 /** The matches of a filter, sorted or grouped. A table keeps the large ones up to date by each change. */
-import { done } from '../replica/environment/turns.ts';
+import { atOnce, done, each, type Steps } from '../replica/environment/turns.ts';
 import {
   checkGroupCount,
   type Group,
@@ -7,75 +7,81 @@ import {
   type GroupingDefinition,
 } from '../replica/query/aggregates/grouping.ts';
 import type { Predicate } from '../replica/query/filters/filter.ts';
-import { compileKeys, compileRankedOrder, type OrderField, type Ranked } from '../replica/query/filters/order.ts';
+import { compileKeys, compileRankedOrder, type OrderField } from '../replica/query/filters/order.ts';
 import { compileCursorOrder } from '../replica/query/pages/cursor.ts';
 import type { Page, PageCut } from '../replica/query/pages/page-request.ts';
-import { partitionPoint } from '../replica/values/binary-search.ts';
-import type { Row } from './row.ts';
+import { rowsPerStep } from './pace.ts';
+import type { Follower, Row } from './row.ts';
+import { type Ordering, type Point, type Reach, Run } from './run.ts';
 
 export interface Matches {
   readonly isMatch: Predicate;
-  /** All rows that may match, as of now. */
-  candidates(): Iterable<Row>;
+  /**
+   * Makes something of all rows that may match.
+   * @param keep gets it as soon as it is up to date, also after a pause @throws {Paused}
+   */
+  scan<Made extends Follower>(make: (candidates: Iterable<Row>) => Steps<Made>, keep: (made: Made) => void): Made;
 }
 
-export interface View {
+/** For a view that serves one read, and so cannot pause. */
+export const matchesAmong = (candidates: () => Iterable<Row>, isMatch: Predicate): Matches => ({
+  isMatch,
+  scan(make, keep) {
+    const made = atOnce(make(candidates()));
+    keep(made);
+    return made;
+  },
+});
+
+export interface View extends Follower {
   readonly matches: Matches;
-  add(match: Row): void;
-  remove(match: Row): void;
 }
 
 export type ViewClass<Kind extends View, Detail> = new (matches: Matches, detail: Detail) => Kind;
 
-/** So many more matches are sorted than a page needs, so that removals seldom cause another scan. */
+/** So many more matches are sorted than a page needs, so that removals and further pages seldom cause another scan. */
 const spare = 256;
+
+const beforeAll: Point = () => false;
+const afterAll: Point = () => true;
 
 export class SortedView implements View {
   readonly matches: Matches;
   readonly #order: readonly OrderField[];
-  readonly #rank: (row: Row) => Ranked<Row>;
-  readonly #compare: (a: Ranked, b: Ranked) => number;
-  /** The first matches, without a gap. */
-  #head: Ranked<Row>[] = [];
-  #total = 0;
-  #isScanned = false;
+  readonly #ordering: Ordering;
+  #runs: readonly Run[] = [];
 
   constructor(matches: Matches, order: readonly OrderField[]) {
     const keysOf = compileKeys(order);
     this.matches = matches;
     this.#order = order;
-    this.#rank = (document) => ({ document, keys: keysOf(document) });
-    this.#compare = compileRankedOrder(order);
+    this.#ordering = { rank: (document) => ({ document, keys: keysOf(document) }), compare: compileRankedOrder(order) };
   }
 
   add(match: Row): void {
-    const ranked = this.#rank(match);
-    const place = this.#placeOf(ranked);
-    if (place < this.#head.length || place === this.#total) this.#head.splice(place, 0, ranked);
-    this.#total += 1;
+    for (const run of this.#runs) run.add(match);
   }
 
   remove(match: Row): void {
-    this.#head.splice(this.#placeOf(this.#rank(match)), 1);
-    this.#total -= 1;
+    for (const run of this.#runs) run.remove(match);
   }
 
   /** L9. */
   page({ first, last, after, before, offset }: PageCut): Page {
-    const head = this.#sorted(first === undefined || after || before ? Number.POSITIVE_INFINITY : offset + first);
-    const total = this.#total;
     const compare = compileCursorOrder(this.#order);
-    const from = after ? this.#countWhile((one) => (compare(one, after) ?? 1) <= 0) : 0;
-    const to = before
-      ? Math.max(
-          from,
-          this.#countWhile((one) => (compare(one, before) ?? -1) < 0),
-        )
-      : total;
+    const lower: Point = after ? (match) => (compare(match, after) ?? 1) <= 0 : beforeAll;
+    const upper: Point = before ? (match) => (compare(match, before) ?? -1) < 0 : afterAll;
+    const run =
+      first === undefined && last !== undefined
+        ? this.#runFor({ point: upper, behind: last, ahead: 1 })
+        : this.#runFor({ point: lower, behind: 1, ahead: offset + (first ?? Number.POSITIVE_INFINITY) });
+    const { total } = run;
+    const from = after ? this.#countBefore(lower) : 0;
+    const to = before ? Math.max(from, this.#countBefore(upper)) : total;
     const start = Math.min(to, from + offset);
     const end = Math.min(to, start + (first ?? total));
     return {
-      documents: head.slice(Math.max(start, end - (last ?? total)), end).map(({ document }) => document),
+      documents: run.slice(Math.max(start, end - (last ?? total)), end),
       order: this.#order,
       hasNextPage: () => done(first === undefined ? to < total : end < to),
       hasPreviousPage: () => done(last === undefined ? start > 0 : to - from > last),
@@ -84,63 +90,61 @@ export class SortedView implements View {
   }
 
   all(): readonly Row[] {
-    return this.#sorted(Number.POSITIVE_INFINITY).map(({ document }) => document);
+    const run = this.#runFor({ point: beforeAll, behind: 1, ahead: Number.POSITIVE_INFINITY });
+    return run.slice(0, run.total);
   }
 
-  #placeOf(ranked: Ranked): number {
-    return this.#countWhile((one) => this.#compare(one, ranked) < 0);
+  #countBefore(point: Point): number {
+    return this.#runFor({ point, behind: 1, ahead: 1 }).countBefore(point);
   }
 
-  #countWhile(holds: (ranked: Ranked) => boolean): number {
-    return partitionPoint(0, this.#head.length, (place) => {
-      const ranked = this.#head[place];
-      return ranked !== undefined && holds(ranked);
-    });
-  }
-
-  /** At least so many of the first matches, if there are that many. */
-  #sorted(needed: number): readonly Ranked<Row>[] {
-    if (this.#isScanned && this.#head.length >= Math.min(needed, this.#total)) return this.#head;
-    const kept = 2 * needed + spare;
-    const head: Ranked<Row>[] = [];
-    let bound: Ranked | undefined;
-    this.#total = 0;
-    for (const row of this.matches.candidates()) {
-      if (!this.matches.isMatch(row)) continue;
-      this.#total += 1;
-      if (needed === 0) continue;
-      const ranked = this.#rank(row);
-      if ((bound && this.#compare(ranked, bound) > 0) || head.push(ranked) < 4 * kept) continue;
-      head.sort(this.#compare).length = kept;
-      bound = head.at(-1);
-    }
-    this.#isScanned = true;
-    this.#head = head.sort(this.#compare);
-    return head;
+  /** A new run is longer than all others together. So runs are few, and a walk through all pages takes few scans. */
+  #runFor(reach: Reach): Run {
+    const known = this.#runs.find((run) => run.covers(reach));
+    if (known) return known;
+    const more = this.#runs.reduce((sum, { length }) => sum + length, spare);
+    const widened = (count: number) => (count === 0 ? 0 : 2 * count + more);
+    const wider = { point: reach.point, behind: widened(reach.behind), ahead: widened(reach.ahead) };
+    return this.matches.scan(
+      (candidates) => new Run(this.#ordering).filled(candidates, this.matches.isMatch, wider),
+      (made) => {
+        this.#runs = [...this.#runs.filter((run) => !made.contains(run)), made];
+      },
+    );
   }
 }
 
 export class GroupedView implements View {
   readonly matches: Matches;
-  readonly #grouping: Grouping;
+  readonly #definition: GroupingDefinition;
+  #grouping: Grouping | undefined;
 
   constructor(matches: Matches, definition: GroupingDefinition) {
     this.matches = matches;
-    this.#grouping = new Grouping(definition, true);
-    for (const row of matches.candidates()) if (matches.isMatch(row)) this.add(row);
+    this.#definition = definition;
   }
 
   add(match: Row): void {
-    this.#grouping.add(match);
+    this.#grouping?.add(match);
   }
 
   remove(match: Row): void {
-    this.#grouping.remove(match);
+    this.#grouping?.remove(match);
   }
 
   /** @throws {BadUserInputError} there are too many */
   groups(): readonly Group[] {
-    checkGroupCount(this.#grouping.size);
-    return this.#grouping.groups();
+    const keep = (made: Grouping) => {
+      this.#grouping = made;
+    };
+    const grouping = this.#grouping ?? this.matches.scan((candidates) => this.#grouped(candidates), keep);
+    checkGroupCount(grouping.size);
+    return grouping.groups();
+  }
+
+  *#grouped(candidates: Iterable<Row>): Steps<Grouping> {
+    const grouping = new Grouping(this.#definition, true);
+    yield* each(candidates, (row) => this.matches.isMatch(row) && grouping.add(row), rowsPerStep);
+    return grouping;
   }
 }

@@ -5,6 +5,7 @@ import type { LocalAnswer } from './engine-types.ts';
 import { editLists, type LiveEvent, LiveState } from './events.ts';
 import { Execution, errorAt, isRefusal, type Memory } from './execution.ts';
 import { entryOf } from './keyed.ts';
+import { Paused } from './pace.ts';
 import { Plan, type PlannedField } from './plan.ts';
 import { type Ground, LocalReader } from './reader.ts';
 import { type Changes, Reads } from './reads.ts';
@@ -30,11 +31,11 @@ export class Watch {
     this.#isStale ||= changes.touchesAll || !this.reads.survives(changes, this.#round);
   }
 
-  /** Undefined if there is nothing new. */
+  /** Undefined if there is nothing new. @throws {Paused} */
   next(ground: Ground): LocalAnswer | undefined {
     if (!this.#isStale) return undefined;
-    this.#isStale = false;
     const answer = this.answer(ground);
+    this.#isStale = false;
     if (sameJson(answer, this.#last)) return undefined;
     this.#last = answer;
     return answer;
@@ -66,6 +67,7 @@ export class Watch {
     } catch (error) {
       const field = this.#fields?.[0];
       this.#former = undefined;
+      if (error instanceof Paused) throw error;
       if (field && isRefusal(error))
         return { kind: 'answered', result: { errors: [errorAt(error, field, [field.key])] } };
       return uncovered(notSynced(error));

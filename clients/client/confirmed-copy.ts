@@ -1,10 +1,13 @@
 /** What the server has confirmed to one user's device: rows, their token and the manifest, and their stored form. */
 import { patched } from '../../common/json-patch.ts';
 import type { RowUpdate } from '../../device/engine-types.ts';
+import { rowsPerStep } from '../../device/pace.ts';
+import { each, mapped, type Steps } from '../../replica/environment/turns.ts';
 import type { ScopeChange, SyncRow } from '../../resolvers/sync/rows.ts';
 import { newKey } from '../connection/connection.ts';
 import type { DeviceStorage, Entries } from '../storage/storage.ts';
 import type { HashedManifest, SyncBatch } from '../sync/batch.ts';
+import { inSlices } from '../sync/slices.ts';
 import { idOf, ScopeRows } from './scope-rows.ts';
 import type { KeyedScope } from './scopes.ts';
 
@@ -36,6 +39,7 @@ interface StoredState {
 /** Only this file writes these entries. */
 const stateIn = (found: Entries) => found.get(stateKey) as StoredState | undefined;
 
+/** The copy changes in steps. Only between the tasks of its `DeviceStore` are its rows those of its token. */
 export class ConfirmedCopy {
   token: string | undefined;
   basedOn: string | undefined;
@@ -44,7 +48,7 @@ export class ConfirmedCopy {
   manifest: HashedManifest | undefined;
   readonly #byKey = new Map<string, { scope: KeyedScope; readonly rows: ScopeRows }>();
   /** By collection, the ids whose changes are not shown yet. */
-  #unshown = new Map<string, Set<string>>();
+  readonly #unshown = new Map<string, Set<string>>();
   /** The state that the storage had last. */
   #stored: StoredState | undefined;
   /** What `sendingKey` had at the last load. */
@@ -81,57 +85,68 @@ export class ConfirmedCopy {
   }
 
   /** @throws {RangeError} a patch does not fit, and the copy is half changed */
-  apply({ scopes, changes, token, version, manifest, syncedAt }: SyncBatch): void {
-    this.keepOnly(({ key }) => scopes.some((scope) => scope.key === key));
+  *apply({ scopes, changes, token, version, manifest, syncedAt }: SyncBatch): Steps<void> {
+    yield* this.keepOnly(({ key }) => scopes.some((scope) => scope.key === key));
+    let rowCount = 0;
     for (const change of changes) {
       const scope = scopes.find(({ key }) => key === change.scope);
-      if (scope !== undefined) this.#change(scope, change);
+      if (scope !== undefined) yield* this.#change(scope, change);
+      rowCount += (change.rows?.length ?? 0) + (change.patches?.length ?? 0) + (change.removed?.length ?? 0);
+      if (rowCount < rowsPerStep) continue;
+      rowCount = 0;
+      yield;
     }
     for (const { key, size } of scopes) if (size !== this.#byKey.get(key)?.scope.size) this.#amend(key, { size });
     [this.token, this.basedOn, this.manifest] = [token, version, manifest ?? this.manifest];
     this.syncedAt = syncedAt ?? this.syncedAt;
   }
 
-  keepOnly(isKept: (scope: KeyedScope) => boolean): void {
+  *keepOnly(isKept: (scope: KeyedScope) => boolean): Steps<void> {
     for (const [key, { scope, rows }] of this.#byKey) {
       if (isKept(scope)) continue;
       const changed = this.#unshownIn(scope);
-      for (const id of rows.ids()) changed.add(id);
+      yield* each(rows.ids(), (id) => changed.add(id), rowsPerStep);
       this.#byKey.delete(key);
     }
   }
 
-  /** @param isAll whether the reader has no rows yet */
-  *takeChanges(isAll: boolean): Generator<RowUpdate> {
-    const [unshown, held] = [this.#unshown, [...this.#byKey.values()]];
-    this.#unshown = new Map();
-    for (const [collection, ids] of unshown) {
-      const holders = held.filter(({ scope }) => scope.collection === collection);
-      for (const id of ids) {
-        const row = holders.find(({ rows }) => rows.get(id))?.rows.get(id);
-        if (!isAll || row === undefined) yield [collection, id, row];
-      }
+  /** A row of two scopes comes twice. */
+  *allRows(): Generator<RowUpdate> {
+    for (const { scope, rows } of this.#byKey.values())
+      for (const chunk of rows.chunks) for (const [id, row] of chunk.rows) yield [scope.collection, id, row];
+  }
+
+  /** The rows that have changed or left since the last call. */
+  *takeChanges(): Steps<readonly RowUpdate[]> {
+    const changes: RowUpdate[] = [];
+    for (const [collection, ids] of this.#unshown) {
+      const holders = [...this.#byKey.values()].filter(({ scope }) => scope.collection === collection);
+      const rowOf = (id: string) => holders.find(({ rows }) => rows.get(id))?.rows.get(id);
+      yield* each(ids, (id) => changes.push([collection, id, rowOf(id)]), rowsPerStep);
     }
-    for (const { scope } of isAll ? held : [])
-      for (const row of this.rowsOf(scope.key)) yield [scope.collection, idOf(row), row];
+    this.#unshown.clear();
+    return changes;
   }
 
   /** The entries that bring the storage up to date. Call `saved` once it has them, and change nothing before. */
-  unsaved(version: string): { readonly entries: Entries; saved(): void } {
-    const [{ token, basedOn, syncedAt, manifest }, held] = [this, [...this.#byKey.values()]];
+  *unsaved(version: string): Steps<{ readonly entries: Entries; saved(): void }> {
+    const { token, basedOn, syncedAt, manifest } = this;
+    const held = [...this.#byKey.values()];
     const entries = new Map<string, unknown>();
     for (const { key, chunks } of this.#stored?.scopes ?? [])
       for (let place = this.#byKey.get(key)?.rows.chunks.length ?? 0; place < chunks.length; place += 1)
         entries.set(chunkKey(key, place), undefined);
-    const scopes = held.map(({ scope, rows }) => ({
-      ...scope,
-      chunks: rows.chunks.map((chunk, place) => {
-        if (chunk.version !== undefined) return chunk.version;
+    for (const { scope, rows } of held)
+      for (const [place, chunk] of rows.chunks.entries()) {
+        if (chunk.version !== undefined) continue;
         const text = JSON.stringify([...chunk.rows.values()]);
         chunk.characters = text.length;
         entries.set(chunkKey(scope.key, place), text);
-        return version;
-      }),
+        yield;
+      }
+    const scopes = held.map(({ scope, rows }) => ({
+      ...scope,
+      chunks: rows.chunks.map((chunk) => chunk.version ?? version),
     }));
     const state: StoredState = { version, token, basedOn, syncedAt, manifest: manifest?.hash, scopes };
     if (state.manifest !== this.#stored?.manifest) entries.set(manifestKey, JSON.stringify(manifest));
@@ -161,7 +176,7 @@ export class ConfirmedCopy {
         return new Map();
       });
     }
-    this.#take(stateIn(found), found);
+    await inSlices(this.#take(stateIn(found), found));
     return true;
   }
 
@@ -174,16 +189,17 @@ export class ConfirmedCopy {
     return state?.manifest === this.manifest?.hash ? chunks : [manifestKey, ...chunks];
   }
 
-  #take(state: StoredState | undefined, found: Entries): void {
+  *#take(state: StoredState | undefined, found: Entries): Steps<void> {
     const { scopes = [] } = state ?? {};
-    this.keepOnly(({ key }) => scopes.some((scope) => scope.key === key));
+    yield* this.keepOnly(({ key }) => scopes.some((scope) => scope.key === key));
     for (const { chunks, ...scope } of scopes) {
       const [rows, changed] = [this.#rowsOf(scope), this.#unshownIn(scope)];
       this.#byKey.set(scope.key, { scope, rows });
       for (let place = 0; place < Math.max(chunks.length, rows.chunks.length); place += 1) {
         const version = chunks[place] ?? '';
-        if (rows.chunks[place]?.version !== version)
-          rows.load(place, version, String(found.get(chunkKey(scope.key, place)) ?? '[]'), changed);
+        if (rows.chunks[place]?.version === version) continue;
+        rows.load(place, version, String(found.get(chunkKey(scope.key, place)) ?? '[]'), changed);
+        yield;
       }
     }
     if (found.has(manifestKey)) this.manifest = JSON.parse(String(found.get(manifestKey)));
@@ -192,15 +208,16 @@ export class ConfirmedCopy {
     this.syncedAt = state?.syncedAt;
   }
 
-  #change(scope: KeyedScope, { initial, rows = [], patches = [], removed = [], edge }: ScopeChange): void {
-    if (initial) this.keepOnly(({ key }) => key !== scope.key);
+  *#change(scope: KeyedScope, { initial, rows = [], patches = [], removed = [], edge }: ScopeChange): Steps<void> {
+    if (initial) yield* this.keepOnly(({ key }) => key !== scope.key);
     const [held, changed] = [this.#rowsOf(scope), this.#unshownIn(scope)];
     if (edge !== undefined) this.#amend(scope.key, { edge: edge ?? undefined });
-    for (const id of removed) {
+    const remove = (id: string) => {
       changed.add(id);
       held.delete(id);
-    }
-    const edited = patches.map(({ _id, patch, conflicts, attachments: given }) => {
+    };
+    yield* each(removed, remove, rowsPerStep);
+    const edited = yield* mapped(patches, ({ _id, patch, conflicts, attachments: given }) => {
       const former = held.get(_id);
       if (former === undefined) throw new RangeError(`${scope.collection} has no row ${_id}`);
       const attachments = given ?? former.attachments;
@@ -210,10 +227,11 @@ export class ConfirmedCopy {
         ...(attachments && { attachments }),
       };
     });
-    for (const row of rows.concat(edited)) {
+    const set = (row: SyncRow) => {
       changed.add(idOf(row));
       held.set(idOf(row), row);
-    }
+    };
+    yield* each(rows.concat(edited), set, rowsPerStep);
   }
 
   #amend(key: string, window: Pick<KeyedScope, 'edge' | 'size'>): void {

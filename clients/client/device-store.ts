@@ -4,11 +4,13 @@
  *     it. That transaction fails if another tab has stored rows or sent operations since.
  */
 import type { RowUpdate } from '../../device/engine-types.ts';
+import type { Steps } from '../../replica/environment/turns.ts';
 import { newKey } from '../connection/connection.ts';
 import type { Status } from '../connection/status.ts';
 import type { OutboxWrite } from '../outbox/outbox-write.ts';
 import { type DeviceStorage, StorageError, storageErrorOf } from '../storage/storage.ts';
 import type { HashedManifest, SyncBatch } from '../sync/batch.ts';
+import { inSlices } from '../sync/slices.ts';
 import { basisKeys, ConfirmedCopy } from './confirmed-copy.ts';
 import type { OperationQueue } from './operation-queue.ts';
 import { nameOf, type ScopeName } from './scopes.ts';
@@ -130,7 +132,7 @@ export class DeviceStore {
   async evict(name: ScopeName): Promise<void> {
     await this.#applyBatches();
     while (this.copy.scopes.some((scope) => nameOf(scope) === name)) {
-      this.copy.keepOnly((scope) => nameOf(scope) !== name);
+      await inSlices(this.copy.keepOnly((scope) => nameOf(scope) !== name));
       this.#replaced();
       await this.#save();
     }
@@ -157,7 +159,7 @@ export class DeviceStore {
       this.#replaced();
       await queue.store.load();
     }
-    this.#show();
+    await inSlices(this.#show());
   }
 
   /** Stores the copy again, after the device has lost it. Call it in a task. */
@@ -169,23 +171,28 @@ export class DeviceStore {
   async #applyBatches(): Promise<void> {
     if (this.#batches.length === 0) return;
     try {
-      for (const batch of this.#batches.splice(0)) {
-        this.copy.apply(batch);
-        for (const key of batch.included) this.#included.add(key);
-      }
+      await inSlices(this.#apply(this.#batches.splice(0)));
     } catch (error) {
       console.error('the stored rows are damaged, and are loaded again:', error);
-      this.copy.keepOnly(() => false);
+      await inSlices(this.copy.keepOnly(() => false));
       this.#replaced();
     }
     await this.#save();
     if (this.#batches.length === 0) this.#status.set({ loading: undefined });
   }
 
+  *#apply(batches: readonly SyncBatch[]): Steps<void> {
+    for (const batch of batches) {
+      yield* this.copy.apply(batch);
+      for (const key of batch.included) this.#included.add(key);
+      yield;
+    }
+  }
+
   /** A device whose storage fails goes on in memory. */
   async #save(): Promise<void> {
     const [{ copy }, { queue }] = [this, this.#options];
-    const { entries, saved } = copy.unsaved(newKey().slice(0, 8));
+    const { entries, saved } = await inSlices(copy.unsaved(newKey().slice(0, 8)));
     const ended = new Map(Array.from(this.#included, (key) => [key, undefined]));
     try {
       const isStored = await queue.store.commit(
@@ -201,11 +208,12 @@ export class DeviceStore {
     } catch (error) {
       this.#failed(error);
     }
-    this.#show();
+    await inSlices(this.#show());
   }
 
-  #show(): void {
-    this.#options.rowsShown(this.#options.shown.show(this.copy, [...this.#pending()]));
+  *#show(): Steps<void> {
+    const { shown, rowsShown } = this.#options;
+    rowsShown(yield* shown.show(this.copy, [...this.#pending()]));
   }
 
   #replaced(): void {

@@ -6,11 +6,11 @@ import { type KeyedScope, nameOf, type WindowSizes } from './scopes.ts';
 import { askServer, haveArrived, whileOnline } from './server-operations.ts';
 import { type ServerListener, ServerWatch } from './server-watch.ts';
 import type { Session } from './session.ts';
-import { neverSynced, withSchemaHint } from './shown-state.ts';
+import { withSchemaHint } from './shown-state.ts';
 import type { Result } from './types.ts';
 
 export async function runQuery(session: Session, request: ClientRequest): Promise<Result> {
-  const answer = session.shown.engine?.query(request) ?? neverSynced;
+  const answer = await session.shown.query(request);
   if (answer.kind === 'answered') return resultFrom('device', answer.result);
   const hasWrites = await whileOnline(session, haveArrived(session));
   return (

@@ -1,11 +1,12 @@
 /** The confirmed rows of one scope. They are stored in chunks, as IndexedDB takes far longer for an entry per row. */
+import { sameJson } from '../../device/results.ts';
 import type { SyncRow } from '../../resolvers/sync/rows.ts';
 
 /** About so many characters: each change stores its chunk again. */
 const chunkCharacters = 48 * 1024;
 
 interface Chunk {
-  readonly rows: Map<string, SyncRow>;
+  rows: Map<string, SyncRow>;
   characters: number;
   /** Of the commit that stored these rows; undefined while they are unsaved. */
   version: string | undefined;
@@ -54,20 +55,25 @@ export class ScopeRows {
     this.#open = 0;
   }
 
-  /** Replaces a chunk by the stored one. @param changed takes the ids of both */
+  /** Replaces a chunk by the stored one. @param changed takes the ids of the rows that differ */
   load(place: number, version: string, text: string, changed: Set<string>): void {
     const chunk = this.#chunkAt(place);
-    for (const id of chunk.rows.keys()) {
+    const former = chunk.rows;
+    const stored: readonly SyncRow[] = JSON.parse(text);
+    chunk.rows = new Map();
+    for (const row of stored) {
+      const id = idOf(row);
+      const known = former.get(id);
+      const isSame = known !== undefined && sameJson(known, row);
+      if (!isSame) changed.add(id);
+      chunk.rows.set(id, isSame ? known : row);
+      this.#chunkById.set(id, chunk);
+    }
+    for (const id of former.keys()) {
+      if (chunk.rows.has(id)) continue;
       changed.add(id);
       // The row may have moved into a chunk that is loaded already.
       if (this.#chunkById.get(id) === chunk) this.#chunkById.delete(id);
-    }
-    chunk.rows.clear();
-    for (const row of JSON.parse(text)) {
-      const id = idOf(row);
-      changed.add(id);
-      chunk.rows.set(id, row);
-      this.#chunkById.set(id, chunk);
     }
     Object.assign(chunk, { version, characters: text.length });
   }

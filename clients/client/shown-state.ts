@@ -1,18 +1,14 @@
 /** V4. What a tab shows: the confirmed rows, with the operations that these do not include replayed on top. */
 import type { FormattedExecutionResult, GraphQLFormattedError } from 'graphql';
 import { Engine, type OptimisticFunctions } from '../../device/engine.ts';
-import type {
-  LocalAnswer,
-  LocalEngine,
-  LocalRequest,
-  QueuedOperation,
-  RowUpdate,
-  Uncovered,
-} from '../../device/engine-types.ts';
+import type { LocalAnswer, LocalRequest, QueuedOperation, RowUpdate, Uncovered } from '../../device/engine-types.ts';
+import { rowsPerStep } from '../../device/pace.ts';
+import type { Steps } from '../../replica/environment/turns.ts';
 import { temporaryErrors } from '../connection/request-error.ts';
 import { nothingSeen, type OutboxWrite } from '../outbox/outbox-write.ts';
 import { inOrder } from '../outbox/write-queue.ts';
 import type { HashedManifest } from '../sync/batch.ts';
+import { inSlices } from '../sync/slices.ts';
 import type { ConfirmedCopy } from './confirmed-copy.ts';
 import { type OperationWrite, operationIn } from './operation-queue.ts';
 import { documentOf } from './requests.ts';
@@ -59,18 +55,42 @@ function operationOf(write: OperationWrite): QueuedOperation {
   };
 }
 
+/** More changed rows, or more operations to replay, would take too long in one task. */
+const mostAtOnce = { rows: 2_000, operations: 100 };
+
+const operationsPerStep = 10;
+
+/** By key, in order. */
+type Operations = Map<string, QueuedOperation>;
+
+/** Other keys, or an edge that comes or goes, make the engine replay all operations. */
+const outlineOf = (scopes: readonly KeyedScope[]) => scopes.map(({ key, edge }) => `${key} ${!edge}`).join();
+
+function* fill(engine: Engine, rows: Iterable<RowUpdate>): Steps<void> {
+  const some: RowUpdate[] = [];
+  for (const row of rows) {
+    if (some.push(row) < rowsPerStep) continue;
+    engine.update({ rows: some.splice(0) });
+    yield;
+  }
+  engine.update({ rows: some });
+}
+
 export class ShownState {
   /** Undefined until the device has a manifest. */
-  engine: LocalEngine | undefined;
+  engine: Engine | undefined;
   /** W9. The token of the rows that are shown. */
   basedOn: string = nothingSeen;
   scopes: readonly KeyedScope[] = [];
   readonly #optimistic: OptimisticFunctions;
   readonly #attachments = new RowAttachments();
   readonly #watches = new Set<LocalWatch>();
-  #manifestHash: string | undefined;
-  /** By key, in order. */
-  #operations = new Map<string, QueuedOperation>();
+  /** The work of the watches that have no answer yet. */
+  readonly #starting = new Set<Promise<void>>();
+  #manifest: HashedManifest | undefined;
+  #operations: Operations = new Map();
+  /** Those of the version that `show` is preparing, or else the same. */
+  #nextOperations = this.#operations;
 
   constructor(optimistic: OptimisticFunctions) {
     this.#optimistic = optimistic;
@@ -80,32 +100,60 @@ export class ShownState {
     return this.#operations.size;
   }
 
-  /** @param writes those that the copy does not include @returns the confirmed rows that have changed */
-  show(copy: ConfirmedCopy, writes: readonly OutboxWrite[]): readonly RowUpdate[] {
+  /**
+   * V58. The former version stays shown until the last step, and takes mutations. The copy must not change meanwhile.
+   * @param writes those that the copy does not include @returns the confirmed rows that have changed
+   */
+  *show(copy: ConfirmedCopy, writes: readonly OutboxWrite[]): Steps<readonly RowUpdate[]> {
     const known = this.#operations;
     const sorted = [...writes].sort(inOrder);
-    this.#operations = new Map(sorted.map((write) => [write.key, known.get(write.key) ?? operationOf(write)]));
-    this.basedOn = copy.basedOn ?? nothingSeen;
-    const isNew = this.#adopt(copy.manifest);
+    this.#nextOperations = new Map(sorted.map((write) => [write.key, known.get(write.key) ?? operationOf(write)]));
     const { scopes } = copy;
+    const manifest = copy.manifest?.hash === this.#manifest?.hash ? this.#manifest : copy.manifest;
+    const changed = manifest ? yield* copy.takeChanges() : [];
+    const rows = changed.concat(yield* this.#attachments.changesBy(changed));
+    const needsEngine = manifest && (manifest !== this.#manifest || this.#isLarge(rows, scopes));
+    const next = needsEngine ? yield* this.#engineFor(copy, manifest) : undefined;
+
     const areSame = scopes.length === this.scopes.length && scopes.every((one, at) => one === this.scopes[at]);
+    this.#manifest = manifest;
+    this.#operations = this.#nextOperations;
+    this.basedOn = copy.basedOn ?? nothingSeen;
     this.scopes = scopes;
-    const operations = [...this.#operations.values()];
-    const changed = this.engine ? [...copy.takeChanges(isNew)] : [];
-    const rows = changed.concat(this.#attachments.changesBy(changed, isNew));
-    this.engine?.update({ rows, operations, ...((isNew || !areSame) && { scopes }) });
-    if (isNew) for (const watch of [...this.#watches]) this.#start(watch);
+    if (next) this.#switchTo(next);
+    else this.engine?.update({ rows, operations: [...this.#operations.values()], ...(!areSame && { scopes }) });
     return rows;
   }
 
   add(write: OutboxWrite): void {
-    this.#operations.set(write.key, operationOf(write));
+    const operation = operationOf(write);
+    this.#nextOperations.set(write.key, operation);
+    this.#operations.set(write.key, operation);
     this.engine?.update({ operations: [...this.#operations.values()] });
   }
 
   /** For an operation that will never count. */
   remove(key: string): void {
-    if (this.#operations.delete(key)) this.engine?.update({ operations: [...this.#operations.values()] });
+    const wasShown = this.#operations.delete(key);
+    this.#nextOperations.delete(key);
+    if (wasShown) this.engine?.update({ operations: [...this.#operations.values()] });
+  }
+
+  /** Resolves once all watches so far have had an answer. */
+  async settled(): Promise<void> {
+    await Promise.all(this.#starting);
+  }
+
+  /** The first answer of a watch. */
+  query(request: LocalRequest): Promise<LocalAnswer> {
+    const ended = new AbortController();
+    return new Promise((resolve) => {
+      const take = (answer: LocalAnswer) => {
+        ended.abort();
+        resolve(answer);
+      };
+      this.watch(request, take, ended.signal);
+    });
   }
 
   /** @see LocalEngine.watch */
@@ -120,16 +168,46 @@ export class ShownState {
     else this.#start(watch);
   }
 
-  #adopt(hashed: HashedManifest | undefined): boolean {
-    if (hashed === undefined || hashed.hash === this.#manifestHash) return false;
-    this.engine = new Engine(hashed.manifest, this.#optimistic);
-    this.#manifestHash = hashed.hash;
-    return true;
+  #isLarge(rows: readonly RowUpdate[], scopes: readonly KeyedScope[]): boolean {
+    const keys = [...this.#nextOperations.keys()];
+    const areSame = outlineOf(scopes) === outlineOf(this.scopes);
+    const replayed = areSame ? keys.filter((key) => !this.#operations.has(key)) : keys;
+    // A new engine replays the whole outbox, which must not happen again and again while a long outbox drains.
+    return rows.length > mostAtOnce.rows + keys.length || replayed.length > mostAtOnce.operations;
+  }
+
+  *#engineFor(copy: ConfirmedCopy, { manifest }: HashedManifest): Steps<Engine> {
+    const engine = new Engine(manifest, this.#optimistic);
+    engine.update({ scopes: copy.scopes });
+    yield* fill(engine, copy.allRows());
+    yield* fill(engine, this.#attachments.all());
+    const operations = [...this.#nextOperations.values()];
+    for (let count = 0; count < operations.length; count += operationsPerStep) {
+      engine.update({ operations: operations.slice(0, count + operationsPerStep) });
+      yield;
+    }
+    if (this.engine) yield* engine.rehearse(this.engine);
+    return engine;
+  }
+
+  #switchTo(engine: Engine): void {
+    const former = this.engine;
+    this.engine = engine;
+    engine.update({ operations: [...this.#operations.values()] });
+    if (former) engine.succeed(former);
+    else for (const watch of [...this.#watches]) this.#start(watch);
+  }
+
+  #run(steps: Steps<void>): void {
+    const work = inSlices(steps);
+    if (!work) return;
+    this.#starting.add(work);
+    void work.finally(() => this.#starting.delete(work));
   }
 
   #start(watch: LocalWatch): void {
     if (!this.#watches.has(watch)) return;
-    watch.stop = this.engine?.watch(watch.request, watch.listener);
+    watch.stop = this.engine?.watch(watch.request, watch.listener, (steps) => this.#run(steps));
     // The listener may have ended its own watch.
     if (!this.#watches.has(watch)) watch.stop?.();
   }

@@ -2,13 +2,20 @@ import { unwrap } from 'idb';
 import { Database } from './database.ts';
 import { type DeviceStorage, withOwnBytes } from './storage.ts';
 
+/** V59. The page copies values as it gets or puts them. So a large transaction spreads them over many tasks. */
+const valuesPerRead = 64;
+const charactersPerTask = 1_000_000;
+
 export function indexedDbStorage(name: string): DeviceStorage {
   const database = new Database(name, { entries: {} });
   return {
     read: (prefix) =>
       database.transact('readonly', async (transaction) => {
-        const [entries, range] = [transaction.objectStore('entries'), rangeOf(prefix)];
-        const [keys, values] = await Promise.all([entries.getAllKeys(range), entries.getAll(range)]);
+        const entries = transaction.objectStore('entries');
+        const keys = await entries.getAllKeys(rangeOf(prefix));
+        const starts = keys.filter((_, at) => at % valuesPerRead === 0);
+        const reads = starts.map((start) => entries.getAll(IDBKeyRange.bound(start, keys.at(-1)), valuesPerRead));
+        const values = (await Promise.all(reads)).flat();
         return new Map(keys.map((key, at) => [String(key), values[at]]));
       }),
     update: (keys, change) =>
@@ -20,7 +27,14 @@ export function indexedDbStorage(name: string): DeviceStorage {
         );
         // The commit tells of failures, so these requests need no promises.
         const plain = unwrap(entries);
+        let characters = 0;
         for (const [key, value] of change(found)) {
+          if (characters > charactersPerTask) {
+            // Only a request keeps the transaction open until a later task.
+            await entries.getKey(key);
+            characters = 0;
+          }
+          if (typeof value === 'string') characters += value.length;
           if (value === undefined) plain.delete(key);
           else plain.put(withOwnBytes(value), key);
         }

@@ -41,10 +41,17 @@ export function searchAt([, spellings = '', ...fields]: Path): Search {
 }
 
 /** Sorting a live result reads the same matches again and again, so their relevance is kept as long as they are. */
+const relevancesAt = memoized((_: Path) => new WeakMap<DocumentState, number>());
+
+/** For an index that knows the relevance of a match. */
+export function noteRelevance(path: Path, { state }: StoredDocument, relevance: number): void {
+  relevancesAt(path).set(state, relevance);
+}
+
 export const relevanceReader = memoized((path: Path): ((document: StoredDocument) => number) => {
   const search = searchAt(path);
   const readings = readingsOf(search);
-  const ofMatches = new WeakMap<DocumentState, number>();
+  const ofMatches = relevancesAt(path);
   return ({ state }) => {
     const known = ofMatches.get(state);
     if (known !== undefined) return known;
