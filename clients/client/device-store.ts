@@ -76,6 +76,7 @@ export class DeviceStore {
   /** Resolves once all that was asked so far is done. */
   async settled(): Promise<void> {
     await Promise.allSettled([this.#tasks, ...this.#storing.values()]);
+    await this.#options.shown.settled();
   }
 
   /** Runs a task after all earlier ones. A failure goes into the status. */

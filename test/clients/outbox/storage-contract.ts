@@ -42,6 +42,14 @@ export function describeStorage(name: string, create: () => () => DeviceStorage)
       expect(await all(open())).toEqual({ n: 40 });
     });
 
+    it('V59: makes a change of megabytes in many entries at once', async () => {
+      const storage = create()();
+      const entries = Array.from({ length: 130 }, (_, at) => [`key ${at}`, String(at).padEnd(20_000)]);
+      const values = Object.fromEntries(entries);
+      void set(storage, values);
+      expect(await all(storage)).toEqual(values);
+    });
+
     it('keeps long keys apart and in order', async () => {
       const storage = create()();
       const long = 'ü'.repeat(5_000);
