@@ -1,5 +1,6 @@
 /** What the device client sends on its own account. Servers trust these texts (W27), so a released one must stay. */
 
+/** That of release 0697735b, whose servers know no other. */
 export const syncDocument = `subscription TidelineSync(
   $scopes: [SyncScope!]!, $after: String, $atLeast: CausalToken, $client: String, $sent: [SyncOperation!],
   $manifest: String, $mutations: [String!]
@@ -10,5 +11,30 @@ export const syncDocument = `subscription TidelineSync(
   ) { changes hasMore token version included expired keySalt manifest }
 }`;
 
+/** V34. A load of added scopes is not `$isShown`, and needs no manifest. */
+export const modeDocument = `subscription TidelineSync(
+  $mode: String!, $scopes: [SyncScope!]!, $after: String, $atLeast: CausalToken, $client: String,
+  $sent: [SyncOperation!], $manifest: String, $mutations: [String!], $name: String, $isShown: Boolean! = true
+) {
+  sync(
+    mode: $mode, scopes: $scopes, after: $after, atLeast: $atLeast, client: $client,
+    sent: $sent, manifest: $manifest, mutations: $mutations, name: $name
+  ) { changes hasMore isLast token version included expired keySalt manifest @include(if: $isShown) }
+}`;
+
+/** V37. */
+export const amendmentDocument = `subscription TidelineScopes(
+  $amends: String!, $scopes: [SyncScope!]!, $without: [ID!], $manifest: String, $mutations: [String!]
+) {
+  sync(amends: $amends, scopes: $scopes, without: $without, manifest: $manifest, mutations: $mutations) { isLast }
+}`;
+
 /** W36. Uses an idempotency key, and changes nothing. */
 export const fenceDocument = 'mutation TidelineFence { __typename }';
+
+export const deviceDocuments: ReadonlySet<string> = new Set([
+  syncDocument,
+  modeDocument,
+  amendmentDocument,
+  fenceDocument,
+]);

@@ -15,6 +15,11 @@ export function base64UrlOfBytes(bytes: Uint8Array): string {
   return btoa(binary).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
 }
 
+export function bytesOfBase64Url(encoded: string): Uint8Array {
+  const binary = atob(encoded.replaceAll('-', '+').replaceAll('_', '/'));
+  return new Uint8Array(binary.length).map((_, place) => binary.charCodeAt(place));
+}
+
 export const base64UrlOf = (text: string): string =>
   native?.from(text).toString('base64url') ?? base64UrlOfBytes(utf8Of(text));
 

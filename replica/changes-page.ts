@@ -25,6 +25,8 @@ export interface ChangesRequest {
   readonly first: number;
   /** A token; undefined to start from nothing. */
   readonly after: string | undefined;
+  /** Asks for `tokenUpTo`. */
+  readonly isSplit?: boolean;
 }
 
 /** The condition under which a reader sees the documents of a collection. */
@@ -54,6 +56,8 @@ export interface ChangesPage {
   readonly removed: readonly string[];
   readonly token: string;
   readonly hasMore: boolean;
+  /** The token for a client that has all removals, and the documents up to an id. A page with unlogged changes has none. */
+  readonly tokenUpTo?: (id: string) => string | undefined;
   /** @see LoggedTimeline */
   readonly unlogged?: string | undefined;
 }

@@ -3,7 +3,8 @@ import { type GraphQLResolveInfo, getVariableValues, Kind, parseType } from 'gra
 import { BadUserInputError } from '../common/errors.ts';
 import type { Json } from '../replica/values/json.ts';
 import { selectedFields } from '../resolvers/selection.ts';
-import { openSync, type ScopeInput, type SentOperationInput } from '../resolvers/sync/sync.ts';
+import type { ScopeInput } from '../resolvers/sync/scope-input.ts';
+import { openSync, type SentOperationInput } from '../resolvers/sync/sync.ts';
 import type { SyncEvent } from '../resolvers/sync/sync-source.ts';
 import type { Builder } from './builder/builder.ts';
 import { manifestOf } from './manifest.ts';
@@ -21,6 +22,9 @@ export function addSync(builder: Builder): void {
       orderBy: t.field({ type: 'JSON', description: "For a window: a value of the collection's typed `orderBy`." }),
       first: t.int({ description: 'Makes the scope a window, of so many documents.' }),
       formerFirst: t.int({ description: 'The smaller `first` that `after` was made for. Only further rows are sent.' }),
+      after: t.string({ description: "The scope's own last `after`, in the place of the subscription's." }),
+      anew: t.boolean({ description: 'Asks for all rows, whatever `after` says.' }),
+      summary: t.field({ type: 'JSON', description: 'For `tideline/client`: digests of the rows that it has.' }),
     }),
   });
 
@@ -41,6 +45,7 @@ export function addSync(builder: Builder): void {
         resolve: ({ changes }) => asJson(changes),
       }),
       hasMore: t.exposeBoolean('hasMore', { description: 'False once all scopes show one version.' }),
+      isLast: t.exposeBoolean('isLast', { description: 'With a `mode`: the subscription ends with this event.' }),
       token: t.exposeString('syncToken', { description: 'Pass the last one as `after` to resume.' }),
       version: t.expose('token', { type: 'CausalToken', description: 'What the scopes show, for `basedOn`.' }),
       included: t.exposeStringList('included', {
@@ -77,15 +82,21 @@ export function addSync(builder: Builder): void {
         sent: t.arg({ type: [sent], description: 'The mutations that were sent, and that no event has included.' }),
         manifest: t.arg.string({ description: 'The hash of the manifest that the device has.' }),
         mutations: t.arg.stringList({ description: 'The custom mutations that the manifest should describe.' }),
+        mode: t.arg.string({
+          description: 'Asks for small events. `LOAD` ends at a whole version, and `LIVE` ends where much is to load.',
+        }),
+        name: t.arg.string({ description: 'A random name, by which `amends` finds a `LIVE` sync.' }),
+        amends: t.arg.string({ description: 'Adds `scopes` to the open sync of this name, and then ends.' }),
+        without: t.arg.idList({ description: 'With `amends`: the keys of the scopes that leave.' }),
       },
       subscribe: (_, args, context, info) =>
         openSync(args, context, {
           typedWhere: ({ type }, where) => typedValue('where', `${type}Filter`, where, info),
           typedOrderBy: ({ type }, orderBy) => typedValue('orderBy', `[${type}Order!]`, orderBy, info),
-          manifest() {
-            if (!selectedFields(info, []).has('manifest')) return undefined;
+          asksForManifest: selectedFields(info, []).has('manifest'),
+          manifest(collections) {
             const { definitions, principal, replica } = context;
-            const named = { collections: args.scopes.map((one) => one.collection), mutations: args.mutations ?? [] };
+            const named = { collections, mutations: args.mutations ?? [] };
             const made = manifestOf({ schema: info.schema, definitions, principal, rights: replica.rights, ...named });
             return made.hash === args.manifest ? undefined : made;
           },

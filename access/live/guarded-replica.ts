@@ -6,6 +6,7 @@ import { converted, type Steps } from '../../replica/environment/turns.ts';
 import { readPaths } from '../../replica/query/aggregates/grouping.ts';
 import { checkSize, type GroupsChange, type LiveAggregateDefinition } from '../../replica/query/live/live-aggregate.ts';
 import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
+import { countMatches } from '../../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { LiveEvent, OpenLiveQuery, Replica, TransactionListener, WriteRange } from '../../replica/replica.ts';
 import type { ReplicaStatus } from '../../replica/status.ts';
@@ -172,7 +173,30 @@ export class GuardedReplica {
       : query.plain;
     const page = yield* this.#replica.changes({ ...guarded, after });
     // In every format: without its tag, the next page would be the first again.
-    return { ...page, token: taggedFor(rights, page.token, page.unlogged) };
+    const tagged = (token: string) => taggedFor(rights, token, page.unlogged);
+    const tokenUpTo = (id: string) => {
+      const token = page.tokenUpTo?.(id);
+      return token && tagged(token);
+    };
+    return { ...page, token: tagged(page.token), ...(page.tokenUpTo && { tokenUpTo }) };
+  }
+
+  /** How many matches the principal sees now. */
+  *count({ collection, filter }: ReadFrom): Steps<number> {
+    using view = this.#replica.read();
+    const visible = yield* new GuardedReader(view, this.rights, undefined).visibleFilter(collection, filter);
+    return visible === undefined ? view.count(collection) : yield* countMatches(view, collection, visible);
+  }
+
+  /** The matches as the principal sees them now. The filter must bound their number. */
+  *matching({ collection, filter }: ReadFrom): Steps<readonly StoredDocument[]> {
+    using view = this.#replica.read();
+    const documents: StoredDocument[] = [];
+    for (const matches of new GuardedReader(view, this.rights, undefined).matching(collection, filter)) {
+      documents.push(...matches);
+      yield;
+    }
+    return documents;
   }
 
   /** @see Replica.transactions @param shows whether the reader wants the changes of a collection */

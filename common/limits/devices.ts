@@ -19,6 +19,12 @@ export const syncLimits = {
   pageRows: 1_000,
   /** The memory of the documents of one event, but for the last. They are encoded in some milliseconds. */
   eventBytes: mebibyte,
+  /** The same for the first events of a sync with a `mode`. They pass 32 kbit/s in some seconds. */
+  firstEventBytes: 24 * kibibyte,
+  /** A LIVE sync leaves the rest of a larger version to a load, which is compressed. */
+  liveBytes: 256 * kibibyte,
+  /** The summaries of one request. As Base64, they pass a proxy that takes a megabyte. */
+  summaryBytes: 512 * kibibyte,
 } as const;
 
 /** The limits of the files of a device. */

@@ -15,7 +15,7 @@ import type { Position } from '../crdt/version.ts';
 import type { Random } from '../environment/random.ts';
 import { asLongAs, type Steps } from '../environment/turns.ts';
 import { newSecret } from '../log/ids.ts';
-import { type CopyProgress, decodeToken, type Token } from '../names/causality-token.ts';
+import { type CopyProgress, decodeToken, encodeToken, type Token } from '../names/causality-token.ts';
 import { judgedAtOnce } from '../query/past/timeline.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import type { Place, TouchPlace } from '../state/indexes/touch-indexes.ts';
@@ -50,7 +50,7 @@ interface Filling {
 type Unordered = 'UNORDERED';
 
 /** A round ends the page, or names the place at which the next one begins. Undefined: the copy must begin anew. */
-type Outcome = Pick<ChangesPage, 'token' | 'hasMore'> | Place | Unordered | undefined;
+type Outcome = Pick<ChangesPage, 'token' | 'hasMore' | 'tokenUpTo'> | Place | Unordered | undefined;
 
 interface WatchedPrefix {
   readonly prefix: Prefix;
@@ -178,15 +178,17 @@ export class Changes {
     const listing = kept ?? (yield* listChanges(changes, place, request.first - page.size + 1));
     if (listing === undefined) return 'UNORDERED';
     const rest = yield* fill(page, request.first, listing, changes);
+    const progress = { ...from, since: isRestricted(request) ? from.since : undefined, process: this.#process };
+    const tokenSoFar = () => state.tokenOf({ ...progress, place: page.sent }, head);
+    const parts = () => request.isSplit && { tokenUpTo: page.tokensLike(tokenSoFar()) };
     if (rest !== undefined) {
       this.#watched.listings.keep(copy, timeline.unlogged, page.sent, rest);
-      const progress = { ...from, since: isRestricted(request) ? from.since : undefined, process: this.#process };
-      return { token: state.tokenOf({ ...progress, place: page.sent }, head), hasMore: true };
+      return { token: tokenSoFar(), hasMore: true, ...parts() };
     }
     if (listing.end !== undefined || listing.head < past.head) return listing.end ?? endOf(listing.head);
     for (const [id, versions] of unlogged) page.set(id, changes.unloggedChangeOf(id, versions));
     // L69. What was written meanwhile is one more page. After an empty page that could go on for ever.
-    return { token: lastToken, hasMore: page.size > 0 && past.isOutdated };
+    return { token: lastToken, hasMore: page.size > 0 && past.isOutdated, ...(unlogged.size === 0 && parts()) };
   }
 
   /** The client has no copy yet. */
@@ -284,8 +286,7 @@ function* fill(
     const change = listed && changes.changeAt(listed, listing.head);
     if (listed === undefined || change === undefined) continue;
     if (page.size >= first) return { ...listing, start: next };
-    page.set(listed.id, change);
-    page.sent = { position: listed.position, id: listed.id };
+    page.add({ position: listed.position, id: listed.id }, change);
   }
   return undefined;
 }
@@ -293,6 +294,7 @@ function* fill(
 /** The contents of a page. */
 class PageOfChanges {
   readonly #changes = new Map<string, VisibleChange>();
+  readonly #places = new Map<string, TouchPlace>();
   /** L57. The place at which the next page begins. It names only a document that the reader got. */
   sent: TouchPlace;
 
@@ -310,6 +312,21 @@ class PageOfChanges {
 
   get removed(): readonly string[] {
     return [...this.#changes].flatMap(([id, change]) => (change === 'REMOVED' ? id : []));
+  }
+
+  add(place: TouchPlace, change: VisibleChange): void {
+    this.set(place.id, change);
+    this.#places.set(place.id, place);
+    this.sent = place;
+  }
+
+  /** Gives the token with which the page would have ended at a document. @param last the token of `sent` */
+  tokensLike(last: string): (id: string) => string | undefined {
+    return (id) => {
+      const { progress, ...token } = decodeToken(last, 'token');
+      const place = this.#places.get(id);
+      return progress && place && encodeToken({ ...token, progress: { ...progress, place } });
+    };
   }
 
   /** A change takes the place of an earlier one of its document, at the end of the page. */

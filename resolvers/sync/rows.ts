@@ -31,4 +31,22 @@ export interface ScopeChange {
   readonly removed?: readonly string[];
   /** Of a window: the cursor of the first match beyond it, or null if it has all. Left out while it stays the same. */
   readonly edge?: string | null;
+  /** This member and the following come only with a `mode`. The scope resumes from this token; null if none serves. */
+  readonly after?: string | null;
+  /** About how many rows are to come, with those of this change. */
+  readonly due?: number;
+  /** V36. The scope needs a summary. About so many digests differ; 0 if that is unknown. */
+  readonly differs?: number;
+  /** The digests of the summary's rows that the device drops first, as base64url. */
+  readonly dropped?: string;
+  /** The same for all of the summary's rows that this Bloom filter lacks. */
+  readonly kept?: string;
+  /** V37. The open sync follows this scope from here on. */
+  readonly joined?: true;
 }
+
+/**
+ * V34. `LOAD` ends with its first whole version. `LIVE` goes on, but leaves whatever is large to a `LOAD`.
+ * Both send small events, from each of which the device can resume.
+ */
+export type SyncMode = 'LOAD' | 'LIVE';

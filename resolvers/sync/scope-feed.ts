@@ -6,10 +6,9 @@
 import type { Edits } from '../../access/live/copy-edits.ts';
 import type { GuardedReplica } from '../../access/live/guarded-replica.ts';
 import type { CopyListener } from '../../access/live/live-copy.ts';
-import { syncLimits } from '../../common/limits/devices.ts';
 import { liveLimits } from '../../common/limits/live-queries.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
-import type { Steps } from '../../replica/environment/turns.ts';
+import { done, type Steps } from '../../replica/environment/turns.ts';
 import { decodeToken } from '../../replica/names/causality-token.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { DocumentList } from '../../replica/query/live/document-list.ts';
@@ -20,50 +19,76 @@ import { attachmentsCollection } from '../../replica/values/collections.ts';
 import { compareStrings } from '../../replica/values/value.ts';
 import { attachmentRecord, fieldsOf, type RecordFields } from '../../uploads/records/attachments.ts';
 import type { OpenLive } from '../live-selection.ts';
-import type { ScopeChange } from './rows.ts';
-import type { SyncToken } from './sync-token.ts';
-import { addEdit, type Room, type RowEdit, takeRows, type UnsentRows } from './unsent-rows.ts';
-import { sharedWindowEdits, type Window, type WindowEdits, wholeWindow, windowEdits } from './window-edits.ts';
+import type { ScopeChange, SyncMode } from './rows.ts';
+import {
+  areTiny,
+  changedPages,
+  comparedList,
+  comparedPages,
+  differingPage,
+  type Page,
+  type PagedScope,
+  type Pages,
+} from './scope-pages.ts';
+import type { Summary } from './summary.ts';
+import { partialToken, placeIn, type ScopeHashes, type SyncToken, spellHashes, wholeToken } from './sync-token.ts';
+import { addEdit, type Room, type RowEdit, rowOf, takeRows, type UnsentRows } from './unsent-rows.ts';
+import { edgeOf, sharedWindowEdits, type Window, type WindowEdits, windowEdits } from './window-edits.ts';
 
-export interface CheckedScope {
+export interface CheckedScope extends ScopeHashes {
   readonly key: string;
-  readonly hash: string;
   readonly definition: CollectionDefinition;
   readonly filter: Filter | undefined;
   /** Set for a window, and if the filter follows references. Only a live list can follow those, and it has no pages. */
   readonly openList: OpenLive | undefined;
   readonly window: Window | undefined;
   /** Set if a window has grown since the token. */
-  readonly former: { readonly hash: string; readonly first: number } | undefined;
+  readonly former: (ScopeHashes & { readonly first: number }) | undefined;
 }
+
+/** What the device has of a scope. */
+export type Start =
+  | { readonly kind: 'nothing' }
+  | { readonly kind: 'token'; readonly token: SyncToken }
+  | { readonly kind: 'summary'; readonly summary: Summary };
 
 export interface FeedHost {
   readonly replica: GuardedReplica;
+  readonly mode: SyncMode | undefined;
   wake(): void;
   fail(error: Error, scope: string): void;
 }
 
+/** What a page without rows takes of an event. */
+const emptyPageBytes = 2 * 1024;
+
 export class ScopeFeed implements CopyListener, Disposable {
   readonly scope: CheckedScope;
-  /** The token from which `changes` brings the device's rows up to date; undefined if they must begin anew. */
+  /** The token from which `changes` brings the device's rows up to date; undefined if none does. */
   place: string | undefined;
+  /** V36. Whether the device has been asked for a summary. The feed sends nothing more. */
+  differs = false;
   readonly #host: FeedHost;
   readonly #opened: Disposable;
   #edits: UnsentRows | undefined;
-  /** Undefined unless pages are due. `rows` is the unsent rest of the page whose token is `after`. */
-  #paging: { after: string | undefined; rows?: UnsentRows | undefined; isLast?: boolean } | undefined;
-  #isInitial = false;
+  /** Undefined unless further pages are due. */
+  #pages: Pages | undefined;
+  /** The page that is being sent. */
+  #page: Page | undefined;
+  /** Travels with the next rows. */
+  #note: Page['note'];
   /** Undefined unless it is unsent. */
   #edge: ScopeChange['edge'];
   /** False from the first page until the device has a whole version again. */
   #isExact = true;
 
   /** @throws {BadUserInputError} the filter names a hidden field */
-  constructor(scope: CheckedScope, host: FeedHost, after: SyncToken | undefined) {
+  constructor(scope: CheckedScope, host: FeedHost, start: Start) {
     const { replica } = host;
+    const after = start.kind === 'token' ? start.token : undefined;
     this.scope = scope;
     this.#host = host;
-    this.place = replica.known(after?.places.get((scope.former ?? scope).hash));
+    this.place = after && placeIn(after, scope.former ?? scope, replica);
     const exact = after?.isWhole ? this.place : undefined;
     // Recent history knows no journaled version, but the present one needs no history.
     const isCurrent = exact === replica.copyToken && !decodeToken(exact, 'after').evicted;
@@ -76,7 +101,8 @@ export class ScopeFeed implements CopyListener, Disposable {
       const { window, former } = scope;
       if (isCurrent && former === undefined) return;
       const event = list.first(exact);
-      if (!window || !former || (event.initial && !isCurrent)) this.#listed(event);
+      if (event.initial && !isCurrent) this.#beginList(event.change.after, start);
+      else if (!window || !former) this.#listed(event);
       else {
         const change = isCurrent
           ? { before: event.change.after, after: event.change.after, updated: [] }
@@ -89,15 +115,17 @@ export class ScopeFeed implements CopyListener, Disposable {
     this.#opened = copy;
     if (isCurrent) return;
     const missed = exact === undefined ? undefined : copy.editsSince(exact);
-    if (missed === undefined || missed.edits !== undefined) this.edited(missed?.edits);
+    if (start.kind === 'summary') this.#begin(comparedPages(this.#paged, start.summary));
+    else if (missed === undefined) this.#begin(changedPages(this.#paged, this.place, start.kind === 'nothing'));
+    else if (missed.edits !== undefined) this.edited(missed.edits);
   }
 
   get isPaging(): boolean {
-    return this.#paging !== undefined;
+    return this.#pages !== undefined || this.#page !== undefined;
   }
 
   get needsPage(): boolean {
-    return this.isPaging && this.#paging?.rows === undefined;
+    return this.#pages !== undefined && this.#page === undefined;
   }
 
   get editCount(): number {
@@ -105,16 +133,26 @@ export class ScopeFeed implements CopyListener, Disposable {
   }
 
   get hasUnsent(): boolean {
-    return this.isPaging || this.#isInitial || this.#edits !== undefined;
+    return this.isPaging || this.#edits !== undefined;
+  }
+
+  /** How many rows a device gets that has none. */
+  *count(): Steps<number> {
+    return this.scope.openList ? this.editCount : yield* this.#host.replica.count(this.#paged);
+  }
+
+  /** The token of this scope alone, for a device that has all that was taken. */
+  tokenAt(version: string): string | null {
+    const { scope, place } = this;
+    if (place === undefined) return null;
+    return this.#isExact ? wholeToken(place, spellHashes([scope])) : partialToken(version, [[scope, place]]);
   }
 
   edited(edits: Edits | undefined): void {
+    if (this.differs) return;
     for (let link = edits; link !== undefined; link = link.earlier) this.#add(link.edit);
-    if (edits === undefined || this.editCount > liveLimits.liveDocuments) {
-      this.#paging = { after: this.place };
-      this.#edits = undefined;
-      this.#isExact = this.#isInitial = false;
-    }
+    if (edits === undefined || this.editCount > liveLimits.liveDocuments)
+      this.#begin(changedPages(this.#paged, this.place, false));
     this.#host.wake();
   }
 
@@ -123,44 +161,34 @@ export class ScopeFeed implements CopyListener, Disposable {
   }
 
   *readPage(): Steps<void> {
-    const [paging, { definition, filter }] = [this.#paging, this.scope];
-    if (paging === undefined) return;
-    const request = { collection: definition.name, filter, after: paging.after, first: syncLimits.pageRows };
-    const { initial, documents, removed, token } = yield* this.#host.replica.changes(request);
-    if (paging !== this.#paging) return;
-    const { progress, journaled } = decodeToken(token, 'after');
-    // An earlier token does not tell which journaled versions a part of this page has brought.
-    if (initial || journaled.size > 0) this.place = undefined;
-    this.#isInitial = initial;
-    paging.after = token;
-    paging.isLast = progress?.place === undefined;
-    paging.rows = new Map(removed.map((id) => [id, { id }]));
-    for (const is of documents) paging.rows.set(is.id, { id: is.id, is });
+    const pages = this.#pages;
+    if (pages === undefined) return;
+    const { page, isLast } = yield* nextOf(pages);
+    if (pages !== this.#pages) return;
+    this.#page = page;
+    this.#note = page.note;
+    if (isLast) this.#pages = undefined;
   }
 
-  /** Takes the next rows of the page, or else the edits. @returns undefined if there are none */
+  /** Takes the next rows of the page, or else the edits. @returns undefined if nothing is due, or nothing fits */
   take(room: Room): ScopeChange | undefined {
-    const [paging, { key, definition }] = [this.#paging, this.scope];
-    const unsent = paging ? paging.rows : this.#edits;
+    const page = this.#page;
+    const unsent = this.isPaging ? page?.rows : this.#edits;
     if (unsent === undefined || room.bytes <= 0) return undefined;
+    if (this.#pages && unsent.size === 0) room.bytes -= emptyPageBytes;
+    const rows = takeRows(unsent, this.scope.definition, room, this.#isExact, (id) => this.#recordOf(id));
     const edge = this.#edge;
-    const isEmpty = unsent.size === 0 && !this.#isInitial && edge === undefined;
-    const rows = takeRows(unsent, definition, room, this.#isExact, (id) => this.#recordOf(id));
-    const change: ScopeChange = this.#isInitial ? { scope: key, initial: true, ...rows } : { scope: key, ...rows };
-    this.#isInitial = false;
-    this.#edge = undefined;
-    if (paging === undefined) {
-      this.place = undefined;
-      if (unsent.size === 0) this.#edits = undefined;
-    } else if (unsent.size === 0) {
-      this.place = paging.after;
-      this.#paging = paging.isLast ? undefined : { after: paging.after };
-    }
-    if (isEmpty) return undefined;
-    return edge === undefined ? change : { ...change, edge };
+    const change = { scope: this.scope.key, ...this.#note, ...rows, ...(edge !== undefined && { edge }) };
+    this.#note = this.#edge = undefined;
+    this.place = unsent.size === 0 ? page?.place : page?.placeAfter?.(String(rows.rows?.at(-1)?.value._id ?? ''));
+    if (unsent.size > 0) return change;
+    this.differs = change.differs !== undefined;
+    this.#page = undefined;
+    if (page === undefined || this.differs) this.#edits = undefined;
+    return change;
   }
 
-  /** The device has all scopes at this version. */
+  /** The device has the scope at this version. */
   reached(token: string): void {
     this.place = token;
     this.#isExact = true;
@@ -188,14 +216,45 @@ export class ScopeFeed implements CopyListener, Disposable {
     this.#edits ??= new Map();
   }
 
+  get #paged(): PagedScope {
+    const { definition, filter } = this.scope;
+    const { replica, mode } = this.#host;
+    return {
+      replica,
+      collection: definition.name,
+      filter,
+      compares: mode !== undefined,
+      rowOf: (document) => rowOf(document, definition, (id) => this.#recordOf(id)),
+    };
+  }
+
+  /** Drops all that is unsent. */
+  #begin(pages: Pages | undefined): void {
+    this.#pages = pages;
+    this.#page = this.#note = this.#edits = undefined;
+    this.#isExact = false;
+  }
+
+  /** @param start undefined if the device's rows are unknown */
+  #beginList(list: DocumentList, start: Start | undefined): void {
+    const { window } = this.scope;
+    const documents = [...list].slice(0, window?.first);
+    this.#edge = window && edgeOf(list, window.first, window);
+    if (start?.kind === 'summary') this.#begin(comparedList(this.#paged, start.summary, documents));
+    else if (start?.kind !== 'nothing' && this.#paged.compares && !areTiny(documents))
+      this.#begin(done(differingPage(0)));
+    else {
+      this.#begin(undefined);
+      this.#note = { initial: true };
+      this.#edits = new Map(documents.map((is) => [is.id, { id: is.id, is }]));
+    }
+  }
+
   #listed({ initial, change }: LiveEvent): void {
     const { window } = this.scope;
+    if (this.differs) return;
     if (initial || this.editCount > 2 * liveLimits.liveDocuments) {
-      this.#isInitial = true;
-      this.#isExact = false;
-      this.#edits = new Map();
-      if (window) this.#addOfWindow(wholeWindow(change.after, window));
-      else for (const is of change.after) this.#add({ id: is.id, is });
+      this.#beginList(change.after, undefined);
     } else if (window) {
       this.#addOfWindow(sharedWindowEdits(change, window));
       if (!this.hasUnsent) return;
@@ -206,6 +265,20 @@ export class ScopeFeed implements CopyListener, Disposable {
     }
     this.#host.wake();
   }
+}
+
+function* nextOf(pages: Pages): Steps<{ readonly page: Page; readonly isLast: boolean }> {
+  let step = pages.next();
+  while (step.value === undefined) {
+    try {
+      yield;
+    } catch (error) {
+      // The pages let go of the version that they read.
+      pages.throw(error);
+    }
+    step = pages.next();
+  }
+  return { page: step.value, isLast: step.done === true };
 }
 
 /** @param list in the order of `_id` */

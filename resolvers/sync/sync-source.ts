@@ -14,10 +14,10 @@ import { type Steps, unless } from '../../replica/environment/turns.ts';
 import type { KeyListener } from '../../replica/replica.ts';
 import type { Context } from '../context.ts';
 import { newestOnly, type OpenSource, type SourceListener } from '../streams.ts';
-import type { ScopeChange } from './rows.ts';
+import type { ScopeChange, SyncMode } from './rows.ts';
 import { scopeError } from './scope-error.ts';
-import { type CheckedScope, type FeedHost, ScopeFeed } from './scope-feed.ts';
-import { partialToken, type SyncToken, wholeToken } from './sync-token.ts';
+import { type CheckedScope, type FeedHost, ScopeFeed, type Start } from './scope-feed.ts';
+import { partialToken, spellHashes, wholeToken } from './sync-token.ts';
 import type { Room } from './unsent-rows.ts';
 
 /** What only the first event has. */
@@ -29,13 +29,15 @@ export interface Opening {
 export interface SyncEvent {
   readonly changes: readonly ScopeChange[];
   readonly hasMore: boolean;
+  /** V34. The subscription ends with this event. */
+  readonly isLast: boolean;
   /** The causality token. */
   readonly token: string;
   readonly syncToken: string;
   readonly included: readonly string[] | undefined;
   readonly expired: readonly string[] | undefined;
   readonly opening: Opening | undefined;
-  /** Whether it has few rows, and neither `hasMore`, `expired` nor `opening`. */
+  /** Whether it has few rows, and neither `hasMore`, `isLast`, `expired` nor `opening`. */
   readonly isSmall?: boolean;
   readonly source: Pick<SyncSource, 'taken'>;
 }
@@ -43,15 +45,32 @@ export interface SyncEvent {
 /** Thousands of devices can take so much in one turn. */
 const [fewRows, smallBytes] = [16, 32 * 1024];
 
+/** V35. An event has at most this share of what came before it, so a cut wastes little on a line of any speed. */
+const eventShare = 1 / 64;
+
+export interface SyncSourceOptions {
+  /** The hash under which the device writes. */
+  readonly client: string | undefined;
+  readonly mode: SyncMode | undefined;
+  readonly opening: Opening;
+  readonly disposed?: (() => void) | undefined;
+}
+
 export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener {
   readonly merging = newestOnly;
   readonly replica: GuardedReplica;
+  readonly mode: SyncMode | undefined;
   readonly #turns: Context['turns'];
   readonly #heap: Context['heap'];
-  readonly #feeds: ScopeFeed[] = [];
   readonly #keyWatch: Disposable | undefined;
   readonly #fileWatch: Disposable;
-  #hashes = '';
+  readonly #disposed: SyncSourceOptions['disposed'];
+  #feeds: readonly ScopeFeed[] = [];
+  #hashes: string | undefined;
+  /** What the next event begins with. Undefined unless that event is due even without rows. */
+  #notes: ScopeChange[] | undefined;
+  /** Since the last whole version. */
+  #sentBytes = 0;
   #opening: Opening | undefined;
   #included: string[] | undefined;
   #expired: string[] | undefined;
@@ -60,9 +79,10 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
   #state: 'opening' | 'idle' | 'making' | SyncEvent | 'ended' = 'opening';
   #error: Error | undefined;
 
-  /** @param client the hash under which the device writes */
-  constructor({ replica, turns, heap }: Context, client: string | undefined, opening: Opening) {
+  constructor({ replica, turns, heap }: Context, { client, mode, opening, disposed }: SyncSourceOptions) {
     this.replica = replica;
+    this.mode = mode;
+    this.#disposed = disposed;
     this.#turns = turns;
     this.#heap = heap;
     this.#opening = opening;
@@ -77,9 +97,34 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     return this.#listener !== undefined;
   }
 
-  add(scope: CheckedScope, after: SyncToken | undefined): void {
-    this.#feeds.push(new ScopeFeed(scope, this, after));
-    this.#hashes += scope.hash;
+  get hasEnded(): boolean {
+    return this.#state === 'ended';
+  }
+
+  get scopes(): readonly CheckedScope[] {
+    return this.#feeds.map(({ scope }) => scope);
+  }
+
+  /** V34. A new manifest travels compressed, so a LIVE sync leaves all to a load. */
+  get isDeferred(): boolean {
+    return this.mode === 'LIVE' && this.#opening?.manifest !== undefined;
+  }
+
+  async add(scope: CheckedScope, start: Start): Promise<void> {
+    if (this.hasEnded) return;
+    const feed = new ScopeFeed(scope, this, start);
+    this.#feeds = [...this.#feeds, feed];
+    this.#hashes = undefined;
+    if (this.isOpen) this.#note({ scope: scope.key, joined: true });
+    else if (this.mode === 'LOAD' && start.kind === 'nothing')
+      this.#note({ scope: scope.key, due: await this.#turns.run(feed.count()) });
+  }
+
+  /** V37. The next event has a token without these scopes. */
+  remove(keys: readonly string[]): void {
+    if (keys.length === 0) return;
+    this.#keepOnly(({ scope }) => !keys.includes(scope.key));
+    this.#note();
   }
 
   /** Looks for an operation that the device sent before this sync. @param since its idempotency stamp */
@@ -106,7 +151,8 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
   taken(event: SyncEvent): void {
     if (this.#state !== event) return;
     this.#state = 'idle';
-    if (this.#included || this.#feeds.some(({ hasUnsent }) => hasUnsent)) this.#make();
+    if (event.isLast) this.#end(undefined);
+    else if (this.#included || this.#notes || this.#feeds.some(({ hasUnsent }) => hasUnsent)) this.#make();
   }
 
   wake(): void {
@@ -133,7 +179,8 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     this.#state = 'ended';
     this.#keyWatch?.[Symbol.dispose]();
     this.#fileWatch[Symbol.dispose]();
-    for (const feed of this.#feeds.splice(0)) feed[Symbol.dispose]();
+    this.#keepOnly(() => false);
+    this.#disposed?.();
   }
 
   #end(error: Error | undefined): void {
@@ -145,9 +192,27 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     queueMicrotask(() => listener?.ended(error));
   }
 
+  #keepOnly(isKept: (feed: ScopeFeed) => boolean): void {
+    for (const feed of this.#feeds) if (!isKept(feed)) feed[Symbol.dispose]();
+    this.#feeds = this.#feeds.filter(isKept);
+    this.#hashes = undefined;
+  }
+
+  #note(...notes: readonly ScopeChange[]): void {
+    this.#notes = [...(this.#notes ?? []), ...notes];
+    this.wake();
+  }
+
   #make(): void {
     this.#state = 'making';
     this.#offerNext().catch((error: unknown) => this.#end(asError(error)));
+  }
+
+  /** The memory of the rows of the next event. */
+  get #eventBytes(): number {
+    const { firstEventBytes, eventBytes } = syncLimits;
+    if (this.mode === undefined) return eventBytes;
+    return Math.min(Math.max(firstEventBytes, eventShare * this.#sentBytes), eventBytes);
   }
 
   async #offerNext(): Promise<void> {
@@ -155,11 +220,12 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     await undefined;
     const paused = this.#feeds.some(({ editCount }) => editCount > fewRows) && this.replica.turns.pause('requests');
     if (paused) await paused;
-    const room: Room = { bytes: syncLimits.eventBytes };
-    const changes: ScopeChange[] = [];
+    const bytes = this.isDeferred ? 0 : this.#eventBytes;
+    const room: Room = { bytes };
+    const taken: ScopeChange[] = [];
     const take = (feed: ScopeFeed) => {
       const change = feed.take(room);
-      if (change !== undefined) changes.push(change);
+      if (change !== undefined) taken.push(change);
     };
     while (this.#state === 'making' && room.bytes > 0) {
       const paging = this.#feeds.find(({ isPaging }) => isPaging);
@@ -170,8 +236,18 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     }
     if (this.#state !== 'making') return;
     const isFull = room.bytes <= 0;
-    this.#feeds.forEach(take);
-    this.#state = this.#event(changes, isFull || this.#feeds.some(({ hasUnsent }) => hasUnsent), room);
+    if (!isFull) {
+      this.#feeds.forEach(take);
+      const { copyToken } = this.replica;
+      for (const feed of this.#feeds) if (!feed.hasUnsent && !feed.differs) feed.reached(copyToken);
+    }
+    this.#sentBytes += bytes - room.bytes;
+    const hasUnsent = isFull || this.#feeds.some((feed) => feed.hasUnsent);
+    const isWhole = !hasUnsent && !this.#feeds.some(({ differs }) => differs);
+    this.#state = isWhole ? this.#wholeEvent(taken) : this.#partialEvent(taken, hasUnsent);
+    this.#opening = undefined;
+    // Another event follows a partial event, even if no row is left.
+    this.#notes = isWhole ? undefined : [];
     this.#listener?.next(this.#state);
   }
 
@@ -183,22 +259,50 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     }
   }
 
-  #event(changes: readonly ScopeChange[], hasMore: boolean, room: Room): SyncEvent {
-    const [{ token }, opening, included, expired] = [this.replica, this.#opening, this.#included, this.#expired];
-    this.#opening = undefined;
-    if (hasMore) {
-      // So another event follows, even if no row is left.
-      this.#included ??= [];
-      const places = this.#feeds.flatMap(({ scope, place }) => (place ? [[scope.hash, place] as const] : []));
-      const syncToken = partialToken(token, places);
-      return { changes, hasMore, token, syncToken, included: undefined, expired: undefined, opening, source: this };
+  #partialEvent(taken: readonly ScopeChange[], hasUnsent: boolean): SyncEvent {
+    const { token } = this.replica;
+    const opening = this.#opening;
+    const event = { hasMore: true, token, included: undefined, expired: undefined, opening, source: this };
+    if (this.mode === undefined) {
+      const places = this.#feeds.flatMap(({ scope, place }) => (place ? [[scope, place] as const] : []));
+      return { ...event, changes: this.#changesOf(taken, []), isLast: false, syncToken: partialToken(token, places) };
     }
-    const { copyToken } = this.replica;
-    for (const feed of this.#feeds) feed.reached(copyToken);
+    const syncToken = partialToken(token, []);
+    if (this.mode === 'LIVE' && opening !== undefined) {
+      // The device keeps its exact token, so the load can send patches.
+      const changes = this.#feeds.flatMap(({ scope, differs }) => (differs ? { scope: scope.key, differs: 0 } : []));
+      return { ...event, changes, isLast: true, syncToken, opening: { ...opening, manifest: undefined } };
+    }
+    const moved = this.#feeds.filter(({ scope }) => taken.some((change) => change.scope === scope.key));
+    const isLast = !hasUnsent || (this.mode === 'LIVE' && this.#sentBytes > syncLimits.liveBytes);
+    return { ...event, changes: this.#changesOf(taken, moved), isLast, syncToken };
+  }
+
+  #wholeEvent(taken: readonly ScopeChange[]): SyncEvent {
+    const { token, copyToken } = this.replica;
+    const isLast = this.mode === 'LOAD';
+    this.#hashes ??= spellHashes(this.scopes);
+    const event = {
+      changes: this.#changesOf(taken, isLast ? this.#feeds : []),
+      hasMore: false,
+      isLast,
+      token,
+      syncToken: wholeToken(copyToken, this.#hashes),
+      included: this.#included,
+      expired: this.#expired,
+      opening: this.#opening,
+      isSmall: !this.#opening && !this.#expired && !isLast && this.#sentBytes <= smallBytes,
+      source: this,
+    };
     this.#included = this.#expired = undefined;
-    const syncToken = wholeToken(copyToken, this.#hashes);
-    const isSmall = !opening && !expired && syncLimits.eventBytes - room.bytes <= smallBytes;
-    return { changes, hasMore, token, syncToken, included, expired, opening, isSmall, source: this };
+    this.#sentBytes = 0;
+    return event;
+  }
+
+  /** @param resumed the feeds that get a token of their own */
+  #changesOf(taken: readonly ScopeChange[], resumed: readonly ScopeFeed[]): readonly ScopeChange[] {
+    const tokens = resumed.map((feed) => ({ scope: feed.scope.key, after: feed.tokenAt(this.replica.token) }));
+    return [...(this.#notes ?? []), ...taken.filter((change) => Object.keys(change).length > 1), ...tokens];
   }
 }
 

@@ -1,7 +1,8 @@
 /** The documents of a scope that a device lacks, each once, however often they change meanwhile. */
 import { patchBetween } from '../../common/json-patch.ts';
 import { memoized } from '../../common/memoized.ts';
-import type { CollectionDefinition, FieldDefinition } from '../../definitions/definitions.ts';
+import type { CollectionDefinition } from '../../definitions/definitions.ts';
+import { fileFieldsOf } from '../../definitions/file-fields.ts';
 import { definedValueAt } from '../../definitions/stray-values.ts';
 import { sizeOfDocument } from '../../replica/crdt/memory.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
@@ -31,6 +32,9 @@ const removalBytes = 128;
 /** What the record of an attachment costs, without its metadata. */
 const recordBytes = 512;
 
+/** A patch costs its own bytes, and the time that a look at both versions of its document takes. */
+const patchedBytesPerByte = 8;
+
 export function addEdit(unsent: UnsentRows, edit: RowEdit): void {
   const former = unsent.get(edit.id);
   unsent.set(edit.id, former ? { id: edit.id, was: former.was, is: edit.is } : edit);
@@ -46,17 +50,6 @@ interface Encoded {
 /** Reads the record of an attachment that the reader sees in a document. */
 export type RecordReader = (id: string) => RecordFields | undefined;
 
-const holdsFiles = (field: FieldDefinition): boolean =>
-  field.kind === 'map'
-    ? Object.values(field.fields).some(holdsFiles)
-    : 'of' in field
-      ? holdsFiles(field.of)
-      : field.kind === 'attachment';
-
-const fileFieldsOf = memoized(({ fields }: CollectionDefinition) =>
-  Object.entries(fields).flatMap(([key, field]) => (holdsFiles(field) ? [key] : [])),
-);
-
 function attachmentsOf(document: StoredDocument | undefined, definition: CollectionDefinition): readonly string[] {
   if (document === undefined) return [];
   return fileFieldsOf(definition).flatMap((key) => [
@@ -68,24 +61,37 @@ function encoded({ id, was, is }: RowEdit, definition: CollectionDefinition): En
   if (is === undefined) return { bytes: removalBytes, sent: id };
   const [value, conflicts] = [documentJson(is), conflictsIn(is, definition)];
   const row = was ? { _id: id, patch: patchBetween(documentJson(was), value) } : { value };
+  const sent = conflicts.length > 0 ? { ...row, conflicts } : row;
+  const { memoryBytes } = sizeOfDocument(is.state);
   const ids = attachmentsOf(is, definition);
   return {
-    bytes: sizeOfDocument(is.state).memoryBytes,
-    sent: conflicts.length > 0 ? { ...row, conflicts } : row,
+    bytes: was ? JSON.stringify(sent).length + memoryBytes / patchedBytesPerByte : memoryBytes,
+    sent,
     attachments: ids.join() === attachmentsOf(was, definition).join() ? undefined : ids,
   };
 }
 
-function withRecords({ sent, attachments: ids }: Encoded, recordOf: RecordReader, room: Room): Encoded['sent'] {
-  if (ids === undefined || typeof sent === 'string') return sent;
+function withRecords<Row extends object>(
+  row: Row,
+  ids: readonly string[] | undefined,
+  recordOf: RecordReader,
+  room?: Room,
+): Row {
+  if (ids === undefined) return row;
   const attachments: Record<string, RecordFields> = {};
   for (const id of ids) {
     const record = recordOf(id);
     if (record === undefined) continue;
     attachments[id] = record;
-    room.bytes -= recordBytes + record.metadata.length;
+    if (room) room.bytes -= recordBytes + record.metadata.length;
   }
-  return { ...sent, attachments };
+  return { ...row, attachments };
+}
+
+/** The row as a device has it, but that empty members may be there. */
+export function rowOf(document: StoredDocument, definition: CollectionDefinition, recordOf: RecordReader): SyncRow {
+  const row = { value: documentJson(document), conflicts: conflictsIn(document, definition) };
+  return withRecords(row, attachmentsOf(document, definition), recordOf);
 }
 
 /** Viewers who see the same get the same edit (A35), so a team pays for one patch. */
@@ -106,7 +112,7 @@ export function takeRows(
     if (room.bytes <= 0) break;
     unsent.delete(id);
     const one = isExact ? encoderOf(definition)(edit) : encoded({ id, is: edit.is }, definition);
-    const sent = withRecords(one, recordOf, room);
+    const sent = typeof one.sent === 'string' ? one.sent : withRecords(one.sent, one.attachments, recordOf, room);
     room.bytes -= one.bytes;
     if (typeof sent === 'string') taken.removed = appended(taken.removed, sent);
     else if ('patch' in sent) taken.patches = appended(taken.patches, sent);

@@ -21,15 +21,10 @@ export interface WindowEdits {
 
 type Change = Pick<ResultChange, 'before' | 'after' | 'updated'>;
 
-function edgeOf(list: DocumentList, first: number, { order }: Window): string | null {
+export function edgeOf(list: DocumentList, first: number, { order }: Window): string | null {
   const next = first < list.length ? list.at(first) : undefined;
   return next ? cursorOf(next, order) : null;
 }
-
-export const wholeWindow = (list: DocumentList, window: Window): WindowEdits => ({
-  edits: [...list].slice(0, window.first).map((is) => ({ id: is.id, is })),
-  edge: edgeOf(list, window.first, window),
-});
 
 /** @param formerFirst how many documents of `before` the device has */
 export function windowEdits({ before, after, updated }: Change, window: Window, formerFirst: number): WindowEdits {

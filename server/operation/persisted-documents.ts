@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { parse, stripIgnoredCharacters } from 'graphql';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { operationLimits } from '../../common/limits/operations.ts';
-import { fenceDocument, syncDocument } from '../../common/sync-documents.ts';
+import { deviceDocuments } from '../../common/sync-documents.ts';
 import { adapterCollectionDocuments, adapterProbes } from './adapter-documents.ts';
 import { clientError, requestError } from './graphql-errors.ts';
 import type { OperationRequest } from './request.ts';
@@ -82,7 +82,7 @@ export class PersistedDocuments {
 
   /** W27. @throws {GraphQLError} */
   #checkIsOfAdapter({ query, variables, replicated }: OperationRequest): void {
-    if (adapterProbes.has(query) || query === fenceDocument || query === syncDocument) return;
+    if (adapterProbes.has(query) || deviceDocuments.has(query)) return;
     const collection = replicated ?? (adapterCollectionDocuments.has(query) ? variables?.collection : undefined);
     this.#checkCollection(collection);
   }

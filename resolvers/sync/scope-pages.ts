@@ -1,0 +1,152 @@
+/** The pages that bring a device's rows of one scope up to date: the changes since a place, a difference, or all rows. */
+import type { GuardedReplica } from '../../access/live/guarded-replica.ts';
+import { both } from '../../access/sight.ts';
+import type { Digest } from '../../common/comparison/digest.ts';
+import { PayloadTooLargeError } from '../../common/errors.ts';
+import { syncLimits } from '../../common/limits/devices.ts';
+import type { ChangesPage } from '../../replica/changes-page.ts';
+import { sizeOfDocument } from '../../replica/crdt/memory.ts';
+import { each, type Steps } from '../../replica/environment/turns.ts';
+import { decodeToken } from '../../replica/names/causality-token.ts';
+import type { Filter } from '../../replica/query/filters/filter.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import { compare } from './comparison.ts';
+import type { ScopeChange, SyncRow } from './rows.ts';
+import { rowDigester, type Summary } from './summary.ts';
+import type { UnsentRows } from './unsent-rows.ts';
+
+export interface Page {
+  /** Travels with the first of the rows. */
+  readonly note?: Omit<ScopeChange, 'scope'>;
+  readonly rows: UnsentRows;
+  /** The token from which `changes` goes on once the device has all of the page. */
+  readonly place?: string | undefined;
+  /** The same, for a device that has the rows up to a document. */
+  readonly placeAfter?: (id: string) => string | undefined;
+}
+
+/** Yields pages, and `undefined` wherever the work may pause. Returns the last page. */
+export type Pages = Generator<Page | undefined, Page, undefined>;
+
+export interface PagedScope {
+  readonly replica: GuardedReplica;
+  readonly collection: string;
+  readonly filter: Filter | undefined;
+  /** Whether the device compares its rows where no token serves. Otherwise it gets them all again. */
+  readonly compares: boolean;
+  rowOf(document: StoredDocument): SyncRow;
+}
+
+/** A comparison of rows with so little memory would save nothing. */
+const tinyBytes = 4 * 1024;
+
+/** A device with less than this share of the rows loads them all, which resumes at no cost after a cut. */
+const leastShare = 0.1;
+
+const rowsAtOnce = 16;
+
+export function areTiny(documents: Iterable<StoredDocument>): boolean {
+  let bytes = 0;
+  for (const { state } of documents) {
+    bytes += sizeOfDocument(state).memoryBytes;
+    if (bytes > tinyBytes) return false;
+  }
+  return true;
+}
+
+/** The last page of a scope that needs a summary. @param differs see ScopeChange */
+export const differingPage = (differs: number): Page => ({ note: { differs }, rows: new Map() });
+
+/** @param isAnew whether the device wants all rows */
+export function* changedPages(scope: PagedScope, place: string | undefined, isAnew: boolean): Pages {
+  for (let after = place; ; ) {
+    const read = yield* changesOf(scope, after);
+    const isLast = endsPages(read);
+    const mayBegin = !scope.compares || (isAnew && after === undefined) || (isLast && areTiny(read.documents));
+    if (read.initial && !mayBegin) return differingPage(0);
+    if (isLast) return pageOf(read, after);
+    yield pageOf(read, after);
+    after = read.token;
+  }
+}
+
+/** V2. The pages may show several versions, as the edits follow them. @throws {PayloadTooLargeError} */
+export function* comparedPages(scope: PagedScope, summary: Summary): Pages {
+  const digests = new Map<string, Digest>();
+  let read: ChangesPage | undefined;
+  do {
+    // A long search must not look like a dead line.
+    if (read !== undefined) yield { rows: new Map() };
+    read = yield* changesOf(scope, read?.token);
+    if (read.initial) digests.clear();
+    for (const id of read.removed) digests.delete(id);
+    yield* addDigests(digests, read.documents, scope, summary);
+    if (summary.rows < leastShare * digests.size) return yield* allPages(scope);
+    if (digests.size > syncLimits.rows)
+      throw new PayloadTooLargeError('a scope', undefined, syncLimits.rows, 'narrow it with where', 'documents');
+  } while (!endsPages(read));
+  const { missing, surplus, rest } = yield* compare(summary, digests);
+  if (missing.length > (1 - leastShare) * digests.size) return yield* allPages(scope);
+  digests.clear();
+  yield { note: { ...surplus, due: missing.length }, rows: new Map() };
+  // The place does not tell of journaled versions that are read after it.
+  let isLogged = true;
+  for (let start = 0; start < missing.length; start += syncLimits.pageRows) {
+    const ids: Filter = { kind: 'in', path: ['_id'], values: missing.slice(start, start + syncLimits.pageRows) };
+    isLogged &&= !hasJournaled(scope.replica.token);
+    const documents = yield* scope.replica.matching({ ...scope, filter: both(ids, scope.filter) });
+    yield { rows: unsentOf(documents) };
+  }
+  return rest === undefined ? { rows: new Map(), place: isLogged ? read.token : undefined } : differingPage(rest);
+}
+
+/** For a scope that is a live list. */
+export function* comparedList(scope: PagedScope, summary: Summary, documents: readonly StoredDocument[]): Pages {
+  const digests = new Map<string, Digest>();
+  yield* addDigests(digests, documents, scope, summary);
+  const { missing, surplus, rest } = yield* compare(summary, digests);
+  const wanted = new Set(missing);
+  const page = { note: { ...surplus, due: wanted.size }, rows: unsentOf(documents.filter(({ id }) => wanted.has(id))) };
+  if (rest === undefined) return page;
+  yield page;
+  return differingPage(rest);
+}
+
+function* allPages(scope: PagedScope): Pages {
+  yield { note: { due: yield* scope.replica.count(scope) }, rows: new Map() };
+  return yield* changedPages(scope, undefined, true);
+}
+
+function addDigests(
+  digests: Map<string, Digest>,
+  documents: readonly StoredDocument[],
+  { rowOf }: PagedScope,
+  { key }: Summary,
+): Steps<void> {
+  const digestOf = rowDigester(key);
+  return each(documents, (document) => digests.set(document.id, digestOf(rowOf(document))), rowsAtOnce);
+}
+
+const changesOf = ({ replica, collection, filter }: PagedScope, after: string | undefined) =>
+  replica.changes({ collection, filter, after, first: syncLimits.pageRows, isSplit: true });
+
+const endsPages = ({ token }: ChangesPage) => decodeToken(token, 'after').progress?.place === undefined;
+
+const hasJournaled = (token: string) => decodeToken(token, 'after').journaled.size > 0;
+
+function unsentOf(documents: readonly StoredDocument[], removed: readonly string[] = []): UnsentRows {
+  const rows: UnsentRows = new Map(removed.map((id) => [id, { id }]));
+  for (const is of documents) rows.set(is.id, { id: is.id, is });
+  return rows;
+}
+
+function pageOf({ initial, documents, removed, token, tokenUpTo }: ChangesPage, after: string | undefined): Page {
+  // An earlier token does not tell which journaled versions a part of this page has brought.
+  const before = initial || hasJournaled(token) ? undefined : after;
+  return {
+    note: initial ? { initial } : {},
+    rows: unsentOf(documents, removed),
+    place: token,
+    placeAfter: (id) => tokenUpTo?.(id) ?? before,
+  };
+}
