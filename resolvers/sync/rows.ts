@@ -47,6 +47,7 @@ export interface ScopeChange {
 
 /**
  * V34. `LOAD` ends with its first whole version. `LIVE` goes on, but leaves whatever is large to a `LOAD`.
- * Both send small events, from each of which the device can resume.
+ * `LOAD_LIVE` is the first up to that version, and then the second.
+ * All send small events, from each of which the device can resume.
  */
-export type SyncMode = 'LOAD' | 'LIVE';
+export type SyncMode = 'LOAD' | 'LIVE' | 'LOAD_LIVE';

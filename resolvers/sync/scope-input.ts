@@ -62,9 +62,9 @@ function hashesOf(
 }
 
 /** @throws {BadUserInputError} @throws {ReplicaBehindError} */
-async function startOf(scope: ScopeInput, after: SyncToken | undefined, { replica, mode }: SyncSource): Promise<Start> {
+async function startOf(scope: ScopeInput, after: SyncToken | undefined, { replica, isLoad }: SyncSource): Promise<Start> {
   if (scope.summary != null) {
-    if (mode !== 'LOAD') throw new BadUserInputError('summary', 'only a load compares rows: pass `mode: "LOAD"`');
+    if (!isLoad) throw new BadUserInputError('summary', 'only a load compares rows: pass `mode: "LOAD"`');
     return { kind: 'summary', summary: checkedSummary(scope.summary) };
   }
   const token = scope.after == null ? after : decodeSyncToken(scope.after);

@@ -59,7 +59,7 @@ export interface SyncSourceOptions {
 export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener {
   readonly merging = newestOnly;
   readonly replica: GuardedReplica;
-  readonly mode: SyncMode | undefined;
+  mode: SyncMode | undefined;
   readonly #turns: Context['turns'];
   readonly #heap: Context['heap'];
   readonly #keyWatch: Disposable | undefined;
@@ -97,6 +97,10 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     return this.#listener !== undefined;
   }
 
+  get isLoad(): boolean {
+    return this.mode === 'LOAD' || this.mode === 'LOAD_LIVE';
+  }
+
   get hasEnded(): boolean {
     return this.#state === 'ended';
   }
@@ -116,7 +120,7 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     this.#feeds = [...this.#feeds, feed];
     this.#hashes = undefined;
     if (this.isOpen) this.#note({ scope: scope.key, joined: true });
-    else if (this.mode === 'LOAD' && start.kind === 'nothing')
+    else if (this.isLoad && start.kind === 'nothing')
       this.#note({ scope: scope.key, due: await this.#turns.run(feed.count()) });
   }
 
@@ -296,6 +300,7 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     };
     this.#included = this.#expired = undefined;
     this.#sentBytes = 0;
+    if (this.mode === 'LOAD_LIVE') this.mode = 'LIVE';
     return event;
   }
 

@@ -66,7 +66,7 @@ async function sourceOf(args: SyncArguments, context: Context, schema: SyncSchem
   await waitForAfter(replica, after?.version);
   await waitForAfter(replica, args.atLeast);
   const named = namedSyncsOf(replica.keys);
-  const name = args.name == null || mode !== 'LIVE' ? undefined : privateName(context, args.name);
+  const name = args.name == null || mode === 'LOAD' ? undefined : privateName(context, args.name);
   const manifest = schema.asksForManifest ? schema.manifest(args.scopes.map((one) => one.collection)) : undefined;
   const source = new SyncSource(context, {
     client: args.client == null ? undefined : clientHashOf(principal, args.client),
@@ -135,6 +135,6 @@ function checkArguments({ scopes, sent, mutations, atLeast, without }: SyncArgum
 }
 
 function checkedMode(mode: Optional<string>): SyncMode | undefined {
-  if (mode == null || mode === 'LOAD' || mode === 'LIVE') return mode ?? undefined;
-  throw new BadUserInputError('mode', 'must be "LOAD" or "LIVE", or be left out');
+  if (mode == null || mode === 'LOAD' || mode === 'LIVE' || mode === 'LOAD_LIVE') return mode ?? undefined;
+  throw new BadUserInputError('mode', 'must be "LOAD", "LIVE" or "LOAD_LIVE", or be left out');
 }
