@@ -83,7 +83,8 @@ export function addSync(builder: Builder): void {
         manifest: t.arg.string({ description: 'The hash of the manifest that the device has.' }),
         mutations: t.arg.stringList({ description: 'The custom mutations that the manifest should describe.' }),
         mode: t.arg.string({
-          description: 'Asks for small events. `LOAD` ends at a whole version, `LIVE` where much is to load, and `LOAD_LIVE` does both in turn.',
+          description:
+            'Asks for small events. `LOAD` ends at a whole version, `LIVE` where much is to load, and `LOAD_LIVE` does both in turn.',
         }),
         name: t.arg.string({ description: 'A random name, by which `amends` finds a `LIVE` sync.' }),
         amends: t.arg.string({ description: 'Adds `scopes` to the open sync of this name, and then ends.' }),

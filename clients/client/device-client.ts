@@ -112,7 +112,7 @@ export class DeviceClient {
     connection.status.subscribe(() => {
       const status = connection.status.get();
       if (status.isConnected && !this.status.get().isConnected) this.files.lookAgain();
-      this.status.set({ ...status, refused: operationsIn(status.refused) });
+      this.status.set({ ...this.status.get(), ...status, refused: operationsIn(status.refused) });
     });
     connection.onUser((user) => this.#switchTo(user));
     // W6. Writes of other sources wait for the stored operations.
@@ -180,9 +180,9 @@ export class DeviceClient {
       files.userFiles.hurry();
       await mutations.settled();
       await handBack?.settled();
-      await session.catchUp(undefined);
+      await session.catchUps.run(undefined);
       if (!isEmpty() && (await session.until(() => isEmpty() || session.refusal !== undefined)))
-        await session.catchUp(undefined);
+        await session.catchUps.run(undefined);
       if (session.refusal) throw session.refusal;
       if (!files.userFiles.isIdle) await files.idle();
       else if (!session.signal.aborted && isEmpty()) return void (await files.userFiles.settled());
@@ -308,6 +308,7 @@ export class DeviceClient {
     this.#opening.set({ loading: { loaded: 0 } });
     this.#session?.status.close();
     this.#session = undefined;
+    this.#showSyncedAt();
     this.files.follow(undefined);
     const opened: Promise<Opened | undefined> = this.#opened.then(async (former) => {
       await closeSession(former, false);
@@ -315,6 +316,7 @@ export class DeviceClient {
       const next = await this.#open(user, lastSignedIn);
       if (this.#opened !== opened) return next;
       this.#session = next.session;
+      this.#showSyncedAt();
       this.files.follow(next.files.userFiles);
       this.#opening.set({ loading: undefined, error: undefined });
       for (const watch of [...this.#watches.keys()]) this.#start(watch);
@@ -332,6 +334,7 @@ export class DeviceClient {
     const session = new Session({
       ...{ connection, storage, user, device, scopes: this.#scopes, optimistic: this.#optimistic },
       rowsChanged: (changes) => files.rowsChanged(changes),
+      stored: () => this.#showSyncedAt(),
       // The next call opens an empty store.
       cleared: () => {
         if (this.#user !== user) return;
@@ -345,6 +348,11 @@ export class DeviceClient {
     await session.open();
     const handBack = user === nobody ? undefined : new HandBack(session, files.userFiles.store, storage, this.#absence);
     return { session, mutations, files, handBack };
+  }
+
+  #showSyncedAt(): void {
+    const lastSyncedAt = this.#session?.store.copy.syncedAt;
+    if (lastSyncedAt !== this.status.get().lastSyncedAt) this.status.set({ ...this.status.get(), lastSyncedAt });
   }
 
   #start(watch: Watch): void {

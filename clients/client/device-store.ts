@@ -109,8 +109,6 @@ export class DeviceStore {
 
   /** Batches that arrive during a commit share the next. Resolves once the batch is stored and shown, or dropped. */
   take(batch: SyncBatch): Promise<void> {
-    const loaded = batch.changes.reduce((sum, { rows }) => sum + (rows?.length ?? 0), 0);
-    if (this.#options.status.get().loading) this.#status.set({ loading: { loaded } });
     if (this.#batches.push(batch) > 1) return this.#taking;
     this.#taking = this.inTurn(async () => {
       const rest = Math.floor(this.#options.shown.operationCount / operationsPerMillisecond);
@@ -129,12 +127,11 @@ export class DeviceStore {
     });
   }
 
-  /** Call it in a task. */
+  /** Call it in a task, once the sync has let go of the scope. */
   async evict(name: ScopeName): Promise<void> {
     await this.#applyBatches();
     while (this.copy.scopes.some((scope) => nameOf(scope) === name)) {
       await inSlices(this.copy.keepOnly((scope) => nameOf(scope) !== name));
-      this.#replaced();
       await this.#save();
     }
   }
@@ -179,7 +176,6 @@ export class DeviceStore {
       this.#replaced();
     }
     await this.#save();
-    if (this.#batches.length === 0) this.#status.set({ loading: undefined });
   }
 
   *#apply(batches: readonly SyncBatch[]): Steps<void> {
@@ -219,7 +215,6 @@ export class DeviceStore {
 
   #replaced(): void {
     this.#batches.length = 0;
-    this.#status.set({ loading: undefined });
     this.#options.replaced();
   }
 

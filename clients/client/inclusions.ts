@@ -43,6 +43,7 @@ export class Inclusions {
     const queued = [...store.writes.values()].filter(({ state }) => state === 'queued');
     const sent = [...this.#sent(), ...queued].slice(0, syncLimits.operations);
     const release = outbox.hold();
+    this.#release();
     const timer = setTimeout(release, this.#hold);
     this.#release = () => {
       clearTimeout(timer);
@@ -51,7 +52,8 @@ export class Inclusions {
     this.#asked = new Set(sent.map(idempotencyKeyOf));
     this.#awaited = sent.filter(({ state }) => state === 'accepted').map(({ key }) => key);
     const atLeast = this.#awaited.length > 0 ? outbox.token : undefined;
-    const keys = sent.map((write) => ({ key: idempotencyKeyOf(write), since: write.since }));
+    const unanswered = sent.filter(({ state }) => state !== 'accepted');
+    const keys = unanswered.map((write) => ({ key: idempotencyKeyOf(write), since: write.since }));
     return { client: store.client, atLeast, sent: keys };
   }
 

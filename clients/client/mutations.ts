@@ -196,7 +196,10 @@ export class Mutations {
   async #shown(token: string | undefined): Promise<void> {
     const [session, limit] = [this.#session, timeoutSignal(showMilliseconds)];
     if (session.status.get().error) return;
-    await Promise.all([session.catchUp(token, limit), session.queue.isReady() || session.flush(token, limit)]);
+    await Promise.all([
+      session.catchUps.run(token, limit),
+      session.queue.isReady() || session.catchUps.flush(token, limit),
+    ]);
   }
 
   /** W14, W15. */

@@ -1,22 +1,22 @@
 /** One user's device in one tab: it wires the store, the queue, the sync and the other tabs together. */
 import type { OptimisticFunctions } from '../../device/engine.ts';
 import type { RowUpdate } from '../../device/engine-types.ts';
-import { type Connection, newKey } from '../connection/connection.ts';
-import { probes } from '../connection/documents.ts';
+import type { Connection } from '../connection/connection.ts';
 import { type GraphQLAnswerError, RequestError } from '../connection/request-error.ts';
-import { anySignal } from '../connection/signals.ts';
-import { type Status, statusOf } from '../connection/status.ts';
+import { type Status, type SyncStatus, statusOf } from '../connection/status.ts';
 import { guarded } from '../connection/store.ts';
 import type { User } from '../connection/users.ts';
 import { Outbox } from '../outbox/outbox.ts';
 import { WriteStore } from '../outbox/write-store.ts';
 import type { DeviceStorage } from '../storage/storage.ts';
+import { StoredLoad } from '../sync/stored-load.ts';
+import { SyncReader } from '../sync/sync-reader.ts';
+import { type CatchUpMessage, CatchUps } from './catch-ups.ts';
 import { DeviceStore } from './device-store.ts';
 import { Inclusions } from './inclusions.ts';
 import { OperationQueue } from './operation-queue.ts';
 import { type KeyedScope, nameOf, type ScopeName, WantedScopes, type WindowSizes, withoutFiles } from './scopes.ts';
 import { ShownState } from './shown-state.ts';
-import { SyncReader } from './sync-reader.ts';
 import { TabLead } from './tab-lead.ts';
 import { storageOf } from './user-storage.ts';
 
@@ -30,6 +30,8 @@ export interface SessionOptions {
   readonly optimistic: OptimisticFunctions;
   /** Another tab is deleting the user's data. */
   cleared(): void;
+  /** The store may have changed. */
+  stored(): void;
   /** Gets the confirmed rows that changed or left, once they are shown; or none, if only `filesScopes` has changed. */
   rowsChanged?(changes: readonly RowUpdate[]): void;
 }
@@ -39,11 +41,15 @@ type TabMessage =
   | { readonly kind: 'scopes'; readonly declared: readonly ScopeName[]; readonly changed?: ScopeName | undefined }
   | { readonly kind: 'grow'; readonly sizes: WindowSizes }
   | { readonly kind: 'refused'; readonly name: ScopeName; readonly errors: readonly GraphQLAnswerError[] }
-  | { readonly kind: 'catch up' | 'caught up'; readonly id: string; readonly token?: string | undefined }
+  | CatchUpMessage
+  | { readonly kind: 'loading'; readonly loading: SyncStatus['loading'] }
   | { readonly kind: 'cleared' };
 
 /** If the sync has not named an accepted operation by then, as at another linked site, it opens again to ask. */
 const inclusionMilliseconds = 5_000;
+
+/** So often `lastSyncedAt` moves on while nothing changes. */
+const confirmationMilliseconds = 60_000;
 
 export class Session {
   readonly connection: Connection;
@@ -53,6 +59,7 @@ export class Session {
   readonly shown: ShownState;
   readonly queue: OperationQueue;
   readonly store: DeviceStore;
+  readonly catchUps: CatchUps;
   /** Whether the first attempt to sync has brought a manifest, or has failed. */
   hasTried = false;
   readonly #options: SessionOptions;
@@ -60,13 +67,13 @@ export class Session {
   readonly #scopes: WantedScopes;
   readonly #tabs: TabLead<TabMessage>;
   readonly #waiters = new Set<() => void>();
-  /** By id, the tokens for which this tab has asked the leader to catch up. */
-  readonly #asked = new Map<string, string | undefined>();
+  readonly #storage: DeviceStorage;
   /** Undefined in a tab that follows. */
   #reader: SyncReader | undefined;
   /** Ends the subscription by which a tab that follows knows whether it is connected. */
   #following: AbortController | undefined;
-  #batchCount = 0;
+  /** The progress of the leader, for a tab that follows. */
+  #loading: SyncStatus['loading'];
   /** The keys of `filesScopes` at the last call of `rowsChanged`. */
   #filesKeys = '';
   /** A write that caused no event may be the reason for a refusal. A retry then needs a later token. */
@@ -82,6 +89,7 @@ export class Session {
     this.status = status;
     const storage = storageOf(options.storage, user, device, signal);
     const store = new WriteStore(storage, (keys) => this.#tabs.tell({ kind: 'stored', keys }, { mustArrive: true }));
+    this.#storage = storage;
     this.shown = new ShownState(options.optimistic);
     this.queue = new OperationQueue({
       outbox,
@@ -103,13 +111,25 @@ export class Session {
         // Another process may have changed the scopes.
         void this.#followScopes();
       },
-      changed: () => this.#check(),
+      changed: () => {
+        options.stored();
+        this.#check();
+      },
       rowsShown: (changes) => this.#tellRows(changes),
     });
     this.#tabs = new TabLead({
       ...{ storage, signal, name: device },
       changed: () => void this.#leadChanged(),
       hear: (message) => void this.#hear(message),
+    });
+    this.catchUps = new CatchUps({
+      connection,
+      user,
+      signal,
+      store: this.store,
+      tabs: this.#tabs,
+      reader: () => this.#reader,
+      until: (holds, ended) => this.until(holds, ended),
     });
     store.subscribe((changes) => {
       for (const write of changes.values())
@@ -152,9 +172,16 @@ export class Session {
       if (key !== undefined && key === overdue && this.#reader?.isLive) this.#reader.restart();
       overdue = key;
     }, inclusionMilliseconds);
+    let liveAt: number | undefined;
+    const confirming = setInterval(() => {
+      // A line that was dead at the last look has been noticed since.
+      if (liveAt !== undefined && liveAt > (this.store.copy.syncedAt ?? 0)) this.#reader?.confirm(liveAt);
+      liveAt = this.#reader?.isLive ? Date.now() : undefined;
+    }, confirmationMilliseconds);
     signal.addEventListener('abort', () => {
       leave();
       clearInterval(timer);
+      clearInterval(confirming);
     });
     void this.#tabs.claim();
   }
@@ -164,11 +191,12 @@ export class Session {
     if (isCleared) this.#tabs.tell({ kind: 'cleared' });
     this.status.close();
     await this.store.settled();
+    const reader = this.#reader;
     this.#ended.abort();
     this.#closeReader();
     this.#following?.abort();
     this.#check();
-    await Promise.all([this.store.settled(), this.queue.store.saved()]);
+    await Promise.all([this.store.settled(), this.queue.store.saved(), reader?.settled()]);
   }
 
   async lead(): Promise<void> {
@@ -183,7 +211,11 @@ export class Session {
       try {
         await this.#scopes.set(checked, isAdded);
       } finally {
-        if (!this.#scopes.names.includes(name)) await this.store.evict(name);
+        if (!this.#scopes.names.includes(name)) {
+          this.#playRole();
+          this.#reader?.evict(name);
+          await this.store.evict(name);
+        }
         this.#tabs.tell({ kind: 'scopes', declared: this.#options.scopes, changed: name }, { mustArrive: true });
         this.#playRole();
       }
@@ -213,50 +245,6 @@ export class Session {
     });
   }
 
-  /** Resolves once the tab shows all that its replica has now and a token's version, or the sync is refused. */
-  async catchUp(token: string | undefined, given?: AbortSignal): Promise<void> {
-    const [id, done] = [newKey(), new AbortController()];
-    const signal = anySignal([this.signal, done.signal, ...(given ? [given] : [])]);
-    this.#asked.set(id, token);
-    await this.store.settled();
-    if (!this.#tabs.isLeader) this.#tabs.tell({ kind: 'catch up', id, token });
-    while (this.#asked.has(id) && !signal.aborted) {
-      await this.until(() => !this.#asked.has(id) || this.#reader !== undefined, signal);
-      if (this.#reader && (await this.#catchUpAsLeader(this.#reader, token, signal))) break;
-    }
-    this.#asked.delete(id);
-    done.abort();
-    await this.store.settled();
-  }
-
-  /** L32. A probe's event comes behind the sync's. The server makes a further event only once that one has gone. */
-  async #catchUpAsLeader(reader: SyncReader, after: string | undefined, signal: AbortSignal): Promise<boolean> {
-    const isLive = () => this.until(() => this.#reader !== reader || reader.isLive || !!reader.error, signal);
-    reader.hurry();
-    await isLive();
-    for (let [round, count] = [0, -1]; round < 2 && count !== this.#batchCount; round += 1) {
-      count = this.#batchCount;
-      await this.flush(after, signal);
-      await isLive();
-    }
-    await this.store.settled();
-    return this.#reader === reader;
-  }
-
-  /** Resolves once this tab's socket has had all events and patches up to now, and up to a token. */
-  async flush(after: string | undefined, signal: AbortSignal): Promise<void> {
-    const seen = new AbortController();
-    await this.#probe(after, () => seen.abort(), anySignal([signal, this.signal, seen.signal]));
-    seen.abort();
-  }
-
-  async #probe(after: string | undefined, next: () => void, signal: AbortSignal): Promise<void> {
-    const members = () => ({ extensions: { afterLive: true, causality: { token: after } } });
-    const options = { user: this.user, waiting: () => undefined, members };
-    // The sync meets the same refusal, and reports it.
-    await this.connection.follow(probes.token, () => ({}), next, signal, options).catch(() => undefined);
-  }
-
   #check(): void {
     if (this.#needsToken && !this.store.findPending()) {
       this.#needsToken = false;
@@ -269,7 +257,8 @@ export class Session {
     const { sizes } = this.#scopes;
     this.#tabs.tell({ kind: 'scopes', declared: this.#options.scopes });
     if (sizes.length > 0) this.#tabs.tell({ kind: 'grow', sizes });
-    for (const [id, token] of this.#asked) this.#tabs.tell({ kind: 'catch up', id, token });
+    this.catchUps.askAgain();
+    this.#loading = undefined;
     void this.store.inTurn(() => Promise.all([this.store.load(), this.#scopes.load()]));
     await this.store.inTurn(() => this.#playRole());
   }
@@ -291,10 +280,12 @@ export class Session {
     } else if (this.#tabs.isDecided && this.#following === undefined) {
       this.#closeReader();
       this.#following = new AbortController();
-      void this.#probe(undefined, () => undefined, this.#following.signal);
+      void this.catchUps.probe(undefined, () => undefined, this.#following.signal);
     }
     const isLoading = !this.#tabs.isDecided || (!this.#tabs.isLeader && this.store.copy.token === undefined);
-    this.status.set({ error: [...this.#scopes.refused.values()][0], loading: isLoading ? { loaded: 0 } : undefined });
+    const told = this.#tabs.isLeader ? undefined : this.#loading;
+    const [error] = this.#scopes.refused.values();
+    this.status.set({ error, loading: told ?? (isLoading ? { loaded: 0 } : undefined) });
     this.queue.outbox.wake();
     this.#tellRows([]);
   }
@@ -308,13 +299,18 @@ export class Session {
 
   #newReader(): SyncReader {
     const { connection, user, status, store, queue } = this;
-    return new SyncReader({
-      ...{ connection, user, status, copy: store.copy, inclusions: new Inclusions(queue) },
+    const reader = new SyncReader({
+      connection,
+      user,
+      status,
+      copy: store.copy,
+      inclusions: new Inclusions(queue),
+      storedLoad: new StoredLoad(this.#storage, this.#tabs.entry),
+      inTurn: (task) => store.inTurn(task),
+      matcherOf: (scope) => this.shown.engine?.matcherOf(scope),
+      changed: () => this.#check(),
       mutations: Object.keys(this.#options.optimistic),
-      next: (batch) => {
-        this.#batchCount += 1;
-        store.take(batch);
-      },
+      next: (batch) => store.take(batch),
       answered: async (manifest) => {
         if (manifest !== undefined) await store.takeFirstManifest(manifest);
         this.hasTried = true;
@@ -330,6 +326,11 @@ export class Session {
         if (names.length > 0) void this.#followScopes();
       },
     });
+    reader.status.subscribe(() => {
+      const { loading } = reader.status.get();
+      this.#tabs.tell({ kind: 'loading', loading: loading?.loaded ? loading : undefined });
+    });
+    return reader;
   }
 
   #refuse(name: ScopeName, error: RequestError): Promise<void> {
@@ -363,11 +364,13 @@ export class Session {
       case 'refused':
         return await this.#refuse(message.name, new RequestError(message.errors));
       case 'catch up':
-        if (!this.#tabs.isLeader) return;
-        await this.catchUp(message.token);
-        return this.signal.aborted ? undefined : this.#tabs.tell({ kind: 'caught up', id: message.id });
       case 'caught up':
-        return await this.store.inTurn(() => this.#asked.delete(message.id));
+        return await this.catchUps.hear(message);
+      case 'loading':
+        return await this.store.inTurn(() => {
+          this.#loading = message.loading;
+          this.#playRole();
+        });
       case 'cleared':
         return this.#options.cleared();
     }

@@ -48,6 +48,11 @@ export class TabLead<Message extends object> {
     });
   }
 
+  /** The entry that the storage has while this tab leads. */
+  get entry(): { readonly key: string; readonly tab: string } {
+    return { key: leaderKey, tab: this.#tab };
+  }
+
   /** A tab whose storage fails leads all the same. */
   async claim(): Promise<void> {
     await this.#options.storage.update([], () => new Map([[leaderKey, this.#tab]])).catch(() => undefined);

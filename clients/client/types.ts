@@ -48,6 +48,8 @@ export interface RefusedOperation extends RefusedWrite {
 
 export interface ClientStatus extends SyncStatus {
   readonly refused: readonly RefusedOperation[];
+  /** When the rows were last known to be up to date, in milliseconds since 1970. Undefined before the first sync. */
+  readonly lastSyncedAt?: number | undefined;
 }
 
 export interface ClientOptions<Collections = AnyCollections> extends ConnectionOptions {

@@ -96,7 +96,8 @@ export function loadingOf(state: SyncState): SyncStatus['loading'] {
   const { phase, whole } = state;
   const tracks = state.tracks.filter(({ lane }) => lane !== 'dormant');
   const isQuiet = phase.kind === 'live' || (phase.kind === 'opening' && whole.version !== undefined);
-  if (phase.kind === 'refused' || (isQuiet && tracks.every(({ isShown, pieces }) => isShown && !pieces))) return undefined;
+  if (phase.kind === 'refused' || (isQuiet && tracks.every(({ isShown, pieces }) => isShown && !pieces)))
+    return undefined;
   const loaded = tracks.reduce((sum, { received }) => sum + received, 0);
   const counted = tracks.filter(({ isShown, total }) => !isShown || total !== undefined);
   if (counted.length === 0 || counted.some(({ total }) => total === undefined)) return { loaded };

@@ -35,8 +35,11 @@ const rowsAtOnce = 32;
 function formOf(rows: number, { differences, roomBytes }: SummaryOptions): Pick<Summary, 'kind'> & { length: number } {
   const sketch = sketchBytesFor(firstGuess(rows) + margin * differences);
   const filter = filterBytesFor(rows);
-  if (differences === 0 || sketch <= Math.min(costOfFilter(filter), roomBytes)) return { kind: 'sketch', length: sketch };
-  return filter <= roomBytes ? { kind: 'filter', length: filter } : { kind: 'sketch', length: sketchBytesFor(firstGuess(rows)) };
+  if (differences === 0 || sketch <= Math.min(costOfFilter(filter), roomBytes))
+    return { kind: 'sketch', length: sketch };
+  return filter <= roomBytes
+    ? { kind: 'filter', length: filter }
+    : { kind: 'sketch', length: sketchBytesFor(firstGuess(rows)) };
 }
 
 /** @param rows by id */
@@ -62,6 +65,7 @@ export function withRemovedIds({ dropped, kept, ...change }: ScopeChange, sent: 
   const listed = new Set(digestsIn(bytesOfBase64Url(dropped ?? '')));
   const filter = kept === undefined ? undefined : new BloomFilter(bytesOfBase64Url(kept));
   const removed: string[] = [];
-  for (const [id, digest] of sent?.digests ?? []) if (filter ? !filter.mayHave(digest) : listed.has(digest)) removed.push(id);
+  for (const [id, digest] of sent?.digests ?? [])
+    if (filter ? !filter.mayHave(digest) : listed.has(digest)) removed.push(id);
   return removed.length === 0 ? change : { ...change, removed };
 }

@@ -46,7 +46,7 @@ export interface Track {
 /** After so many, the line does not carry the summary that the scope needs. A load gets through any line. */
 const mostRounds = 6;
 
-export const bySummary = (): Resume => ({ kind: 'summary', differences: 0, rounds: 0 });
+export const bySummary = (differences = 0): Resume => ({ kind: 'summary', differences, rounds: 0 });
 
 export const sizeOf = ({ size, first }: KeyedScope): number | undefined => size ?? first;
 
@@ -78,25 +78,29 @@ export function changed(track: Track, change: ScopeChange): Track {
   const { after, due, differs, joined, ...piece } = change;
   const { initial, rows = [], removed = [] } = piece;
   const rowsBefore = initial ? 0 : track.rows;
+  const received = track.received + rows.length;
+  const total = due === undefined ? track.total : track.received + due;
   const isEmpty = Object.keys(piece).length === 1;
   return {
     ...track,
     lane: joined ? 'main' : track.lane,
-    resume: resumeAfter(track, change),
+    resume: resumeAfter(track, change, Math.max(0, (total ?? 0) - received)),
     pieces: isEmpty ? track.pieces : withPiece(initial ? undefined : track.pieces, piece),
-    received: track.received + rows.length,
-    total: due === undefined ? track.total : track.received + due,
+    received,
+    total,
     rows: rowsBefore === undefined ? undefined : rowsBefore + rows.length - removed.length,
   };
 }
 
-function resumeAfter({ resume, scope }: Track, { after, differs, initial, rows, removed }: ScopeChange): Resume {
+/** @param missing how many of the announced rows have not come */
+function resumeAfter({ resume, scope }: Track, change: ScopeChange, missing: number): Resume {
+  const { after, differs, initial, rows, removed } = change;
   if (after) return byToken(after, scope);
   if (differs !== undefined) {
     const rounds = resume.kind === 'summary' ? resume.rounds + 1 : 0;
     return rounds < mostRounds ? { kind: 'summary', differences: differs, rounds } : { kind: 'start' };
   }
   // No former token or summary fits once rows have changed. The same event may bring a new token.
-  if (initial || rows || removed) return bySummary();
+  if (initial || rows || removed) return bySummary(missing);
   return after === null && resume.kind === 'token' ? bySummary() : resume;
 }

@@ -3,7 +3,16 @@ import type { ScopeChange } from '../../resolvers/sync/rows.ts';
 import { type KeyedScope, nameOf, type ScopeName } from '../client/scopes.ts';
 import type { RequestError } from '../connection/request-error.ts';
 import type { HashedManifest } from './batch.ts';
-import { isOpen, isVersionLost, type Phase, type SyncEvent, type SyncState, sideRunsOf, tracksOf, type Whole } from './state.ts';
+import {
+  isOpen,
+  isVersionLost,
+  type Phase,
+  type SyncEvent,
+  type SyncState,
+  sideRunsOf,
+  tracksOf,
+  type Whole,
+} from './state.ts';
 import { bySummary, byToken, changed, type Lane, shownTrack, type Track } from './track.ts';
 
 /** A browser has six connections to a host. Further scopes share the next load. */
@@ -26,7 +35,10 @@ export function restored(state: SyncState, stored: readonly Track[]): SyncState 
   const storedAs = ({ scope }: Track) => stored.find((track) => track.isShown && track.scope.key === scope.key);
   const shown = state.tracks.map((track) => storedAs(track) ?? track);
   const names = new Set(shown.map(({ scope }) => nameOf(scope)));
-  return { ...state, tracks: [...shown, ...stored.filter(({ isShown, scope }) => !isShown && !names.has(nameOf(scope)))] };
+  return {
+    ...state,
+    tracks: [...shown, ...stored.filter(({ isShown, scope }) => !isShown && !names.has(nameOf(scope)))],
+  };
 }
 
 /** @param scopes all that are wanted. Their keys count only for the scopes that are new. */
@@ -54,7 +66,11 @@ export function wanted(state: SyncState, scopes: readonly KeyedScope[]): SyncSta
   }
   for (const scope of byName.values())
     tracks.push({ scope, lane: 'waiting', isShown: false, resume: { kind: 'unseeded' }, received: 0 });
-  const next = moved({ ...state, tracks, left }, ({ lane }) => typeof lane === 'number' && outdated.has(lane), 'waiting');
+  const next = moved(
+    { ...state, tracks, left },
+    ({ lane }) => typeof lane === 'number' && outdated.has(lane),
+    'waiting',
+  );
   if (kind === 'idle') return reopened(moved(next, (track) => isFirstShown(track, next), 'main'));
   const cannotAmend = state.isFormerServer || kind === 'refused';
   const isAdded = next.tracks.some(({ lane }) => lane === 'waiting');
@@ -66,6 +82,16 @@ export function wanted(state: SyncState, scopes: readonly KeyedScope[]): SyncSta
 function isFirstShown({ lane, scope }: Track, { tracks, whole }: SyncState): boolean {
   const isReplaced = (other: Track) => other.lane === 'dormant' && other.scope.collection === scope.collection;
   return lane === 'waiting' && (whole.scopes.length === 0 || tracks.some(isReplaced));
+}
+
+/** A scope is refused, and with it the request that had it. Loads beside the main subscription begin again, too. */
+export function without(state: SyncState, key: unknown): SyncState {
+  const others = state.tracks.filter(({ scope, lane }) => scope.key !== key && lane !== 'dormant');
+  const next = wanted(
+    state,
+    others.map(({ scope }) => scope),
+  );
+  return reopened(moved(next, ({ lane }) => typeof lane === 'number', 'waiting'));
 }
 
 /** The device drops the rows of a scope that is no longer wanted, so that scope cannot wake. */
@@ -126,7 +152,8 @@ export function advanced(state: SyncState, run: number, { hasMore, isLast, token
   const loads = loadsIn(state.phase);
   if (hasMore && isLast) return reopened(state, { kind: 'loading', loads });
   if (hasMore && state.isFormerServer) {
-    const atToken = (track: Track) => (track.lane === 'main' ? { ...track, resume: byToken(token, track.scope) } : track);
+    const atToken = (track: Track) =>
+      track.lane === 'main' ? { ...track, resume: byToken(token, track.scope) } : track;
     return { ...state, phase: { kind: 'receiving' }, tracks: state.tracks.map(atToken) };
   }
   if (hasMore) return state.phase.kind === 'loading' ? state : { ...state, phase: { kind: 'receiving' } };
@@ -152,11 +179,15 @@ export function lost(state: SyncState, run: number, refusal: RequestError | unde
 /** A large summary may be what the line cannot carry. The answer to a small summary then counts as a round. */
 function withSmallSummary(track: Track): Track {
   const { resume } = track;
-  return resume.kind === 'summary' && resume.differences > 0 ? { ...track, resume: { ...resume, differences: 0 } } : track;
+  return resume.kind === 'summary' && resume.differences > 0
+    ? { ...track, resume: { ...resume, differences: 0 } }
+    : track;
 }
 
 function withoutTokens(state: SyncState): SyncState {
-  const tracks = state.tracks.map((track) => (track.resume.kind === 'token' ? { ...track, resume: bySummary() } : track));
+  const tracks = state.tracks.map((track) =>
+    track.resume.kind === 'token' ? { ...track, resume: bySummary() } : track,
+  );
   const next = { ...state, tracks, whole: { scopes: state.whole.scopes, token: undefined } };
   return moved(next, ({ lane }) => lane !== 'main' && lane !== 'dormant', 'waiting');
 }
@@ -177,7 +208,13 @@ function withOneToken(state: SyncState): SyncState {
   if (tokens.size <= 1 && !tokens.has(undefined)) return next;
   const reset = ({ scope, lane, isShown }: Track): Track => {
     const shown = whole.scopes.find(({ key }) => key === scope.key);
-    return { scope, lane, isShown, received: 0, resume: shown && whole.token ? byToken(whole.token, shown) : { kind: 'start' } };
+    return {
+      scope,
+      lane,
+      isShown,
+      received: 0,
+      resume: shown && whole.token ? byToken(whole.token, shown) : { kind: 'start' },
+    };
   };
   return { ...next, tracks: next.tracks.map(reset) };
 }

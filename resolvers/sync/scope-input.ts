@@ -62,7 +62,11 @@ function hashesOf(
 }
 
 /** @throws {BadUserInputError} @throws {ReplicaBehindError} */
-async function startOf(scope: ScopeInput, after: SyncToken | undefined, { replica, isLoad }: SyncSource): Promise<Start> {
+async function startOf(
+  scope: ScopeInput,
+  after: SyncToken | undefined,
+  { replica, isLoad }: SyncSource,
+): Promise<Start> {
   if (scope.summary != null) {
     if (!isLoad) throw new BadUserInputError('summary', 'only a load compares rows: pass `mode: "LOAD"`');
     return { kind: 'summary', summary: checkedSummary(scope.summary) };

@@ -4,6 +4,7 @@ import { storedKeyOf } from '../../access/operation-keys.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import { syncLimits } from '../../common/limits/devices.ts';
 import { memoized } from '../../common/memoized.ts';
+import { definedFields } from '../../definitions/values.ts';
 import { each } from '../../replica/environment/turns.ts';
 import { decodeToken } from '../../replica/names/causality-token.ts';
 import type { Context } from '../context.ts';
@@ -104,6 +105,9 @@ async function amend(given: string, args: SyncArguments, context: Context, schem
   checkArguments({ scopes });
   if (args.manifest != null && schema.manifest(scopes.map(({ collection }) => collection)))
     throw refusal('these scopes need another manifest');
+  // L81. Only the opening request decides whether events are compressed, and an edge has the values of its order.
+  if (args.scopes.some(({ collection, orderBy }) => orderBy != null && ordersBySecret(context, collection, orderBy)))
+    throw refusal('a window in the order of a guarded field cannot join');
   named.delete(name);
   source.remove(without);
   for (const scope of args.scopes) await addScope(source, scope, undefined, context, schema);
@@ -113,6 +117,13 @@ async function amend(given: string, args: SyncArguments, context: Context, schem
     mode: 'LOAD',
     opening: { keySalt: undefined, manifest: undefined },
   });
+}
+
+function ordersBySecret({ definitions }: Context, collection: string, orderBy: unknown): boolean {
+  const definition = definitions.get(collection);
+  const order = JSON.stringify(orderBy);
+  const fields = definition ? definedFields(definition) : [];
+  return fields.some(({ path, field }) => field.read !== undefined && order.includes(`"${path[0]}`));
 }
 
 function checkArguments({ scopes, sent, mutations, atLeast, without }: SyncArguments): void {

@@ -108,7 +108,7 @@ export const folders: readonly Folder[] = [
   { path: 'resolvers/', packages: ['graphql'] },
   { path: 'resolvers/typed/', packages: ['graphql'] },
   { path: 'resolvers/undo/', packages: nothing },
-  { path: 'resolvers/sync/', packages: ['graphql'] },
+  { path: 'resolvers/sync/', packages: ['graphql', 'zod'] },
   { path: 'device/', packages: ['graphql'], seenBy: ['device/', 'clients/sync/', 'clients/client/'] },
   { path: 'clients/client/scopes.ts', seenBy: ['clients/'] },
   { path: 'clients/sync/', seenBy: ['clients/sync/', 'clients/client/'] },

@@ -1,0 +1,103 @@
+/** Waits until a tab shows all that its replica has. A tab that follows asks the leader. */
+import { type Connection, newKey } from '../connection/connection.ts';
+import { probes } from '../connection/documents.ts';
+import { anySignal } from '../connection/signals.ts';
+import type { User } from '../connection/users.ts';
+import type { SyncReader } from '../sync/sync-reader.ts';
+import type { DeviceStore } from './device-store.ts';
+
+export interface CatchUpMessage {
+  readonly kind: 'catch up' | 'caught up';
+  readonly id: string;
+  readonly token?: string | undefined;
+}
+
+export interface CatchUpsOptions {
+  readonly connection: Connection;
+  readonly user: User;
+  readonly signal: AbortSignal;
+  readonly store: DeviceStore;
+  readonly tabs: { readonly isLeader: boolean; tell(message: CatchUpMessage): void };
+  /** Undefined in a tab that follows. */
+  reader(): SyncReader | undefined;
+  /** @see Session.until */
+  until(holds: () => boolean, signal: AbortSignal): Promise<boolean>;
+}
+
+export class CatchUps {
+  readonly #options: CatchUpsOptions;
+  /** By id, the tokens for which this tab has asked the leader to catch up. */
+  readonly #asked = new Map<string, string | undefined>();
+
+  constructor(options: CatchUpsOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Resolves once the tab shows all that its replica has now, or the sync is refused.
+   * @param token a version to wait for, too. Without it, the tab waits for the scopes that are still loading.
+   */
+  async run(token: string | undefined, given?: AbortSignal): Promise<void> {
+    const { store, tabs, reader, until } = this.#options;
+    const id = newKey();
+    const done = new AbortController();
+    const signal = anySignal([this.#options.signal, done.signal, ...(given ? [given] : [])]);
+    this.#asked.set(id, token);
+    await store.settled();
+    if (!tabs.isLeader) tabs.tell({ kind: 'catch up', id, token });
+    while (this.#asked.has(id) && !signal.aborted) {
+      await until(() => !this.#asked.has(id) || reader() !== undefined, signal);
+      const own = reader();
+      if (own && (await this.#asLeader(own, token, signal))) break;
+    }
+    this.#asked.delete(id);
+    done.abort();
+    await store.settled();
+  }
+
+  /** Resolves once this tab's socket has had all events and patches up to now, and up to a token. */
+  async flush(after: string | undefined, signal: AbortSignal): Promise<void> {
+    const seen = new AbortController();
+    await this.probe(after, () => seen.abort(), anySignal([signal, this.#options.signal, seen.signal]));
+    seen.abort();
+  }
+
+  async probe(after: string | undefined, next: () => void, signal: AbortSignal): Promise<void> {
+    const { connection, user } = this.#options;
+    const members = () => ({ extensions: { afterLive: true, causality: { token: after } } });
+    const options = { user, waiting: () => undefined, members };
+    // The sync meets the same refusal, and reports it.
+    await connection.follow(probes.token, () => ({}), next, signal, options).catch(() => undefined);
+  }
+
+  /** For a new leader. */
+  askAgain(): void {
+    for (const [id, token] of this.#asked) this.#options.tabs.tell({ kind: 'catch up', id, token });
+  }
+
+  async hear({ kind, id, token }: CatchUpMessage): Promise<void> {
+    const { store, tabs, signal } = this.#options;
+    if (kind === 'caught up') return await store.inTurn(() => this.#asked.delete(id));
+    if (!tabs.isLeader) return;
+    await this.run(token);
+    if (!signal.aborted) tabs.tell({ kind: 'caught up', id });
+  }
+
+  /** L32. A probe's event comes behind the sync's. The server makes a further event only once that event has gone. */
+  async #asLeader(own: SyncReader, after: string | undefined, signal: AbortSignal): Promise<boolean> {
+    const { store, reader, until } = this.#options;
+    const isLive = () => own.isLive && (after !== undefined || own.hasAllScopes);
+    const live = () => until(() => reader() !== own || isLive() || own.error !== undefined, signal);
+    own.hurry();
+    await live();
+    for (let round = 0; round < 2; round += 1) {
+      const { whole } = own;
+      await this.flush(after, signal);
+      await live();
+      if (own.whole === whole) break;
+    }
+    if (reader() === own && after === undefined && !signal.aborted) own.confirm(Date.now());
+    await Promise.all([store.settled(), own.settled()]);
+    return reader() === own;
+  }
+}

@@ -1,0 +1,125 @@
+/**
+ * Makes the attempts of one run, until its signal ends them.
+ * V34. A load takes a compressed request of its own. It takes the socket only where such requests do not pass.
+ */
+import type { Connection } from '../connection/connection.ts';
+import { probes } from '../connection/documents.ts';
+import { pause } from '../connection/pause.ts';
+import { BlockedError, isServerFault, RequestError } from '../connection/request-error.ts';
+import { RateLimit, Refusals } from '../connection/retry-after.ts';
+import { anySignal, timeoutSignal } from '../connection/signals.ts';
+import type { User } from '../connection/users.ts';
+import type { SyncEvent } from './state.ts';
+import type { SyncRequest, Way } from './sync-request.ts';
+
+export interface AskedSync extends SyncRequest {
+  /** Resolves when the next event may come. */
+  take(event: SyncEvent): Promise<void>;
+}
+
+export interface SyncRun {
+  readonly connection: Connection;
+  readonly user: User;
+  readonly signal: AbortSignal;
+  needsSocket(): boolean;
+  /** Begins an attempt. */
+  ask(way: Way): Promise<AskedSync>;
+  /** The attempt has ended early. @param refusal if the server gave one */
+  lost(refusal: RequestError | undefined): void;
+  waiting(error: RequestError): void;
+  /** Ends the pause before the next attempt. */
+  hurry(): AbortSignal;
+}
+
+interface SyncData {
+  readonly sync: SyncEvent;
+}
+
+const extensions = { causality: false };
+
+/** After so many requests in a row without an event, a socket that answers takes the load. */
+const mostSilentRequests = 2;
+
+const probeMilliseconds = 5_000;
+
+/** @throws {RequestError} a final error */
+export async function runSync(run: SyncRun): Promise<void> {
+  const { connection, user, signal } = run;
+  // The connection keeps the user's rate limit itself.
+  const refusals = new Refusals(new RateLimit(), run.waiting);
+  // The socket opens during a load, and so is ready for what follows.
+  if (!run.needsSocket())
+    void connection.follow(probes.token, () => ({}), ignore, signal, { user, waiting: ignore }).catch(ignore);
+  for (let failures = 0; !signal.aborted; ) {
+    await refusals.passed(failures, signal);
+    const outcome = run.needsSocket() ? 'unavailable' : await overHttp(run, refusals);
+    failures = outcome === 'advanced' ? 0 : failures + 1;
+    if (outcome === 'advanced' || signal.aborted) continue;
+    const isSilent = outcome === 'silent' && failures >= mostSilentRequests;
+    const takesSocket = outcome === 'unavailable' || (isSilent && (await socketAnswers(run)));
+    if (takesSocket && (await overSocket(run))) failures = 1;
+    await pause(failures - 1, signal, run.hurry());
+  }
+}
+
+async function overHttp(run: SyncRun, refusals: Refusals): Promise<'advanced' | 'silent' | 'refused' | 'unavailable'> {
+  const { connection, user, signal, waiting } = run;
+  const { take, ...request } = await run.ask('http');
+  let hasAdvanced = false;
+  const next = ({ sync }: SyncData) => {
+    hasAdvanced ||= sync.changes.some(({ rows, patches, removed }) => rows ?? patches ?? removed);
+    refusals.end();
+    return take(sync);
+  };
+  try {
+    const outcome = await connection.bulk({ ...request, extensions }, next, { user, signal, waiting });
+    if (outcome === 'unavailable') return outcome;
+    if (!hasAdvanced) run.lost(undefined);
+  } catch (error) {
+    const refusal = error instanceof RequestError ? error : undefined;
+    const isBlocked = error instanceof BlockedError;
+    if (refusal && !refusal.isTemporary && !isBlocked) throw refusal;
+    if (refusal && (isBlocked || isServerFault(refusal))) waiting(refusal);
+    else if (refusal) refusals.met(refusal);
+    run.lost(refusal);
+    if (refusal) return 'refused';
+  }
+  return hasAdvanced ? 'advanced' : 'silent';
+}
+
+/** A load tries a request again once the socket is lost. @returns whether an event has come */
+async function overSocket(run: SyncRun): Promise<boolean> {
+  const { connection, user, waiting, hurry } = run;
+  const ended = new AbortController();
+  let asked: AskedSync | undefined;
+  let hasAdvanced = false;
+  const variables = async () => {
+    asked = await run.ask('socket');
+    return asked.variables;
+  };
+  const next = ({ sync }: SyncData) => {
+    hasAdvanced = true;
+    void asked?.take(sync);
+  };
+  const lost = (refusal?: RequestError) => {
+    run.lost(refusal);
+    if (!run.needsSocket() && refusal === undefined) ended.abort();
+  };
+  // Each attempt names its document, as it may reach another release.
+  const members = () => ({ query: asked?.query, extensions });
+  await connection.follow('', variables, next, anySignal([run.signal, ended.signal]), {
+    user,
+    lost,
+    waiting,
+    hurry,
+    members,
+  });
+  return hasAdvanced;
+}
+
+function socketAnswers({ connection, signal }: SyncRun): Promise<boolean> {
+  const ended = anySignal([signal, timeoutSignal(probeMilliseconds)]);
+  return connection.send(probes.typename, {}, ended).then(Boolean, () => false);
+}
+
+const ignore = (): void => {};
