@@ -1,9 +1,12 @@
 /** V46. One run of a subscription over a request of its own, whose results come as compressed frames. */
 import { bulkType } from '../../common/bulk-format.ts';
+import { bulkLimits } from '../../common/limits/bulk.ts';
+import { lineLimits } from '../../common/limits/lines.ts';
+import { utf8Length } from '../../common/utf8.ts';
 import type { Address } from './address.ts';
 import { BulkReader, type NextChunk } from './bulk-reader.ts';
 import type { Endpoint, Waiting } from './endpoint.ts';
-import { authorizationOf, type Fetch, failureOf, parsed } from './http.ts';
+import { type Fetch, failureOf, parsed, post } from './http.ts';
 import { jsonFieldsOf } from './json.ts';
 import { nextTask, sliceMilliseconds } from './next-task.ts';
 import type { Reachability } from './reachability.ts';
@@ -12,6 +15,7 @@ import { firstResponseBytes, nextResponseBytes, type Transfer } from './response
 import { type RateLimit, Refusals } from './retry-after.ts';
 import { anySignal, throwIfAborted } from './signals.ts';
 import type { User, Users } from './users.ts';
+import type { WatchedRequest } from './watchdog.ts';
 
 export interface BulkOperation {
   readonly query: string;
@@ -43,20 +47,19 @@ interface BulkParts {
 class Attempt implements Transfer {
   bytes = 0;
   longestSilenceMilliseconds = 0;
-  readonly cut = new AbortController();
-  readonly #patience: number;
+  readonly #watched: WatchedRequest;
 
-  constructor(failures: number) {
-    this.#patience = 15_000 * 2 ** Math.min(failures, 4);
+  constructor(watched: WatchedRequest) {
+    this.#watched = watched;
   }
 
-  async wait<Value>(arrival: Promise<Value>, sentBytes = 0): Promise<Value> {
+  async wait<Value>(arrival: Promise<Value>): Promise<Value> {
     const begun = performance.now();
-    const timer = setTimeout(() => this.cut.abort(), this.#patience + sentBytes / 2);
     try {
-      return await arrival;
+      const value = await arrival;
+      this.#watched.heard();
+      return value;
     } finally {
-      clearTimeout(timer);
       this.longestSilenceMilliseconds = Math.max(this.longestSilenceMilliseconds, performance.now() - begun);
     }
   }
@@ -81,7 +84,7 @@ class Attempt implements Transfer {
 export class Bulk {
   readonly #parts: BulkParts;
   #responseBytes = firstResponseBytes();
-  #failures = 0;
+  #stalls = 0;
 
   constructor(parts: BulkParts) {
     this.#parts = parts;
@@ -117,16 +120,12 @@ export class Bulk {
     if (user !== undefined && signedIn.user !== user) throw notSignedIn();
     const body = this.#bodyOf(operation);
     const url = endpoint.address;
-    const attempt = new Attempt(this.#failures);
-    const unwatch = reachability.watch(() => attempt.cut.abort());
+    const watched = this.#watch(utf8Length(body));
+    const attempt = new Attempt(watched);
+    const unwatch = reachability.watch(() => watched.end());
     try {
-      const headers = {
-        accept: bulkType,
-        'content-type': 'application/json',
-        ...authorizationOf(signedIn.accessToken),
-      };
-      const init = { method: 'POST', headers, body, signal: anySignal([signal, attempt.cut.signal]) };
-      const response = await attempt.wait(fetch(url.href, init), body.length);
+      const request = { fetch, url, body, accessToken: signedIn.accessToken, headers: { accept: bulkType } };
+      const response = await attempt.wait(post({ ...request, signal: anySignal([signal, watched.signal]) }));
       const reader = new BulkReader(attempt.chunksOf(response));
       if (!(await reader.begin())) {
         this.#checkRefusal(url, response, await reader.refusal());
@@ -134,7 +133,7 @@ export class Bulk {
       }
       for (let json = await reader.next(); json !== undefined; json = await reader.next()) {
         const result = JSON.parse(json);
-        this.#failures = 0;
+        this.#stalls = 0;
         reachability.answered();
         if (result.errors) throw new RequestError(result.errors);
         yield result;
@@ -144,13 +143,20 @@ export class Bulk {
       endpoint.leave(url);
       if (error instanceof RequestError) refusals.met(error);
       else reachability.lost();
-      if (attempt.cut.signal.aborted) this.#failures += 1;
+      if (watched.hasStalled) this.#stalls += 1;
       throw error;
     } finally {
       unwatch();
-      attempt.cut.abort();
+      watched.end();
       if (!signal.aborted) this.#responseBytes = nextResponseBytes(this.#responseBytes, attempt);
     }
+  }
+
+  #watch(bytes: number): WatchedRequest {
+    const stalls = this.#stalls;
+    const uploadMilliseconds = (1_000 * bytes) / lineLimits.slowestBytesPerSecond;
+    const mostMilliseconds = (bulkLimits.silentMilliseconds + uploadMilliseconds) * 2 ** stalls;
+    return this.#parts.endpoint.watchdog.watch({ bytes, stalls, mostMilliseconds });
   }
 
   #bodyOf({ query, variables, extensions }: BulkOperation): string {

@@ -6,4 +6,6 @@ export const bulkLimits = {
   bufferedMilliseconds: 6_000,
   /** The smallest response that a device asks for: four seconds at 32 kbit/s. */
   leastResponseBytes: 16 * kibibyte,
+  /** A silent response is asked for again, smaller. This time is above the interval of pings, and doubles each time. */
+  silentMilliseconds: 15_000,
 } as const;

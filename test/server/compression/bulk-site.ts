@@ -63,10 +63,10 @@ export class Load {
     this.#scopes = [{ key: 'all', collection }];
   }
 
-  async attempt(): Promise<string> {
+  async attempt(extensions?: object): Promise<string> {
     this.attempts += 1;
     const { signal } = this.#whole;
-    const operation = { query: syncDocument, variables: { scopes: this.#scopes, after: this.#after } };
+    const operation = { query: syncDocument, variables: { scopes: this.#scopes, after: this.#after }, extensions };
     const take = ({ sync }: Synced) => {
       this.rows.push(...sync.changes.flatMap(({ rows = [] }) => rows));
       this.#after = sync.token;

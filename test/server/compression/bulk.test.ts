@@ -97,11 +97,20 @@ it('V46: outlasts a slow line, and gives up on a silent line', async () => {
   const connection = connectionTo(line, token);
   expect(await new Load(connection).attempt()).toBe('whole');
 
-  void line.freezeAfter(10_000);
   const outcome = new Load(connection).attempt().catch(() => 'lost');
+  await world.pass(5_000);
+  line.hang();
 
-  expect(await world.within(40_000, outcome)).toBe('lost');
+  expect(await world.within(30_000, outcome)).toBe('lost');
   expect(connection.status.get().isConnected).toBe(false);
+});
+
+it('V46: a request of 700 kB gets through 32 kbit/s', async () => {
+  const { server, token } = await openSite({ notes: 1 });
+  const line = World.present.openLine(server);
+  line.limit(4_000);
+
+  expect(await new Load(connectionTo(line, token)).attempt({ padding: 'x'.repeat(700_000) })).toBe('whole');
 });
 
 it('V48: a fetch without streams gets all rows, at 32 kbit/s with a cut each minute', async () => {

@@ -31,7 +31,7 @@ async function firstFrame(query: string, scope: object, change?: object) {
   let body = Buffer.alloc(0);
   const reader = new BulkReader(async () => {
     const chunk = (await stream?.read())?.value;
-    body = Buffer.concat([body, chunk]);
+    if (chunk) body = Buffer.concat([body, chunk]);
     return chunk;
   });
   await reader.begin();
