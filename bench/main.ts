@@ -17,7 +17,7 @@ const benches: Readonly<Record<string, Needs>> = {
   console: { programs: ['chromium'], folders: ['console'], build: 'console' },
   crdt: {},
   crowd: {},
-  device: { programs: ['chromium'], folders: ['test/clients'] },
+  device: { programs: ['chromium', 'redis-server'], folders: ['test/clients'] },
   history: { programs: ['redis-server'] },
   live: {},
   plans: {},

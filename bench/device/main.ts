@@ -3,6 +3,8 @@
  * Options: `--rows N,N`, `--runs N`, `--limit SECONDS` for one step, and `--only NAME,NAME` (prints, and leaves the guide
  * alone) with the names `client`, `zero` and `tanstack`. `--part lists` measures only that, and `--part field` only
  * field-app.ts, with `--photos N` and `--documents N`.
+ * The parts `load`, `lines`, `returns` and `tasks` measure the sync beside the former release, whose name is `release`.
+ * They run once, at the largest size of `--rows`; `lines` always has 3,000 rows.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,6 +22,11 @@ import { serveBundle } from './bundle.ts';
 import { measureFieldApp } from './field-app.ts';
 import { memberOf, rowsOf } from './rows.ts';
 import { edits, type Figures, figureNames, measure, queueSeconds } from './run.ts';
+import { load } from './sync/load.ts';
+import { runPart } from './sync/part.ts';
+import { returns } from './sync/returns.ts';
+import { lines } from './sync/slow-lines.ts';
+import { tasks } from './sync/tasks.ts';
 
 const { values: options } = parseArgs({
   options: {
@@ -35,7 +42,11 @@ const { values: options } = parseArgs({
 const isChosen = (name: string) => options.only?.split(',').includes(name) ?? true;
 const [sizes, runs, limitSeconds] = [options.rows.split(',').map(Number), Number(options.runs), Number(options.limit)];
 if (!sizes.every((size) => size >= 8_000)) throw new RangeError('--rows must be at least 8000, to fill all lists');
-if (![undefined, 'lists', 'field'].includes(options.part)) throw new RangeError('--part must be lists or field');
+const syncParts = { load, lines, returns, tasks };
+const parts = ['lists', 'field', ...Object.keys(syncParts)];
+if (![undefined, ...parts].includes(options.part)) throw new RangeError(`--part must be one of ${parts.join(', ')}`);
+const defaultParts = options.only === undefined ? parts : ['lists'];
+const chosenParts = options.part === undefined ? defaultParts : [options.part];
 
 /** Each run has a member of its own, and so a full rate limit. */
 const members = 3 * sizes.length * runs;
@@ -113,18 +124,20 @@ The peers send a queue only at the first size.
 
 TanStack DB uses [Tideline's adapter](../clients/tanstack.md), with its automatic indexes, at the same server, whose rate limit slows its load of 100,000 rows. Zero has PostgreSQL, one sync worker, and the same rule in its query and its mutator.
 It preloads the issues, and its lists are local queries that cost its server nothing. By default it refuses writes after a minute offline, so that time is raised. It stores rows and
-writes in the background, which no time here waits for. Neither server compresses WebSockets by default, and Tideline compresses the HTTP pages of TanStack DB.
+writes in the background, which no time here waits for. Neither server compresses WebSockets by default, and Tideline compresses a first load, which travels over HTTP.
 \`npm ci --prefix bench/crowd/zero\` installs Zero.`;
 
 const folder = mkdtempSync(join(tmpdir(), 'tideline-bench-'));
 try {
-  if (options.part !== 'field') {
+  if (chosenParts.includes('lists')) {
     if (isChosen('client') || isChosen('tanstack')) await measureOurs(folder);
     if (isChosen('zero')) await measureZero();
     publish('GraphQL on the device', [...tables(), ...notes, '## Method', '', method]);
   }
-  if (options.part === 'field' || (options.part === undefined && options.only === undefined))
+  if (chosenParts.includes('field'))
     publish('A field app', await measureFieldApp(folder, Number(options.photos), Number(options.documents)));
+  for (const [name, part] of Object.entries(syncParts))
+    if (chosenParts.includes(name)) await runPart(part, name === 'lines' ? 3_000 : Math.max(...sizes), isChosen);
 } finally {
   rmSync(folder, { recursive: true });
 }

@@ -10,6 +10,7 @@ import type { Backend } from './backends.ts';
 import { type Edit, issueId } from './lists.ts';
 import type { Board, Visit } from './page.ts';
 import { expectedLists, workspaceOf } from './rows.ts';
+import { untilStored, watchStorage } from './stored.ts';
 
 export const figureNames = {
   title: 'a new title, until 20 watches show it (ms)',
@@ -41,19 +42,6 @@ export interface Run {
 export const queueSeconds = 20;
 export const edits = { warmUp: 4, measured: 20 };
 
-/** Clients store in the background, Zero up to 1.5 s later, and no API says when they are done. */
-const watchStorage = `{
-  let [open, last] = [0, 0];
-  const { transaction } = IDBDatabase.prototype;
-  IDBDatabase.prototype.transaction = function (...args) {
-    const made = transaction.apply(this, args);
-    open += 1;
-    for (const end of ['complete', 'abort']) made.addEventListener(end, () => ([open, last] = [open - 1, Date.now()]));
-    return made;
-  };
-  globalThis.isStored = (since) => open === 0 && Date.now() > Math.max(last + 300, since + 1600);
-}`;
-
 async function openPage({ context }: Browser, pageUrl: string, visit: Visit, isOnline: boolean) {
   const page = await context.newPage();
   page.on('pageerror', (error) => console.error(error));
@@ -63,7 +51,7 @@ async function openPage({ context }: Browser, pageUrl: string, visit: Visit, isO
   const board = await page.evaluateHandle<Board>(
     `const board = openBoard(${JSON.stringify(visit)}); globalThis.shown = board.show(${isOnline}); board`,
   );
-  const stored = () => page.waitForFunction(`isStored(${Date.now()})`, undefined, { polling: 100, timeout: 0 });
+  const stored = () => untilStored(page);
   return { board, stored, milliseconds: await page.evaluate<number>('shown') };
 }
 
