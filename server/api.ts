@@ -164,6 +164,8 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     logger,
     elapsed,
     now: timers.now,
+    random: system.random,
+    openChannel: parts.store.openPresenceChannel,
     maximumSockets: system.maximumSockets ?? socketLimits.sockets,
     admissions,
     turns: replica.turns,

@@ -91,8 +91,8 @@ export class DeviceClient {
   constructor(options: Options) {
     this.#scopes = [...new Set((options.sync ?? []).map(checkedName))];
     if (this.#scopes.length > syncLimits.scopes) throw tooManyScopes();
-    if (options.webSocketImpl === undefined && typeof WebSocket === 'undefined')
-      throw badInput("webSocketImpl: this platform has no WebSocket: pass that of the package 'ws'");
+    if (options.webSocketImpl != null && typeof options.webSocketImpl !== 'function')
+      throw badInput("webSocketImpl: pass a class, such as the WebSocket of the package 'ws'");
     if (options.accessToken !== undefined && typeof options.accessToken !== 'function')
       throw badInput('accessToken: pass a function that returns the token');
     this.#fileCacheBytes = options.fileCacheBytes ?? deviceFileLimits.cacheBytes;

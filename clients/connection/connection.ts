@@ -1,5 +1,5 @@
 /**
- * A client's connection to a site: requests over HTTP, and live queries over one WebSocket. Both go on after
+ * A client's connection to a site: requests over HTTP, and live queries over one socket. Both go on after
  * lost connections and restarts of servers, at any replica. A request is only ever sent with a token of the
  * user who made it.
  */
@@ -38,7 +38,7 @@ export interface ConnectionOptions {
    * adapter runs, to notice another user.
    */
   readonly accessToken?: () => string | undefined | Promise<string | undefined>;
-  /** For Node 20, which has no WebSocket: that of the package ws. */
+  /** For Node 20, which has no WebSocket: that of the package ws. Without it, live queries use HTTP. */
   readonly webSocketImpl?: unknown;
   /** Sends all HTTP requests. By default, the platform's `fetch`. */
   readonly fetch?: Fetch | undefined;
@@ -72,6 +72,7 @@ export class Connection {
   readonly #options: ConnectionOptions;
   readonly #reachability = new Reachability((isConnected) => {
     if (isConnected) this.watchdog.alive();
+    if (isConnected && !this.status.get().isConnected) this.#subscriptions.hurry();
     statusOf(this).setConnected(isConnected);
   });
   readonly #rateLimit = new RateLimit();
@@ -89,7 +90,7 @@ export class Connection {
       identify: (accessToken) => this.#endpoint.identify(accessToken),
       changed: () => {
         this.#rateLimit.lift();
-        void this.#subscriptions.closeSocket();
+        this.#subscriptions.closeSocket();
       },
       steady: (claims) => this.#subscriptions.useClaims(claims),
     });
@@ -105,6 +106,7 @@ export class Connection {
       users: this.#users,
       rateLimit: this.#rateLimit,
       reachability: this.#reachability,
+      fetch: this.fetch,
       clock: clockOf(this),
       webSocketImpl: options.webSocketImpl,
     });
@@ -328,12 +330,12 @@ export class Connection {
     throw failureOf(url, response, parsed(text));
   }
 
-  /** Closes the WebSocket, and stops looking at the token. */
+  /** Closes the socket, and stops looking at the token. */
   async dispose(): Promise<void> {
     this.#lifetime.abort();
     this.#lifetime = new AbortController();
     this.#users.dispose();
-    await this.#subscriptions.closeSocket();
+    this.#subscriptions.closeSocket();
     this.#reachability.dispose();
   }
 }

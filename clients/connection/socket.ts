@@ -1,21 +1,27 @@
-/** The WebSocket of one user. The server keeps the identity that opened it, so the next user gets another. */
+/**
+ * The operations of one user, on a wire that is open while any of them runs. The server keeps the identity that opened
+ * a wire, so the next user gets another socket.
+ */
 
 import type { FormattedExecutionResult } from 'graphql';
-import { type Client, CloseCode, createClient } from 'graphql-ws/client';
+import { CloseCode, type Message, MessageType } from 'graphql-ws/client';
+import { brokenOff } from '../../common/tunnel-format.ts';
 import type { Address } from './address.ts';
-import type { DeviceClock } from './device-clock.ts';
-import { authorizationOf } from './http.ts';
 import type { Reachability } from './reachability.ts';
-import { BlockedError, finalErrors, type GraphQLAnswerError, RequestError } from './request-error.ts';
+import { BlockedError, finalErrors, RequestError } from './request-error.ts';
+import type { Dialer, Target } from './wires/dialer.ts';
+import { isAnswer, isVerdict } from './wires/race.ts';
+import type { Ending, Wire } from './wires/wire.ts';
 
 export interface SocketOptions {
   address(): Address;
   /** The connection to this address is lost. */
-  lost(address: Address | undefined): void;
+  lost(address: Address): void;
+  /** The server has acknowledged a wire. */
+  opened(): void;
   accessToken(): string | undefined;
   readonly reachability: Reachability;
-  readonly clock: DeviceClock;
-  readonly webSocketImpl: unknown;
+  readonly dialer: Dialer;
 }
 
 export interface Operation {
@@ -32,87 +38,33 @@ export interface ReadOptions {
   readonly completed?: (() => void) | undefined;
 }
 
-/** A WebSocket counts as lost after this many milliseconds of silence. */
-const longestSilence = 30_000;
+interface Running {
+  readonly operation: Operation;
+  next(result: FormattedExecutionResult<unknown, unknown>): void;
+  readonly completed: ReadOptions['completed'];
+  /** @param error undefined if the operation may simply run again */
+  end(error?: RequestError): void;
+}
 
-/** A replica that shuts down sends its clients to the others. */
-export const serviceRestart = 1012;
+type State =
+  | { readonly kind: 'closed' }
+  | { readonly kind: 'dialing'; stop(): void }
+  | { readonly kind: 'open'; readonly wire: Wire; stop(): void };
 
-/** Close codes with which the server answers. */
-const answers: ReadonlySet<number | undefined> = new Set([
-  serviceRestart,
-  CloseCode.BadRequest,
-  CloseCode.Unauthorized,
-  CloseCode.Forbidden,
-]);
+/** How long a wire outlives its last operation, as the next often follows at once. */
+const lingerMilliseconds = 2_000;
 
 export class Socket {
-  readonly #client: Client;
-  /** Each ends a subscription. */
-  readonly #ends = new Set<() => void>();
-  /** Whether the last attempt to connect came as far as an open WebSocket. */
+  readonly #options: SocketOptions;
+  readonly #runningById = new Map<string, Running>();
+  #state: State = { kind: 'closed' };
+  #lastId = 0;
+  #linger: ReturnType<typeof setTimeout> | undefined;
+  /** Whether the last attempt to connect has reached the server. */
   hasOpened = false;
-  #isAcknowledged = false;
-  /** Whether the server took the token at the last attempt to connect. */
-  #wasAcknowledged = false;
 
-  constructor({ address, lost, accessToken, reachability, clock, webSocketImpl }: SocketOptions) {
-    // A device that changes its network does not notice that its connection is gone.
-    let silence: ReturnType<typeof setTimeout> | undefined;
-    const cut = () => this.#client.terminate();
-    const heard = () => {
-      this.hasOpened = true;
-      clearTimeout(silence);
-      silence = setTimeout(cut, longestSilence);
-    };
-    let used: Address | undefined;
-    let greeted = clock.now();
-    let unwatch = () => {};
-    const implementation = webSocketImpl ?? globalThis.WebSocket;
-    this.#client = createClient({
-      url: () => {
-        this.hasOpened = this.#wasAcknowledged = false;
-        used = address();
-        return used.href.replace(/^http/, 'ws');
-      },
-      connectionParams: () => {
-        greeted = clock.now();
-        return { ...authorizationOf(accessToken()), wantsTime: true };
-      },
-      webSocketImpl: isClass(implementation) ? hearingErrors(implementation) : implementation,
-      // The connection subscribes again, as it has to ask for the variables first.
-      retryAttempts: 0,
-      // Browsers hide the server's own pings from a page, so only the answers to these end a silence.
-      keepAlive: longestSilence / 2,
-      on: {
-        connecting: () => {
-          unwatch = reachability.watch(cut);
-          clearTimeout(silence);
-          silence = setTimeout(cut, longestSilence);
-        },
-        opened: heard,
-        connected: (_, payload) => {
-          // W41. A device that has only read must know its offset before it goes offline, too.
-          if (typeof payload?.time === 'number') clock.measure(payload.time, greeted);
-          this.#isAcknowledged = this.#wasAcknowledged = true;
-        },
-        message: () => {
-          heard();
-          reachability.answered();
-        },
-        closed: (event) => {
-          clearTimeout(silence);
-          unwatch();
-          this.#isAcknowledged = false;
-          const code = isClosed(event) ? event.code : undefined;
-          // 1000: no live query is left.
-          if (code === 1000) return;
-          lost(used);
-          // A WebSocket that never opened may have been stopped by a proxy that passes requests on.
-          if (this.hasOpened && !answers.has(code)) reachability.lost();
-        },
-      },
-    });
+  constructor(options: SocketOptions) {
+    this.#options = options;
   }
 
   /**
@@ -127,63 +79,43 @@ export class Socket {
     { readsPages, results, completed }: ReadOptions = {},
   ): Promise<RequestError | undefined> {
     if (signal.aborted) return undefined;
-    let end = () => {};
+    this.#lastId += 1;
+    const id = String(this.#lastId);
     return await new Promise<RequestError | undefined>((resolve, reject) => {
-      let isEnded = false;
-      const fail = (errors: readonly GraphQLAnswerError[]) => {
-        const error = new RequestError(errors);
-        isEnded = true;
+      const leave = () => {
+        signal.removeEventListener('abort', aborted);
+        this.#leave(id);
+      };
+      const end = (error?: RequestError) => {
+        leave();
         // A35. A reader gets its next token from the pages that it reads before each attempt.
-        if (error.isTemporary || (readsPages && errors[0]?.extensions?.resumeFrom === 'changes')) resolve(error);
+        const resumes = readsPages && error?.errors[0]?.extensions?.resumeFrom === 'changes';
+        if (error === undefined || error.isTemporary || resumes) resolve(error);
         else reject(error);
       };
-      const leave = this.#client.subscribe<Data>(operation, {
-        next(result) {
-          if (isEnded) return;
-          const { data, errors } = result;
-          try {
-            if (results && (data !== undefined || !errors)) results(result);
-            else if (errors) fail(errors);
-            else if (data) next(data);
-          } catch (error) {
-            reject(error);
-          }
-        },
-        error: (error) => {
-          if (Array.isArray(error)) fail(error);
-          else if (!isClosed(error)) resolve(undefined);
-          else if (error.code === CloseCode.BadRequest) fail(finalErrors('BAD_REQUEST', error.reason));
-          else if (this.#isRefusalOfToken(error.code)) {
-            reject(new BlockedError(finalErrors('UNAUTHENTICATED', error.reason)));
-          } else resolve(undefined);
-        },
-        complete() {
-          if (!isEnded) completed?.();
-          resolve(undefined);
-        },
-      });
-      end = () => {
-        isEnded = true;
-        leave();
-        resolve(undefined);
+      const aborted = () => end();
+      const take = (result: FormattedExecutionResult<unknown, unknown>) => {
+        const { data, errors } = result;
+        try {
+          if (results && (data !== undefined || !errors)) results(result);
+          else if (errors) end(new RequestError(errors));
+          else if (data) next(data as Data);
+        } catch (error) {
+          leave();
+          reject(error);
+        }
       };
-      signal.addEventListener('abort', end);
-      this.#ends.add(end);
-    }).finally(() => {
-      signal.removeEventListener('abort', end);
-      this.#ends.delete(end);
-      end();
+      clearTimeout(this.#linger);
+      if (this.#state.kind === 'closed') this.#dial();
+      signal.addEventListener('abort', aborted);
+      this.#runningById.set(id, { operation, next: take, completed, end });
+      this.#send({ id, type: MessageType.Subscribe, payload: operation });
     });
   }
 
-  /** W28. A token that expires while the WebSocket is open is no error: the next attempt may have a new one. */
-  #isRefusalOfToken(code: number): boolean {
-    return code === CloseCode.Unauthorized || (code === CloseCode.Forbidden && !this.#wasAcknowledged);
-  }
-
-  /** @returns undefined unless the WebSocket is open until the answer comes @throws {RequestError} */
+  /** @returns undefined unless a wire is open until the answer comes @throws {RequestError} */
   async send<Data>(operation: Operation, signal: AbortSignal): Promise<Data | undefined> {
-    if (!this.#isAcknowledged) return undefined;
+    if (this.#state.kind !== 'open') return undefined;
     let answer: Data | undefined;
     const keep = (data: Data) => {
       answer = data;
@@ -193,32 +125,95 @@ export class Socket {
     return answer;
   }
 
-  /** Ends its subscriptions at once, and closes the WebSocket. */
-  async dispose(): Promise<void> {
-    for (const end of this.#ends) end();
-    try {
-      const disposed = this.#client.dispose();
-      // It awaits the handshake, which a silent network never ends.
-      if (!this.#isAcknowledged) this.#client.terminate();
-      await disposed;
-    } catch {
-      // It was about to connect.
+  /** @see Wire.check */
+  check(): void {
+    if (this.#state.kind === 'open') this.#state.wire.check();
+  }
+
+  /** Closes the wire, and ends its operations at once. @param error what they end with */
+  close(error?: RequestError): void {
+    const state = this.#state;
+    clearTimeout(this.#linger);
+    this.#state = { kind: 'closed' };
+    if (state.kind !== 'closed') state.stop();
+    for (const running of [...this.#runningById.values()]) running.end(error);
+  }
+
+  #dial(): void {
+    const { address, accessToken, dialer, reachability } = this.#options;
+    const target = { address: address(), accessToken };
+    this.hasOpened = false;
+    const unwatch = reachability.watch(() => this.#lose(target, brokenOff));
+    const race = dialer.dial(target, {
+      won: (wire) => this.#open(wire, target, unwatch),
+      failed: (ending) => this.#lose(target, ending),
+    });
+    const stop = () => {
+      unwatch();
+      race.stop();
+    };
+    this.#state = { kind: 'dialing', stop };
+  }
+
+  #open(wire: Wire, target: Target, unwatch: () => void): void {
+    const { dialer, reachability, opened } = this.#options;
+    const stopSeeking = dialer.seekBetter(wire, target, () => this.close());
+    const stop = () => {
+      unwatch();
+      stopSeeking();
+      wire.close();
+    };
+    this.#state = { kind: 'open', wire, stop };
+    this.hasOpened = true;
+    wire.listener = {
+      message: (message) => this.#take(message),
+      heard: () => reachability.answered(),
+      stalled: () => reachability.lost(),
+      ended: (ending) => this.#lose(target, ending),
+    };
+    for (const [id, { operation }] of [...this.#runningById])
+      this.#send({ id, type: MessageType.Subscribe, payload: operation });
+    reachability.answered();
+    opened();
+  }
+
+  #take(message: Message): void {
+    if (!('id' in message)) return;
+    const running = this.#runningById.get(message.id);
+    if (message.type === MessageType.Next) {
+      running?.next(message.payload);
+      return;
     }
+    this.#runningById.delete(message.id);
+    running?.end(message.type === MessageType.Error ? new RequestError(message.payload) : undefined);
+    if (message.type === MessageType.Complete) running?.completed?.();
+  }
+
+  #send(message: Message): void {
+    if (this.#state.kind === 'open') this.#state.wire.send(message);
+  }
+
+  #leave(id: string): void {
+    if (this.#runningById.delete(id)) this.#send({ id, type: MessageType.Complete });
+    if (this.#runningById.size > 0 || this.#state.kind === 'closed') return;
+    clearTimeout(this.#linger);
+    this.#linger = setTimeout(() => this.close(), lingerMilliseconds);
+  }
+
+  #lose({ address }: Target, ending: Ending): void {
+    const wasOpen = this.#state.kind === 'open';
+    this.hasOpened = wasOpen || isVerdict(ending);
+    this.#options.lost(address);
+    this.close(errorOf(ending, wasOpen));
+    // A wire that never opened may have been stopped by a proxy that passes other requests on.
+    if (this.hasOpened && !isAnswer(ending)) this.#options.reachability.lost();
   }
 }
 
-/** graphql-ws checks the rest. */
-const isClass = (value: unknown): value is typeof WebSocket => typeof value === 'function';
-
-/** graphql-ws stops listening when it terminates a socket. One of `ws` that still connects then throws its error. */
-const hearingErrors = (Base: typeof WebSocket): typeof WebSocket =>
-  class extends Base {
-    constructor(...parameters: ConstructorParameters<typeof WebSocket>) {
-      super(...parameters);
-      // graphql-ws also takes a class that has only the `on…` properties.
-      this.addEventListener?.('error', () => {});
-    }
-  };
-
-const isClosed = (error: unknown): error is { readonly code: number; readonly reason: string } =>
-  typeof error === 'object' && error !== null && 'code' in error && 'reason' in error;
+function errorOf({ code, reason, refusal }: Ending, wasOpen: boolean): RequestError | undefined {
+  if (code === CloseCode.BadRequest) return new RequestError(finalErrors('BAD_REQUEST', reason));
+  // W28. A token that expires while the wire is open is no error: the next attempt may have a new token.
+  if (code === CloseCode.Unauthorized || (code === CloseCode.Forbidden && !wasOpen))
+    return new BlockedError(finalErrors('UNAUTHENTICATED', reason));
+  return wasOpen ? undefined : refusal;
+}

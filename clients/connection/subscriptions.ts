@@ -1,6 +1,5 @@
-/** The subscriptions of a connection, over one WebSocket. They go on after lost connections, at any replica. */
+/** The subscriptions of a connection, over one socket. They go on after lost connections, at any replica. */
 
-import type { DeviceClock } from './device-clock.ts';
 import { naming, probes, type Query } from './documents.ts';
 import type { Endpoint, Waiting } from './endpoint.ts';
 import { jsonFieldsOf } from './json.ts';
@@ -11,6 +10,7 @@ import { type RateLimit, Refusals } from './retry-after.ts';
 import { anySignal } from './signals.ts';
 import { type ReadOptions, Socket } from './socket.ts';
 import { claimsOf, type User, type Users } from './users.ts';
+import { Dialer, type DialerOptions } from './wires/dialer.ts';
 
 export interface Patient {
   /** Waits until this user is signed in. By default, a request belongs to the first user whom it meets. */
@@ -32,13 +32,11 @@ export interface FollowOptions extends Patient, ReadOptions {
   readonly members?: () => object;
 }
 
-export interface SubscriptionsOptions {
+export interface SubscriptionsOptions extends DialerOptions {
   readonly endpoint: Endpoint;
   readonly users: Users;
   readonly rateLimit: RateLimit;
   readonly reachability: Reachability;
-  readonly clock: DeviceClock;
-  readonly webSocketImpl: unknown;
 }
 
 interface Follower {
@@ -47,11 +45,17 @@ interface Follower {
   starting: Promise<void> | undefined;
 }
 
+/** After an attempt that has lasted so long, the shortest pause is enough to spare the server. */
+const steadyMilliseconds = 10_000;
+
 export class Subscriptions {
   readonly #options: SubscriptionsOptions;
   readonly #endpoint: Endpoint;
   readonly #users: Users;
+  readonly #dialer: Dialer;
   #socket: Socket | undefined;
+  /** They end the pauses of subscriptions that have found no wire. */
+  readonly #unconnected = new Set<AbortController>();
   /** Of the token that the socket has sent last. */
   #claims: string | undefined;
   readonly #followers = new Set<Follower>();
@@ -60,6 +64,9 @@ export class Subscriptions {
     this.#options = options;
     this.#endpoint = options.endpoint;
     this.#users = options.users;
+    this.#dialer = new Dialer(options);
+    // W47. A dead spot that has swallowed a request has probably swallowed the wire, too.
+    options.endpoint.watchdog.stalls.subscribe(() => this.#socket?.check());
   }
 
   /**
@@ -105,7 +112,7 @@ export class Subscriptions {
 
   /**
    * Resolves once the live queries that `follow` runs for the present user show the state of a token, for example that
-   * of a write. Rule L32 of docs/internals/live-queries.md: all subscriptions of a WebSocket see transactions in the
+   * of a write. Rule L32 of docs/internals/live-queries.md: all subscriptions of a socket see transactions in the
    * same order. So an event of one more subscription that shows this state comes after theirs.
    */
   async shown(token: string, signal?: AbortSignal): Promise<void> {
@@ -132,22 +139,27 @@ export class Subscriptions {
   }
 
   /**
-   * Sends an operation once, over the WebSocket that subscriptions keep open.
+   * Sends an operation once, over the socket that subscriptions keep open.
    * @returns undefined if there is none, or if it is lost @throws {RequestError} also a temporary one
    */
   async send<Data>(query: string, variables: object, signal: AbortSignal): Promise<Data | undefined> {
     return await this.#socket?.send<Data>({ query, variables: jsonFieldsOf(variables, ['variables']) }, signal);
   }
 
-  /** W28. The server keeps the claims that opened a WebSocket, so other claims need another. */
-  useClaims(claims: string | undefined): void {
-    if (this.#claims !== undefined && this.#claims !== claims) void this.closeSocket();
+  /** W47. The server answers again, so subscriptions that have found no wire try at once. */
+  hurry(): void {
+    for (const paused of this.#unconnected) paused.abort();
   }
 
-  async closeSocket(): Promise<void> {
+  /** W28. The server keeps the claims that opened a socket, so other claims need another. */
+  useClaims(claims: string | undefined): void {
+    if (this.#claims !== undefined && this.#claims !== claims) this.closeSocket();
+  }
+
+  closeSocket(): void {
     const socket = this.#socket;
     this.#socket = this.#claims = undefined;
-    await socket?.dispose();
+    socket?.close();
   }
 
   async #run<Data>(
@@ -174,6 +186,7 @@ export class Subscriptions {
       let renewed: AbortSignal | undefined;
       let refusal: RequestError | undefined;
       await refusals.passed(attempt, signal);
+      const begun = performance.now();
       try {
         const signedIn = await this.#users.lookFor({ user, signal }).catch(ifBlocked);
         renewed = this.#users.renewed;
@@ -185,7 +198,7 @@ export class Subscriptions {
           refusal = await socket?.subscribe({ ...operation, ...members?.() }, noting(next), signal, reading);
           if (refusal?.code === 'REPLICA_BEHIND') this.#endpoint.leave(this.#endpoint.address);
           if (refusal !== undefined) refusals.met(refusal);
-          if (socket?.hasOpened === false && socket === this.#socket) {
+          else if (socket?.hasOpened === false && socket === this.#socket) {
             renewed = undefined;
             await diagnose(this.#endpoint.address, attempt);
           }
@@ -196,7 +209,11 @@ export class Subscriptions {
       }
       if (signal.aborted) return;
       lost?.(refusal);
-      await pause(attempt, signal, renewed, hurry?.());
+      const connected = new AbortController();
+      if (this.#socket?.hasOpened === false) this.#unconnected.add(connected);
+      const hasLasted = refusal === undefined && performance.now() - begun > steadyMilliseconds;
+      await pause(hasLasted ? 0 : attempt, signal, renewed, connected.signal, hurry?.());
+      this.#unconnected.delete(connected);
       attempt += 1;
     }
   }
@@ -206,14 +223,14 @@ export class Subscriptions {
     this.#socket ??= new Socket({
       address: () => this.#endpoint.address,
       lost: (address) => this.#endpoint.leave(address),
+      opened: () => this.hurry(),
       accessToken: () => {
         const { accessToken } = (this.#users.latest?.user === latest?.user ? this.#users.latest : latest) ?? {};
         this.#claims = claimsOf(accessToken);
         return accessToken;
       },
       reachability: this.#options.reachability,
-      clock: this.#options.clock,
-      webSocketImpl: this.#options.webSocketImpl,
+      dialer: this.#dialer,
     });
     return this.#socket;
   }

@@ -35,9 +35,14 @@ export const socketLimits = {
   connectionUnsentBytes: 64 * kibibyte,
   /** Frames up to this size are copied for each reader; larger ones are shared, at the price of a second write. */
   copiedFrameBytes: 4 * kibibyte,
+  /** L86. A longer message goes in pieces, if its client asks for that. A piece takes two seconds at 32 kbit/s. */
+  wholeMessageCharacters: 16 * kibibyte,
+  pieceCharacters: 8 * kibibyte,
   /** How long a client may read nothing, besides the time that a slow line needs for the bytes already sent. */
   unreadMilliseconds: 10_000,
   slowestBytesPerSecond: 16 * kibibyte,
+  /** L86. A reader of pieces pings while it reads. It gets this much longer for its next ping, at any speed. */
+  reportMilliseconds: 30_000,
   /** The interval at which the progress of each connection is checked: short enough for the limits above. */
   lookMilliseconds: 3_000,
   /** The operating system accepts more only after it has sent a good part of its buffer: this much on a slow line. */

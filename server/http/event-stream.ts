@@ -6,6 +6,7 @@
 import type { ServerResponse } from 'node:http';
 import type { GraphQLError } from 'graphql';
 import { bulkType } from '../../common/bulk-format.ts';
+import { httpLimits } from '../../common/limits/http.ts';
 import { socketLimits } from '../../common/limits/sockets.ts';
 import type { Secrets } from '../compression/secrets.ts';
 import type { Execution } from '../execution/execution.ts';
@@ -113,7 +114,12 @@ export async function streamEvents(
   const format = isBulk ? new BulkFrames(prepared, secrets) : serverSentEvents;
   const outlet = new EventStreamOutlet(response, socketBuffers, format);
   const { principal, client } = prepared.request;
-  const connection = new Connection({ outlet, client, elapsed });
+  const connection = new Connection({
+    outlet,
+    client,
+    elapsed,
+    unreadMilliseconds: httpLimits.unreadAnswerMilliseconds,
+  });
   const closed = new Promise<void>((resolve) => response.once('close', resolve));
   const subscription = await subscribe({ connection, id: '', isWaiting: () => !response.closed });
   if (!(subscription instanceof Subscription)) return subscription;

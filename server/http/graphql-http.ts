@@ -36,6 +36,7 @@ import { isLarge, mayBeCompressed, sendBatch, sendJson } from './json-response.t
 import { type HeaderList, setHeaders } from './origin-policy.ts';
 import { readJson } from './request-body.ts';
 import { searchOf } from './request-target.ts';
+import type { Tunnels } from './tunnels/tunnels.ts';
 
 export interface GraphQLHandlerOptions {
   readonly dismissals: Dismissals;
@@ -48,6 +49,7 @@ export interface GraphQLHandlerOptions {
   readonly elapsed: () => number;
   /** The send buffers of subscriptions. */
   readonly socketBuffers: SocketBuffers;
+  readonly tunnels: Tunnels;
   /** Opens a session that holds the files of a multipart request until it is answered. */
   beginUploads(request: IncomingMessage, principal: Principal): UploadSession;
   readonly budget: ByteBudget;
@@ -122,6 +124,7 @@ export function graphqlHandler(options: GraphQLHandlerOptions): GraphQLHandler {
       const mediaType = isJsonPost(req) ? mediaTypeOf(req.headers.accept) : undefined;
       if (mediaType === undefined) return answerByYoga(req, res, headers, sender);
       const body = await readJson(req, res, roomFor(options, res, sender)).then(bodyOf, problemOf);
+      if (isForTunnel(body)) return options.tunnels.answer(body.parameters, res, sender, headers);
       if ('batch' in body) {
         const answers = await runBatch(execution, body.batch, (parameters, place) =>
           requestOf(parameters, req, sender, place),
@@ -191,6 +194,9 @@ export function bodyOf(json: unknown): Body {
     return { problem };
   }
 }
+
+export const isForTunnel = (body: Body): body is { readonly parameters: Parameters & { readonly tunnel: unknown } } =>
+  'parameters' in body && 'tunnel' in body.parameters && body.parameters.query === undefined;
 
 export const problemOf = (problem: unknown): Body => ({ problem });
 

@@ -42,6 +42,7 @@ import {
 import { closeWithConnection } from './pipelining.ts';
 import { pathOf, resolveTarget } from './request-target.ts';
 import { type Handlers, hasPath, type IdentifiedRoute, matches, notFound, type Route, routesOf } from './routes.ts';
+import { Tunnels, type TunnelsOptions } from './tunnels/tunnels.ts';
 
 /** Takes the operations of all transports through the plugins. */
 export interface PluggedTransports extends Required<Pick<WebSocketsOptions, 'interceptorOf'>> {
@@ -49,7 +50,8 @@ export interface PluggedTransports extends Required<Pick<WebSocketsOptions, 'int
 }
 
 export interface RouterOptions
-  extends Omit<GraphQLHandlerOptions, 'socketBuffers'>,
+  extends Omit<GraphQLHandlerOptions, 'socketBuffers' | 'tunnels'>,
+    Pick<TunnelsOptions, 'openChannel' | 'random'>,
     Pick<WebSocketsOptions, 'admissions' | 'compressesSockets' | 'turns' | 'now'>,
     Pick<
       Handlers,
@@ -96,6 +98,7 @@ export class Router {
   readonly #graphql: GraphQLHandler;
   readonly #graphiql: (request: IncomingMessage, response: ServerResponse) => Promise<void>;
   readonly #webSockets: WebSockets;
+  readonly #tunnels: Tunnels;
   readonly #leastRate: LeastRate;
   readonly #slowdown: Slowdown;
   readonly #loggedRefusals = new Set<string>();
@@ -109,7 +112,6 @@ export class Router {
     this.#slowdown = new Slowdown(options.costs);
     this.#leastRate = new LeastRate(options.elapsed, tooSlow, options.pace);
     const socketBuffers = new SocketBuffers({ maximumBytes: bufferedBytesAllowed(), logger });
-    this.#graphql = (options.plugged?.graphqlHandler ?? graphqlHandler)({ ...options, socketBuffers });
     this.#graphiql = graphiqlHandler(schema, options.definitions);
     const { sockets, limited } = metrics;
     this.#webSockets = new WebSockets({
@@ -119,6 +121,9 @@ export class Router {
       sockets,
       limited: () => limited('sockets'),
     });
+    const tunnels = new Tunnels({ ...options, socketBuffers, webSockets: this.#webSockets });
+    this.#tunnels = tunnels;
+    this.#graphql = (options.plugged?.graphqlHandler ?? graphqlHandler)({ ...options, socketBuffers, tunnels });
     const { isOpen, hasAdmin } = options.identity;
     const showConsole = consoleHandler(
       isOpen ? 'open' : hasAdmin ? 'secret' : 'closed',
@@ -155,6 +160,7 @@ export class Router {
     const begun = this.#options.elapsed();
     this.#isClosing = true;
     await Promise.all([this.#webSockets.close(this.#isDraining), this.#options.spokeSockets.close()]);
+    await this.#tunnels.close();
     this.#graphql.cutStreams();
     this.#options.feed.cutStreams();
     const rest = settleMilliseconds - (this.#options.elapsed() - begun);

@@ -15,6 +15,7 @@ import {
   bodyOf,
   type GraphQLHandler,
   type GraphQLHandlerOptions,
+  isForTunnel,
   isUndone,
   notAcceptable,
   notSubscribed,
@@ -78,6 +79,8 @@ export class PluggedHttp implements GraphQLHandler {
     const body = isJsonPost(req)
       ? await readJson(req, res, roomFor(this.#options, res, sender)).then(bodyOf, problemOf)
       : undefined;
+    // The plugins see each operation in a tunnel, as they do on a WebSocket.
+    if (body && isForTunnel(body)) return await this.#options.tunnels.answer(body.parameters, res, sender, headers);
     await this.#respond({ req, res, sender, held: { body }, progress: {} }, headers);
   };
 

@@ -22,6 +22,8 @@ export interface Outlet {
   readonly unsentBytes: number;
   /** Bytes taken since the beginning; changes with each byte. */
   readonly takenBytes: number;
+  /** Grows while the client itself reports that it reads. */
+  readonly reportedBytes?: number | undefined;
   /** Writes an event; does nothing after it was closed. */
   write(id: string, payload: Payload, compressUnless?: SecretFinder): void;
   /** Tells the client that a subscription ended on the server's side. @param error the reason */
@@ -60,7 +62,7 @@ export class Connection implements SubscriberConnection {
   #awaitsExecution = false;
   #heldUntil: Promise<void> | undefined;
   /** The last progress of the client: the number of received bytes, and the time. */
-  #stall: { readonly takenBytes: number; readonly since: number } | undefined;
+  #stall: { readonly bytes: number; readonly since: number } | undefined;
   #subscriptions = 0;
 
   constructor({ outlet, client, elapsed, unsentBytes, unreadMilliseconds }: ConnectionOptions) {
@@ -186,12 +188,14 @@ export class Connection implements SubscriberConnection {
 
   /** Called while bytes are unsent. */
   #checkStall(): void {
-    const { takenBytes, unsentBytes } = this.#outlet;
+    const { takenBytes, reportedBytes, unsentBytes } = this.#outlet;
+    const bytes = takenBytes + (reportedBytes ?? 0);
     const now = this.#elapsed();
-    if (this.#stall?.takenBytes !== takenBytes) this.#stall = { takenBytes, since: now };
+    if (this.#stall?.bytes !== bytes) this.#stall = { bytes, since: now };
     const atOnce = Math.min(unsentBytes, socketLimits.takenAtOnceBytes);
     const allowed = this.#unreadMilliseconds + (atOnce * 1_000) / socketLimits.slowestBytesPerSecond;
-    if (now - this.#stall.since > allowed) this.#outlet.closeUnread();
+    const forReport = reportedBytes === undefined ? 0 : socketLimits.reportMilliseconds;
+    if (now - this.#stall.since > allowed + forReport) this.#outlet.closeUnread();
   }
 
   get #mustFallBehind(): boolean {

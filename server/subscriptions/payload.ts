@@ -2,7 +2,7 @@
 import { isWorthDeflating } from '../compression/deflated-message.ts';
 import type { Result, SecretFinder } from '../operation/result.ts';
 import type { SharedBytes } from '../traffic/socket-buffers.ts';
-import { sharedBytes, WebSocketFrames } from './web-socket-frames.ts';
+import { PiecedFrames, sharedBytes, WebSocketFrames } from './web-socket-frames.ts';
 
 interface ServerSentEvent {
   readonly bytes: Buffer;
@@ -21,6 +21,8 @@ export class Payload {
   readonly errors: Result['errors'];
   #webSocketFrames: WebSocketFrames | undefined;
   #deflatedFrames: WebSocketFrames | undefined;
+  #pieces: PiecedFrames | undefined;
+  #deflatedPieces: PiecedFrames | undefined;
   #serverSentEvent: ServerSentEvent | undefined;
 
   /** @param json the text of the result, if the caller has it */
@@ -41,10 +43,22 @@ export class Payload {
 
   /** For sockets with permessage-deflate. */
   deflatedFrames(secrets: SecretFinder): WebSocketFrames {
-    const { json } = this;
-    this.#deflatedFrames ??=
-      isWorthDeflating(json) && !secrets.areIn(json) ? new WebSocketFrames(json, true) : this.webSocketFrames;
+    this.#deflatedFrames ??= this.mayDeflate(secrets) ? new WebSocketFrames(this.json, true) : this.webSocketFrames;
     return this.#deflatedFrames;
+  }
+
+  get pieces(): PiecedFrames {
+    this.#pieces ??= new PiecedFrames(this.json, false);
+    return this.#pieces;
+  }
+
+  deflatedPieces(secrets: SecretFinder): PiecedFrames {
+    this.#deflatedPieces ??= this.mayDeflate(secrets) ? new PiecedFrames(this.json, true) : this.pieces;
+    return this.#deflatedPieces;
+  }
+
+  protected mayDeflate(secrets: SecretFinder): boolean {
+    return isWorthDeflating(this.json) && !secrets.areIn(this.json);
   }
 
   get serverSentEvent(): ServerSentEvent {
@@ -55,8 +69,8 @@ export class Payload {
 
 /** Is never compressed. */
 export class PlainPayload extends Payload {
-  override deflatedFrames(): WebSocketFrames {
-    return this.webSocketFrames;
+  protected override mayDeflate(): boolean {
+    return false;
   }
 }
 

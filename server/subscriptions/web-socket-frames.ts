@@ -6,6 +6,7 @@
  */
 import type { Writable } from 'node:stream';
 import { socketLimits } from '../../common/limits/sockets.ts';
+import { pieceMarks, piecesOf } from '../../common/message-pieces.ts';
 import { deflated, storedBlocks } from '../compression/deflated-message.ts';
 import { SharedBytes } from '../traffic/socket-buffers.ts';
 
@@ -24,6 +25,8 @@ export function messageHead(id: string): string {
   return `{"id":${escaped}`;
 }
 
+const messageTail = (json: string): string => `,"type":"next","payload":${json}}`;
+
 export class WebSocketFrames {
   readonly #flags: number;
   readonly #tail: Buffer;
@@ -35,7 +38,7 @@ export class WebSocketFrames {
 
   /** @param json the result */
   constructor(json: string, isDeflated = false) {
-    const tail = `,"type":"next","payload":${json}}`;
+    const tail = messageTail(json);
     this.#flags = isDeflated ? finalDeflatedText : finalText;
     this.#tail = isDeflated ? deflated(tail) : Buffer.from(tail);
     this.shared = sharedBytes(this.#tail);
@@ -62,10 +65,32 @@ export class WebSocketFrames {
   }
 }
 
-/** A whole message for one reader. */
-export function deflatedFrame(text: string): Buffer {
-  const payload = deflated(text);
-  return Buffer.concat([Buffer.from(frameHead(finalDeflatedText, payload.length), 'latin1'), payload]);
+/** L86. A long event in pieces. The first piece has the reader's id, and all readers share the others. */
+export class PiecedFrames {
+  readonly #tail: Buffer;
+  readonly shared: SharedBytes | undefined;
+
+  constructor(json: string, isDeflated: boolean) {
+    this.#tail = framesOf(piecesOf(messageTail(json)), isDeflated);
+    this.shared = sharedBytes(this.#tail);
+  }
+
+  /** @see WebSocketFrames.write */
+  write(stream: Writable, head: string, taken?: () => void): void {
+    stream.cork();
+    stream.write(framesOf([pieceMarks.more + head], false));
+    stream.write(this.#tail, taken);
+    stream.uncork();
+  }
+}
+
+/** A frame for each text. */
+export function framesOf(texts: readonly string[], isDeflated: boolean): Buffer {
+  const flags = isDeflated ? finalDeflatedText : finalText;
+  const payloads = texts.map((text) => (isDeflated ? deflated(text) : Buffer.from(text)));
+  return Buffer.concat(
+    payloads.flatMap((payload) => [Buffer.from(frameHead(flags, payload.length), 'latin1'), payload]),
+  );
 }
 
 /** @returns undefined for small buffers, which count in full for each connection */

@@ -6,12 +6,13 @@ import type { Socket } from 'node:net';
 import type { GraphQLError } from 'graphql';
 import { WebSocket } from 'ws';
 import { socketLimits } from '../../common/limits/sockets.ts';
+import { isLongMessage, piecesOf } from '../../common/message-pieces.ts';
 import { isWorthDeflating } from '../compression/deflated-message.ts';
 import { InflatedFragments } from '../compression/inflated-fragments.ts';
 import type { SecretFinder } from '../operation/result.ts';
 import type { Connection, Outlet } from '../subscriptions/connection.ts';
 import type { Payload } from '../subscriptions/payload.ts';
-import { deflatedFrame } from '../subscriptions/web-socket-frames.ts';
+import { framesOf } from '../subscriptions/web-socket-frames.ts';
 import type { SocketBuffer, SocketBuffers } from '../traffic/socket-buffers.ts';
 import { takenBytes } from '../traffic/taken-bytes.ts';
 import { PostponedAnswers } from './postponed.ts';
@@ -59,6 +60,12 @@ export class WebSocketOutlet implements Outlet, Line {
   readonly #closing: (() => void) | undefined;
   /** Set once: the connection that uses this outlet. */
   connection: Connection | undefined;
+  /** L86. Whether long messages go in pieces. */
+  sendsPieces = false;
+  /** The value of `#unfinishedBytes` at the last look. */
+  #unfinishedAtLook = 0;
+  /** The bytes before the last ping that the client has answered. */
+  #confirmedBytes = 0;
 
   constructor({ socket, stream, socketBuffers, ended, closing, deflates = false }: WebSocketOutletOptions) {
     this.#deflates = deflates;
@@ -92,6 +99,15 @@ export class WebSocketOutlet implements Outlet, Line {
     return takenBytes(this.#stream);
   }
 
+  /** L86. A reader of pieces reports its progress, which the buffers on the way may hide for minutes. */
+  get reportedBytes(): number | undefined {
+    return this.sendsPieces ? this.receivedBytes : undefined;
+  }
+
+  get isReadingPieces(): boolean {
+    return this.sendsPieces && this.takenBytes - this.#confirmedBytes > socketLimits.pieceCharacters;
+  }
+
   get receivedBytes(): number {
     return this.#stream.bytesRead;
   }
@@ -119,6 +135,13 @@ export class WebSocketOutlet implements Outlet, Line {
     this.#unfinishedBytes -= data.length + controlHeadBytes;
   }
 
+  /** L86. Called at intervals. A client's pings wait behind its own long message, so it is told that bytes arrive. */
+  reportProgress(): void {
+    const isArriving = this.#unfinishedBytes > Math.max(this.#unfinishedAtLook, 0);
+    this.#unfinishedAtLook = this.#unfinishedBytes;
+    if (isArriving && this.sendsPieces) this.send('{"type":"pong"}');
+  }
+
   get #holdsUnfinished(): boolean {
     return this.#unfinishedBytes > socketLimits.connectionUnsentBytes;
   }
@@ -127,12 +150,18 @@ export class WebSocketOutlet implements Outlet, Line {
   write(id: string, payload: Payload, compressUnless?: SecretFinder): void {
     if (!this.isOpen) return;
     if ((this.connection?.size ?? 0) > 1) this.cork();
-    const frames = this.#deflates && compressUnless ? payload.deflatedFrames(compressUnless) : payload.webSocketFrames;
+    const frames = this.#framesOf(payload, this.#deflates ? compressUnless : undefined);
     const isCorked = this.#corkPostponed();
     frames.write(this.#stream, id, frames.shared && this.#buffer.share(frames.shared));
     // Not in the next tick: a room measures the time that its readers take (E4).
     if (isCorked) this.#stream.uncork();
     this.#measure();
+  }
+
+  #framesOf(payload: Payload, compressUnless: SecretFinder | undefined) {
+    if (this.sendsPieces && isLongMessage(payload.json))
+      return compressUnless ? payload.deflatedPieces(compressUnless) : payload.pieces;
+    return compressUnless ? payload.deflatedFrames(compressUnless) : payload.webSocketFrames;
   }
 
   end(head: string, error: GraphQLError | undefined): void {
@@ -171,7 +200,8 @@ export class WebSocketOutlet implements Outlet, Line {
   #send(text: string, isDeflated = false): void {
     if (!this.#mayWrite()) return;
     this.#unsentFrames += 1;
-    if (isDeflated) this.#stream.write(deflatedFrame(text), this.#taken);
+    if (this.sendsPieces && isLongMessage(text)) this.#stream.write(framesOf(piecesOf(text), isDeflated), this.#taken);
+    else if (isDeflated) this.#stream.write(framesOf([text], true), this.#taken);
     else {
       // Node reserves three bytes for each character of a queued string.
       const data = text.length > socketLimits.copiedFrameBytes ? Buffer.from(text) : text;
@@ -188,9 +218,14 @@ export class WebSocketOutlet implements Outlet, Line {
     this.#measure();
   }
 
-  /** Sends a ping. */
+  /** Must be called for a pong, which repeats the data of its ping. */
+  confirmed(data: Buffer): void {
+    this.#confirmedBytes = Number.parseInt(data.toString('latin1'), 36) || this.#confirmedBytes;
+  }
+
+  /** Sends a ping. For a reader of pieces, it names the bytes before it. */
   ping(): void {
-    if (this.isOpen) this.#socket.ping();
+    if (this.isOpen) this.#socket.ping(this.sendsPieces ? this.takenBytes.toString(36) : undefined);
   }
 
   /** Closes the connection; a reason that is too long for its frame is truncated. */

@@ -15,6 +15,8 @@ export interface Upgraded {
   readonly address: string | undefined;
   /** The header. It counts if connection_init brings no token. */
   readonly authorization: string | undefined;
+  /** A tunnel always gets pieces, which bound what passes between replicas. */
+  readonly isTunnel?: boolean;
 }
 
 /** What all sessions of a server use. */

@@ -122,6 +122,7 @@ export class WebSocketSession implements Holder, Dismissible {
   /** Called at intervals: disconnects a client that does not read or is gone. */
   look(): void {
     this.#connection.look();
+    this.outlet.reportProgress();
     const found = this.#signsOfLife.look();
     if (found === 'ask') this.outlet.ping();
     else if (found === 'leave') this.#socket.terminate();
@@ -197,6 +198,7 @@ export class WebSocketSession implements Holder, Dismissible {
     }
     this.principal = principal;
     this.context = context;
+    this.outlet.sendsPieces = this.#options.isTunnel || context.connectionParams?.wantsPieces === true;
     return true;
   }
 

@@ -12,6 +12,8 @@ export interface Line {
   /** Bytes accepted by the operating system. */
   readonly takenBytes: number;
   readonly unsentBytes: number;
+  /** L86. Whether a reader of pieces has much to read that it has not confirmed. */
+  readonly isReadingPieces?: boolean;
 }
 
 export class SignsOfLife {
@@ -56,6 +58,7 @@ export class SignsOfLife {
   #allowedMilliseconds(): number {
     // What follows the ping does not delay it. Counting that would keep a dead client for as long as it gets events.
     const onTheWay = Math.min(this.#takenAtPing - this.#takenAtAnsweredPing, socketLimits.systemBufferBytes);
-    return socketLimits.unreadMilliseconds + (onTheWay * 1_000) / socketLimits.slowestBytesPerSecond;
+    const forReport = this.#line.isReadingPieces ? socketLimits.reportMilliseconds : 0;
+    return socketLimits.unreadMilliseconds + forReport + (onTheWay * 1_000) / socketLimits.slowestBytesPerSecond;
   }
 }

@@ -71,8 +71,10 @@ export class WebSockets {
       connectionInitWaitTimeout: socketLimits.connectionInitMilliseconds,
       onConnect: async (context) => {
         const isAccepted = await context.extra.connect(context);
+        if (!isAccepted) return false;
         // W41. A page cannot read the `Date` header of an upgrade.
-        return isAccepted && context.connectionParams?.wantsTime === true ? { time: options.now() } : isAccepted;
+        const time = context.connectionParams?.wantsTime === true ? { time: options.now() } : undefined;
+        return context.extra.outlet.sendsPieces ? { ...time, sendsPieces: true } : (time ?? true);
       },
       onSubscribe: ({ extra: session }, id, payload) => {
         const asked = session.begin(id, payload);
@@ -185,7 +187,10 @@ export class WebSockets {
       outlet.receivedControl(data);
       outlet.pong(data);
     });
-    socket.on('pong', (data) => outlet.receivedControl(data));
+    socket.on('pong', (data) => {
+      outlet.receivedControl(data);
+      outlet.confirmed(data);
+    });
     socket.on('message', (data) => {
       outlet.received();
       const message = String(data);

@@ -5,7 +5,7 @@
 import { CloseCode, createClient } from 'graphql-ws/client';
 import { authorizationOf, failureOf, parsed } from '../../../clients/connection/http.ts';
 import { finalErrors, type GraphQLAnswerError, isServerFault } from '../../../clients/connection/request-error.ts';
-import { serviceRestart } from '../../../clients/connection/socket.ts';
+import { serviceRestart } from '../../../clients/connection/wires/race.ts';
 import { consoleLimits } from '../../../common/limits/console.ts';
 import { RequestError, unreachableError } from './errors.ts';
 import type { Operation } from './operation.ts';

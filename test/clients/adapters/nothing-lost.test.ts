@@ -304,9 +304,12 @@ describe.each(adapters)('%s', (_, open) => {
     isMounted = true;
     await world.pass(retryMilliseconds);
     expect(await stored(ann)).toEqual(['first', 'new']);
-    expect(app.reports()).toContainEqual(
+    expect(app.reports()).not.toContainEqual(
       expect.objectContaining({ message: expect.stringContaining('opens no WebSocket') }),
     );
+    await upsert(server, 'notes', note('c', { text: 'live' }));
+    await world.pass(1_000);
+    expect(await shownBy(app)).toContain('live');
   });
 
   it('hands the app a write that is too large for a proxy', async () => {

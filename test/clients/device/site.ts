@@ -88,7 +88,7 @@ class Route {
   }
 }
 
-/** A storage, a signed-in user and a network. As behind a load balancer, HTTP and WebSockets take their own routes. */
+/** A storage, a signed-in user and a network. As behind a load balancer, requests and sockets take their own routes. */
 export class Device implements AsyncDisposable {
   readonly http: Route;
   readonly webSocket: Route;
@@ -119,7 +119,9 @@ export class Device implements AsyncDisposable {
       }
     }
     const url = () => `http://${this.http.host}/graphql`;
-    return { ...appOptions, url, accessToken: () => this.token, webSocketImpl: Routed, storage };
+    const routed = (address: string, init: RequestInit) =>
+      fetch(String(init.body).startsWith('{"tunnel"') ? `http://${webSocket.host}/graphql` : address, init);
+    return { ...appOptions, url, fetch: routed, accessToken: () => this.token, webSocketImpl: Routed, storage };
   }
 
   /** A client that closes with the device. */
