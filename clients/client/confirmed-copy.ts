@@ -1,5 +1,4 @@
 /** What the server has confirmed to one user's device: rows, their token and the manifest, and their stored form. */
-import { patched } from '../../common/json-patch.ts';
 import type { RowUpdate } from '../../device/engine-types.ts';
 import { rowsPerStep } from '../../device/pace.ts';
 import { each, mapped, type Steps } from '../../replica/environment/turns.ts';
@@ -7,8 +6,9 @@ import type { ScopeChange, SyncRow } from '../../resolvers/sync/rows.ts';
 import { newKey } from '../connection/connection.ts';
 import type { DeviceStorage, Entries } from '../storage/storage.ts';
 import type { HashedManifest, SyncBatch } from '../sync/batch.ts';
+import { idOf, patchedRow } from '../sync/row-changes.ts';
 import { inSlices } from '../sync/slices.ts';
-import { idOf, ScopeRows } from './scope-rows.ts';
+import { ScopeRows } from './scope-rows.ts';
 import type { KeyedScope } from './scopes.ts';
 
 const stateKey = 'copy state';
@@ -217,16 +217,7 @@ export class ConfirmedCopy {
       held.delete(id);
     };
     yield* each(removed, remove, rowsPerStep);
-    const edited = yield* mapped(patches, ({ _id, patch, conflicts, attachments: given }) => {
-      const former = held.get(_id);
-      if (former === undefined) throw new RangeError(`${scope.collection} has no row ${_id}`);
-      const attachments = given ?? former.attachments;
-      return {
-        value: patched(former.value, patch),
-        ...(conflicts && { conflicts }),
-        ...(attachments && { attachments }),
-      };
-    });
+    const edited = yield* mapped(patches, (patch) => patchedRow(held.get(patch._id), patch), rowsPerStep);
     const set = (row: SyncRow) => {
       changed.add(idOf(row));
       held.set(idOf(row), row);

@@ -1,6 +1,7 @@
 /** The confirmed rows of one scope. They are stored in chunks, as IndexedDB takes far longer for an entry per row. */
 import { sameJson } from '../../device/results.ts';
 import type { SyncRow } from '../../resolvers/sync/rows.ts';
+import { idOf } from '../sync/row-changes.ts';
 
 /** About so many characters: each change stores its chunk again. */
 const chunkCharacters = 48 * 1024;
@@ -11,8 +12,6 @@ interface Chunk {
   /** Of the commit that stored these rows; undefined while they are unsaved. */
   version: string | undefined;
 }
-
-export const idOf = ({ value }: SyncRow): string => String(value._id);
 
 function roughSize(value: unknown): number {
   if (typeof value !== 'object' || value === null) return typeof value === 'string' ? value.length : 4;
