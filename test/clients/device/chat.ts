@@ -2,6 +2,8 @@
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import type { Client, Result } from '../../../clients/client/types.ts';
+import { BulkReader } from '../../../clients/connection/bulk-reader.ts';
+import { bulkType } from '../../../common/bulk-format.ts';
 import type { TestServer } from '../../servers/tideline.ts';
 import { root } from '../../tidy/source-files.ts';
 import { asAdmin, closedSite, upsert } from '../adapters/members.ts';
@@ -34,18 +36,34 @@ export async function openChat(length: number, ...servers: readonly [TestServer,
   const device = await Device.open(ann, ...servers);
   onTestFinished(() => device[Symbol.asyncDispose]());
   const window = { collection: 'messages', where: { jobId: { eq: job } }, orderBy: { sentAt: 'DESC' }, first: 30 };
-  /** The times of the messages whose texts have come over a WebSocket. */
+  /** The times of the messages whose texts have come. */
   const received: number[] = [];
+  const hear = (text: unknown) => {
+    for (const [, time] of String(text).matchAll(/<(\d+)>/g)) received.push(Number(time));
+  };
+  const listeningFetch = async (url: string, init: RequestInit) => {
+    const response = await fetch(url, init);
+    if (response.headers.get('content-type') !== bulkType) return response;
+    const bytes = new Uint8Array(await response.arrayBuffer());
+    const chunks = [bytes];
+    const frames = new BulkReader(async () => chunks.pop());
+    await frames.begin();
+    for (let json = await frames.next(); json !== undefined; json = await frames.next()) hear(json);
+    return new Response(bytes, response);
+  };
   const { webSocketImpl } = device.options;
   class Listening extends Object(webSocketImpl) {
     constructor(url: string, protocol: string) {
       super(url, protocol);
-      this.on('message', (data: Buffer) => {
-        for (const [, time] of String(data).matchAll(/<(\d+)>/g)) received.push(Number(time));
-      });
+      this.on('message', hear);
     }
   }
-  const options = { sync: [{ collection: 'jobs' }, window], optimistic: {}, webSocketImpl: Listening };
+  const options = {
+    sync: [{ collection: 'jobs' }, window],
+    optimistic: {},
+    webSocketImpl: Listening,
+    fetch: listeningFetch,
+  };
   return { ann, job, message, device, window, options, received };
 }
 
