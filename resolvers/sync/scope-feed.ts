@@ -26,6 +26,7 @@ import {
   comparedList,
   comparedPages,
   differingPage,
+  hasJournaled,
   type Page,
   type PagedScope,
   type Pages,
@@ -145,7 +146,8 @@ export class ScopeFeed implements CopyListener, Disposable {
   tokenAt(version: string): string | null {
     const { scope, place } = this;
     if (place === undefined) return null;
-    return this.#isExact ? wholeToken(place, spellHashes([scope])) : partialToken(version, [[scope, place]]);
+    const isWhole = this.#isExact && !this.hasUnsent;
+    return isWhole ? wholeToken(place, spellHashes([scope])) : partialToken(version, [[scope, place]]);
   }
 
   edited(edits: Edits | undefined): void {
@@ -180,7 +182,7 @@ export class ScopeFeed implements CopyListener, Disposable {
     const edge = this.#edge;
     const change = { scope: this.scope.key, ...this.#note, ...rows, ...(edge !== undefined && { edge }) };
     this.#note = this.#edge = undefined;
-    this.place = unsent.size === 0 ? page?.place : page?.placeAfter?.(String(rows.rows?.at(-1)?.value._id ?? ''));
+    this.place = this.#placeAfter(change, page);
     if (unsent.size > 0) return change;
     this.differs = change.differs !== undefined;
     this.#page = undefined;
@@ -226,6 +228,13 @@ export class ScopeFeed implements CopyListener, Disposable {
       compares: mode !== undefined,
       rowOf: (document) => rowOf(document, definition, (id) => this.#recordOf(id)),
     };
+  }
+
+  #placeAfter({ rows }: ScopeChange, page: Page | undefined): string | undefined {
+    if (page) return page.rows.size === 0 ? page.place : page.placeAfter?.(String(rows?.at(-1)?.value._id ?? ''));
+    // The source names the version once all edits are taken.
+    if (this.editCount === 0 || this.scope.openList) return undefined;
+    return hasJournaled(this.#host.replica.token) ? undefined : this.place;
   }
 
   /** Drops all that is unsent. */

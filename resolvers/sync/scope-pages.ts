@@ -89,7 +89,6 @@ export function* comparedPages(scope: PagedScope, summary: Summary): Pages {
   if (missing.length > (1 - leastShare) * digests.size) return yield* allPages(scope);
   digests.clear();
   yield { note: { ...surplus, due: missing.length }, rows: new Map() };
-  // The place does not tell of journaled versions that are read after it.
   let isLogged = true;
   for (let start = 0; start < missing.length; start += syncLimits.pageRows) {
     const ids: Filter = { kind: 'in', path: ['_id'], values: missing.slice(start, start + syncLimits.pageRows) };
@@ -132,7 +131,8 @@ const changesOf = ({ replica, collection, filter }: PagedScope, after: string | 
 
 const endsPages = ({ token }: ChangesPage) => decodeToken(token, 'after').progress?.place === undefined;
 
-const hasJournaled = (token: string) => decodeToken(token, 'after').journaled.size > 0;
+/** An earlier token does not tell which journaled versions a device has got since. */
+export const hasJournaled = (token: string): boolean => decodeToken(token, 'after').journaled.size > 0;
 
 function unsentOf(documents: readonly StoredDocument[], removed: readonly string[] = []): UnsentRows {
   const rows: UnsentRows = new Map(removed.map((id) => [id, { id }]));
@@ -141,7 +141,6 @@ function unsentOf(documents: readonly StoredDocument[], removed: readonly string
 }
 
 function pageOf({ initial, documents, removed, token, tokenUpTo }: ChangesPage, after: string | undefined): Page {
-  // An earlier token does not tell which journaled versions a part of this page has brought.
   const before = initial || hasJournaled(token) ? undefined : after;
   return {
     note: initial ? { initial } : {},

@@ -121,8 +121,8 @@ it('moves lastSyncedAt on while the sync is idle, and keeps it offline and acros
   const tab = openTab(issues);
   await world.pass(600_000);
   const hungAt = Date.now();
-  device.line.hang();
-  await world.pass(600_000);
+  await device.line.deadSpot(600_000);
+  device.goOffline();
   tab.kill();
 
   const { client } = openTab(issues);

@@ -22,7 +22,7 @@ const member = { memberships: { some: { user: { eq: claim('sub') } } } };
 const mine = { workspace: { is: member } };
 
 /** Members read the issues from a rank on. Auditors read all ranks, and managers the costs. */
-export function definitions({ leastRank = 0, fields = {}, others = {} } = {}) {
+export function definitions({ leastRank = 0, fields = {} } = {}) {
   const read = [signedIn({ ...mine, rank: { gte: leastRank } }), role('auditor')(mine)];
   return defineCollections({
     workspaces: collection('Workspace', { name: string() }, { access: { read: signedIn(member) } }),
@@ -42,7 +42,6 @@ export function definitions({ leastRank = 0, fields = {}, others = {} } = {}) {
       },
       { access: { read, create: signedIn(mine), update: signedIn(mine) } },
     ),
-    ...others,
   });
 }
 
