@@ -8,7 +8,7 @@ import { CloseCode, type Message, MessageType } from 'graphql-ws/client';
 import { brokenOff } from '../../common/tunnel-format.ts';
 import type { Address } from './address.ts';
 import type { Reachability } from './reachability.ts';
-import { BlockedError, finalErrors, RequestError } from './request-error.ts';
+import { BlockedError, finalErrors, RequestError, temporaryErrors } from './request-error.ts';
 import type { Dialer, Target } from './wires/dialer.ts';
 import { isAnswer, isVerdict } from './wires/race.ts';
 import type { Ending, Wire } from './wires/wire.ts';
@@ -215,5 +215,6 @@ function errorOf({ code, reason, refusal }: Ending, wasOpen: boolean): RequestEr
   // W28. A token that expires while the wire is open is no error: the next attempt may have a new token.
   if (code === CloseCode.Unauthorized || (code === CloseCode.Forbidden && !wasOpen))
     return new BlockedError(finalErrors('UNAUTHENTICATED', reason));
-  return wasOpen ? undefined : refusal;
+  // The refusal of a tunnel's request says nothing about an operation. The status shows it if it lasts.
+  return refusal?.isTemporary === false ? new RequestError(temporaryErrors(refusal.code, refusal.message)) : refusal;
 }

@@ -47,16 +47,19 @@ export async function runSync(run: SyncRun): Promise<void> {
   const { connection, user, signal } = run;
   // The connection keeps the user's rate limit itself.
   const refusals = new Refusals(new RateLimit(), run.waiting);
+  let takesSocket = false;
+  // A load leaves the socket after one failure, so only this subscription learns why none opens.
+  const waiting = (error: RequestError) => takesSocket && run.waiting(error);
   // The socket opens during a load, and so is ready for what follows.
   if (!run.needsSocket())
-    void connection.follow(probes.token, () => ({}), ignore, signal, { user, waiting: ignore }).catch(ignore);
+    void connection.follow(probes.token, () => ({}), ignore, signal, { user, waiting }).catch(ignore);
   for (let failures = 0; !signal.aborted; ) {
     await refusals.passed(failures, signal);
     const outcome = run.needsSocket() ? 'unavailable' : await overHttp(run, refusals);
     failures = outcome === 'advanced' ? 0 : failures + 1;
     if (outcome === 'advanced' || signal.aborted) continue;
     const isSilent = outcome === 'silent' && failures >= mostSilentRequests;
-    const takesSocket = outcome === 'unavailable' || (isSilent && (await socketAnswers(run)));
+    takesSocket = outcome === 'unavailable' || (isSilent && (await socketAnswers(run)));
     if (takesSocket && (await overSocket(run))) failures = 1;
     await pause(failures - 1, signal, run.hurry());
   }

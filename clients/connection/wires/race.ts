@@ -17,6 +17,8 @@ export interface RaceListener {
 
 const headStartMilliseconds = 3_000;
 const longestRaceMilliseconds = 30_000;
+/** A refused tunnel shows that the line works, so a silent WebSocket gets only this much longer. */
+const afterRefusalMilliseconds = 7_000;
 
 /** A replica that shuts down sends its clients to the others. */
 export const serviceRestart = 1012;
@@ -42,6 +44,7 @@ export class Race {
   readonly #running = new Set<Wire>();
   readonly #starts = setInterval(() => this.#startNext(), headStartMilliseconds);
   readonly #deadline = setTimeout(() => this.#fail(), longestRaceMilliseconds);
+  #earlyDeadline: ReturnType<typeof setTimeout> | undefined;
   #spare: Wire | undefined;
   #ending: Ending = brokenOff;
 
@@ -56,6 +59,7 @@ export class Race {
   stop(): void {
     clearInterval(this.#starts);
     clearTimeout(this.#deadline);
+    clearTimeout(this.#earlyDeadline);
     for (const wire of this.#running) wire.close();
     this.#running.clear();
   }
@@ -78,7 +82,8 @@ export class Race {
       },
       ended: (ending) => {
         this.#running.delete(wire);
-        if (isVerdict(ending) || ending.refusal) this.#ending = ending;
+        if (ending.refusal) this.#earlyDeadline ??= setTimeout(() => this.#fail(), afterRefusalMilliseconds);
+        if (isVerdict(ending) || ending.refusal?.isTemporary) this.#ending = ending;
         if (isVerdict(ending) || this.#running.size + this.#waiting.length === 0) this.#fail();
         else if (this.#waiting.length > 0) this.#startNext();
       },

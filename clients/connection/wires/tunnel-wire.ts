@@ -206,5 +206,5 @@ const isRefusalOfToken = (error: unknown): boolean => error instanceof RequestEr
 function endingOf(error: unknown): Ending {
   if (!(error instanceof RequestError)) return brokenOff;
   if (isRefusalOfToken(error)) return { code: CloseCode.Forbidden, reason: error.message };
-  return error.isTemporary ? { ...brokenOff, refusal: error } : brokenOff;
+  return { ...brokenOff, refusal: error };
 }

@@ -5,7 +5,7 @@ import { brokenOff, type Closure } from '../../../common/tunnel-format.ts';
 import type { RequestError } from '../request-error.ts';
 
 export interface Ending extends Closure {
-  /** Set if the server has asked for a later attempt. */
+  /** Set if the server or a proxy has refused a request of a tunnel. */
   readonly refusal?: RequestError;
 }
 

@@ -216,14 +216,15 @@ it.each(['kill', 'stop'] as const)('goes on at the other replica after a %s', as
   expect(world.errors).toEqual([]);
 });
 
-it('says so where neither a WebSocket nor a tunnel passes', async () => {
-  await using scene = await openScene({
-    ...refusing,
-    firewall: { blocks: (body) => body.includes('tunnel'), answer: 400 },
-  });
+it.each([
+  ['refuse', 'tunnel', 'opens no WebSocket'],
+  ['hang', 'tunnel', 'opens no WebSocket'],
+  ['refuse', 'subscribe', 'answers 400'],
+] as const)('the status has an error if upgrades %s, and the word "%s" is blocked', async (upgrades, word, message) => {
+  await using scene = await openScene({ upgrades, firewall: { blocks: (body) => body.includes(word), answer: 400 } });
   const { client } = scene.device.openTab(appOptions);
 
-  await scene.world.pass(10_000);
+  await scene.world.pass(45_000);
 
-  expect(client.status.get().error?.message).toContain('opens no WebSocket');
+  expect(client.status.get().error?.message).toContain(message);
 });

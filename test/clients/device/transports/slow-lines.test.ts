@@ -62,6 +62,17 @@ describe.each<[string, ProxyBehaviour, boolean]>([
     expect(scene.titles.indexOf(megabyte)).toBe(1);
   });
 
+  it('a synced row of 1 MB arrives', async () => {
+    await using scene = await openTab(appOptions);
+    const noise = Buffer.from(scene.world.randomOf('title').bytes(750_000)).toString('base64');
+    scene.slowDown();
+
+    await scene.retitle(noise);
+    await scene.world.pass(400_000);
+
+    expect(scene.titles.indexOf(noise)).toBe(1);
+  });
+
   it('a watch with 300 kB of variables starts', async () => {
     await using scene = await openTab();
     const results: unknown[] = [];
