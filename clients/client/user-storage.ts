@@ -23,13 +23,14 @@ export function partOf(storage: DeviceStorage, user: User, more = (_: Entries): 
   const inner = (found: Entries) => new Map(Array.from(found, ([key, value]) => [key.slice(prefix.length), value]));
   return {
     read: async (start) => inner(await storage.read(prefix + start)),
-    update: (keys, change) =>
+    update: (keys, change, options) =>
       storage.update(
         keys.map((key) => prefix + key),
         (found) => {
           const changed = change(inner(found));
           return new Map([...Array.from(changed, ([key, value]) => [prefix + key, value] as const), ...more(changed)]);
         },
+        options,
       ),
     onEnd: (listener) => storage.onEnd(listener),
   };
@@ -43,13 +44,13 @@ export function storageOf(storage: DeviceStorage, user: User, device: string, en
   });
   return {
     read: partOf(storage, user).read,
-    async update(keys, change) {
+    async update(keys, change, options) {
       let isNaming = false;
       const named = (changed: Entries) => {
         isNaming = !isNamed && changed.size > 0;
         return isNaming ? ownerEntries(user, device) : new Map();
       };
-      await partOf(storage, user, named).update(keys, change);
+      await partOf(storage, user, named).update(keys, change, options);
       isNamed ||= isNaming;
     },
     onEnd: (listener) => storage.onEnd((end) => ended.aborted || listener(end)),

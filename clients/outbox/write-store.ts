@@ -219,14 +219,17 @@ export class WriteStore {
     answer?: LastAnswer,
   ): Promise<boolean> {
     let [isMade, number] = [false, 0];
-    await this.#storage.update(names, (found) => {
+    // W56. If a power cut undoes the end of a write, the write only ends again.
+    const durability = [...changes.values()].some((write) => write !== undefined) ? 'strict' : 'relaxed';
+    const change = (found: Entries): Entries => {
       const others = along(found);
       [isMade, number] = [others !== undefined, this.#changes];
       if (others === undefined) return new Map();
       this.#tellTabs([...changes.keys()]);
       const entries = new Map([...others, ...entriesOf(changes)]);
       return this.#swept(answer ? entries.set(answerKey, answer) : entries);
-    });
+    };
+    await this.#storage.update(names, change, { durability });
     if (!isMade) return false;
     this.#markSaved(
       [...changes.keys()].filter((key) => this.#unsaved.has(key)),
@@ -234,6 +237,17 @@ export class WriteStore {
     );
     this.#show(changes);
     return true;
+  }
+
+  /** A receipt tells other tabs why a write is gone. @throws {StorageError} */
+  async removeWithReceipts(keys: readonly string[], nameOf: (key: string) => string): Promise<void> {
+    const receipts = new Map(keys.map((key) => [receiptPrefix + nameOf(key), Date.now()]));
+    await this.commit(new Map(keys.map((key) => [key, undefined])), [], () => receipts);
+  }
+
+  /** @throws {StorageError} */
+  async hasReceipt(name: string): Promise<boolean> {
+    return (await this.#storage.read(receiptPrefix + name)).size > 0;
   }
 
   /**

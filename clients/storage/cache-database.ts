@@ -33,7 +33,7 @@ export class CacheDatabase {
     // The store of the writes reports a missing IndexedDB.
     if (this.#isDeleted || !hasIndexedDb()) return undefined;
     try {
-      const result = await this.#database.transact(mode, work);
+      const result = await this.#database.transact(mode, work, { durability: 'relaxed' });
       if (mode === 'readwrite') {
         clearTimeout(this.#retry);
         this.#report(undefined);

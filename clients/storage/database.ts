@@ -1,6 +1,6 @@
 /** An IndexedDB database that opens again after the browser has closed it, as iOS does to tabs in the background. */
 import { type IDBPDatabase, type IDBPTransaction, openDB } from 'idb';
-import { type StorageEnd, StorageError } from './storage.ts';
+import { type ChangeOptions, type StorageEnd, StorageError } from './storage.ts';
 
 /** The object stores by name. Pages of a released version refuse a higher version, so a layout never changes. */
 export type Layout = Readonly<Record<string, IDBObjectStoreParameters>>;
@@ -44,12 +44,17 @@ export class Database {
   }
 
   /** Resolves after the commit. @param work runs again if the connection was closed @throws {StorageError} */
-  async transact<Mode extends IDBTransactionMode, Result>(mode: Mode, work: Work<Mode, Result>): Promise<Result> {
+  async transact<Mode extends IDBTransactionMode, Result>(
+    mode: Mode,
+    work: Work<Mode, Result>,
+    { durability = 'strict' }: ChangeOptions = {},
+  ): Promise<Result> {
     if (!hasIndexedDb()) throw noIndexedDb();
     for (let isFirst = true; ; isFirst = false) {
       const connection = this.#connect();
       try {
-        return await this.#run(await connection, mode, work);
+        const database = await connection;
+        return await this.#run(database.transaction(Object.keys(this.#layout), mode, { durability }), work);
       } catch (error) {
         const isClosed = closedErrors.has(Object(error).name);
         if (isClosed) this.#disconnect(connection);
@@ -58,13 +63,15 @@ export class Database {
     }
   }
 
-  async #run<Mode extends IDBTransactionMode, Result>(database: IDBPDatabase, mode: Mode, work: Work<Mode, Result>) {
-    const transaction = database.transaction(Object.keys(this.#layout), mode);
+  async #run<Mode extends IDBTransactionMode, Result>(
+    transaction: IDBPTransaction<unknown, string[], Mode>,
+    work: Work<Mode, Result>,
+  ) {
     transaction.done.catch(() => undefined);
     try {
       const result = await work(transaction);
       // Otherwise the browser waits for the page, and drops the transaction if the page is left first.
-      if (mode === 'readwrite') transaction.commit?.();
+      if (transaction.mode === 'readwrite') transaction.commit?.();
       await transaction.done;
       return result;
     } catch (error) {

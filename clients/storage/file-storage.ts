@@ -4,8 +4,8 @@
  * X40. A value is on disk before its key commits, and is overwritten after its key has let go of it.
  */
 import { createHash } from 'node:crypto';
-import { closeSync, existsSync, mkdirSync, openSync, readSync, rmSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, readSync, rmSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
 import { open, type RootDatabase } from 'lmdb';
 import { type DeviceStorage, type Entries, storageErrorOf, withOwnBytes } from './storage.ts';
@@ -57,11 +57,12 @@ export function fileStorage(folder: string): DeviceStorage {
 }
 
 function openFolder(path: string): Folder {
-  mkdirSync(path, { recursive: true, mode: 0o700 });
+  const firstMade = mkdirSync(path, { recursive: true, mode: 0o700 });
   const values = new ValueFile(join(path, 'values'));
   let table: Table | undefined;
   try {
     table = openTable(join(path, 'keys.mdb'));
+    flushNames(path, firstMade === undefined ? path : dirname(firstMade));
     const folder = { table, values };
     // A killed process may have written values that no key names.
     wipe(folder, unusedIn);
@@ -72,6 +73,18 @@ function openFolder(path: string): Folder {
     void table?.close();
     throw error;
   }
+}
+
+/** W56. A new file is on disk only once the folders that lead to it are. Windows cannot flush a folder. */
+function flushNames(path: string, top: string): void {
+  if (process.platform === 'win32') return;
+  const folder = openSync(path, 'r');
+  try {
+    fsyncSync(folder);
+  } finally {
+    closeSync(folder);
+  }
+  if (resolve(path).length > resolve(top).length) flushNames(resolve(path, '..'), top);
 }
 
 /** Moves the entries out of a file of the first format, in which LMDB has the records themselves. */

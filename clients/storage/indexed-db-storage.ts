@@ -18,27 +18,31 @@ export function indexedDbStorage(name: string): DeviceStorage {
         const values = (await Promise.all(reads)).flat();
         return new Map(keys.map((key, at) => [String(key), values[at]]));
       }),
-    update: (keys, change) =>
-      database.transact('readwrite', async (transaction) => {
-        const entries = transaction.objectStore('entries');
-        const values = await Promise.all(keys.map((key) => entries.get(key)));
-        const found = new Map(
-          keys.flatMap((key, at) => (values[at] === undefined ? [] : [[key, values[at]] as const])),
-        );
-        // The commit tells of failures, so these requests need no promises.
-        const plain = unwrap(entries);
-        let characters = 0;
-        for (const [key, value] of change(found)) {
-          if (characters > charactersPerTask) {
-            // Only a request keeps the transaction open until a later task.
-            await entries.getKey(key);
-            characters = 0;
+    update: (keys, change, options) =>
+      database.transact(
+        'readwrite',
+        async (transaction) => {
+          const entries = transaction.objectStore('entries');
+          const values = await Promise.all(keys.map((key) => entries.get(key)));
+          const found = new Map(
+            keys.flatMap((key, at) => (values[at] === undefined ? [] : [[key, values[at]] as const])),
+          );
+          // The commit tells of failures, so these requests need no promises.
+          const plain = unwrap(entries);
+          let characters = 0;
+          for (const [key, value] of change(found)) {
+            if (characters > charactersPerTask) {
+              // Only a request keeps the transaction open until a later task.
+              await entries.getKey(key);
+              characters = 0;
+            }
+            if (typeof value === 'string') characters += value.length;
+            if (value === undefined) plain.delete(key);
+            else plain.put(withOwnBytes(value), key);
           }
-          if (typeof value === 'string') characters += value.length;
-          if (value === undefined) plain.delete(key);
-          else plain.put(withOwnBytes(value), key);
-        }
-      }),
+        },
+        options,
+      ),
     onEnd: (listener) => database.onEnd(listener),
   };
 }

@@ -18,11 +18,14 @@ const retryMilliseconds = 10;
 /** X41. SQLite zeroes what a transaction deletes, and keeps no rollback journal after it. */
 const overwriting = { 'main.secure_delete': 1, journal_size_limit: 0 };
 
+/** W56. Apps and drivers often choose NORMAL, with which a commit flushes no write-ahead log. 3 is EXTRA. */
+const flushing = { ...overwriting, 'main.synchronous': 3, fullfsync: 1 };
+
 /** A checkpoint flushes two files, so the changes of this time share it. */
 const checkpointMilliseconds = 1_000;
 
 /** SQLite's own words, which all drivers pass on. */
-const taken = /within a transaction|database (table )?is locked|connection is busy/;
+const taken = /(within|inside) a transaction|database (table )?is locked|connection is busy/;
 
 /** The last call on each handle. Calls keep their order while one of them waits. */
 const lastCalls = new WeakMap<SqliteHandle, Promise<unknown>>();
@@ -48,10 +51,11 @@ export function sqliteStorage(handle: SqliteHandle): DeviceStorage {
   };
   return {
     read: (prefix) => inTurn(() => readRange(prepare, prefix)),
-    update: (keys, change) =>
+    update: (keys, change, options) =>
       inTurn(() => {
         const work = () => write(prepare, change(readKeys(prepare, keys)));
-        withSettings(prepare, overwriting, () => transact(prepare, work));
+        const settings = options?.durability === 'relaxed' ? overwriting : flushing;
+        withSettings(prepare, settings, () => transact(prepare, work));
         checkpointSoon();
       }),
     onEnd: ignore,
@@ -85,15 +89,17 @@ const pragma = (prepare: Prepare, text: string): unknown =>
 
 /** The handle is the app's, so its settings return afterwards. */
 function withSettings<Result>(prepare: Prepare, settings: Record<string, number>, work: () => Result): Result {
-  // SQLite reports FAST as 2, but takes 2 for ON.
-  const former = Object.keys(settings).map((name) =>
-    `${name} = ${pragma(prepare, name)}`.replace('delete = 2', 'delete = FAST'),
-  );
+  const former: string[] = [];
   try {
-    for (const [name, value] of Object.entries(settings)) pragma(prepare, `${name} = ${value}`);
+    for (const [name, value] of Object.entries(settings)) {
+      // SQLite reports FAST as 2, but takes 2 for ON.
+      const present = `${name} = ${pragma(prepare, name)}`.replace('delete = 2', 'delete = FAST');
+      prepare(`PRAGMA ${name} = ${value}`).run();
+      former.push(present);
+    }
     return work();
   } finally {
-    for (const setting of former) pragma(prepare, setting);
+    for (const setting of former) prepare(`PRAGMA ${setting}`).run();
   }
 }
 

@@ -6,6 +6,11 @@ export type Entries = ReadonlyMap<string, unknown>;
 /** `deleted`: the app has deleted the data. `lost`: the device has, and the storage goes on empty. */
 export type StorageEnd = 'deleted' | 'lost';
 
+export interface ChangeOptions {
+  /** W56. `relaxed` is for copies of the server's data, which a power cut may undo. A storage may ignore it. */
+  readonly durability?: 'strict' | 'relaxed';
+}
+
 /**
  * Where a device keeps data. Calls take effect in their order, also among tabs. Nobody changes a value in place.
  * Defined by test/clients/outbox/storage-contract.ts.
@@ -14,11 +19,11 @@ export interface DeviceStorage {
   /** The entries whose keys start with the prefix, in the order of their keys. @throws {StorageError} */
   read(prefix: string): Promise<Entries>;
   /**
-   * Reads the keys and makes a change, atomically. Resolves once a killed page cannot lose the change.
+   * Reads the keys and makes a change, atomically. Resolves once the change is on disk.
    * @param change gets the entries that exist. It may be called again, and then its last result counts.
    * @throws {StorageError} nothing has changed
    */
-  update(keys: readonly string[], change: (found: Entries) => Entries): Promise<void>;
+  update(keys: readonly string[], change: (found: Entries) => Entries, options?: ChangeOptions): Promise<void>;
   onEnd(listener: (end: StorageEnd) => void): void;
   /** Frees what the storage holds open. A later call opens it again. */
   close?(): Promise<void>;

@@ -45,6 +45,19 @@ it('keeps the entries of a table without padding', async () => {
   expect(await all(storage)).toEqual({ a: 1, b: Uint8Array.of(7), c: 3 });
 });
 
+it('W56: flushes a change unless it is relaxed, and leaves the setting of the app', async () => {
+  const { database, storage } = open();
+  database.exec('PRAGMA synchronous = NORMAL');
+  const levels: unknown[] = [];
+  const noteLevel = () => {
+    levels.push(database.selectValue('PRAGMA synchronous'));
+    return new Map();
+  };
+  await storage.update([], noteLevel);
+  await storage.update([], noteLevel, { durability: 'relaxed' });
+  expect(levels).toEqual([3, 1]);
+});
+
 it('gives any value back', () => {
   const key = fc.constantFrom('$', 'a', '__proto__');
   const values = fc.anything({ key, withBigInt: true, withDate: true, withMap: true, withSet: true });

@@ -1,6 +1,9 @@
 import 'fake-indexeddb/auto';
 import { deleteDB } from 'idb';
 import { afterEach, expect, it, vi } from 'vitest';
+import { storageOf } from '../../../clients/client/user-storage.ts';
+import { nobody } from '../../../clients/connection/users.ts';
+import { WriteStore } from '../../../clients/outbox/write-store.ts';
 import { indexedDbStorage } from '../../../clients/storage/indexed-db-storage.ts';
 import { memoryStorage } from '../../../clients/storage/memory-storage.ts';
 import { all, describeStorage, set } from './storage-contract.ts';
@@ -22,6 +25,18 @@ it('IndexedDB stores no part of a change that fails', async () => {
   const storage = indexedDbStorage('atomic');
   await expect(set(storage, { a: 1, b: () => 2 })).rejects.toMatchObject({ code: 'STORAGE_FAILED' });
   expect(await all(storage)).toEqual({});
+});
+
+it('W56: IndexedDB flushes a new write, and no rows', async () => {
+  const store = new WriteStore(
+    storageOf(indexedDbStorage('durable'), nobody, 'phone', new AbortController().signal),
+    () => {},
+  );
+  const write = { key: 'a', source: '', collection: '', ids: [], user: null, made: { first: 0, last: 0 } };
+  const begun = vi.spyOn(IDBDatabase.prototype, 'transaction');
+  await store.commit(new Map([['a', { ...write, state: 'queued' }]]));
+  await store.commit(new Map(), [], () => new Map([['rows', '[]']]));
+  expect(begun.mock.calls.flatMap(([, , options]) => options?.durability ?? [])).toEqual(['strict', 'relaxed']);
 });
 
 it.for([
