@@ -4,7 +4,7 @@
  */
 import { finalErrors, RequestError } from '../connection/request-error.ts';
 import { isJudged, type OutboxWrite } from '../outbox/outbox-write.ts';
-import { mayHaveCounted } from '../outbox/transitions.ts';
+import { isRefusedForCertain } from '../outbox/transitions.ts';
 import type { WriteChanges, WriteStore } from '../outbox/write-store.ts';
 
 export interface CreationUse {
@@ -43,7 +43,8 @@ export class Creations {
   notice(changes: WriteChanges): boolean {
     const writes: ReadonlyMap<string, Write | undefined> = changes;
     for (const [key, write] of writes) {
-      const isRefused = write?.state === 'refused' && write.creates !== undefined && !hasMaybeCounted(write);
+      // If a creation may have counted, so may the operations after it.
+      const isRefused = write?.creates !== undefined && isRefusedForCertain(write);
       this.#note(key, write && !isJudged(write) ? write.creates : undefined);
       if (isRefused) this.#refused.add(key);
       this.#isDue ||= isRefused || (write !== undefined && this.#baseOf(write) !== undefined);
@@ -58,7 +59,7 @@ export class Creations {
     return [...this.#store.writes.values()].flatMap((write) => {
       const document = this.#baseOf(write);
       if (document === undefined) return [];
-      const problem = `this mutation needs the document (${document}) of a refused creation: retry that first, or name another`;
+      const problem = `this mutation needs the document (${document}) of a refused or cancelled creation: make that first, or name another`;
       return [[write, new RequestError(finalErrors('PRECONDITION_FAILED', problem))] as const];
     });
   }
@@ -77,7 +78,3 @@ export class Creations {
     for (const document of creates ?? []) this.#creators.set(document, key);
   }
 }
-
-/** Then the operations after it may have counted too. */
-const hasMaybeCounted = ({ errors = [] }: OutboxWrite): boolean =>
-  mayHaveCounted({ kind: 'refused', error: new RequestError(errors) });

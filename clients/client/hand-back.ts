@@ -8,9 +8,11 @@ import { Status } from '../connection/status.ts';
 import { nobody } from '../connection/users.ts';
 import { FileStore, isWhole } from '../files/file-store.ts';
 import { isJudged, nothingSeen, type OutboxWrite } from '../outbox/outbox-write.ts';
+import { isCancelled } from '../outbox/transitions.ts';
 import { WriteStore } from '../outbox/write-store.ts';
 import { type DeviceStorage, StorageError } from '../storage/storage.ts';
 import type { Absence, FailedMutation } from './absence.ts';
+import { Cancellations } from './cancellations.ts';
 import { basisKeys, ConfirmedCopy } from './confirmed-copy.ts';
 import { fileIdsOf, OperationQueue, type OperationWrite, operationIn } from './operation-queue.ts';
 import type { Session } from './session.ts';
@@ -67,7 +69,7 @@ export class HandBack {
         waiting.delete(key);
         if (write?.formerUser !== user) continue;
         if (!isJudged(write)) waiting.add(key);
-        if (write.state === 'refused') this.#refused.set(key, write);
+        if (write.state === 'refused' && !isCancelled(write)) this.#refused.set(key, write);
       }
       if (this.#refused.size > 0) this.#inTurn(() => this.#takeRefused());
       if (waiting.size === 0) end();
@@ -98,6 +100,7 @@ export class HandBack {
       shownVersion: () => nothingSeen,
       answered: ignore,
     });
+    new Cancellations(queue, signal).follow();
     outbox.add(store, signal);
     outbox.attach(queue, signal);
     outbox.serve(nobody);

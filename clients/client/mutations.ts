@@ -1,6 +1,5 @@
 /** Runs a session's mutations: on the device and into the outbox, or at the server. Hands refused ones back. */
 
-import { getOperationAST } from 'graphql';
 import { syncLimits } from '../../common/limits/devices.ts';
 import { aliasPrefix } from '../../common/operation-names.ts';
 import type { Trial } from '../../device/engine-types.ts';
@@ -10,16 +9,19 @@ import { timeoutSignal } from '../connection/signals.ts';
 import type { Status } from '../connection/status.ts';
 import type { User } from '../connection/users.ts';
 import { isJudged, type OutboxWrite } from '../outbox/outbox-write.ts';
+import { cancellationErrors, isCancelled } from '../outbox/transitions.ts';
 import { inOrder } from '../outbox/write-queue.ts';
 import type { WriteChanges } from '../outbox/write-store.ts';
+import { Cancellations, receiptOfCancelled } from './cancellations.ts';
 import { withoutErased } from './erased-operation.ts';
 import { fileIdsOf, operationIn } from './operation-queue.ts';
-import { type ClientRequest, documentOf, failure, requestOf, resultFrom } from './requests.ts';
-import { askServer, haveArrived, isOnline, tokenIn, whileOnline } from './server-operations.ts';
+import { type ClientRequest, failure, requestOf, resultFrom } from './requests.ts';
+import { askServer, haveArrived, isOnline, patienceMilliseconds, tokenIn, whileOnline } from './server-operations.ts';
 import type { Session } from './session.ts';
 import type { SessionFiles } from './session-files.ts';
 import { neverSynced, withSchemaHint } from './shown-state.ts';
 import type { RefusedOperation, Result } from './types.ts';
+import { descriptionOf, UnsentOperations } from './unsent-operations.ts';
 
 /** A mutation that the server has answered waits so long for its effects to show on the device. */
 const showMilliseconds = 3_000;
@@ -33,6 +35,15 @@ const withAlias = (result: Result, { key }: OutboxWrite): Result => ({
   extensions: { ...result.extensions, causality: { transaction: aliasPrefix + key } },
 });
 
+const withId = (result: Result, { key }: OutboxWrite): Result => ({
+  ...result,
+  extensions: { ...result.extensions, id: key },
+});
+
+/** W53. The tabs that do not send learn of a blockage from the operation. */
+const blockageOf = ({ lastErrors }: OutboxWrite) =>
+  lastErrors?.[0]?.extensions?.code === 'REQUEST_BLOCKED' ? lastErrors : undefined;
+
 interface Making {
   readonly basedOn?: string | undefined;
   /** The refused operation that this one replaces. Its seed stays, as later operations may name its new ids. */
@@ -44,7 +55,7 @@ export class Mutations {
   readonly #files: SessionFiles;
   readonly #status: Status;
   readonly #formerUser: User | undefined;
-  readonly #waiting = new Set<string>();
+  readonly #unsent: UnsentOperations;
   readonly #deferred = new Map<string, RequestError['errors']>();
   readonly #refused = new Map<string, { readonly write: OutboxWrite; readonly entry: RefusedOperation }>();
   /** The keys of the operations whose callers get a refusal themselves. */
@@ -59,6 +70,8 @@ export class Mutations {
     this.#files = files;
     this.#formerUser = formerUser;
     this.#status = session.status.part();
+    this.#unsent = new UnsentOperations(store, session.signal);
+    new Cancellations(session.queue, session.signal).follow();
     store.subscribe((changes) => this.#report(changes));
     store.error.subscribe(() => this.#report(new Map()));
   }
@@ -124,7 +137,8 @@ export class Mutations {
     const stored = store.add(write, replaced?.key);
     if (replaced) await stored;
     const result = store.copy.manifest?.manifest.canUndo ? withAlias(local, write) : local;
-    return [stored.then(() => (isCovered ? result : this.#answerTo(write, result, replaced !== undefined)))];
+    const answered = stored.then(() => (isCovered ? result : this.#answerTo(write, result, replaced !== undefined)));
+    return [answered.then((answer) => withId(answer, write))];
   }
 
   async #direct(
@@ -170,7 +184,14 @@ export class Mutations {
     queue.answers.set(key, undefined);
     if (!isRetry) this.#unlisted.add(key);
     try {
-      const hasVerdict = await (guess.errors ? session.until(isOver) : whileOnline(session, isOver));
+      // The guess also stands in during a long upload.
+      const patience = timeoutSignal(patienceMilliseconds);
+      await (guess.errors ? session.until(isOver) : whileOnline(session, () => isOver() || patience.aborted));
+      const hasVerdict = isJudged(last);
+      // W55. Another tab may have cancelled and deleted the operation, which must not be repeated below.
+      const isGone = hasVerdict && !queue.store.writes.has(key) && !session.signal.aborted;
+      if (isCancelled(last) || (isGone && (await queue.store.hasReceipt(receiptOfCancelled(key)))))
+        return resultFrom('device', { data: null, errors: cancellationErrors });
       if (last.state === 'refused') {
         if (!isRetry) await queue.outbox.dismiss(key);
         return resultFrom('server', { data: null, errors: last.errors });
@@ -205,15 +226,16 @@ export class Mutations {
   /** W14, W15. */
   #report(changes: WriteChanges): void {
     const { shown, queue } = this.#session;
+    this.#unsent.update(changes);
+    const refusedKeys = [...changes.keys()].filter((key) => changes.get(key)?.state === 'refused');
+    shown.remove(...refusedKeys);
     for (const [key, write] of changes) {
-      if (write === undefined || isJudged(write)) this.#waiting.delete(key);
-      else this.#waiting.add(key);
-      if (write?.errors && !isJudged(write)) this.#deferred.set(key, write.errors);
+      const errors = write && !isJudged(write) && (write.errors ?? blockageOf(write));
+      if (errors) this.#deferred.set(key, errors);
       else this.#deferred.delete(key);
       if (write?.state !== 'refused') this.#refused.delete(key);
       else if (!this.#refused.has(key)) {
-        shown.remove(key);
-        if (this.#unlisted.has(key)) continue;
+        if (this.#unlisted.has(key) || isCancelled(write)) continue;
         const blank = withoutErased(write);
         this.#refused.set(key, { write, entry: this.#entryOf(blank ?? write) });
         if (blank) void queue.store.update([key], (stored) => new Map(stored.map(() => [key, blank])));
@@ -222,7 +244,8 @@ export class Mutations {
     const refused = [...this.#refused.values()].sort((one, other) => inOrder(one.write, other.write));
     const [errors] = this.#deferred.values();
     const error = queue.store.error.get() ?? (errors && new RequestError(errors));
-    this.#status.set({ waiting: this.#waiting.size, refused: refused.map(({ entry }) => entry), error });
+    const unsent = this.#unsent.list;
+    this.#status.set({ waiting: unsent.length, unsent, refused: refused.map(({ entry }) => entry), error });
   }
 
   #entryOf(write: OutboxWrite): RefusedOperation {
@@ -234,9 +257,11 @@ export class Mutations {
         replaced: write,
       });
     return {
-      ...{ id, collection, rows: [], error: new RequestError(errors), document: query, variables },
+      ...descriptionOf(write),
+      collection,
+      rows: [],
+      error: new RequestError(errors),
       dismiss: () => this.#session.queue.outbox.dismiss(id),
-      operationName: operationName ?? getOperationAST(documentOf(query))?.name?.value,
       files: fileIdsOf(write),
       retry: (given = variables, other = undefined) => retry(given, other).catch(failure),
     };

@@ -84,6 +84,7 @@ export class OperationQueue implements WriteSource {
   readonly #arrived = new Set<string>();
   /** The operation that ended the last batch. Only a request of its own gets it a verdict. */
   #failedKey: string | undefined;
+  #turnKey = '';
   #batchLength: number = syncLimits.batchedOperations;
   readonly #batchSize = new BatchSize();
 
@@ -130,7 +131,16 @@ export class OperationQueue implements WriteSource {
   }
 
   waiting(user: User | null, error: RequestError | undefined): void {
-    if (user === this.user) this.#status.set({ error });
+    if (user !== this.user) return;
+    this.#status.set({ error });
+    if (error !== undefined) this.#keep(error);
+  }
+
+  /** W54. Stores the error with the operation whose turn it is, for other tabs and later pages. */
+  #keep({ errors }: RequestError): void {
+    const write = this.store.writes.get(this.#turnKey);
+    if (write === undefined || write.lastErrors?.[0]?.message === errors[0]?.message) return;
+    void this.store.update([write.key], (writes) => byKey(writes.map((one) => ({ ...one, lastErrors: errors }))));
   }
 
   /** Later operations wait for this token, whichever replica gets them. */
@@ -150,6 +160,7 @@ export class OperationQueue implements WriteSource {
 
   async send(turn: Turn): Promise<Verdict | undefined> {
     const { write, signal } = turn;
+    this.#turnKey = write.key;
     // The tab that has seen the refusal may have ended.
     if (this.#refuseBaseless()) return undefined;
     if (write.key !== this.#failedKey) {

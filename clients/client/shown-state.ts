@@ -132,10 +132,13 @@ export class ShownState {
     this.engine?.update({ operations: [...this.#operations.values()] });
   }
 
-  /** For an operation that will never count. */
-  remove(key: string): void {
-    const wasShown = this.#operations.delete(key);
-    this.#nextOperations.delete(key);
+  /** For operations that will never count. */
+  remove(...keys: readonly string[]): void {
+    const wasShown = keys.some((key) => this.#operations.has(key));
+    for (const key of keys) {
+      this.#operations.delete(key);
+      this.#nextOperations.delete(key);
+    }
     if (wasShown) this.engine?.update({ operations: [...this.#operations.values()] });
   }
 

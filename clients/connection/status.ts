@@ -12,6 +12,25 @@ export interface SyncStatus<Row = unknown> {
   readonly error: RequestError | undefined;
   /** Each stays until it is dismissed: across reloads, if its collection is stored. */
   readonly refused: readonly RefusedWrite<Row>[];
+  /** The waiting mutations of a device client, oldest first. */
+  readonly unsent?: readonly UnsentOperation[];
+}
+
+export interface UnsentOperation {
+  /** The same as `extensions.id` of the mutation's result, and as its `id` in `refused`. */
+  readonly id: string;
+  readonly document: string;
+  readonly operationName: string | undefined;
+  readonly variables: Readonly<Record<string, unknown>>;
+  /** By the device's clock, in milliseconds since 1970. */
+  readonly queuedAt: number;
+  /** Why an attempt last failed, unless the device was only offline. */
+  readonly error: RequestError | undefined;
+  /**
+   * Takes the mutation back. Once an attempt has begun, this waits for the server.
+   * @returns false if the mutation was committed @throws {RequestError} the storage fails, or the client closes first
+   */
+  readonly cancel: () => Promise<boolean>;
 }
 
 export interface RefusedRow<Row> {
@@ -112,6 +131,7 @@ export class Status<Row = unknown> implements Store<SyncStatus<Row>> {
     const refused = all.flatMap((part) => part.refused);
     const isAsFar = loading?.loaded === former.loading?.loaded && loading?.total === former.loading?.total;
     const areSame = refused.length === former.refused.length && refused.every((one, at) => one === former.refused[at]);
+    const unsent = all.find((part) => part.unsent)?.unsent;
     const next: SyncStatus<Row> = {
       isConnected: this.#isConnected,
       waiting: all.reduce((sum, { waiting }) => sum + waiting, 0),
@@ -121,8 +141,10 @@ export class Status<Row = unknown> implements Store<SyncStatus<Row>> {
         former.error,
       ),
       refused: areSame ? former.refused : refused,
+      ...(unsent && { unsent }),
     };
-    if (Object.entries(next).every(([name, value]) => value === Reflect.get(former, name))) return;
+    const isSame = Object.entries(next).every(([name, value]) => value === Reflect.get(former, name));
+    if (isSame && unsent === former.unsent) return;
     this.#store.set(next);
     if (this.#whole !== undefined) this.#whole.#update();
   }

@@ -22,6 +22,8 @@ export interface Expectation {
   readonly mostMilliseconds?: number | undefined;
 }
 
+const spareProbeMilliseconds = 500;
+
 const transferMilliseconds = (bytes: number): number => (1_000 * bytes) / lineLimits.slowestBytesPerSecond;
 
 /** One attempt at a request. */
@@ -121,6 +123,7 @@ export class Watchdog {
 
   /** Resolves once the request has ended, or must end. */
   async #guard(request: WatchedRequest, expectation: Expectation): Promise<void> {
+    const { stalls = 0 } = expectation;
     const deadline = () => request.heardAt + this.#silenceAllowed(expectation);
     while (!request.signal.aborted) {
       const { heardAt } = request;
@@ -133,9 +136,12 @@ export class Watchdog {
       if (request.heardAt !== heardAt) continue;
       if (finding === undefined) return;
       // A line that keeps losing single probes must not keep a long upload from its end.
-      const hadDeadSpot = finding.lost > (expectation.stalls ?? 0);
+      const hadDeadSpot = finding.lost > stalls;
       request.hasStalled = hadDeadSpot || (!finding.isRefused && finding.sentAt >= deadline());
-      if (request.hasStalled) return;
+      if (!request.hasStalled) continue;
+      // A round robin over two replicas, one of which hangs, would give that replica each attempt after a good probe.
+      if (stalls % 2 === 1) await this.#probeBeside(request, performance.now() + spareProbeMilliseconds);
+      return;
     }
   }
 

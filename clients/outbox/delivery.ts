@@ -7,9 +7,10 @@
  */
 
 import { fenceDocument } from '../../common/sync-documents.ts';
-import type { Connection } from '../connection/connection.ts';
+import type { Blockage, Controls } from '../connection/blockage.ts';
+import type { Connection, RequestOptions } from '../connection/connection.ts';
 import type { Waiting } from '../connection/endpoint.ts';
-import { BlockedError, isServerFault, RequestError } from '../connection/request-error.ts';
+import { BlockedError, isServerFault, RequestError, raise } from '../connection/request-error.ts';
 import { anySignal, throwIfAborted } from '../connection/signals.ts';
 import type { SiteClock } from '../connection/site-clock.ts';
 import { nobody } from '../connection/users.ts';
@@ -48,6 +49,7 @@ export interface DeliveryOptions {
   readonly clock: SiteClock;
   readonly signal: AbortSignal;
   readonly waiting: Waiting;
+  readonly blockage: Blockage;
   /** A24. Notes the client of an attempt. @returns its `causality.seen` */
   seen(client: string): object | undefined;
   /** @see WriteSource.after */
@@ -126,6 +128,16 @@ export class Delivery {
     return answer?.kind === 'deferred' ? { ...answer, deferral: 'unanswered' } : answer && 'fenced';
   }
 
+  /** W53. A control is a mutation too, so a site that takes only queries refuses nothing. */
+  #controlsOf(user: RequestOptions['user'], signal: AbortSignal): Controls {
+    const { connection, waiting } = this.#options;
+    return {
+      signal,
+      control: () => connection.request(fenceDocument, {}, { user, signal, isPrompt: true, failed: raise }),
+      suspected: (error) => waiting(error, 0),
+    };
+  }
+
   /** @returns a final error of the server as it is; undefined if the turn is over */
   async #post(request: WriteRequest): Promise<Verdict | RequestError | undefined> {
     const { path, member, causality, mayRepeat } = request;
@@ -139,11 +151,17 @@ export class Delivery {
     const user = isReserved ? nobody : (owner ?? undefined);
     let [client, timesBehind, faults] = ['', 0, 0];
     let verdict: Verdict | RequestError | undefined;
+    const isMutation = isOperation(request) && causality !== undefined;
+    const blockage = isMutation ? options.blockage : undefined;
     const waiting: Waiting = (error, attempt) => {
+      // The blockage reports the same failure, with the right remedy.
+      if (blockage?.isSuspected && error instanceof BlockedError) return;
       late?.waiting(error, attempt);
       options.waiting(error, attempt);
     };
     const ready = async () => {
+      const blocked = blockage?.verdict();
+      if (blocked) throw blocked;
       throwIfAborted(signal);
       // W18. A write gets its stamp only once it can arrive, so a write that waits offline never expires.
       // Behind a round robin with a dead replica, a probe before each retry would take the living one each time.
@@ -156,13 +174,15 @@ export class Delivery {
       if (claim === undefined) return void ended.abort();
       if (this.#since === undefined && since !== undefined) await late?.storeStamp(since);
       [this.#since, client] = [late ? since : claim.since, causality?.client ?? claim.client];
+      blockage?.sending(this.#controlsOf(user, signal));
       return claim.isOwnToken || timesBehind < attemptsWithOldToken ? (claim.token ?? late?.token) : undefined;
     };
     const failed = (error: unknown) => {
+      blockage?.failed(error);
       if (isReplicaBehind(error)) timesBehind += 1;
       if (deferralOf(error) !== 'unavailable') clock.doubt();
       this.#isInDoubt ||= deferralOf(error) !== 'fault';
-      const isOwnFault = isOperation(request) && causality !== undefined && error instanceof RequestError;
+      const isOwnFault = isMutation && error instanceof RequestError;
       if (isOwnFault && isServerFault(error)) faults += 1;
       if (isOwnFault && endsOperation(error, faults)) verdict = error;
       // No operation passes another, so a deferral only serves to tell why the replica waits.

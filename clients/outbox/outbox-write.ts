@@ -92,6 +92,10 @@ export interface OutboxWrite {
   /** Of the last time that it was deferred. */
   readonly deferral?: Deferral | undefined;
   readonly errors?: readonly GraphQLAnswerError[] | undefined;
+  /** W54. Of an operation's last failed attempt. */
+  readonly lastErrors?: readonly GraphQLAnswerError[] | undefined;
+  /** W55. The app has cancelled it after an attempt, so only its fence is sent. */
+  readonly isCancelling?: boolean;
 }
 
 /** Whether the server has given its last word on a write. */

@@ -170,6 +170,7 @@ export class Outbox implements SenderHost {
   }
 
   isHeld(write: OutboxWrite): boolean {
+    if (write.isCancelling) return true;
     // A connection that was disposed of waits for nobody.
     if (!this.#isRunning && this.sources.size === 0 && !this.canSend(write)) return true;
     for (const { time } of this.#holds) if (time <= write.made.last) return true;

@@ -1,4 +1,6 @@
 /** Sends the writes of one user, one after the other. Each tab has a sender, and a lease decides who sends a write. */
+import { utf8Length } from '../../common/utf8.ts';
+import { Blockage } from '../connection/blockage.ts';
 import type { Connection } from '../connection/connection.ts';
 import { pause } from '../connection/pause.ts';
 import { RequestError } from '../connection/request-error.ts';
@@ -50,6 +52,8 @@ export class Sender {
   readonly #queue = new WriteQueue();
   /** By key, for the writes that have failed. */
   readonly #failures = new Map<string, number>();
+  /** By key. The evidence outlasts a turn, which may end at each cut of the line. */
+  readonly #blockages = new Map<string, Blockage>();
   readonly #pauses = new Map<string, { readonly round: number; readonly ended: AbortController }>();
   /** The names of sources for which it has waited in vain. */
   readonly #passed = new Set<string>();
@@ -85,7 +89,7 @@ export class Sender {
     this.#endedCount += 1;
     this.#endedTime = Math.min(this.#endedTime, former.made.first);
     this.#pauses.get(key)?.ended.abort();
-    for (const part of [this.#failures, this.#pauses]) part.delete(key);
+    for (const part of [this.#failures, this.#blockages, this.#pauses]) part.delete(key);
     if (former.deferral === 'unavailable') this.#hurry(({ deferral }) => deferral === 'unavailable');
   }
 
@@ -200,8 +204,14 @@ export class Sender {
 
   #deliveryOptions(write: OutboxWrite, signal: AbortSignal): DeliveryOptions {
     const { connection, clock } = this.#host;
+    const subject = () => `the mutation (${utf8Length(JSON.stringify(write.request))} bytes)`;
+    const blockage = this.#blockages.get(write.key) ?? new Blockage(subject);
+    if (this.#queue.get(write.key)) this.#blockages.set(write.key, blockage);
     return {
-      ...{ connection, clock, signal },
+      connection,
+      clock,
+      signal,
+      blockage,
       waiting: (error, attempt) => this.#report(error, attempt, deferralOf(error) && write),
       seen: (client) => this.#host.seen(write, client),
       claim: async (attempt) => {

@@ -6,12 +6,12 @@
  *               claimed │  ▼ deferred
  *                     deferred
  *
- * W5. Only the server's final verdict on a write, given to its user, takes it out unsent.
+ * W5. Only the server's final verdict on a write, given to its user, takes it out unsent; but see W53 and W55.
  * W7. A refusal is not final if the write has passed an older write.
  * W17. A write that this replica cannot take now lets others pass, and keeps its key.
  */
 import { erasureIn, unlessErased } from '../connection/refused-writes.ts';
-import { isServerFault, notSignedIn, RequestError } from '../connection/request-error.ts';
+import { BlockedError, finalErrors, isServerFault, notSignedIn, RequestError } from '../connection/request-error.ts';
 import { type Deferral, isJudged, isOperation, type OutboxWrite } from './outbox-write.ts';
 
 export type Verdict =
@@ -29,7 +29,12 @@ const failuresInFront = { fault: 3, unavailable: 3, unanswered: 10 };
 const operationFaults = 7;
 
 /** Refusals that no other write can have caused. */
-const ownFaults: ReadonlySet<string> = new Set(['BAD_USER_INPUT', 'IDEMPOTENCY_EXPIRED', 'PAYLOAD_TOO_LARGE']);
+const ownFaults: ReadonlySet<string> = new Set([
+  'BAD_USER_INPUT',
+  'IDEMPOTENCY_EXPIRED',
+  'PAYLOAD_TOO_LARGE',
+  'REQUEST_BLOCKED',
+]);
 
 /** For how many more milliseconds another tab has the write. A lease from before the clock was set back is over. */
 export function leasedFor({ lease }: OutboxWrite, tab: string, now: number): number {
@@ -42,7 +47,8 @@ export type Attempt = Pick<OutboxWrite, 'since' | 'generation'>;
 /** @returns undefined if this tab may not send the write now */
 export function claimed(write: OutboxWrite, tab: string, now: number, attempt: Attempt = {}): OutboxWrite | undefined {
   const { since, generation = 0 } = attempt;
-  if (isJudged(write) || leasedFor(write, tab, now) > 0 || generation < (write.generation ?? 0)) return undefined;
+  if (isJudged(write) || write.isCancelling) return undefined;
+  if (leasedFor(write, tab, now) > 0 || generation < (write.generation ?? 0)) return undefined;
   return {
     ...write,
     state: 'sent',
@@ -65,6 +71,37 @@ export function judged(write: OutboxWrite, verdict: Verdict): OutboxWrite | unde
   return { ...kept, state: verdict.kind, lease: undefined, deferral, errors: verdict.error?.errors };
 }
 
+export const cancellationErrors = finalErrors('CANCELLED', 'the app has cancelled this mutation');
+
+const asCancelled = (write: OutboxWrite): OutboxWrite => ({
+  ...write,
+  state: 'refused',
+  errors: cancellationErrors,
+  isCancelling: true,
+});
+
+export const isCancelled = (write: OutboxWrite): boolean => write.isCancelling === true && isRefusedForCertain(write);
+
+export const isUntried = ({ state, since }: OutboxWrite): boolean => state === 'queued' && since === undefined;
+
+/** W55. An operation that may be on its way needs a fence first. */
+export function cancelled(write: OutboxWrite): OutboxWrite {
+  if (isJudged(write)) return write;
+  return isUntried(write) ? asCancelled(write) : { ...write, isCancelling: true };
+}
+
+/** @param refusal of the fence of a cancelled operation. If it leaves the outcome open, the operation goes on. */
+export function afterFence(write: OutboxWrite, refusal: RequestError | undefined): OutboxWrite | undefined {
+  if (isJudged(write)) return write;
+  if (refusal === undefined) return asCancelled(write);
+  return isKeyTaken(refusal)
+    ? judged(write, { kind: 'accepted', token: undefined })
+    : { ...write, isCancelling: false };
+}
+
+export const isRefusedForCertain = ({ state, errors = [] }: OutboxWrite): boolean =>
+  state === 'refused' && !mayHaveCounted({ kind: 'refused', error: new RequestError(errors) });
+
 function withoutErasedRows(write: OutboxWrite, error: RequestError): OutboxWrite {
   const [{ request }, { rows }] = [write, Object(write.request?.body)];
   if (!request || !Array.isArray(rows) || !erasureIn(error.errors)) return write;
@@ -75,6 +112,8 @@ function withoutErasedRows(write: OutboxWrite, error: RequestError): OutboxWrite
 /** @returns undefined if the failure would meet every other write too */
 export function deferralOf(error: unknown): keyof typeof failuresInFront | undefined {
   if (!(error instanceof RequestError)) return 'unanswered';
+  // A firewall may answer in Tideline's place.
+  if (error instanceof BlockedError && error.code === 'NOT_FOUND') return 'unanswered';
   if (error.code === 'STORE_UNAVAILABLE' || error.code === 'OUTCOME_UNKNOWN') return 'unavailable';
   if (!isServerFault(error)) return undefined;
   return error.errors.every(({ extensions }) => extensions?.argument !== undefined) ? 'fault' : 'unanswered';

@@ -9,6 +9,18 @@ import type { OutboxWrite } from './outbox-write.ts';
 export const inOrder = (one: OutboxWrite, other: OutboxWrite): number =>
   one.made.last - other.made.last || (one.key < other.key ? -1 : Number(one.key > other.key));
 
+/** @param writes in their order @returns the place that the write has, or would get */
+export function placeAmong(writes: readonly OutboxWrite[], write: OutboxWrite): number {
+  let low = 0;
+  let high = writes.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (inOrder(writes[middle] ?? write, write) < 0) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
 const documentsOf = ({ collection, ids }: OutboxWrite): string[] => ids.map((id) => `${collection} ${id}`);
 
 export function shareDocuments(one: OutboxWrite, other: OutboxWrite): boolean {
@@ -38,12 +50,12 @@ export class WriteQueue {
     const former = this.#byKey.get(key);
     const isJudged = former !== undefined && (this.#stillRefused.delete(former) || former.state !== 'deferred');
     if (former !== undefined) {
-      this.#writes.splice(this.#placeOf(former), 1);
+      this.#writes.splice(placeAmong(this.#writes, former), 1);
       this.#byKey.delete(key);
       if (write === undefined) this.progressed(former);
     }
     if (write === undefined) return;
-    this.#writes.splice(this.#placeOf(write), 0, write);
+    this.#writes.splice(placeAmong(this.#writes, write), 0, write);
     this.#byKey.set(key, write);
     if (isJudged && write.state === 'deferred' && isRefusal(write)) this.#stillRefused.add(write);
   }
@@ -91,15 +103,5 @@ export class WriteQueue {
       const isTied = other.made.first === made.last && other.deferral !== undefined && !isRefusal(other);
       return other.key !== key && !isBehind && (isTied || other.made.first < (isRefused ? made.first : made.last));
     });
-  }
-
-  #placeOf(write: OutboxWrite): number {
-    let [low, high] = [0, this.#writes.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (inOrder(this.#writes[middle] ?? write, write) < 0) low = middle + 1;
-      else high = middle;
-    }
-    return low;
   }
 }

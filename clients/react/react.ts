@@ -26,6 +26,7 @@ const noStatus: SyncStatus<never> = {
   error: undefined,
   refused: [],
 };
+const noClientStatus: SyncStatus<never> = { ...noStatus, unsent: [] };
 const noConflicts: readonly Conflict[] = [];
 const nobodyThere: Presence<never> = { members: noMembers, error: undefined };
 
@@ -35,7 +36,7 @@ const nobodyThere: Presence<never> = { members: noMembers, error: undefined };
 export function useSyncStatus<Status extends SyncStatus<unknown>>(source: { readonly status: Store<Status> }): Status;
 export function useSyncStatus<Row>(source: { readonly status: Store<SyncStatus<Row>> }): SyncStatus<Row>;
 export function useSyncStatus<Row>({ status }: { readonly status: Store<SyncStatus<Row>> }): SyncStatus<Row> {
-  return useSyncExternalStore(status.subscribe, status.get, () => noStatus);
+  return useSyncExternalStore(status.subscribe, status.get, () => (status.get().unsent ? noClientStatus : noStatus));
 }
 
 /** The conflicts of one row. Those of other rows cause no render. */

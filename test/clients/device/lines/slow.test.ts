@@ -1,0 +1,106 @@
+/** Mutations and plain queries on slow lines, and after dead spots. */
+import { describe, expect, it } from 'vitest';
+import { withoutStreams } from '../../../world/network/fetch.ts';
+import { upsert } from '../../adapters/members.ts';
+import { openField, write } from './field.ts';
+
+const report = '{ report(id: "long") { text } }';
+
+describe('at 32 kbit/s', () => {
+  it('W50: a mutation of 700 kB is sent once, and a query of the server waits for it', async () => {
+    const { client, line, slowDown, textOf, sentWithin, stored } = await openField();
+    slowDown();
+    await write(client, 'large', textOf(700_000));
+    await write(client, 'small');
+    const answer = client.execute(report);
+    await sentWithin(200_000);
+
+    expect(await stored()).toEqual({ notes: ['large', 'small'], visits: 2 });
+    expect((await answer).data).toEqual({ report: null });
+    expect(line.bytes.up).toBeLessThan(740_000);
+  });
+
+  it('an upload outlasts a pause of the line', async () => {
+    const { world, client, line, slowDown, textOf, sentWithin } = await openField();
+    slowDown();
+    await write(client, 'large', textOf(200_000));
+    await world.pass(20_000);
+    line.freeze();
+    await world.pass(15_000);
+    line.reopen();
+    await sentWithin(45_000);
+    expect(line.bytes.up).toBeLessThan(230_000);
+  });
+
+  it.each([
+    ['with', {}],
+    ['without', { fetch: withoutStreams((url, init) => fetch(url, init)) }],
+  ])('a result of 1 MB comes once, %s streams', async (_, options) => {
+    const { world, site, client, line, slowDown, textOf } = await openField(options);
+    const text = textOf(1_000_000);
+    await upsert(site.at(0), 'reports', { _id: 'long', job: 'roof', text });
+    await world.settled();
+    slowDown();
+    const { data, errors } = await world.within(290_000, client.execute(report));
+
+    expect(errors).toBeUndefined();
+    expect(data).toEqual({ report: { text } });
+    expect(line.bytes.down).toBeLessThan(1_100_000);
+  });
+
+  it.each([false, true])('W52: 300 mutations cost little more than their bytes (cuts: %s)', async (hasCuts) => {
+    const { device, client, line, slowDown, textOf, sentWithin, stored } = await openField();
+    device.goOffline();
+    for (let count = 0; count < 300; count += 1) await write(client, `n${count}`, textOf(2_000));
+    device.goOnline();
+    slowDown();
+    if (hasCuts) line.cutEvery(60_000);
+    await sentWithin(hasCuts ? 450_000 : 360_000);
+
+    expect((await stored()).visits).toBe(300);
+    // A fast line carries 824 kB.
+    expect(line.bytes.up).toBeLessThan(hasCuts ? 1_050_000 : 900_000);
+  });
+});
+
+it('a fast line takes 300 mutations in a few requests', async () => {
+  const { device, proxy, client, line, textOf, sentWithin } = await openField();
+  device.goOffline();
+  for (let count = 0; count < 300; count += 1) await write(client, `n${count}`, textOf(2_000));
+  const before = proxy.counts.requests;
+  device.goOnline();
+  line.delay(20);
+  await sentWithin(2_000);
+  expect(proxy.counts.requests - before).toBeLessThanOrEqual(5);
+});
+
+describe.each([false, true])('after a dead spot (reload: %s)', (reloads) => {
+  it.each([0.5, 3, 7.1, 29, 60.2, 62.1, 3_600])('W51: of %d s, a write arrives within 5 s', async (seconds) => {
+    const { world, tab, client, line, openTab, stored } = await openField();
+    await write(client, 'a');
+    await client.synced();
+    line.delay(100);
+    const over = line.deadSpot(1_000 * seconds);
+    await write(client, 'b');
+    if (reloads) tab.leave();
+    const { status } = reloads ? openTab().client : client;
+    await over;
+    if (seconds > 10) expect(status.get().isConnected).toBe(false);
+    await world.pass(5_000);
+    expect(await stored()).toEqual({ notes: ['a', 'b'], visits: 2 });
+  });
+});
+
+it.each([
+  [502, 200],
+  [429, 150],
+  ['hang', 280],
+] as const)('a site that answers all requests with %s gets few of them', async (answer, most) => {
+  const { world, proxy, client } = await openField();
+  await write(client, 'a');
+  await client.synced();
+  proxy.behaviour = { firewall: { blocks: () => true, answer } };
+  await write(client, 'b');
+  await world.pass(600_000);
+  expect(proxy.counts.blocked).toBeLessThan(most);
+});
