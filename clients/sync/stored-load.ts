@@ -89,26 +89,30 @@ export class StoredLoad {
     const version = tracks.length > 0 ? newKey() : undefined;
     const stored = new Map<string, Pieces>();
     let leads = false;
-    await this.#storage.update([stateKey, this.#lead.key], (found) => {
-      const entries = new Map<string, unknown>();
-      leads = found.get(this.#lead.key) === this.#lead.tab;
-      if (!leads) return entries;
-      const former = stateIn(found);
-      const described = tracks.map(({ pieces, lane, ...track }) => {
-        const { key } = track.scope;
-        const known = former?.version === this.#version ? this.#stored.get(key) : undefined;
-        const added = piecesAfter(known, pieces).slice(0, piecesAtOnce);
-        for (const { count, change } of added) entries.set(pieceKey(key, count), JSON.stringify(change));
-        const last = added.at(-1) ?? pieces;
-        if (last) stored.set(key, last);
-        return { ...track, count: last?.count ?? 0, resume: last === pieces ? track.resume : bySummary() };
-      });
-      for (const { scope, count } of former?.tracks ?? [])
-        for (let number = count; number > (stored.get(scope.key)?.count ?? 0); number -= 1)
-          entries.set(pieceKey(scope.key, number), undefined);
-      const state: StoredState | undefined = version === undefined ? undefined : { version, base, tracks: described };
-      return entries.set(stateKey, state);
-    });
+    await this.#storage.update(
+      [stateKey, this.#lead.key],
+      (found) => {
+        const entries = new Map<string, unknown>();
+        leads = found.get(this.#lead.key) === this.#lead.tab;
+        if (!leads) return entries;
+        const former = stateIn(found);
+        const described = tracks.map(({ pieces, lane, ...track }) => {
+          const { key } = track.scope;
+          const known = former?.version === this.#version ? this.#stored.get(key) : undefined;
+          const added = piecesAfter(known, pieces).slice(0, piecesAtOnce);
+          for (const { count, change } of added) entries.set(pieceKey(key, count), JSON.stringify(change));
+          const last = added.at(-1) ?? pieces;
+          if (last) stored.set(key, last);
+          return { ...track, count: last?.count ?? 0, resume: last === pieces ? track.resume : bySummary() };
+        });
+        for (const { scope, count } of former?.tracks ?? [])
+          for (let number = count; number > (stored.get(scope.key)?.count ?? 0); number -= 1)
+            entries.set(pieceKey(scope.key, number), undefined);
+        const state: StoredState | undefined = version === undefined ? undefined : { version, base, tracks: described };
+        return entries.set(stateKey, state);
+      },
+      { durability: 'relaxed' },
+    );
     this.#version = leads ? version : undefined;
     this.#stored = leads ? stored : new Map();
     return leads;

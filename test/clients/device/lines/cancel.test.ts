@@ -1,7 +1,10 @@
 /** The list of unsent mutations, and taking them back. */
 import { describe, expect, it } from 'vitest';
 import type { Client } from '../../../../clients/client/types.ts';
+import { openWorld } from '../../../world/present.ts';
+import { World } from '../../../world/world.ts';
 import { upsert } from '../../adapters/members.ts';
+import { app, crewSite, imagesAt, newCrew, photoOf, snap } from '../files/crew.ts';
 import { codeOf, refusals } from '../shop.ts';
 import { openField, shownBy, write } from './field.ts';
 
@@ -126,6 +129,22 @@ it.each([
   await next.synced();
   expect(await stored()).toEqual({ notes, visits: notes.length });
   expect(next.status.get()).toMatchObject({ unsent: [], refused: [] });
+});
+
+it('cancels a mutation that waits for its file', async () => {
+  await openWorld();
+  const site = await World.present.openSite({ settings: crewSite, replicas: 2 });
+  const { ann, job } = await newCrew(site);
+  const client = await ann.syncedTab(app);
+  ann.goOffline();
+  await snap(client, job, photoOf(1_000));
+  const id = await snap(client, job, photoOf(2_000));
+
+  expect(await unsentOf(client)[0]?.cancel()).toBe(true);
+  ann.goOnline();
+  await client.synced();
+  expect(await imagesAt(site.at(0), job)).toMatchObject([{ id }]);
+  expect(refusals(client)).toEqual([]);
 });
 
 it('cancels many mutations in one step, after a restart', async () => {

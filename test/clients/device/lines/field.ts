@@ -20,16 +20,38 @@ const isMember = { crews: { some: { user: { eq: claim('sub') } } } };
 const ofMyJob = signedIn({ job: { is: isMember } });
 const access = { read: ofMyJob, create: ofMyJob, update: ofMyJob };
 
-const collections = defineCollections({
-  jobs: collection('Job', { visits: counter() }, { access: { read: signedIn(isMember), update: signedIn(isMember) } }),
-  crews: collection(
-    'Crew',
-    { job: reference('jobs', { reverse: 'crews' }), user: string({ index: true }) },
-    { access },
-  ),
-  notes: collection('Note', { job: reference('jobs'), text: string() }, { access }),
-  reports: collection('Report', { job: reference('jobs'), text: string() }, { access }),
-});
+const collections = defineCollections(
+  {
+    jobs: collection(
+      'Job',
+      { visits: counter() },
+      { access: { read: signedIn(isMember), update: signedIn(isMember) } },
+    ),
+    crews: collection(
+      'Crew',
+      { job: reference('jobs', { reverse: 'crews' }), user: string({ index: true }) },
+      { access },
+    ),
+    notes: collection('Note', { job: reference('jobs'), text: string() }, { access }),
+    reports: collection('Report', { job: reference('jobs'), text: string() }, { access }),
+  },
+  {
+    extend(builder, { transaction }) {
+      builder.mutationField('visitSlowly', (t) =>
+        t.boolean({
+          async resolve(_, __, context) {
+            await World.present.pass(8_000);
+            transaction(context, ({ update }) => {
+              update('jobs', 'roof', { increment: { visits: 1 } });
+              return [];
+            });
+            return true;
+          },
+        }),
+      );
+    },
+  },
+);
 
 const addNote = `mutation AddNote($id: ID!, $text: String) {
   createNote(note: { _id: $id, job: "roof", text: $text }) { note { _id } }

@@ -20,6 +20,17 @@ describe('at 32 kbit/s', () => {
     expect(line.bytes.up).toBeLessThan(740_000);
   });
 
+  it('a line whose queue an upload has filled is not offline', async () => {
+    const { client, line, slowDown, textOf } = await openField();
+    await write(client, 'a');
+    await client.synced();
+    slowDown();
+    line.delay(4_000);
+    await write(client, 'large', textOf(100_000));
+    expect((await client.execute(report)).data).toEqual({ report: null });
+    expect(line.bytes.up).toBeLessThan(130_000);
+  });
+
   it('an upload outlasts a pause of the line', async () => {
     const { world, client, line, slowDown, textOf, sentWithin } = await openField();
     slowDown();
@@ -63,6 +74,15 @@ describe('at 32 kbit/s', () => {
   });
 });
 
+it('a slow mutation that is repeated counts once', async () => {
+  const { world, client, sentWithin, stored } = await openField({ optimistic: { visitSlowly: () => true } });
+  await client.execute('mutation { visitSlowly }');
+  await sentWithin(20_000);
+  await world.pass(20_000);
+  expect((await stored()).visits).toBe(1);
+  expect(client.status.get()).toMatchObject({ error: undefined, refused: [] });
+});
+
 it('a fast line takes 300 mutations in a few requests', async () => {
   const { device, proxy, client, line, textOf, sentWithin } = await openField();
   device.goOffline();
@@ -79,7 +99,7 @@ describe.each([false, true])('after a dead spot (reload: %s)', (reloads) => {
     const { world, tab, client, line, openTab, stored } = await openField();
     await write(client, 'a');
     await client.synced();
-    line.delay(100);
+    line.delay(200);
     const over = line.deadSpot(1_000 * seconds);
     await write(client, 'b');
     if (reloads) tab.leave();
