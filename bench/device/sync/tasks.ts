@@ -8,9 +8,15 @@ import type { Figure, MakePart } from './part.ts';
 import { Tab } from './tab.ts';
 
 const typed = 'replica';
+const rename = 'mutation ($id: ID!) { updateIssue(id: $id, set: { title: "Renamed" }) { __typename } }';
 
-/** @returns milliseconds of processor time, which other processes disturb less than the time on a clock */
-async function longestTask(tab: Tab, work: () => Promise<unknown>): Promise<number> {
+/** Milliseconds of processor time, which other processes disturb less than the time on a clock. */
+interface TaskTimes {
+  readonly longest: number;
+  readonly total: number;
+}
+
+async function timesOf(tab: Tab, work: () => Promise<unknown>): Promise<TaskTimes> {
   const session = await tab.page.context().newCDPSession(tab.page);
   const microsecondsByThread = new Map<unknown, number>();
   let pageThread: unknown;
@@ -21,7 +27,14 @@ async function longestTask(tab: Tab, work: () => Promise<unknown>): Promise<numb
     }
   });
   await session.send('Tracing.start', { traceConfig: { includedCategories: ['toplevel', 'blink.user_timing'] } });
+  await session.send('Performance.enable');
+  const spent = async () => {
+    const { metrics } = await session.send('Performance.getMetrics');
+    return 1_000 * Number(metrics.find(({ name }) => name === 'ThreadTime')?.value);
+  };
+  const before = await spent();
   await work();
+  const total = (await spent()) - before;
   await tab.stored();
   // A full trace drops later events, and would so lack this mark.
   await tab.page.evaluate('void performance.mark("measured page")');
@@ -30,7 +43,7 @@ async function longestTask(tab: Tab, work: () => Promise<unknown>): Promise<numb
   await completed;
   const microseconds = microsecondsByThread.get(pageThread);
   if (!microseconds) throw new Error('the trace has no tasks of the page');
-  return microseconds / 1_000;
+  return { longest: microseconds / 1_000, total };
 }
 
 interface Listed {
@@ -38,27 +51,27 @@ interface Listed {
 }
 
 /** @returns the cursor of its end */
-async function list(tab: Tab, choice: string): Promise<string> {
-  const query = `{ issues(${choice}, first: 50) { nodes { _id title } pageInfo { endCursor } } }`;
+async function list(tab: Tab, choice: string, end = 'first'): Promise<string> {
+  const query = `{ issues(${choice}, ${end}: 50) { nodes { _id title } pageInfo { endCursor } } }`;
   const { issues } = await tab.execute<Listed>(query);
   strictEqual(issues.nodes.length, 50);
   return issues.pageInfo.endCursor;
 }
 
-export const tasks: MakePart = () => {
+export const tasks: MakePart = (issues) => {
   const ofRelease = new Map<string, number>();
   const figureOf = async (name: string, tab: Tab, work: () => Promise<unknown>): Promise<Figure> => {
-    const milliseconds = await longestTask(tab, work);
+    const { longest, total } = await timesOf(tab, work);
     const former = ofRelease.get(name);
-    if (former === undefined) ofRelease.set(name, milliseconds);
-    const ratio = former === undefined ? '' : ` (${(milliseconds / former).toFixed(2)})`;
-    return { name, aim: '0.1', result: `${formatNumber(milliseconds)} ms${ratio}` };
+    if (former === undefined) ofRelease.set(name, longest);
+    const ratio = former === undefined ? '' : ` (${(longest / former).toFixed(2)})`;
+    return { name, aim: '0.1', result: `${formatNumber(longest)} ms${ratio} of ${formatNumber(total)}` };
   };
   return {
     title: 'Sync: the longest task',
     method: `The app is that of [a first load](#sync-a-first-load), and renders nothing. A figure is the processor time of the longest task on the
-      page's main thread, from Chromium's trace, with its ratio to the release in brackets. A load and a start end with a sorted list of 50 issues.
-      The start is offline, in a restarted browser. The search runs for each letter of "${typed}", in titles and descriptions.`,
+      page's main thread, from Chromium's trace, with its ratio to the release in brackets, and then that of all tasks. A load and a start end with a sorted list of 50 issues.
+      Starts are offline, in a restarted browser. The search runs for each letter of "${typed}", in titles and descriptions.`,
     async *measure(site) {
       using line = await Line.open(site);
       await using browser = await openBrowser();
@@ -69,6 +82,11 @@ export const tasks: MakePart = () => {
         await online.synced();
         await list(online, order);
       });
+      await site.deploy('field');
+      yield await figureOf('a new manifest', online, async () => {
+        await online.synced();
+        await list(online, 'orderBy: [{ estimate: ASC }]');
+      });
       line[Symbol.dispose]();
       await browser.restart();
       const tab = await Tab.open(browser, site.build);
@@ -78,9 +96,17 @@ export const tasks: MakePart = () => {
         cursor = await list(tab, order);
       });
       yield await figureOf('a second page', tab, () => list(tab, `${order}, after: "${cursor}"`));
-      yield await figureOf('a search', tab, async () => {
-        for (let length = 1; length <= typed.length; length += 1)
+      yield await figureOf('the last page', tab, () => list(tab, order, 'last'));
+      yield await figureOf('the first key of a search', tab, () => list(tab, `search: "${typed[0]}"`));
+      yield await figureOf('its further keys', tab, async () => {
+        for (let length = 2; length <= typed.length; length += 1)
           await list(tab, `search: "${typed.slice(0, length)}"`);
+      });
+      await Promise.all(issues.slice(0, 1_000).map(({ _id }) => tab.execute(rename, { id: _id })));
+      const second = await Tab.open(browser, site.build);
+      yield await figureOf('a second tab, with 1,000 queued mutations', second, async () => {
+        await second.start(line, memberAt(0));
+        await list(second, order);
       });
     },
   };
