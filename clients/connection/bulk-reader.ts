@@ -1,12 +1,10 @@
 /** V46. Reads the frames of a bulk response. fflate inflates them, as React Native has no DecompressionStream. */
 import { inflateSync, strFromU8 } from 'fflate/browser';
 import { frameHeadBytes, gap, nextDictionary, signature } from '../../common/bulk-format.ts';
+import { bulkLimits } from '../../common/limits/bulk.ts';
 
 /** Resolves with the next bytes of a body, and with undefined at its end. */
 export type NextChunk = () => Promise<Uint8Array | undefined>;
-
-/** Tideline's errors are far shorter. */
-const longestRefusalBytes = 1_048_576;
 
 export class BulkReader {
   readonly #nextChunk: NextChunk;
@@ -29,7 +27,7 @@ export class BulkReader {
   /** The text of a body without the signature. It is empty unless it may be JSON, since a stream need not end. */
   async refusal(): Promise<string> {
     if (this.#unread[0] !== '{'.charCodeAt(0)) return '';
-    await this.#fill(longestRefusalBytes);
+    await this.#fill(bulkLimits.refusalBytes);
     return strFromU8(this.#unread);
   }
 

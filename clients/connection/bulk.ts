@@ -30,7 +30,7 @@ export interface BulkOptions {
   readonly waiting?: Waiting | undefined;
 }
 
-/** `ended`: the response ended between frames, perhaps before the subscription. `unavailable`: the answer is not bulk. */
+/** `ended`: between two frames, perhaps before the last result. `unavailable`: the answer is not bulk. */
 export type BulkOutcome = 'ended' | 'unavailable';
 
 export type TakeData<Data> = (data: Data) => void | Promise<void>;

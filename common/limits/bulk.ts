@@ -1,4 +1,4 @@
-import { kibibyte } from './units.ts';
+import { kibibyte, mebibyte } from './units.ts';
 
 /** The limits of the compressed responses in which a device loads its rows. */
 export const bulkLimits = {
@@ -8,4 +8,6 @@ export const bulkLimits = {
   leastResponseBytes: 16 * kibibyte,
   /** A silent response is asked for again, smaller. This time is above the interval of pings, and doubles each time. */
   silentMilliseconds: 15_000,
+  /** How much a device reads of an answer in another format. Tideline's errors are far shorter. */
+  refusalBytes: mebibyte,
 } as const;

@@ -78,6 +78,8 @@ export class SyncSecrets {
     const scope = isObject(change) ? change.scope : undefined;
     const guarded = this.#guardedByScope.get(scope) ?? this.#secrets.guarded;
     return this.#object(change, (value, key) => {
+      // A row's digest would confirm a guess of its guarded values.
+      if ((key === 'dropped' || key === 'kept') && guarded.names.size > 0) return this.#secret(value);
       if (key === 'removed') return this.#without(guarded.names, value);
       if (key !== 'rows' && key !== 'patches') return this.#other(value);
       if (guarded.names.size === 0) return this.#without(guarded.names, value);

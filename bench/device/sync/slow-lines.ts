@@ -26,10 +26,11 @@ async function slowLoad(site: Site, issues: Issue[], user: string, kilobits: num
   const milliseconds = await within(limit, tab.synced());
   const isLoaded = Number.isFinite(milliseconds);
   if (isLoaded) await tab.expectIssues(issues.length);
+  const ratios = [await tab.loadMilliseconds(), milliseconds].map((time) => (time / needed).toFixed(2));
   return {
     name: `a load at ${formatNumber(kilobits)} kbit/s ÷ the ${formatNumber(needed / 1_000)} s of the gzipped rows`,
     aim: '1.5',
-    result: isLoaded ? (milliseconds / needed).toFixed(2) : `not done in ${formatNumber(limit / 1_000)} s`,
+    result: isLoaded ? ratios.join(' / ') : `not done in ${formatNumber(limit / 1_000)} s`,
   };
 }
 
@@ -60,10 +61,12 @@ export const lines: MakePart = (issues) => ({
   title: 'Sync: slow lines',
   method: `The app is that of [a first load](#sync-a-first-load). A TCP proxy limits the rate of all connections together, adds
     ${roundTripMilliseconds} ms to each round trip and to each new connection, and cuts all connections each minute. It has no TLS, slow start or packet loss.
-    A load runs from the creation of the client until \`synced()\` resolves, CORS preflights included.
+    A load runs from the creation of the client until the rows show (the first ratio), and until \`synced()\` resolves (the second), CORS preflights included.
 
     In a dead spot, all connections fall silent for good, and the page makes a write. The figure is the longest wait after dead spots of ${new Intl.ListFormat('en-GB').format(deadSpotSeconds.map(String))} s.`,
   async *measure(site) {
+    // The first load warms the server up.
+    await slowLoad(site, issues, memberAt(4), 100_000);
     yield await slowLoad(site, issues, memberAt(0), 1_000);
     // These wait for their lines, so they can share the processor.
     const [wait, ...loads] = await Promise.all([

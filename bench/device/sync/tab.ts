@@ -38,6 +38,11 @@ export class Tab implements AsyncDisposable {
     return this.#call('synced');
   }
 
+  /** From `start` until `status.loading` last ended. */
+  loadMilliseconds(): Promise<number> {
+    return this.#call('loadMilliseconds');
+  }
+
   /** @throws unless the device answers */
   execute<Data>(document: string, variables: object = {}): Promise<Data> {
     return this.#call('execute', document, variables);

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { Connection } from '../../../clients/connection/connection.ts';
 import type { Fetch } from '../../../clients/connection/http.ts';
-import { syncDocument } from '../../../common/sync-documents.ts';
+import { modeDocument } from '../../../common/sync-documents.ts';
 import { attachment, collection, defineCollections, map, signedIn, string } from '../../../definitions/language.ts';
 import type { ScopeChange, SyncRow } from '../../../resolvers/sync/rows.ts';
 import type { Destination } from '../../world/network/line.ts';
@@ -11,7 +11,7 @@ import { adminSecret, jwtSecret, tokenOf } from '../identity/tokens.ts';
 
 const access = { read: signedIn };
 
-export const collections = {
+const collections = {
   notes: collection('Note', { text: string(), pin: string() }, { access }),
   cards: collection(
     'Card',
@@ -20,7 +20,7 @@ export const collections = {
   ),
 };
 
-export const noise = (seed: number, bytes: number): string =>
+const noise = (seed: number, bytes: number): string =>
   createHash('shake256', { outputLength: bytes }).update(String(seed)).digest('hex');
 
 export const notesOf = (count: number) =>
@@ -54,33 +54,32 @@ export class Load {
   readonly rows: SyncRow[] = [];
   attempts = 0;
   readonly #connection: Connection;
-  readonly #scopes: readonly object[];
-  readonly #whole = new AbortController();
+  readonly #collection: string;
+  #isWhole = false;
+  #place: string | undefined;
   #after: string | undefined;
 
   constructor(connection: Connection, collection = 'notes') {
     this.#connection = connection;
-    this.#scopes = [{ key: 'all', collection }];
+    this.#collection = collection;
   }
 
   async attempt(extensions?: object): Promise<string> {
     this.attempts += 1;
-    const { signal } = this.#whole;
-    const operation = { query: syncDocument, variables: { scopes: this.#scopes, after: this.#after }, extensions };
+    const scopes = [{ key: 'all', collection: this.#collection, after: this.#place }];
+    const variables = { mode: 'LOAD', scopes, after: this.#after };
     const take = ({ sync }: Synced) => {
       this.rows.push(...sync.changes.flatMap(({ rows = [] }) => rows));
+      this.#place = sync.changes.at(-1)?.after ?? this.#place;
       this.#after = sync.token;
-      if (!sync.hasMore) this.#whole.abort();
+      this.#isWhole = !sync.hasMore;
     };
-    try {
-      return await this.#connection.bulk(operation, take, { signal });
-    } catch (error) {
-      if (signal.aborted) return 'whole';
-      throw error;
-    }
+    const { lifetime: signal } = this.#connection;
+    const outcome = await this.#connection.bulk({ query: modeDocument, variables, extensions }, take, { signal });
+    return this.#isWhole ? 'whole' : outcome;
   }
 
   async finish(): Promise<void> {
-    while (!this.#whole.signal.aborted && this.attempts < 50) await this.attempt().catch(() => {});
+    while (!this.#isWhole && this.attempts < 50) await this.attempt().catch(() => {});
   }
 }

@@ -113,7 +113,7 @@ it('V46: a request of 700 kB gets through 32 kbit/s', async () => {
   expect(await new Load(connectionTo(line, token)).attempt({ padding: 'x'.repeat(700_000) })).toBe('whole');
 });
 
-it('V48: a fetch without streams gets all rows, at 32 kbit/s with a cut each minute', async () => {
+it('V48: a fetch without streams gets each row once, at 32 kbit/s with a cut each minute', async () => {
   const { server, token } = await openSite({ notes: 5_000 });
   const line = World.present.openLine(server);
   line.limit(4_000);
@@ -128,4 +128,5 @@ it('V48: a fetch without streams gets all rows, at 32 kbit/s with a cut each min
   await load.finish();
 
   expect(byId(valuesOf(load))).toEqual(byId(notesOf(5_000)));
+  expect(load.rows).toHaveLength(5_000);
 });

@@ -76,7 +76,7 @@ it('V47: leaves out the edge and the token of a window in a guarded order', asyn
   expect(compressed).not.toContain(event.token);
 });
 
-it('V47: leaves out guarded values in patches, conflicts and the records of files', async () => {
+it('V47: leaves out guarded values in patches, conflicts, digests and the records of files', async () => {
   const patch = [
     { op: 'replace', path: '/text', value: 'OPEN' },
     { op: 'replace', path: '/pin', value: 'SECRET' },
@@ -84,7 +84,11 @@ it('V47: leaves out guarded values in patches, conflicts and the records of file
     { op: 'add', path: '/holder', value: { born: 'SECRET' } },
   ];
   const conflicts = [{ path: 'pin', shown: { value: 'SECRET' } }];
-  const change = { scope: 'cards', patches: [{ _id: 'a', patch, conflicts, attachments: { SECRET: { size: 1 } } }] };
+  const change = {
+    scope: 'cards',
+    dropped: 'SECRET',
+    patches: [{ _id: 'a', patch, conflicts, attachments: { SECRET: { size: 1 } } }],
+  };
 
   const { event, compressed } = await firstFrame(syncOf('changes'), cards, change);
 

@@ -4,6 +4,7 @@ import type { Client } from '../../../../clients/client/types.ts';
 
 let client: Client;
 let begun = 0;
+let loadedAt = Number.NaN;
 
 const app = {
   start(url: string, token: string): void {
@@ -15,7 +16,14 @@ const app = {
       storage,
       sync: [{ collection: 'issues' }],
     });
+    let wasLoading = false;
+    client.status.subscribe(() => {
+      const isLoading = client.status.get().loading !== undefined;
+      if (wasLoading && !isLoading) loadedAt = performance.now();
+      wasLoading = isLoading;
+    });
   },
+  loadMilliseconds: (): number => loadedAt - begun,
   async synced(): Promise<number> {
     await client.synced();
     return performance.now() - begun;
