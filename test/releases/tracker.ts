@@ -64,6 +64,7 @@ export async function openTracker(release: Release, version: Version, environmen
 
   return {
     device,
+    proxy,
     openTab: (of: Version) =>
       device.openTab({ sync: [{ collection: 'issues' }] }, of === 'released' ? release.client : undefined),
     deploy: (to: Version) => site.deploy(deployments[to]),

@@ -29,8 +29,8 @@ it('W42: waits longer after each silence, until a long message arrives', async (
 it('names the missing WebSocket, and syncs once the servers are upgraded', async () => {
   const world = World.present;
   const tracker = await openTracker(release, 'released');
-  const proxy = world.openProxy([tracker.device.line], { upgrades: 'refuse' });
-  const { client } = tracker.device.openTab({ url: `${proxy.url}/graphql`, sync: [{ collection: 'issues' }] });
+  tracker.proxy.behaviour = { upgrades: 'refuse' };
+  const { client } = tracker.openTab('present');
   await world.pass(15_000);
   expect(client.status.get().error?.message).toContain('opens no WebSocket');
 
