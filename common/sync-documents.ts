@@ -29,6 +29,11 @@ export const amendmentDocument = `subscription TidelineScopes(
   sync(amends: $amends, scopes: $scopes, without: $without, manifest: $manifest, mutations: $mutations) { isLast }
 }`;
 
+/** V51. */
+export const lossDocument = `query TidelineLoss($collection: String!, $token: CausalToken!, $rows: [JSON!]!) {
+  viewer { lossVerdicts(collection: $collection, token: $token, rows: $rows) }
+}`;
+
 /** W36. Uses an idempotency key, and changes nothing. */
 export const fenceDocument = 'mutation TidelineFence { __typename }';
 
@@ -36,5 +41,6 @@ export const deviceDocuments: ReadonlySet<string> = new Set([
   syncDocument,
   modeDocument,
   amendmentDocument,
+  lossDocument,
   fenceDocument,
 ]);

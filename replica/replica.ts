@@ -13,7 +13,7 @@ import type { Predicate } from './query/filters/filter.ts';
 import type { GroupsChange, LiveAggregateDefinition } from './query/live/live-aggregate.ts';
 import type { DocumentChange, LiveQueryDefinition, ResultChange } from './query/live/result-change.ts';
 import type { Watches } from './query/live/watches.ts';
-import type { Past } from './query/past/timeline.ts';
+import type { Past, Recollection } from './query/past/timeline.ts';
 import type { StoredDocument } from './query/stored-document.ts';
 import type { Hub, Spokes } from './sites.ts';
 import type { IndexStatus, ReplicaCounters, ReplicaStatus } from './status.ts';
@@ -280,6 +280,9 @@ export interface WholeReplica {
 
   /** Undefined if recent history does not reach back to the position. The caller must dispose of it. */
   past(collections: readonly string[], since: number): (Past & Disposable) | undefined;
+
+  /** Get it anew for each request. @throws {StoreUnavailableError} before it is ready */
+  readonly recollection: Recollection;
 
   /**
    * Delivers transactions of the log as they are applied here; with `after`, first those since that token, in order and

@@ -153,15 +153,18 @@ export function openLiveDocument(
 
 /**
  * Waits until this replica has reached the version of a token. Does not wait for a token of another history.
+ * @returns false for such a token
  * @throws {BadUserInputError} if `after` is not a token @throws {ReplicaBehindError}
  */
-export async function waitForAfter(replica: GuardedReplica, after: string | null | undefined): Promise<void> {
-  if (after === null || after === undefined) return;
+export async function waitForAfter(replica: GuardedReplica, after: string | null | undefined): Promise<boolean> {
+  if (after === null || after === undefined) return true;
   decodeToken(after, 'after');
   try {
     await replica.waitFor(after, operationLimits.tokenWaitMilliseconds);
+    return true;
   } catch (error) {
     if (!(error instanceof TokenUnreachableError)) throw error;
+    return false;
   }
 }
 

@@ -36,7 +36,7 @@ export class OperationTurns {
   }
 
   /** Runs work after a wait. It counts for the field that calls this, whichever others are resolved meanwhile. */
-  async runAfter<Result>(waiting: Promise<void>, work: Steps<Result>): Promise<Result> {
+  async runAfter<Result>(waiting: Promise<unknown>, work: Steps<Result>): Promise<Result> {
     const steps = this.profile?.steps(work) ?? work;
     await waiting;
     return this.#run(steps);

@@ -3,6 +3,7 @@
 import { asError } from '../../common/as-error.ts';
 import type { ChangesPage, ChangesRequest, ReadRule } from '../../replica/changes-page.ts';
 import { converted, type Steps } from '../../replica/environment/turns.ts';
+import type { OwnersOf } from '../../replica/erasure/tombstones.ts';
 import { readPaths } from '../../replica/query/aggregates/grouping.ts';
 import { checkSize, type GroupsChange, type LiveAggregateDefinition } from '../../replica/query/live/live-aggregate.ts';
 import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
@@ -14,6 +15,7 @@ import { isSystemCollection } from '../../replica/values/collections.ts';
 import { routerOf } from '../audiences/router.ts';
 import { GuardedQuery } from '../guarded-query.ts';
 import { GuardedReader } from '../guarded-reader.ts';
+import { LossJudge } from '../loss-judge.ts';
 import type { Rights } from '../rights.ts';
 import type { ReadFrom } from '../rule-filter.ts';
 import { conditionsOf } from '../rule-filter.ts';
@@ -243,6 +245,18 @@ export class GuardedReplica {
   /** V49. Makes a token `known`. The caller has checked that its holder saw the same rows as these rights show. */
   adopted(token: string): string {
     return retaggedFor(this.rights, token);
+  }
+
+  /** Q42. A device that has loaded at another replica can then resume here after a restart. */
+  keepRuleHistory(collection: string): void {
+    const rules = sightRules(this.rights, collection);
+    const isRestricted = rules.visible !== undefined || rules.masks.length + this.rights.hidden(collection).length > 0;
+    if (isRestricted) this.#replica.recollection.keep(fieldsReadBy(collection, conditionsOf(rules)));
+  }
+
+  /** @param token of a history that the site has lost @throws {BadUserInputError} */
+  lossJudge(token: string, ownersOf: OwnersOf): LossJudge {
+    return new LossJudge(this.#replica, this.rights, token, ownersOf);
   }
 
   #tagged<Event extends { readonly token: string }>(event: Event): Event {

@@ -19,6 +19,7 @@ import { Absence, mayLackToken } from './absence.ts';
 import { ClientFiles } from './client-files.ts';
 import { adoptFormerWrites } from './former-writes.ts';
 import { HandBack } from './hand-back.ts';
+import { LostList, noLostRows } from './lost/lost-list.ts';
 import { Mutations } from './mutations.ts';
 import { runQuery, runWatch, type Watch } from './reads.ts';
 import { type ClientRequest, failure, requestOf, resultFrom } from './requests.ts';
@@ -33,6 +34,7 @@ interface Opened {
   readonly session: Session;
   readonly mutations: Mutations;
   readonly files: SessionFiles;
+  readonly lost: LostList;
   /** Undefined in a session without a token. */
   readonly handBack: HandBack | undefined;
 }
@@ -79,6 +81,7 @@ export class DeviceClient {
   #opened: Promise<Opened | undefined> = Promise.resolve(undefined);
   /** Undefined while the user's session opens. */
   #session: Session | undefined;
+  #lost: LostList | undefined;
   /** Keeps calls in their order while they learn who is signed in. */
   #line: Promise<unknown> = Promise.resolve();
   #userKnown = () => {};
@@ -107,7 +110,7 @@ export class DeviceClient {
     this.connection = connection;
     this.#opening = statusOf(connection).part();
     this.#opening.set({ loading: { loaded: 0 } });
-    this.status = new WritableStore<ClientStatus>({ ...connection.status.get(), refused: [] });
+    this.status = new WritableStore<ClientStatus>({ ...connection.status.get(), refused: [], lost: noLostRows });
     const operationsIn = memoized((refused: readonly RefusedWrite[]) => refused.filter(isOperation));
     connection.status.subscribe(() => {
       const status = connection.status.get();
@@ -175,7 +178,7 @@ export class DeviceClient {
 
   readonly synced = async (): Promise<void> => {
     for (;;) {
-      const { session, mutations, files, handBack } = await this.#onceKnown();
+      const { session, mutations, files, lost, handBack } = await this.#onceKnown();
       const isEmpty = () => !session.store.findPending();
       files.userFiles.hurry();
       await mutations.settled();
@@ -184,6 +187,7 @@ export class DeviceClient {
       if (!isEmpty() && (await session.until(() => isEmpty() || session.refusal !== undefined)))
         await session.catchUps.run(undefined);
       if (session.refusal) throw session.refusal;
+      await lost.settled();
       if (!files.userFiles.isIdle) await files.idle();
       else if (!session.signal.aborted && isEmpty()) return void (await files.userFiles.settled());
     }
@@ -210,6 +214,8 @@ export class DeviceClient {
     this.#stopWatches();
     if (isCleared) this.#emptyWatches();
     if (isCleared) this.files.follow(undefined);
+    this.#lost = undefined;
+    this.#showStored();
     this.#watches.clear();
     this.#userKnown();
     await this.#line;
@@ -307,8 +313,8 @@ export class DeviceClient {
     this.#stopWatches();
     this.#opening.set({ loading: { loaded: 0 } });
     this.#session?.status.close();
-    this.#session = undefined;
-    this.#showSyncedAt();
+    this.#session = this.#lost = undefined;
+    this.#showStored();
     this.files.follow(undefined);
     const opened: Promise<Opened | undefined> = this.#opened.then(async (former) => {
       await closeSession(former, false);
@@ -316,7 +322,8 @@ export class DeviceClient {
       const next = await this.#open(user, lastSignedIn);
       if (this.#opened !== opened) return next;
       this.#session = next.session;
-      this.#showSyncedAt();
+      this.#lost = next.lost;
+      this.#showStored();
       this.files.follow(next.files.userFiles);
       this.#opening.set({ loading: undefined, error: undefined });
       for (const watch of [...this.#watches.keys()]) this.#start(watch);
@@ -334,7 +341,7 @@ export class DeviceClient {
     const session = new Session({
       ...{ connection, storage, user, device, scopes: this.#scopes, optimistic: this.#optimistic },
       rowsChanged: (changes) => files.rowsChanged(changes),
-      stored: () => this.#showSyncedAt(),
+      stored: () => this.#showStored(),
       // The next call opens an empty store.
       cleared: () => {
         if (this.#user !== user) return;
@@ -344,15 +351,19 @@ export class DeviceClient {
     });
     const files: SessionFiles = new SessionFiles(session, storage, device, this.#fileCacheBytes);
     const mutations = new Mutations(session, files, formerUser);
+    const lost = new LostList(session, files.operations, device);
     await files.load();
     await session.open();
     const handBack = user === nobody ? undefined : new HandBack(session, files.userFiles.store, storage, this.#absence);
-    return { session, mutations, files, handBack };
+    return { session, mutations, files, lost, handBack };
   }
 
-  #showSyncedAt(): void {
+  #showStored(): void {
     const lastSyncedAt = this.#session?.store.copy.syncedAt;
-    if (lastSyncedAt !== this.status.get().lastSyncedAt) this.status.set({ ...this.status.get(), lastSyncedAt });
+    const lost = this.#lost?.entries ?? noLostRows;
+    const status = this.status.get();
+    if (lastSyncedAt !== status.lastSyncedAt || lost !== status.lost)
+      this.status.set({ ...status, lastSyncedAt, lost });
   }
 
   #start(watch: Watch): void {

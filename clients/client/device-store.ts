@@ -12,6 +12,7 @@ import { type DeviceStorage, StorageError, storageErrorOf } from '../storage/sto
 import type { HashedManifest, SyncBatch } from '../sync/batch.ts';
 import { inSlices } from '../sync/slices.ts';
 import { basisKeys, ConfirmedCopy } from './confirmed-copy.ts';
+import { LostStore } from './lost/lost-store.ts';
 import type { OperationQueue } from './operation-queue.ts';
 import { nameOf, type ScopeName } from './scopes.ts';
 import type { ShownState } from './shown-state.ts';
@@ -40,6 +41,7 @@ const failureOf = (error: unknown) =>
 
 export class DeviceStore {
   readonly copy = new ConfirmedCopy();
+  readonly lost: LostStore;
   readonly #options: DeviceStoreOptions;
   readonly #status: Status;
   #tasks: Promise<unknown> = Promise.resolve();
@@ -56,6 +58,7 @@ export class DeviceStore {
 
   constructor(options: DeviceStoreOptions) {
     this.#options = options;
+    this.lost = new LostStore(options.storage);
     this.#status = options.status.part();
     options.queue.store.companion = { names: basisKeys, change: (found) => this.copy.noteSending(found) };
     options.signal.addEventListener('abort', () => clearTimeout(this.#retry));
@@ -157,12 +160,14 @@ export class DeviceStore {
       this.#replaced();
       await queue.store.load();
     }
+    if (keys === undefined) await this.lost.load();
     await inSlices(this.#show());
   }
 
   /** Stores the copy again, after the device has lost it. Call it in a task. */
   async restore(): Promise<void> {
     this.copy.markUnsaved();
+    this.lost.markUnsaved();
     await this.#save();
   }
 
@@ -180,7 +185,7 @@ export class DeviceStore {
 
   *#apply(batches: readonly SyncBatch[]): Steps<void> {
     for (const batch of batches) {
-      yield* this.copy.apply(batch);
+      yield* this.lost.apply(batch, this.copy);
       for (const key of batch.included) this.#included.add(key);
       yield;
     }
@@ -190,15 +195,17 @@ export class DeviceStore {
   async #save(): Promise<void> {
     const [{ copy }, { queue }] = [this, this.#options];
     const { entries, saved } = await inSlices(copy.unsaved(newKey().slice(0, 8)));
+    const suspects = await inSlices(this.lost.unsaved());
     const ended = new Map(Array.from(this.#included, (key) => [key, undefined]));
     try {
       const isStored = await queue.store.commit(
         ended,
         basisKeys,
-        (found) => (copy.isBasedOn(found) ? entries : undefined),
+        (found) => (copy.isBasedOn(found) ? new Map([...entries, ...suspects]) : undefined),
         ended.size > 0 ? queue.lastAnswer : undefined,
       );
       this.#status.set({ error: undefined });
+      this.lost.settle();
       if (!isStored) return await this.load();
       saved();
       this.#included.clear();

@@ -32,6 +32,7 @@ export class OperationFiles implements Uploads {
   /** The tokens of uploads that the outbox's token includes. */
   readonly #joined = new Map<string, string>();
   readonly #sentAgain = new Set<string>();
+  #lostRecords: ReadonlyMap<string, RecordFields> = new Map();
   /** The keys of the operations that wait; undefined after a change. */
   #aside: ReadonlySet<string> | undefined;
 
@@ -56,10 +57,20 @@ export class OperationFiles implements Uploads {
       const entry = await store.refresh(id).catch(() => store.entries.get(id));
       if (entry?.own?.errors || entry?.own?.discardedFor)
         await store.changeOwn(id, { errors: undefined, discardedFor: undefined });
-      const record = cache.inRows.get(id) ?? (isWhole(entry) ? entry.own?.fields : undefined);
+      const ofRow = cache.inRows.get(id) ?? this.#lostRecords.get(id);
+      const record = ofRow ?? (isWhole(entry) ? entry.own?.fields : undefined);
       if (record) records.set(id, record);
     }
     return records.size === 0 ? undefined : Object.fromEntries(records);
+  }
+
+  /** V54. The files of lost rows count as named, since a mutation may bring them back. @param records all, by id */
+  keepLost(records: ReadonlyMap<string, RecordFields>): void {
+    const formerIds = [...this.#lostRecords.keys()];
+    this.#lostRecords = records;
+    for (const id of records.keys()) this.#count(id, 1);
+    for (const id of formerIds) this.#count(id, -1);
+    this.#files.sweep(formerIds.filter((id) => !records.has(id)));
   }
 
   lacks(id: string): boolean {
@@ -145,9 +156,18 @@ export class OperationFiles implements Uploads {
     }
   }
 
+  /** @returns how often the file is named now */
+  #count(id: string, step: 1 | -1): number {
+    const { named } = this.#files.cache;
+    const count = Math.max(0, (named.get(id) ?? 0) + step);
+    if (count > 0) named.set(id, count);
+    else for (const byId of [named, this.#joined, this.#sentAgain]) byId.delete(id);
+    return count;
+  }
+
   #name(id: string): void {
-    const { store, cache } = this.#files;
-    cache.named.set(id, (cache.named.get(id) ?? 0) + 1);
+    const { store } = this.#files;
+    this.#count(id, 1);
     this.#unread.add(id);
     const read = () => this.#unread.delete(id) && this.#fileChanged(id);
     void store.refresh(id).then(read, read);
@@ -155,10 +175,8 @@ export class OperationFiles implements Uploads {
 
   #release(id: string, write: OutboxWrite): void {
     const { state, errors } = write;
-    const { cache, store } = this.#files;
-    const count = (cache.named.get(id) ?? 1) - 1;
-    if (count > 0) cache.named.set(id, count);
-    else for (const byId of [cache.named, this.#joined, this.#sentAgain]) byId.delete(id);
+    const { store } = this.#files;
+    const count = this.#count(id, -1);
     // The upload for an erased document is not renewed either.
     const isTaken = state === 'sent' || state === 'accepted' || erasureIn(errors);
     const discardedFor = state === 'refused' && count === 0 ? suspectsOf(write) : [];

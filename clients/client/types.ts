@@ -1,5 +1,6 @@
 /** The public types of the device client. */
 import type { DocumentNode, GraphQLFormattedError } from 'graphql';
+import type { WithAdded } from '../../common/added-members.ts';
 import type { Connection, ConnectionOptions } from '../connection/connection.ts';
 import type { RefusedWrite, SyncStatus } from '../connection/status.ts';
 import type { Store } from '../connection/store.ts';
@@ -46,7 +47,29 @@ export interface RefusedOperation extends RefusedWrite {
   readonly retry: (variables?: Readonly<Fields>, document?: Document<unknown, never>) => Promise<Result>;
 }
 
-export interface ClientStatus extends SyncStatus {
+export interface LostRow {
+  readonly _id: string;
+  /** As the device last had it, with the stored names of its fields. */
+  readonly before: Readonly<Fields>;
+  /** As the site had it when the device learnt of the loss. Undefined if the document is gone. */
+  readonly after: Readonly<Fields> | undefined;
+}
+
+export interface LostRows {
+  readonly id: string;
+  readonly collection: string;
+  readonly rows: readonly LostRow[];
+  /** The ids of the rows' files. The device keeps those that it has, for `client.files.get` and for mutations. */
+  readonly files: readonly string[];
+  readonly dismiss: () => Promise<void>;
+}
+
+interface LossStatus {
+  /** Confirmed rows that the site has lost, as in a restore. Each entry stays until it is dismissed. */
+  readonly lost: readonly LostRows[];
+}
+
+export interface ClientStatus extends SyncStatus, WithAdded<LossStatus, 'lost'> {
   readonly refused: readonly RefusedOperation[];
   /** When the rows were last known to be up to date, in milliseconds since 1970. Undefined before the first sync. */
   readonly lastSyncedAt?: number | undefined;

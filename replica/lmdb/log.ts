@@ -29,6 +29,7 @@ export class LmdbLog implements Log {
   readonly storage = 'EMBEDDED';
   /** Never set: each write reports a failing disk itself. */
   readonly problem = undefined;
+  readonly mayBeRestored: boolean;
   readonly #store: Store;
   readonly #meta: Table;
   readonly #entries: Table;
@@ -55,6 +56,7 @@ export class LmdbLog implements Log {
     this.#tables = tables;
     const head = meta.get(headKey);
     this.#head = head === undefined ? undefined : decodeHead(head);
+    this.mayBeRestored = head !== undefined;
   }
 
   get format(): number {

@@ -70,6 +70,8 @@ export interface OriginClaim {
 
 export interface Log {
   readonly storage: 'EMBEDDED' | 'REDIS';
+  /** V50. True for an embedded log that is older than this process: it may come from a backup, and nobody heals it. */
+  readonly mayBeRestored?: boolean;
   /** A line for the operator that says why the site cannot be reached; undefined while it can. */
   readonly problem: string | undefined;
 

@@ -1,6 +1,7 @@
 /** Holds a request until this replica shows all that its token shows, whichever of the linked sites gave it (S19). */
 import { TokenUnreachableError } from '../../common/errors.ts';
 import { siteLimits } from '../../common/limits/linked-sites.ts';
+import type { Log } from '../log/log.ts';
 import { encodeToken, type Token, type TokenVersion } from '../names/causality-token.ts';
 import { questionId } from '../sites/questions.ts';
 import type { ReplicaState } from '../state/state.ts';
@@ -10,6 +11,7 @@ import type { Waiters } from './waiters.ts';
 
 export interface TokenWaitsParts {
   readonly state: ReplicaState;
+  readonly log: Pick<Log, 'mayBeRestored'>;
   readonly standing: Standing;
   readonly follower: Pick<Follower, 'catchUp'>;
   readonly waiters: Waiters;
@@ -26,7 +28,7 @@ export class TokenWaits {
 
   /** @throws {ReplicaBehindError} @throws {TokenUnreachableError} */
   async until(token: Token, maximumMilliseconds: number): Promise<void> {
-    const { state, standing, follower, waiters } = this.#parts;
+    const { state, log, standing, follower, waiters } = this.#parts;
     const { settings } = state.prefix.hub;
     const atHub = token.spoke?.atHub ?? token;
     // A token of this spoke's own lost history names writes that may never reach the hub.
@@ -35,6 +37,9 @@ export class TokenWaits {
     const wanted = settings.name !== '' || standing.knows(token) ? token : atHub;
     const isHere = () => standing.knows(wanted) && standing.shows(wanted) && this.isWhole;
     if (isHere()) return;
+    // V50. An embedded site has no other replica that could be ahead.
+    const isBeyondEnd = wanted.log === state.head.log && wanted.position > state.shownAt.position;
+    if (log.mayBeRestored && isBeyondEnd) throw new TokenUnreachableError();
     const reading = follower.catchUp().then(
       () => true,
       () => false,

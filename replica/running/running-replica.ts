@@ -17,6 +17,7 @@ import type { GroupsChange, LiveAggregateDefinition } from '../query/live/live-a
 import type { LiveQueryDefinition } from '../query/live/result-change.ts';
 import { changesSince, openedLiveAggregate, openedLiveQuery } from '../readers/live.ts';
 import { type LoggedPast, recentPast } from '../readers/logged-past.ts';
+import { ReplicaRecollection } from '../readers/recollection.ts';
 import { StatusWatch } from '../readers/status-watch.ts';
 import { Waiters } from '../readers/waiters.ts';
 import type {
@@ -219,10 +220,7 @@ class RunningReplica implements WholeReplica {
     return this.#check().readers.live.watches;
   }
 
-  liveAggregate(
-    definition: LiveAggregateDefinition,
-    next: (event: LiveEvent<GroupsChange>) => void,
-  ): OpenLiveQuery<GroupsChange> {
+  liveAggregate(definition: LiveAggregateDefinition, next: (event: LiveEvent<GroupsChange>) => void) {
     const { state, standing, readers } = this.#check();
     return openedLiveAggregate({ state, standing, live: readers.live }, definition, next);
   }
@@ -253,6 +251,10 @@ class RunningReplica implements WholeReplica {
 
   get versions(): Replica['versions'] {
     return new StoredVersions(this.#check().state);
+  }
+
+  get recollection(): Replica['recollection'] {
+    return new ReplicaRecollection(this.#check().state);
   }
 
   get forgetting(): Replica['forgetting'] {

@@ -151,7 +151,7 @@ export function putTogether(given: WiringOptions): Parts {
   const snapshotWriter = snapshots && new SnapshotWriter({ ...upkeep, snapshots });
   const forgetter = new Forgetter({ ...upkeep, replica, origin, link, tableWriter, snapshotWriter, signal });
   const questions = new Asking({ link, timers, logger, replica });
-  const waits = new TokenWaits({ state, standing, follower, waiters, questions });
+  const waits = new TokenWaits({ state, log, standing, follower, waiters, questions });
   const site = { state, log, link, follower, format, waits, secret, clock, timers, turns, logger };
   const spokes: ConnectedSpokes = new ConnectedSpokes({
     ...site,

@@ -15,7 +15,7 @@ import type { Timers } from '../environment/timers.ts';
 import { atOnce, done, type Steps, type Turns } from '../environment/turns.ts';
 import type { StagingObserver } from '../environment/write-observer.ts';
 import type { StagedTransaction } from '../history/staged.ts';
-import { backfillFormat } from '../log/formats.ts';
+import { backfillFormat, orderedFormat } from '../log/formats.ts';
 import { newDocumentId, repeatableDocumentId } from '../log/ids.ts';
 import type { Eviction, Journal } from '../log/journal.ts';
 import { nameOf } from '../names/event-id.ts';
@@ -88,7 +88,11 @@ export class Transactions {
 
   /** P89. Begins a transaction, or returns the results of the one that counts for the key. */
   async beginOnce(key: IdempotencyKey, earlier?: EarlierWrite): Promise<Transaction | Committed> {
-    const claimed = await this.#options.idempotent.claim(key);
+    const { idempotent, format } = this.#options;
+    // V50. A restored site gets keys by itself only after a minute. The commit would ask for this format anyway.
+    const askForKeys = () => (earlier && !idempotent.hasKeys ? format.tryFor(orderedFormat) : undefined);
+    for (let asked = askForKeys(); asked !== undefined; asked = askForKeys()) await asked;
+    const claimed = await idempotent.claim(key);
     return 'release' in claimed ? this.begin(earlier, claimed) : this.#replay(claimed);
   }
 

@@ -43,6 +43,8 @@ export interface ScopeChange {
   readonly kept?: string;
   /** V37. The open sync follows this scope from here on. */
   readonly joined?: true;
+  /** V51. The site has lost the version of `after`. This token names that version for `viewer.lossVerdicts`. */
+  readonly lostToken?: string;
 }
 
 /**

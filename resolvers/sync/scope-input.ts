@@ -106,6 +106,7 @@ export async function addScope(
     const window = first ? { order: live.definition.order, first } : undefined;
     const isList = window !== undefined || live.sources.length > 0;
     using _ = isList ? await prepare(context, context.replica.prepareLive(live.definition), live.sources) : undefined;
+    if (!isList) context.replica.keepRuleHistory(collection);
     const sight = sightOf(context, definition, query.where);
     const hasGrown = window && formerFirst && formerFirst > 0 && formerFirst < window.first;
     const former = hasGrown

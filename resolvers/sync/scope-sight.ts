@@ -1,7 +1,7 @@
 /**
  * The sight of a scope: all that decides its rows for one user, apart from the stored documents.
  * V49. Equal sights give equal rows at every version, so a scope keeps its place across a deploy or a change of claims
- *      that leaves its sight alone. A row has all stored fields, defined or not, so a plain field is no part of a sight.
+ *      that leaves its sight alone. A row has all stored fields, defined or not, so a plain field does not count.
  */
 import type { Rights } from '../../access/rights.ts';
 import { conditionsOf, type ReadFrom } from '../../access/rule-filter.ts';

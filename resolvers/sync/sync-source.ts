@@ -11,13 +11,14 @@ import { ReplicaBehindError } from '../../common/errors.ts';
 import { syncLimits } from '../../common/limits/devices.ts';
 import { operationLimits } from '../../common/limits/operations.ts';
 import { type Steps, unless } from '../../replica/environment/turns.ts';
+import { withoutTag } from '../../replica/names/causality-token.ts';
 import type { KeyListener } from '../../replica/replica.ts';
 import type { Context } from '../context.ts';
 import { newestOnly, type OpenSource, type SourceListener } from '../streams.ts';
 import type { ScopeChange, SyncMode } from './rows.ts';
 import { scopeError } from './scope-error.ts';
 import { type CheckedScope, type FeedHost, ScopeFeed, type Start } from './scope-feed.ts';
-import { partialToken, spellHashes, wholeToken } from './sync-token.ts';
+import { partialToken, placeIn, type SyncToken, spellHashes, wholeToken } from './sync-token.ts';
 import type { Room } from './unsent-rows.ts';
 
 /** What only the first event has. */
@@ -53,6 +54,8 @@ export interface SyncSourceOptions {
   readonly client: string | undefined;
   readonly mode: SyncMode | undefined;
   readonly opening: Opening;
+  /** The token of the device's rows, if the site has lost their history. */
+  readonly lost?: SyncToken | undefined;
   readonly disposed?: (() => void) | undefined;
 }
 
@@ -72,6 +75,7 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
   /** Since the last whole version. */
   #sentBytes = 0;
   #opening: Opening | undefined;
+  #lost: SyncToken | undefined;
   #included: string[] | undefined;
   #expired: string[] | undefined;
   #listener: SourceListener<SyncEvent> | undefined;
@@ -79,13 +83,14 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
   #state: 'opening' | 'idle' | 'making' | SyncEvent | 'ended' = 'opening';
   #error: Error | undefined;
 
-  constructor({ replica, turns, heap }: Context, { client, mode, opening, disposed }: SyncSourceOptions) {
+  constructor({ replica, turns, heap }: Context, { client, mode, opening, lost, disposed }: SyncSourceOptions) {
     this.replica = replica;
     this.mode = mode;
     this.#disposed = disposed;
     this.#turns = turns;
     this.#heap = heap;
     this.#opening = opening;
+    this.#lost = lost;
     this.#keyWatch = client === undefined ? undefined : replica.keys.watch(client, this);
     // X50. The next sync sends the rows of journaled writes again, with the records that are left.
     this.#fileWatch = replica.watchLostFiles((collections) => {
@@ -287,7 +292,7 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     const isLast = this.mode === 'LOAD';
     this.#hashes ??= spellHashes(this.scopes);
     const event = {
-      changes: this.#changesOf(taken, isLast ? this.#feeds : []),
+      changes: this.#changesOf(taken.concat(this.#takeLostTokens()), isLast ? this.#feeds : []),
       hasMore: false,
       isLast,
       token,
@@ -302,6 +307,17 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     this.#sentBytes = 0;
     if (this.mode === 'LOAD_LIVE') this.mode = 'LIVE';
     return event;
+  }
+
+  /** V51. A token keeps its tag only for a scope whose sight is the same. */
+  #takeLostTokens(): readonly ScopeChange[] {
+    const lost = this.#lost;
+    if (lost === undefined) return [];
+    this.#lost = undefined;
+    return this.scopes.map((scope) => ({
+      scope: scope.key,
+      lostToken: placeIn(lost, scope.former ?? scope, this.replica) ?? withoutTag(lost.version),
+    }));
   }
 
   /** @param resumed the feeds that get a token of their own */

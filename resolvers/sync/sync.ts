@@ -64,7 +64,7 @@ async function sourceOf(args: SyncArguments, context: Context, schema: SyncSchem
   const { principal, replica, turns } = context;
   const mode = checkedMode(args.mode);
   const after = args.after == null ? undefined : decodeSyncToken(args.after);
-  await waitForAfter(replica, after?.version);
+  const isReached = await waitForAfter(replica, after?.version);
   await waitForAfter(replica, args.atLeast);
   const named = namedSyncsOf(replica.keys);
   const name = args.name == null || mode === 'LOAD' ? undefined : privateName(context, args.name);
@@ -73,6 +73,7 @@ async function sourceOf(args: SyncArguments, context: Context, schema: SyncSchem
     client: args.client == null ? undefined : clientHashOf(principal, args.client),
     mode,
     opening: { keySalt: authorOf(principal), manifest },
+    lost: isReached || mode === undefined ? undefined : after,
     disposed: name === undefined ? undefined : forgetting(named, name),
   });
   if (source.isDeferred) return source;

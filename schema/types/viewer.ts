@@ -1,4 +1,7 @@
 /** Adds to the schema who sends a request, and how an admin ends the sessions of a subject. */
+
+import type { Json } from '../../replica/values/json.ts';
+import { lossVerdicts } from '../../resolvers/sync/loss-verdicts.ts';
 import * as viewer from '../../resolvers/viewer.ts';
 import type { Builder } from '../builder/builder.ts';
 
@@ -18,6 +21,17 @@ export function addViewer(builder: Builder): void {
         description:
           'Ask for it before the first attempt of a write, and send it as `Idempotency-Since` with each: the write is then refused, and not applied twice, if its key has expired.',
         resolve: viewer.idempotencyStamp,
+      }),
+      lossVerdicts: t.field({
+        type: 'JSON',
+        description: 'For `tideline/client`, after a restore: says for each row whether the site has lost it.',
+        args: {
+          collection: t.arg.string({ required: true, description: 'The name of the collection.' }),
+          token: t.arg({ type: 'CausalToken', required: true, description: 'The `lostToken` that `sync` gave.' }),
+          rows: t.arg({ type: ['JSON'], required: true, description: 'The values that the device had.' }),
+        },
+        // Verdicts are JSON, but their interface has no index signature.
+        resolve: async (_, args, context) => (await context.turns.run(lossVerdicts(args, context))) as Json,
       }),
     }),
   });

@@ -2,7 +2,8 @@
  * The documents of some collections from a position of the log up to the version that readers see, and what a rule said
  * of them meanwhile. docs/internals/access.md, section "Access that is gained or lost".
  */
-import type { Position } from '../../crdt/version.ts';
+import type { DocumentName } from '../../crdt/delta.ts';
+import type { Position, Time } from '../../crdt/version.ts';
 import { asLongAs, each, type Steps } from '../../environment/turns.ts';
 import type { Path } from '../../values/keypath.ts';
 import { isIdPath } from '../filters/fields.ts';
@@ -32,6 +33,21 @@ export interface Past {
 
 /** By collection: the top-level fields that a rule reads. */
 export type FieldsRead = ReadonlyMap<string, readonly string[]>;
+
+export interface RememberedRemoval {
+  readonly time: Time;
+  /** Undefined if the replica no longer has what was removed. */
+  readonly document: StoredDocument | undefined;
+}
+
+export interface Recollection {
+  /** Undefined if the document exists, never did, or was removed too long ago (P28). */
+  removalOf(name: DocumentName): RememberedRemoval | undefined;
+  /** Q42. Stores the changes of these fields from now on. */
+  keep(fields: FieldsRead): void;
+  /** The past of these fields, as far back as it is known. The caller must dispose of it. */
+  longestPast(fields: FieldsRead): Steps<Past & Disposable>;
+}
 
 /** The top-level fields that a filter reads. */
 export function fieldsOf(filter: Filter): readonly string[] {

@@ -75,6 +75,12 @@ export class FieldHistories {
     this.load(index);
   }
 
+  /** The position after which the history has each write. */
+  startOf(collection: string): Position {
+    const index = this.#byCollection.get(collection);
+    return index ? positionIn(index.entries.keyAt(0)) : Number.POSITIVE_INFINITY;
+  }
+
   /** @param draft takes the change in place of the index */
   change(record: DocumentRecord, before: DocumentState | undefined, position: Position, draft?: IndexDraft): void {
     const index = this.#byCollection.get(record.collection);

@@ -99,6 +99,12 @@ export class RecentHistory {
     return position < (touched?.forgotten ?? 0) ? undefined : formersAfter(touched, position);
   }
 
+  /** The oldest position for which `since` has an answer. */
+  startOf(collection: string): Position {
+    const touched = this.#collections.get(collection);
+    return Math.max(Math.min(this.#complete, touched?.lastTouched ?? this.#begun), touched?.forgotten ?? 0);
+  }
+
   /** X24. The history of each collection begins after its last state of an erased document, up to a position. */
   *forget(isErased: IsErased, upTo: Position): Steps<void> {
     for (const [collection, touched] of [...this.#collections])

@@ -15,7 +15,7 @@ const options = { timers, logger: silentLogger, allowsIncomplete: false, signal:
 
 /** @param moved the settings that differ for the restored site @returns a data folder with the site as it is now */
 export async function restoredCopyOf(
-  { url, dataFolder, environment }: Site,
+  { url, dataFolder, environment }: Pick<Site, 'url' | 'dataFolder' | 'environment'>,
   folder: string,
   moved = {},
 ): Promise<string> {

@@ -1,0 +1,151 @@
+/**
+ * Judges the rows that a device had in a history which the site has lost.
+ * V53. A client can claim any row. So a document that the principal never saw is judged as if it never existed.
+ */
+import { BadUserInputError, ForbiddenError } from '../common/errors.ts';
+import type { Loss, LossVerdict } from '../common/loss-verdicts.ts';
+import { documentValue, valueAt } from '../replica/crdt/document.ts';
+import { lacksEdits } from '../replica/crdt/lost-edits.ts';
+import type { Stamp } from '../replica/crdt/stamp.ts';
+import type { LogId, Time } from '../replica/crdt/version.ts';
+import type { Steps } from '../replica/environment/turns.ts';
+import { erasureAt, type OwnersOf, statesOf } from '../replica/erasure/tombstones.ts';
+import { decodeToken, type Token } from '../replica/names/causality-token.ts';
+import { withoutHidden } from '../replica/query/hidden-fields.ts';
+import { momentsOf, type Past, type Recollection } from '../replica/query/past/timeline.ts';
+import type { StoredDocument } from '../replica/query/stored-document.ts';
+import type { Replica } from '../replica/replica.ts';
+import { documentJson } from '../replica/store/documents.ts';
+import type { Path } from '../replica/values/keypath.ts';
+import { equalValues } from '../replica/values/value.ts';
+import type { View } from '../replica/view.ts';
+import type { Rights } from './rights.ts';
+import { conditionsOf } from './rule-filter.ts';
+import { fieldsReadBy, RuleTimeline } from './rule-timeline.ts';
+import { isVisible, maskedIn, sightRules } from './sight.ts';
+import { isTokenOf } from './token-tags.ts';
+import { Verdicts } from './verdicts.ts';
+
+/** Serves the rows of one collection, in one request. */
+export class LossJudge implements Disposable {
+  readonly #rights: Rights;
+  readonly #ownersOf: OwnersOf;
+  readonly #token: Token;
+  readonly #hasSameSight: boolean;
+  /** The newest time in the device's version; undefined if its token does not say. */
+  readonly #time: Time | undefined;
+  readonly #origin: string;
+  readonly #log: LogId;
+  readonly #recollection: Recollection;
+  readonly #view: View;
+  readonly #verdicts: Verdicts;
+  #past: (Past & Disposable) | undefined;
+  #timeline: RuleTimeline | undefined;
+
+  /** @param token of the rows @throws {BadUserInputError} */
+  constructor(replica: Replica, rights: Rights, token: string, ownersOf: OwnersOf) {
+    this.#rights = rights;
+    this.#ownersOf = ownersOf;
+    this.#token = decodeToken(token, 'token');
+    this.#hasSameSight = isTokenOf(rights, token);
+    this.#time = this.#token.progress?.time;
+    this.#origin = replica.id;
+    this.#log = decodeToken(replica.token, 'token').log;
+    this.#recollection = replica.recollection;
+    this.#view = replica.read();
+    this.#verdicts = new Verdicts(this.#view);
+  }
+
+  *verdictOn(row: StoredDocument): Steps<LossVerdict> {
+    if (this.#isErased(row)) return 'ERASED';
+    const stored = this.#view.get(row.collection, row.id);
+    if (stored && this.#sees(stored)) return this.#compared(row, stored);
+    const isWithdrawn = yield* stored ? this.#sawDocument(row) : this.#sawRemoval(row);
+    if (isWithdrawn) return 'SUPERSEDED';
+    if (this.#sees(row)) return this.#lossOf(row, this.#unreadIn(row));
+    if (!this.#hasSameSight || (yield* this.#wouldHaveSeen(row))) return 'SUPERSEDED';
+    // The documents that gave the right are lost too.
+    return this.#lossOf(row, []);
+  }
+
+  [Symbol.dispose](): void {
+    this.#view.close();
+    this.#past?.[Symbol.dispose]();
+  }
+
+  /** A lost row has no tombstone if its owner was erased after the restore. X51 tells any writer of an erasure too. */
+  #isErased(row: StoredDocument): boolean {
+    const states = statesOf(this.#view);
+    return [row, ...this.#ownersOf(row)].some((name) => erasureAt(states, name, this.#time ?? 0) !== undefined);
+  }
+
+  #compared(row: StoredDocument, stored: StoredDocument): LossVerdict {
+    const unread = this.#unreadIn(stored);
+    const shown = withoutHidden(stored, unread);
+    const former = documentValue(withoutHidden(row, unread).state);
+    if (equalValues(documentValue(shown.state), former)) return 'SAME';
+    if (!lacksEdits(shown.state, former, (stamp) => this.#isAfterLoss(stamp))) return 'SUPERSEDED';
+    return { ...this.#lossOf(row, unread), after: documentJson(shown) };
+  }
+
+  /** A queued write has its client's time, so the place of a stamp counts too. */
+  #isAfterLoss({ time, log, position, origin }: Stamp): boolean {
+    if (this.#time !== undefined && time > this.#time) return true;
+    if (log !== this.#log) return false;
+    // An embedded site goes on in the same log, under a new origin.
+    return log !== this.#token.log || position > this.#token.position || origin === this.#origin;
+  }
+
+  #lossOf(row: StoredDocument, unread: readonly Path[]): Loss {
+    const hidden = unread.filter((path) => valueAt(row.state, path) !== undefined);
+    return { hidden: hidden.flatMap((path) => path.slice(0, 1)), owners: this.#ownersOf(row) };
+  }
+
+  #unreadIn(document: StoredDocument): readonly Path[] {
+    const { collection } = document;
+    return [...this.#rights.hidden(collection), ...maskedIn(this.#rights.masks(collection), document, this.#verdicts)];
+  }
+
+  #sees(document: StoredDocument): boolean {
+    return isVisible(this.#rights, document, this.#verdicts);
+  }
+
+  /** Whether the principal may know that the document was removed after the loss. */
+  *#sawRemoval(row: StoredDocument): Steps<boolean> {
+    const removal = this.#recollection.removalOf(row);
+    if (removal === undefined || removal.time <= (this.#time ?? 0)) return false;
+    if (this.#rights.visible(row.collection) === undefined) return true;
+    const mayKnow = removal.document ? this.#sees(removal.document) : this.#mayCreate(row);
+    return mayKnow || (yield* this.#sawDocument(row));
+  }
+
+  /** V28 tells such a user of the removal too. */
+  #mayCreate(row: StoredDocument): boolean {
+    try {
+      this.#rights.checkUpsert(undefined, row, documentValue(row.state), this.#verdicts);
+      return true;
+    } catch (error) {
+      if (error instanceof ForbiddenError || error instanceof BadUserInputError) return false;
+      throw error;
+    }
+  }
+
+  /** L57. `changes` tells the principal of such a document too. */
+  *#sawDocument({ collection, id }: StoredDocument): Steps<boolean> {
+    const { past, timeline } = yield* this.#historyOf(collection);
+    return momentsOf(past, timeline, collection, id).some(({ seen }) => seen !== undefined);
+  }
+
+  /** Whether the principal had the right to such a row in this history. */
+  *#wouldHaveSeen(row: StoredDocument): Steps<boolean> {
+    const { past, timeline } = yield* this.#historyOf(row.collection);
+    return [past.since, ...timeline.turnsOf(row)].some((position) => timeline.holds(row, position));
+  }
+
+  *#historyOf(collection: string): Steps<{ readonly past: Past; readonly timeline: RuleTimeline }> {
+    const rules = sightRules(this.#rights, collection);
+    this.#past ??= yield* this.#recollection.longestPast(fieldsReadBy(collection, conditionsOf(rules)));
+    this.#timeline ??= yield* RuleTimeline.over(this.#past, rules);
+    return { past: this.#past, timeline: this.#timeline };
+  }
+}

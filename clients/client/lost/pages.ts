@@ -1,0 +1,83 @@
+/** The rows that a device has dropped after a restore, and what the server's verdicts make of them. Pure. */
+import { lostRowLimits } from '../../../common/limits/devices.ts';
+import type { Loss, LossVerdict } from '../../../common/loss-verdicts.ts';
+import type { Steps } from '../../../replica/environment/turns.ts';
+import type { SyncRow } from '../../../resolvers/sync/rows.ts';
+import { attachmentIdsIn } from '../../../uploads/records/attachments.ts';
+import { idOf } from '../../sync/row-changes.ts';
+
+export type FormerRow = Pick<SyncRow, 'value' | 'attachments'> & Partial<Pick<Loss, 'after' | 'owners'>>;
+
+/** One stored entry, one request, and one member of `status.lost`. */
+export interface Page {
+  readonly collection: string;
+  /** @see ScopeChange.lostToken */
+  readonly token: string;
+  /** False while the rows are only suspects, which the app does not get. */
+  readonly isJudged: boolean;
+  readonly rows: readonly FormerRow[];
+}
+
+export type Verdicts = ReadonlyMap<FormerRow, LossVerdict>;
+
+export function* pagesOf(collection: string, token: string, suspects: Iterable<SyncRow>): Steps<readonly Page[]> {
+  const pages: Page[] = [];
+  let rows: FormerRow[] = [];
+  let room = 0;
+  for (const { conflicts: _, ...row } of suspects) {
+    const { length } = JSON.stringify(row.value);
+    if (length > room || rows.length === lostRowLimits.pageRows) {
+      rows = [];
+      room = lostRowLimits.pageCharacters;
+      pages.push({ collection, token, isJudged: false, rows });
+      yield;
+    }
+    rows.push(row);
+    room -= length;
+  }
+  return pages;
+}
+
+/** @returns by id, the pages that change; undefined for a page without rows */
+export function judgedPages(pages: ReadonlyMap<string, Page>, verdicts: Verdicts): Map<string, Page | undefined> {
+  const erased = erasedAmong(pages.values(), verdicts);
+  const changes = new Map<string, Page | undefined>();
+  for (const [id, page] of pages) {
+    if (!page.isJudged && !page.rows.every((row) => verdicts.has(row))) continue;
+    const left = page.rows.filter((row) => !erased.has(row) && verdicts.get(row) !== 'SAME');
+    if (page.isJudged && left.length === page.rows.length) continue;
+    // A row that the app has got is not superseded: the app may be writing it back.
+    const rows = page.isJudged ? left : left.flatMap((row) => lostPart(row, verdicts.get(row)) ?? []);
+    changes.set(id, rows.length === 0 ? undefined : { ...page, isJudged: true, rows });
+  }
+  return changes;
+}
+
+function lostPart(row: FormerRow, verdict: LossVerdict | undefined): FormerRow | undefined {
+  if (typeof verdict !== 'object') return undefined;
+  const { after, hidden, owners } = verdict;
+  const value = Object.fromEntries(Object.entries(row.value).filter(([key]) => !hidden.includes(key)));
+  if (row.attachments === undefined) return { value, after, owners };
+  const named = new Set(attachmentIdsIn(JSON.stringify(value)));
+  const attachments = Object.fromEntries(Object.entries(row.attachments).filter(([id]) => named.has(id)));
+  return { value, after, owners, attachments };
+}
+
+/** The server cannot follow an erasure through owners that it has lost. */
+function erasedAmong(pages: Iterable<Page>, verdicts: Verdicts): ReadonlySet<FormerRow> {
+  const erased = new Set<FormerRow>();
+  for (const [row, verdict] of verdicts) if (verdict === 'ERASED') erased.add(row);
+  if (erased.size === 0) return erased;
+  const names = new Map<FormerRow, string>();
+  const dependentsByName = new Map<string | undefined, Set<FormerRow>>();
+  for (const { collection, rows } of pages)
+    for (const row of rows) {
+      names.set(row, `${collection} ${idOf(row)}`);
+      const verdict = verdicts.get(row);
+      const { owners = [] } = typeof verdict === 'object' ? verdict : row;
+      for (const name of owners.map((owner) => `${owner.collection} ${owner.id}`))
+        dependentsByName.set(name, (dependentsByName.get(name) ?? new Set<FormerRow>()).add(row));
+    }
+  for (const row of erased) for (const dependent of dependentsByName.get(names.get(row)) ?? []) erased.add(dependent);
+  return erased;
+}

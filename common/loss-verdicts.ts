@@ -1,0 +1,13 @@
+/** What a server says of the rows that a device had before a restore. docs/internals/device-restores.md */
+
+export interface Loss {
+  /** The document as the user sees it now. Left out if it is gone. */
+  readonly after?: Readonly<Record<string, unknown>> | undefined;
+  /** The row's fields that the user may no longer read. */
+  readonly hidden: readonly string[];
+  /** The documents whose erasure takes the row along. */
+  readonly owners: readonly { readonly collection: string; readonly id: string }[];
+}
+
+/** `SAME`: the site has just this row. `SUPERSEDED`: it was changed, removed or hidden after the loss. */
+export type LossVerdict = Loss | 'SAME' | 'SUPERSEDED' | 'ERASED';

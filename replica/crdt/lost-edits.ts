@@ -1,0 +1,48 @@
+/**
+ * Compares a document with its value in a history that the site has lost.
+ * V52. A difference is a lost edit unless the site's value was written after the loss: that write would have replaced
+ *      the edit anyway. A removed field leaves no stamp, so its absence always counts.
+ */
+
+import { invariant } from '../../common/invariant.ts';
+import { equalValues, isValueObject, type Value, type ValueObject } from '../values/value.ts';
+import { applyOperations, stampsInNode } from './document.ts';
+import type { DocumentNode, DocumentState } from './document-node.ts';
+import { shownType } from './node.ts';
+import { shownValue } from './shown.ts';
+import type { Stamp } from './stamp.ts';
+import { DraftWriter } from './writers.ts';
+
+type IsAfterLoss = (stamp: Stamp) => boolean;
+
+/** A state for rules and masks to read. Its stamps mean nothing. */
+export function stateShowing(fields: ValueObject): DocumentState {
+  const creation = { kind: 'makeMap', path: [], isDefault: false } as const;
+  const assignments = Object.entries(fields).map(
+    ([key, value]) => ({ kind: 'assign', path: [key], value, floors: [], isDefault: false }) as const,
+  );
+  const state = applyOperations(undefined, [creation, ...assignments], new DraftWriter('', 1, 1));
+  invariant(state !== undefined, 'a creation leaves a document');
+  return state;
+}
+
+export function lacksEdits({ root }: DocumentState, former: ValueObject, isAfterLoss: IsAfterLoss): boolean {
+  const creations = root.map?.presence ?? [];
+  // A document that was created anew has replaced nothing.
+  const isNew = creations.length > 0 && creations.every(isAfterLoss);
+  return differs(root, former, isNew ? () => false : isAfterLoss);
+}
+
+function differs(node: DocumentNode | undefined, former: Value | undefined, isAfterLoss: IsAfterLoss): boolean {
+  const shown = node && shownValue(node);
+  if (equalValues(shown, former)) return false;
+  if (node === undefined) return true;
+  if (shownType(node) === 'MAP' && isValueObject(shown) && isValueObject(former)) {
+    const keys = Object.keys({ ...shown, ...former });
+    return keys.some((key) => differs(node.map?.get(key), former[key], isAfterLoss));
+  }
+  const stamps = stampsInNode(node);
+  // A deploy may have added a default.
+  if (former === undefined && stamps.every(({ isDefault }) => isDefault)) return false;
+  return !stamps.some(isAfterLoss);
+}

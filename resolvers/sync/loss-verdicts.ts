@@ -1,0 +1,39 @@
+/** Resolver of `Viewer.lossVerdicts`. docs/internals/device-restores.md */
+import { BadUserInputError } from '../../common/errors.ts';
+import { lostRowLimits } from '../../common/limits/devices.ts';
+import type { LossVerdict } from '../../common/loss-verdicts.ts';
+import { ownersOf } from '../../definitions/owners.ts';
+import { stateShowing } from '../../replica/crdt/lost-edits.ts';
+import type { Steps } from '../../replica/environment/turns.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import { checkDocument, checkId } from '../arguments.ts';
+import type { Context } from '../context.ts';
+
+interface LossArguments {
+  readonly collection: string;
+  readonly token: string;
+  readonly rows: readonly unknown[];
+}
+
+/** @throws {BadUserInputError} @throws {PayloadTooLargeError} */
+export function* lossVerdicts({ collection, token, rows }: LossArguments, context: Context): Steps<LossVerdict[]> {
+  const { definitions, replica } = context;
+  context.documents?.checkScope(context.principal, collection, '');
+  const definition = definitions.get(collection);
+  if (definition === undefined || definition.api === false)
+    throw new BadUserInputError('collection', 'the typed API has no such collection: name that of a scope');
+  if (rows.length > lostRowLimits.pageRows)
+    throw new BadUserInputError('rows', `may have at most ${lostRowLimits.pageRows} members`);
+  using judge = replica.lossJudge(token, (row) => ownersOf(definitions.collections, row));
+  const verdicts: LossVerdict[] = [];
+  for (const [place, row] of rows.entries()) {
+    verdicts.push(yield* judge.verdictOn(claimedRow(collection, row, `rows.${place}`)));
+    yield;
+  }
+  return verdicts;
+}
+
+function claimedRow(collection: string, json: unknown, argument: string): StoredDocument {
+  const { id, fields } = checkDocument(json, argument);
+  return { collection, id: checkId(id, `${argument}._id`), state: stateShowing(fields) };
+}

@@ -1,0 +1,321 @@
+/** A device whose site has gone back to a backup. */
+import { expect, it, vi } from 'vitest';
+import { ConfirmedCopy } from '../../../../clients/client/confirmed-copy.ts';
+import { LostStore } from '../../../../clients/client/lost/lost-store.ts';
+import type { Client } from '../../../../clients/client/types.ts';
+import { memoryStorage } from '../../../../clients/storage/memory-storage.ts';
+import { lostRowLimits } from '../../../../common/limits/devices.ts';
+import { lossDocument } from '../../../../common/sync-documents.ts';
+import { atOnce } from '../../../../replica/environment/turns.ts';
+import { temporaryFolder } from '../../../replica/replicas.ts';
+import { bearer, tokenOf } from '../../../server/identity/tokens.ts';
+import { openServer, type TestServer } from '../../../servers/tideline.ts';
+import { emptyRedis } from '../../../simulation/redis.ts';
+import { restoredCopyOf } from '../../../together/sites/restored-copy.ts';
+import { World } from '../../../world/world.ts';
+import { asAdmin, upsert } from '../../adapters/members.ts';
+import { Device, newMember } from '../site.ts';
+import { embeddedSettings } from './embedded.ts';
+import { addTeam, release, remove, settings } from './releases.ts';
+
+const sync = [{ collection: 'tasks' }, { collection: 'notes' }];
+const save = (client: Client, fields: string) =>
+  client.execute(`mutation { upsertTask(task: { ${fields} }) { __typename } }`);
+const lostRows = (client: Client) =>
+  client.status
+    .get()
+    .lost.flatMap(({ rows }) => rows)
+    .sort((one, other) => one._id.localeCompare(other._id));
+const lostIds = (client: Client) => lostRows(client).map(({ _id }) => _id);
+const erase = (server: TestServer, collection: string, id: string) =>
+  asAdmin(server, `mutation { erase(collection: "${collection}", id: "${id}") { state } }`);
+
+const addNotes = (server: TestServer, text: string, length: number) =>
+  asAdmin(server, 'mutation ($notes: [JSON!]!) { upsertMany(collection: "notes", documents: $notes) { __typename } }', {
+    notes: Array.from({ length }, (_, place) => ({ _id: `${text} ${place}`, text })),
+  });
+
+/** The backup has Ann's tasks `a` and `b` in the north, and `s` in the south. */
+async function openApp(world: World, noteCount = 0) {
+  const site = await world.openSite({ collections: release(), settings, replicas: 2 });
+  const server = site.at(0);
+  const put = (task: object) => upsert(server, 'tasks', task);
+  for (const team of ['north', 'south']) await addTeam(server, team, 'ann');
+  for (const _id of ['a', 'b', 's']) await put({ _id, team: _id === 's' ? 'south' : 'north', title: 'old' });
+  await put({ _id: 'foreign', team: 'west' });
+  if (noteCount > 0) await addNotes(server, 'old', noteCount);
+  const backup = await site.backup();
+  const proxy = world.openProxy(site.replicas);
+  const device = await world.openDevice({ name: 'ann', server: proxy, token: await tokenOf({ sub: 'ann' }) });
+  const tab = device.openTab({ sync });
+  const { client } = tab;
+  await client.synced();
+  const restore = async () => {
+    await world.settled();
+    device.goOffline();
+    await site.restore(backup);
+    await world.settled();
+  };
+  const comeBack = async () => {
+    await world.settled();
+    device.goOnline();
+    await world.within(4_000, client.synced());
+  };
+  const stored = async () => JSON.stringify([...(await device.storage.read(''))]);
+  return { site, server, proxy, device, tab, client, put, restore, comeBack, stored };
+}
+
+it('V52: lists lost documents and edits, but no edit from after the restore', async () => {
+  await using world = await World.open();
+  const { client, put, restore, comeBack } = await openApp(world);
+  await save(client, '_id: "new", team: "north", title: "created"');
+  await save(client, '_id: "a", title: "edited"');
+  await restore();
+  await put({ _id: 'a', body: 'later' });
+  await put({ _id: 'b', title: 'later' });
+  await save(client, '_id: "s", title: "queued"');
+
+  await comeBack();
+
+  expect(lostRows(client)).toMatchObject([
+    { _id: 'a', before: { title: 'edited' }, after: { title: 'old', body: 'later' } },
+    { _id: 'new', before: { title: 'created' }, after: undefined },
+  ]);
+  expect(client.status.get()).toMatchObject({ waiting: 0, refused: [], error: undefined });
+  expect((await client.execute('{ tasks { nodes { title } } }')).data).toEqual({
+    tasks: { nodes: [{ title: 'old' }, { title: 'later' }, { title: 'queued' }] },
+  });
+});
+
+it('lists the lost rows of a large scope, which the device compares by digests', async () => {
+  await using world = await World.open();
+  const { server, client, restore, comeBack } = await openApp(world, 1_500);
+  await addNotes(server, 'new', 600);
+  await upsert(server, 'notes', { _id: 'old 7', text: 'edited' });
+
+  await restore();
+  await comeBack();
+
+  expect(client.status.get().lost.map(({ rows }) => rows.length)).toEqual([500, 101]);
+  expect(lostRows(client).at(-1)).toMatchObject({ before: { text: 'edited' }, after: { text: 'old' } });
+});
+
+it('keeps no more suspects than its limit, and says so', () => {
+  using logged = vi.spyOn(console, 'error').mockReturnValue();
+  const store = new LostStore(memoryStorage());
+  const copy = new ConfirmedCopy();
+  const batch = {
+    scopes: [{ key: 'k', collection: 'notes' }],
+    token: '',
+    version: '',
+    manifest: undefined,
+    included: [],
+  };
+  const rows = Array.from({ length: lostRowLimits.rows + 1 }, (_, place) => ({ value: { _id: `${place}` } }));
+  atOnce(store.apply({ ...batch, changes: [{ scope: 'k', rows }] }, copy));
+
+  atOnce(store.apply({ ...batch, changes: [{ scope: 'k', initial: true, lostToken: 'lost' }] }, copy));
+
+  expect([...store.pages.get().values()].flatMap((page) => page.rows).length).toBe(lostRowLimits.rows);
+  expect(logged).toHaveBeenCalledOnce();
+});
+
+it('lists the rows of a team that is lost with its members', async () => {
+  await using world = await World.open();
+  const { server, client, put, restore, comeBack } = await openApp(world);
+  await addTeam(server, 'east', 'ann');
+  await put({ _id: 'new', team: 'east' });
+
+  await restore();
+  await comeBack();
+
+  expect(lostIds(client)).toEqual(['new']);
+});
+
+it('lists the lost rows of a window, but none that was only pushed out', async () => {
+  await using world = await World.open();
+  const { server, client, restore, comeBack } = await openApp(world);
+  client.sync({ collection: 'teams', orderBy: { _id: 'ASC' }, first: 2 });
+  await addTeam(server, 'east', 'ann');
+  await restore();
+  for (const team of ['alps', 'bay']) await addTeam(server, team, 'ann');
+
+  await comeBack();
+
+  expect(lostIds(client)).toEqual(['east']);
+});
+
+it('lists all rows after the site was wiped', async () => {
+  await using world = await World.open();
+  const { site, device, client, comeBack } = await openApp(world);
+  device.goOffline();
+  for (const server of site.replicas) server.wipe();
+  site.redis.redis.setBack(emptyRedis);
+  for (const server of site.replicas) await server.start();
+
+  await comeBack();
+
+  expect(lostIds(client)).toEqual(['a', 'b', 's']);
+});
+
+it('keeps nothing of rows that were removed or hidden after the restore', async () => {
+  await using world = await World.open();
+  const { server, client, put, restore, comeBack, stored } = await openApp(world);
+  for (const _id of ['a', 'b', 's']) await put({ _id, title: 'secret' });
+  await put({ _id: 'new', team: 'south', title: 'secret' });
+  await restore();
+  await remove(server, 'tasks', 'a');
+  await put({ _id: 'b', team: 'west' });
+  await remove(server, 'members', 'south ann');
+
+  await comeBack();
+
+  expect(lostIds(client)).toEqual([]);
+  expect(await stored()).not.toContain('secret');
+});
+
+it('holds lost rows to the rules of a later deploy, and still knows a removal', async () => {
+  await using world = await World.open();
+  const { site, server, client, put, restore, comeBack, stored } = await openApp(world);
+  await put({ _id: 'open', team: 'north', state: 'OPEN', fee: 'secret' });
+  await put({ _id: 'done', team: 'north', state: 'DONE', title: 'secret' });
+  await put({ _id: 'a', state: 'OPEN' });
+  await restore();
+  await remove(server, 'tasks', 'a');
+  await site.deploy({ collections: release('read rule', 'hidden field') });
+
+  await comeBack();
+
+  expect(lostIds(client)).toEqual(['open']);
+  expect(await stored()).not.toContain('secret');
+});
+
+it.each(['before', 'after'])(
+  'V54: forgets the rows below an owner that is erased %s the device returns',
+  async (when) => {
+    await using world = await World.open();
+    const { server, client, put, restore, comeBack, stored } = await openApp(world);
+    await put({ _id: 'kept', team: 'north' });
+    await put({ _id: 'new', team: 'south', title: 'secret' });
+    await upsert(server, 'notes', { _id: 'note', task: 'new', text: 'secret' });
+    await restore();
+    if (when === 'after') await comeBack();
+
+    await erase(server, 'teams', 'south');
+    await comeBack();
+    if (when === 'after') await world.pass(600_000);
+
+    expect(lostIds(client)).toEqual(['kept']);
+    expect(await stored()).not.toContain('secret');
+  },
+);
+
+it('V53: says the same of hidden, secretly removed and unknown documents', async () => {
+  await using world = await World.open();
+  const { server, device, client, put } = await openApp(world);
+  await put({ _id: 'removed', team: 'west' });
+  await remove(server, 'tasks', 'removed');
+  const ask = async (row: object) => {
+    const variables = { collection: 'tasks', token: client.basedOn(), rows: [row] };
+    const { data, errors } = await server.ask(lossDocument, variables, bearer(device.token ?? ''));
+    return data ?? errors[0]?.extensions?.code;
+  };
+
+  for (const team of ['north', 'west']) {
+    const unknown = await ask({ _id: 'unknown', team });
+    expect(unknown).toMatchObject({ viewer: { lossVerdicts: [{ hidden: [] }] } });
+    expect([await ask({ _id: 'foreign', team }), await ask({ _id: 'removed', team })]).toEqual([unknown, unknown]);
+  }
+  expect(await ask({ title: 'no id' })).toBe('BAD_USER_INPUT');
+});
+
+it('V51: keeps the rows through a kill before the verdict, and shows them in each tab until one dismisses them', async () => {
+  await using world = await World.open();
+  const { proxy, device, tab, put, restore, stored } = await openApp(world);
+  await put({ _id: 'new', team: 'north', title: 'last copy' });
+  await restore();
+  proxy.behaviour = { firewall: { blocks: (body) => body.includes('TidelineLoss'), answer: 'hang' } };
+  device.goOnline();
+  await world.until(() => proxy.counts.blocked > 0);
+  tab.kill();
+  proxy.behaviour = {};
+
+  const clients = [device.openTab({ sync }).client, device.openTab({ sync }).client];
+  await world.settled();
+  device.goOffline();
+  clients.push(device.openTab({ sync }).client);
+  await world.pass(5_000);
+
+  expect(clients.map(lostIds)).toEqual([['new'], ['new'], ['new']]);
+  await clients[0]?.status.get().lost[0]?.dismiss();
+  await world.pass(1_000);
+  expect(clients.map(lostIds)).toEqual([[], [], []]);
+  expect(await stored()).not.toContain('last copy');
+});
+
+it('lists rows that a firewall does not let through, only for their user, and until clear', async () => {
+  await using world = await World.open();
+  const { proxy, device, client, put, restore, comeBack, stored } = await openApp(world);
+  await put({ _id: 'large', team: 'north', body: 'x'.repeat(9_000) });
+  await put({ _id: 'small', team: 'north' });
+  await restore();
+  proxy.behaviour = { firewall: { blocks: (body) => body.length > 8_192, answer: 403 } };
+  await comeBack();
+
+  for (const sub of ['bob', 'ann']) {
+    device.token = await tokenOf({ sub });
+    await client.synced();
+    expect(lostIds(client)).toEqual(sub === 'ann' ? ['large', 'small'] : []);
+  }
+  await client.clear();
+  expect(lostIds(client)).toEqual([]);
+  expect(await stored()).not.toContain('xxxxxx');
+});
+
+it('V54: keeps a lost file, and uploads it when the app writes its row back', async () => {
+  await using world = await World.open();
+  const { server, device, tab, restore, comeBack } = await openApp(world);
+  const { id } = await tab.client.files.add(new Blob(['a photo']));
+  const fields = `_id: "new", team: "north", photo: "${id}"`;
+  await save(tab.client, fields);
+  await restore();
+  await comeBack();
+  await tab.close();
+  const { client } = device.openTab({ sync });
+  await client.synced();
+  const [entry] = client.status.get().lost;
+
+  await save(client, fields);
+  await entry?.dismiss();
+  await client.synced();
+
+  expect(entry?.files).toEqual([id]);
+  expect(await asAdmin(server, '{ task(id: "new") { photo { size } } }')).toEqual({ task: { photo: { size: 7 } } });
+});
+
+it('V50: a restored embedded site tells the sync and the queued mutations at once', async () => {
+  await using folder = await temporaryFolder();
+  const environment = await embeddedSettings(folder.path);
+  await using lost = await openServer(environment);
+  const ann = await newMember('ann');
+  await addTeam(lost, 'north', ann.name);
+  for (const _id of ['a', 'b']) await upsert(lost, 'tasks', { _id, team: 'north', title: 'old' });
+  const DATA_DIR = await restoredCopyOf({ ...lost, environment }, folder.path);
+  await using restored = await openServer({ ...environment, DATA_DIR });
+  await using device = await Device.open(ann, lost, restored);
+  const client = await device.syncedTab({ sync, optimistic: {} });
+  await save(client, '_id: "new", team: "north"');
+  for (let count = 0; count < 10; count += 1) await save(client, `_id: "a", title: "edit ${count}"`);
+  await client.synced();
+  device.goOffline();
+  await save(client, '_id: "b", title: "queued"');
+  const codes = new Set<string | undefined>();
+  client.status.subscribe(() => codes.add(client.status.get().error?.code));
+
+  device.goOnline(1);
+  await client.synced();
+
+  expect(codes).not.toContain('REPLICA_BEHIND');
+  expect(lostIds(client)).toEqual(['a', 'new']);
+  expect(await asAdmin(restored, '{ task(id: "b") { title } }')).toEqual({ task: { title: 'queued' } });
+});
