@@ -115,7 +115,12 @@ export class DeviceClient {
     connection.status.subscribe(() => {
       const status = connection.status.get();
       if (status.isConnected && !this.status.get().isConnected) this.files.lookAgain();
-      this.status.set({ ...this.status.get(), ...status, refused: operationsIn(status.refused) });
+      this.status.set({
+        ...this.status.get(),
+        ...status,
+        refused: operationsIn(status.refused),
+        unsent: status.unsent ?? [],
+      });
     });
     connection.onUser((user) => this.#switchTo(user));
     // W6. Writes of other sources wait for the stored operations.

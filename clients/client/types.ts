@@ -2,11 +2,13 @@
 import type { DocumentNode, GraphQLFormattedError } from 'graphql';
 import type { WithAdded } from '../../common/added-members.ts';
 import type { Connection, ConnectionOptions } from '../connection/connection.ts';
-import type { RefusedWrite, SyncStatus } from '../connection/status.ts';
+import type { RefusedWrite, SyncStatus, UnsentOperation } from '../connection/status.ts';
 import type { Store } from '../connection/store.ts';
 import type { Files } from '../files/file-types.ts';
 import type { DeviceStorage } from '../storage/storage.ts';
 import type { AnyCollections, Optimistic, Scope } from './collection-types.ts';
+
+export type { UnsentOperation };
 
 type Fields = Record<string, unknown>;
 
@@ -18,7 +20,12 @@ export type Document<Data = Fields, Variables = Fields> = (string | DocumentNode
 export interface Result<Data = Fields> {
   readonly data?: Data | null | undefined;
   readonly errors?: readonly GraphQLFormattedError[] | undefined;
-  readonly extensions: { readonly source: 'device' | 'server'; readonly [name: string]: unknown };
+  readonly extensions: {
+    readonly source: 'device' | 'server';
+    /** Of a queued mutation, as in `status.unsent` and `status.refused`. */
+    readonly id?: string;
+    readonly [name: string]: unknown;
+  };
 }
 
 export interface OperationOptions {
