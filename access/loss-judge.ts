@@ -61,9 +61,10 @@ export class LossJudge implements Disposable {
     const stored = this.#view.get(row.collection, row.id);
     if (stored && this.#sees(stored)) return this.#compared(row, stored);
     const isWithdrawn = yield* stored ? this.#sawDocument(row) : this.#sawRemoval(row);
-    if (isWithdrawn) return 'SUPERSEDED';
+    if (isWithdrawn) return 'WITHDRAWN';
     if (this.#sees(row)) return this.#lossOf(row, this.#unreadIn(row));
-    if (!this.#hasSameSight || (yield* this.#wouldHaveSeen(row))) return 'SUPERSEDED';
+    if (yield* this.#wouldHaveSeen(row)) return 'WITHDRAWN';
+    if (!this.#hasSameSight) return 'SUPERSEDED';
     // The documents that gave the right are lost too.
     return this.#lossOf(row, []);
   }

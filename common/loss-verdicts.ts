@@ -9,5 +9,8 @@ export interface Loss {
   readonly owners: readonly { readonly collection: string; readonly id: string }[];
 }
 
-/** `SAME`: the site has just this row. `SUPERSEDED`: it was changed, removed or hidden after the loss. */
-export type LossVerdict = Loss | 'SAME' | 'SUPERSEDED' | 'ERASED';
+/**
+ * `SAME`: the site has just this row. `SUPERSEDED`: later writes, or other rights, explain the difference.
+ * `WITHDRAWN`: the document was removed or hidden after the loss.
+ */
+export type LossVerdict = Loss | 'SAME' | 'SUPERSEDED' | 'WITHDRAWN' | 'ERASED';

@@ -1,6 +1,6 @@
 /**
  * Has the server judge the suspects of a session, and lists the lost rows for the app.
- * V54. Lost rows and their files stay until the app dismisses them, or a round finds them erased or back at the site.
+ * V54. Lost rows and their files stay until the app dismisses them, or a round finds them erased, hidden or back.
  */
 
 import type { LossVerdict } from '../../../common/loss-verdicts.ts';

@@ -44,13 +44,18 @@ export function judgedPages(pages: ReadonlyMap<string, Page>, verdicts: Verdicts
   const changes = new Map<string, Page | undefined>();
   for (const [id, page] of pages) {
     if (!page.isJudged && !page.rows.every((row) => verdicts.has(row))) continue;
-    const left = page.rows.filter((row) => !erased.has(row) && verdicts.get(row) !== 'SAME');
-    if (page.isJudged && left.length === page.rows.length) continue;
-    // A row that the app has got is not superseded: the app may be writing it back.
-    const rows = page.isJudged ? left : left.flatMap((row) => lostPart(row, verdicts.get(row)) ?? []);
+    const partOf = page.isJudged ? keptPart : lostPart;
+    const rows = page.rows.filter((row) => !erased.has(row)).flatMap((row) => partOf(row, verdicts.get(row)) ?? []);
+    if (page.rows.every((row, place) => row === rows[place])) continue;
     changes.set(id, rows.length === 0 ? undefined : { ...page, isJudged: true, rows });
   }
   return changes;
+}
+
+/** A row that the app has got is not superseded: the app may be writing it back. */
+function keptPart(row: FormerRow, verdict: LossVerdict | undefined): FormerRow | undefined {
+  const isAsBefore = typeof verdict === 'object' && verdict.hidden.length === 0;
+  return verdict === undefined || verdict === 'SUPERSEDED' || isAsBefore ? row : lostPart(row, verdict);
 }
 
 function lostPart(row: FormerRow, verdict: LossVerdict | undefined): FormerRow | undefined {

@@ -210,6 +210,21 @@ it.each(['before', 'after'])(
   },
 );
 
+it('V54: drops listed rows that the site has again, or that the user may no longer read', async () => {
+  await using world = await World.open();
+  const { server, client, put, restore, comeBack } = await openApp(world);
+  for (const _id of ['a', 'b', 's']) await put({ _id, title: 'edited' });
+  await restore();
+  await comeBack();
+
+  await put({ _id: 'a', title: 'edited' });
+  await put({ _id: 'b', title: 'half written back' });
+  await remove(server, 'members', 'south ann');
+  await world.pass(300_000);
+
+  expect(lostIds(client)).toEqual(['b']);
+});
+
 it('V53: says the same of hidden, secretly removed and unknown documents', async () => {
   await using world = await World.open();
   const { server, device, client, put } = await openApp(world);
