@@ -88,9 +88,12 @@ export class CatchUps {
     const { store, reader, until } = this.#options;
     const isLive = () => own.isLive && (after !== undefined || own.hasAllScopes);
     const live = () => until(() => reader() !== own || isLive() || own.error !== undefined, signal);
+    const { attempts } = own;
     own.hurry();
     await live();
-    for (let round = 0; round < 2; round += 1) {
+    // A subscription that has opened since the call has all that its replica had then.
+    const isFresh = after === undefined && own.attempts > attempts;
+    for (let round = 0; round < 2 && !isFresh; round += 1) {
       const { whole } = own;
       await this.flush(after, signal);
       await live();

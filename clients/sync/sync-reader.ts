@@ -69,6 +69,8 @@ const retryMilliseconds = 30_000;
 
 export class SyncReader {
   readonly status: Status;
+  /** How often the main subscription has been asked for. */
+  attempts = 0;
   readonly #options: SyncReaderOptions;
   readonly #held: HeldRows;
   readonly #runs = new Map<number, { readonly ended: AbortController; readonly status: Status }>();
@@ -169,7 +171,8 @@ export class SyncReader {
     this.#state = transition(former);
     if (this.#state.run !== former.run) inclusions.lost();
     const state = this.#state;
-    this.#stored = this.#stored.then(() => (state === this.#state ? storedLoad.write(state) : undefined));
+    const isLatest = () => state === this.#state && !this.#closed.signal.aborted;
+    this.#stored = this.#stored.then(() => (isLatest() ? storedLoad.write(state) : undefined));
     this.#runJust(runsOf(state));
     void this.#amend();
     this.#report();
@@ -220,6 +223,7 @@ export class SyncReader {
     const attempt: Attempt = { run, way, name: newKey(), summaries };
     const isMain = run === this.#state.run;
     if (isMain) {
+      this.attempts += 1;
       this.#amendable = attempt;
       this.#change(transitions.asking);
     }

@@ -9,8 +9,8 @@ export type Resume =
   | { readonly kind: 'start' }
   /** `size` is that of a window at the token. */
   | { readonly kind: 'token'; readonly token: string; readonly size: number | undefined }
-  /** V36. `rounds` counts the summaries that have brought no row. */
-  | { readonly kind: 'summary'; readonly differences: number; readonly rounds: number };
+  /** V36. `rounds` counts the summaries that have reached the server, and brought no row. */
+  | { readonly kind: 'summary'; readonly differences: number; readonly rounds: number; readonly hasArrived?: true };
 
 /**
  * V37. An added scope loads beside the main subscription, and then joins it:
@@ -43,7 +43,7 @@ export interface Track {
   readonly rows?: number | undefined;
 }
 
-/** After so many, the line does not carry the summary that the scope needs. A load gets through any line. */
+/** After so many, the line does not last for the comparison that the scope needs. A load gets through any line. */
 const mostRounds = 6;
 
 export const bySummary = (differences = 0): Resume => ({ kind: 'summary', differences, rounds: 0 });
@@ -96,11 +96,26 @@ export function changed(track: Track, change: ScopeChange): Track {
 function resumeAfter({ resume, scope }: Track, change: ScopeChange, missing: number): Resume {
   const { after, differs, initial, rows, removed } = change;
   if (after) return byToken(after, scope);
-  if (differs !== undefined) {
-    const rounds = resume.kind === 'summary' ? resume.rounds + 1 : 0;
-    return rounds < mostRounds ? { kind: 'summary', differences: differs, rounds } : { kind: 'start' };
-  }
+  if (differs !== undefined) return nextRound(resume, differs);
   // No former token or summary fits once rows have changed. The same event may bring a new token.
   if (initial || rows || removed) return bySummary(missing);
-  return after === null && resume.kind === 'token' ? bySummary() : resume;
+  if (after !== null) return resume;
+  if (resume.kind === 'summary') return { ...resume, hasArrived: true };
+  return resume.kind === 'token' ? bySummary() : resume;
+}
+
+function nextRound(resume: Resume, differences: number): Resume {
+  const rounds = resume.kind === 'summary' ? resume.rounds + 1 : 0;
+  return rounds < mostRounds ? { kind: 'summary', differences, rounds } : { kind: 'start' };
+}
+
+/**
+ * The scope's attempt has ended early. A summary that has not arrived may be too large for the line, or the device may be
+ * offline. The answer to a small summary tells which, and counts as a round.
+ */
+export function interrupted(track: Track): Track {
+  const { resume } = track;
+  if (resume.kind !== 'summary') return track;
+  if (resume.hasArrived) return { ...track, resume: nextRound(resume, resume.differences) };
+  return resume.differences > 0 ? { ...track, resume: { ...resume, differences: 0 } } : track;
 }

@@ -13,7 +13,7 @@ import {
   tracksOf,
   type Whole,
 } from './state.ts';
-import { bySummary, byToken, changed, type Lane, shownTrack, type Track } from './track.ts';
+import { bySummary, byToken, changed, interrupted, type Lane, shownTrack, type Track } from './track.ts';
 
 /** A browser has six connections to a host. Further scopes share the next load. */
 const mostSideRuns = 3;
@@ -168,20 +168,12 @@ export function advanced(state: SyncState, run: number, { hasMore, isLast, token
 export function lost(state: SyncState, run: number, refusal: RequestError | undefined): SyncState {
   const own = tracksOf(state, run);
   const timesBehind = state.timesBehind + Number(refusal?.code === 'REPLICA_BEHIND');
-  const tracks = state.tracks.map((track) => (own.includes(track) ? withSmallSummary(track) : track));
+  const tracks = state.tracks.map((track) => (own.includes(track) ? interrupted(track) : track));
   const next = { ...state, tracks, timesBehind, isFormerServer: false };
   if (isVersionLost(next) && !isVersionLost(state)) return reopened(withoutTokens(next));
   if (run !== state.run) return next;
   const phase = firstPhaseOf(next);
   return phase.kind === 'loading' && state.phase.kind !== 'loading' ? reopened(next) : { ...next, phase };
-}
-
-/** A large summary may be what the line cannot carry. The answer to a small summary then counts as a round. */
-function withSmallSummary(track: Track): Track {
-  const { resume } = track;
-  return resume.kind === 'summary' && resume.differences > 0
-    ? { ...track, resume: { ...resume, differences: 0 } }
-    : track;
 }
 
 function withoutTokens(state: SyncState): SyncState {

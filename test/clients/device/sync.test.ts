@@ -4,7 +4,7 @@ import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { patched } from '../../../common/json-patch.ts';
-import { fenceDocument, syncDocument } from '../../../common/sync-documents.ts';
+import { amendmentDocument, fenceDocument, modeDocument, syncDocument } from '../../../common/sync-documents.ts';
 import type { ScopeChange, SyncRow } from '../../../resolvers/sync/rows.ts';
 import { bearer } from '../../server/identity/tokens.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
@@ -26,12 +26,13 @@ function sync({ token }: Member, variables: Record<string, unknown>, rows = new 
   const url = `${new URL(server.url).origin.replace('http', 'ws')}/graphql`;
   const socket = createClient({ url, webSocketImpl: WebSocket, connectionParams: bearer(token) });
   onTestFinished(() => socket.dispose());
-  const events = socket.iterate<{ sync: Event }>({ query: syncDocument, variables });
+  const query = variables.amends ? amendmentDocument : variables.mode ? modeDocument : syncDocument;
+  const events = socket.iterate<{ sync: Event }>({ query, variables });
   const next = async (): Promise<Event> => {
     const { data, errors } = (await events.next()).value;
     if (errors) throw errors;
     const event: Event = data.sync;
-    for (const change of event.changes) {
+    for (const change of event.changes ?? []) {
       for (const { value } of change.rows ?? []) rows.set(String(value._id), value);
       for (const { _id, patch } of change.patches ?? []) rows.set(_id, patched(rows.get(_id) ?? {}, patch));
       for (const id of change.removed ?? []) rows.delete(id);
@@ -167,7 +168,31 @@ it('V5: commits no operation of a batch once the replica has taken a staged writ
   expect(await votesAt(server, card)).toBe(1);
 });
 
+it('V37: lets only its own user amend an open sync', async () => {
+  const { ann, card } = await team();
+  const { next } = sync(ann, { mode: 'LOAD_LIVE', name: 'phone', scopes: [ballots] });
+  const amendment = { amends: 'phone', scopes: [cards], without: ['ballots'] };
+  await next();
+
+  const ofStranger = sync(await newMember('bob'), amendment).next();
+  await expect(ofStranger).rejects.toMatchObject([{ extensions: { argument: 'amends' } }]);
+  const twice = sync(ann, { amends: 'phone', scopes: [ballots] }).next();
+  await expect(twice).rejects.toMatchObject([{ extensions: { argument: 'scopes' } }]);
+  await sync(ann, amendment).next();
+  await asAdmin(server, vote, { card });
+
+  const changes: ScopeChange[] = [];
+  while (!changes.some(({ patches }) => patches)) changes.push(...(await next()).changes);
+  expect(changes).toMatchObject([{ scope: 'cards', joined: true }, { initial: true }, { scope: 'cards' }]);
+});
+
 it.each([
+  [{ scopes: [], mode: 'FAST' }, { argument: 'mode' }],
+  [
+    { scopes: [{ ...cards, summary: {} }], mode: 'LOAD' },
+    { argument: 'summary', scope: 'cards' },
+  ],
+  [{ scopes: [{ ...cards, after: 'nonsense' }] }, { argument: 'after', scope: 'cards' }],
   [{ scopes: [{ key: 'a', collection: 'crads' }] }, { argument: 'collection', scope: 'a' }],
   [{ scopes: [cards, { ...ballots, where: { knid: { eq: 'yes' } } }] }, { argument: 'where', scope: 'ballots' }],
   [{ scopes: [cards, cards] }, { argument: 'scopes' }],
