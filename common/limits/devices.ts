@@ -23,6 +23,7 @@ export const syncLimits = {
   firstEventBytes: 24 * kibibyte,
   /** A LIVE sync leaves the rest of a larger version to a load, which is compressed. */
   liveBytes: 256 * kibibyte,
+  liveRows: 1_000,
   /** The summaries of one request. As Base64, they pass a proxy that takes a megabyte. */
   summaryBytes: 512 * kibibyte,
 } as const;

@@ -114,9 +114,11 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     return this.#feeds.map(({ scope }) => scope);
   }
 
-  /** V34. A new manifest travels compressed, so a LIVE sync leaves all to a load. */
+  /** V34. Whether a LIVE sync leaves the rest of its version to a load, which is compressed. */
   get isDeferred(): boolean {
-    return this.mode === 'LIVE' && this.#opening?.manifest !== undefined;
+    if (this.mode !== 'LIVE') return false;
+    const hasMany = this.#feeds.some(({ editCount }) => editCount > syncLimits.liveRows);
+    return hasMany || this.#sentBytes > syncLimits.liveBytes || this.#opening?.manifest !== undefined;
   }
 
   async add(scope: CheckedScope, start: Start): Promise<void> {
@@ -283,7 +285,7 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
       return { ...event, changes, isLast: true, syncToken, opening: { ...opening, manifest: undefined } };
     }
     const moved = this.#feeds.filter(({ scope }) => taken.some((change) => change.scope === scope.key));
-    const isLast = !hasUnsent || (this.mode === 'LIVE' && this.#sentBytes > syncLimits.liveBytes);
+    const isLast = !hasUnsent || this.isDeferred;
     return { ...event, changes: this.#changesOf(taken, moved), isLast, syncToken };
   }
 
