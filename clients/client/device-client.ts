@@ -110,7 +110,12 @@ export class DeviceClient {
     this.connection = connection;
     this.#opening = statusOf(connection).part();
     this.#opening.set({ loading: { loaded: 0 } });
-    this.status = new WritableStore<ClientStatus>({ ...connection.status.get(), refused: [], lost: noLostRows });
+    this.status = new WritableStore<ClientStatus>({
+      ...connection.status.get(),
+      refused: [],
+      unsent: [],
+      lost: noLostRows,
+    });
     const operationsIn = memoized((refused: readonly RefusedWrite[]) => refused.filter(isOperation));
     connection.status.subscribe(() => {
       const status = connection.status.get();

@@ -71,12 +71,14 @@ export interface LostRows {
   readonly dismiss: () => Promise<void>;
 }
 
-interface LossStatus {
+interface AddedStatus {
+  /** The waiting mutations, oldest first. */
+  readonly unsent: readonly UnsentOperation[];
   /** Confirmed rows that the site has lost, as in a restore. Each entry stays until it is dismissed. */
   readonly lost: readonly LostRows[];
 }
 
-export interface ClientStatus extends SyncStatus, WithAdded<LossStatus, 'lost'> {
+export interface ClientStatus extends Omit<SyncStatus, 'unsent'>, WithAdded<AddedStatus, 'lost' | 'unsent'> {
   readonly refused: readonly RefusedOperation[];
   /** When the rows were last known to be up to date, in milliseconds since 1970. Undefined before the first sync. */
   readonly lastSyncedAt?: number | undefined;
