@@ -2,8 +2,9 @@
 import { isAttachmentId } from '../../uploads/records/attachments.ts';
 import { badInput } from '../connection/request-error.ts';
 import { guarded, type Store, WritableStore } from '../connection/store.ts';
-import type { FileContent } from '../files/file-reads.ts';
+import type { FileContent } from '../files/download.ts';
 import type { AddOptions, FileInfo, FileState, Files, FilesStatus, GetOptions } from '../files/file-types.ts';
+import { joined } from '../files/joined.ts';
 import type { UserFiles } from '../files/user-files.ts';
 
 const quiet: FilesStatus = { uploads: [], downloads: [], error: undefined };
@@ -60,13 +61,7 @@ export class ClientFiles implements Files {
 
   readonly bytes = async (id: string, options?: GetOptions): Promise<Uint8Array> => {
     const { chunks } = await this.#read(id, options);
-    const bytes = new Uint8Array(chunks.reduce((sum, { length }) => sum + length, 0));
-    let start = 0;
-    for (const chunk of chunks) {
-      bytes.set(chunk, start);
-      start += chunk.length;
-    }
-    return bytes;
+    return joined(chunks);
   };
 
   readonly state = async (id: string): Promise<FileState> => await (await this.#present()).state(id);

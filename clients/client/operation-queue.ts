@@ -6,6 +6,7 @@ import { syncLimits } from '../../common/limits/devices.ts';
 import { lineLimits } from '../../common/limits/lines.ts';
 import { utf8Length } from '../../common/utf8.ts';
 import type { Footprint, QueuedOperation } from '../../device/engine-types.ts';
+import { BatchSize } from '../connection/batch-size.ts';
 import { newKey } from '../connection/connection.ts';
 import { type RequestError, raise } from '../connection/request-error.ts';
 import type { Status } from '../connection/status.ts';
@@ -16,7 +17,6 @@ import { type Causality, idempotencyKeyOf, type OutboxWrite, operationRequest } 
 import { claimed, judged, type Verdict } from '../outbox/transitions.ts';
 import type { Turn, WriteSource } from '../outbox/write-source.ts';
 import type { LastAnswer, WriteStore } from '../outbox/write-store.ts';
-import { BatchSize } from './batch-size.ts';
 import { Creations } from './creations.ts';
 import type { RequestBody } from './requests.ts';
 

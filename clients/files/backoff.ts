@@ -1,4 +1,5 @@
 /** The pauses of a loop that moves files in the background. */
+import { SilenceError } from '../connection/http.ts';
 import { pause } from '../connection/pause.ts';
 import { RequestError } from '../connection/request-error.ts';
 import { longestRetryAfter, sleep } from '../connection/retry-after.ts';
@@ -18,6 +19,8 @@ export class Backoff {
 
   /** Resolves when the next attempt may be made. */
   async failed(error: unknown): Promise<void> {
+    // W51. The silence has been the pause.
+    if (error instanceof SilenceError) return;
     const seconds = Math.min((error instanceof RequestError && error.retryAfterSeconds) || 0, longestRetryAfter);
     await sleep(performance.now() + seconds * 1_000, this.#signal);
     await pause(this.#failures++, this.#signal, this.#hurry.signal);

@@ -1,106 +1,147 @@
-/** Reads a file chunk by chunk: from the store as far as that has it, and then from the server, by ranges. */
+/** V61. Reads a file: from the store as far as that has it, and then from the server, piece by piece. */
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 import { deviceFileLimits } from '../../common/limits/devices.ts';
 import { RequestError, temporaryErrors } from '../connection/request-error.ts';
+import { type FileDetails, fetchPiece, type WantedFile } from './fetch-piece.ts';
 import type { FileRoute } from './file-route.ts';
-import { chunkCount, type FileStore, isWhole } from './file-store.ts';
+import { type FileStore, isWhole, storedBytes } from './file-store.ts';
+import { joined } from './joined.ts';
 
 const { chunkBytes } = deviceFileLimits;
 
 export type Chunk = Uint8Array<ArrayBuffer>;
 
-export interface Reading {
-  readonly id: string;
-  readonly width: number | undefined;
-  /** What the replica must have, for the user's right to the file. */
-  readonly token: string | undefined;
+export interface FileContent {
+  readonly type: string;
+  readonly chunks: readonly Chunk[];
+}
+
+export interface Reading extends WantedFile {
+  /** Whether only the store needs the bytes. The content then has no chunks. */
+  readonly isForStore: boolean;
   /** Undefined if the store may not keep the file. @returns whether there is room for it */
   readonly makeRoom: ((bytes: number) => Promise<boolean>) | undefined;
   progressed(loaded: number, size: number): void;
-  take(chunk: Chunk): void;
-}
-
-interface Part {
-  readonly type: string;
-  readonly size: number;
-  /** Undefined for a thumbnail. */
-  readonly sha256: string | undefined;
-  readonly chunk: Chunk;
 }
 
 export const keyOf = (id: string, width: number | undefined): string => (width === undefined ? id : `${id} ${width}`);
 
-/** @returns the file's media type; undefined, and perhaps after some chunks, unless the store has all of it */
-export async function readStored(store: FileStore, key: string, take: Reading['take']): Promise<string | undefined> {
+/** @returns undefined unless the store has the whole file */
+export async function readStored(store: FileStore, key: string): Promise<FileContent | undefined> {
   const entry = await store.refresh(key);
   if (!isWhole(entry)) return undefined;
+  const chunks: Chunk[] = [];
   for (let place = 0; place < entry.chunks; place += 1) {
     const chunk = await store.chunk(key, place);
     if (chunk === undefined) return undefined;
-    take(chunk);
+    chunks.push(chunk);
   }
-  return entry.type;
+  return { type: entry.type, chunks };
 }
 
-/**
- * Goes on behind the chunks that the store has. A storage that fails only costs the copy.
- * @returns the file's media type @throws {RequestError} @throws {Error} there is no answer
- */
-export async function download(store: FileStore, route: FileRoute, reading: Reading): Promise<string> {
-  const [{ id, makeRoom, progressed, take }, hash] = [reading, sha256.create()];
-  const key = keyOf(id, reading.width);
-  const begun = await store.refresh(key).catch(() => undefined);
-  let [isKept, last]: [boolean, Part?] = [makeRoom !== undefined];
-  for (let place = 0; last === undefined || place < chunkCount(last.size); place += 1) {
-    const isStored = begun !== undefined && place < Math.min(begun.chunks, chunkCount(begun.size) - 1);
-    let chunk = isStored ? await store.chunk(key, place).catch(() => undefined) : undefined;
-    const isFetched = chunk === undefined;
-    if (chunk === undefined) {
-      last = await fetchPart(route, reading, place);
-      chunk = last.chunk;
-    }
-    hash.update(chunk);
-    take(chunk);
-    if (!isFetched || last === undefined) continue;
-    const { type, size } = last;
-    if (place + 1 >= chunkCount(size) && last.sha256 !== undefined && last.sha256 !== bytesToHex(hash.digest())) {
-      await store.change(key, (entry) => (isWhole(entry) ? entry : undefined));
-      throw new RequestError(
-        temporaryErrors('ATTACHMENT_UNAVAILABLE', `the bytes of ${id} arrived damaged: try again`),
-      );
-    }
-    const keep = async () => {
-      if (!store.entries.has(key) && !(await makeRoom?.(size))) return false;
-      if (place === 0) await store.change(key, (entry) => entry ?? { id, type, size, chunks: 0, usedAt: Date.now() });
-      return size === 0 || (await store.append(key, place, chunk));
-    };
-    if (isKept) isKept = await keep().catch(() => false);
-    progressed(Math.min(size, (place + 1) * chunkBytes), size);
-  }
-  return last.type;
+/** The beginning of a file. */
+interface Received {
+  /** Of the whole file. */
+  readonly size: number;
+  readonly hash: ReturnType<typeof sha256.create>;
+  readonly chunks: Chunk[];
+  length: number;
+  /** The bytes behind the last whole chunk. */
+  rest: Chunk;
 }
 
-async function fetchPart(route: FileRoute, { id, width, token }: Reading, place: number): Promise<Part> {
-  const start = place * chunkBytes;
-  const answer = await route.send({
-    method: 'GET',
-    path: width === undefined ? id : `${id}?width=${width}`,
-    // With If-Match, the server redirects to no bucket, which may not allow the page's origin.
-    headers: {
-      range: `bytes=${start}-${start + chunkBytes - 1}`,
-      'if-match': '*',
-      ...(token && { 'causality-token': token }),
-    },
-  });
-  const { status, headers, bytes: chunk } = answer;
-  const size = Number(/\/(\d+)$/.exec(headers.get('content-range') ?? '')?.[1]);
-  const type = headers.get('content-type') ?? '';
-  // An empty file has no range.
-  if (size === 0 && status === 416) {
-    const whole = await route.send({ method: 'HEAD', path: id });
-    return { type: whole.headers.get('content-type') ?? '', size, sha256: undefined, chunk };
+const nothingOf = (size: number): Received => ({
+  size,
+  hash: sha256.create(),
+  chunks: [],
+  length: 0,
+  rest: new Uint8Array(),
+});
+
+export class Download {
+  /** The most bytes that any attempt has had. */
+  furthest = 0;
+  readonly #store: FileStore;
+  readonly #route: FileRoute;
+  readonly #reading: Reading;
+  readonly #key: string;
+  #received: Received | undefined;
+  #isKept: boolean;
+
+  constructor(store: FileStore, route: FileRoute, reading: Reading) {
+    this.#store = store;
+    this.#route = route;
+    this.#reading = reading;
+    this.#key = keyOf(reading.id, reading.width);
+    this.#isKept = reading.makeRoom !== undefined;
   }
-  if (status !== 206 || chunk.length !== Math.min(chunkBytes, size - start)) throw answer.failure();
-  return { type, size, sha256: /"([0-9a-f]{64})"$/.exec(headers.get('etag') ?? '')?.[1], chunk };
+
+  /** Goes on where the last attempt has ended. @throws {RequestError} @throws {Error} there is no answer */
+  async attempt(): Promise<FileContent> {
+    this.#received ??= await this.#restore().catch(() => undefined);
+    for (;;) {
+      const { file, bytes } = await fetchPiece(this.#route, this.#reading, this.#received?.length ?? 0);
+      this.#received ??= nothingOf(file.size);
+      const received = this.#received;
+      const place = Math.floor(received.length / chunkBytes);
+      const chunks = this.#add(received, bytes);
+      const isOver = received.length >= file.size;
+      const isDamaged = isOver && file.sha256 !== undefined && file.sha256 !== bytesToHex(received.hash.digest());
+      // Two replicas may make different thumbnails.
+      if (isDamaged || file.size !== received.size) return await this.#discard();
+      // A storage that fails only costs the copy.
+      this.#isKept &&= await this.#keep(file, place, chunks, received.rest).catch(() => false);
+      this.furthest = Math.max(this.furthest, received.length);
+      this.#reading.progressed(received.length, file.size);
+      if (isOver) return { type: file.type, chunks: received.chunks };
+    }
+  }
+
+  async #restore(): Promise<Received | undefined> {
+    const entry = await this.#store.refresh(this.#key);
+    if (entry === undefined) return undefined;
+    const received = nothingOf(entry.size);
+    // The last byte comes from the server, which checks the user's right and names the hash.
+    const length = Math.min(storedBytes(entry), entry.size - 1);
+    for (let place = 0; place * chunkBytes < length; place += 1) {
+      const chunk = await this.#store.chunk(this.#key, place);
+      if (chunk === undefined || received.rest.length > 0) return undefined;
+      this.#add(received, chunk.subarray(0, length - received.length));
+    }
+    return received;
+  }
+
+  /** @returns the chunks that these bytes complete */
+  #add(received: Received, bytes: Uint8Array): readonly Chunk[] {
+    received.hash.update(bytes);
+    received.length += bytes.length;
+    const open = joined([received.rest, bytes]);
+    const end = received.length < received.size ? open.length - (open.length % chunkBytes) : open.length;
+    const chunks: Chunk[] = [];
+    for (let start = 0; start < end; start += chunkBytes) chunks.push(open.slice(start, start + chunkBytes));
+    received.rest = open.slice(end);
+    if (!this.#reading.isForStore) received.chunks.push(...chunks);
+    return chunks;
+  }
+
+  /** @returns whether the store has taken the chunks */
+  async #keep({ type, size }: FileDetails, place: number, chunks: readonly Chunk[], rest: Chunk): Promise<boolean> {
+    const { id, makeRoom } = this.#reading;
+    const store = this.#store;
+    if (!store.entries.has(this.#key)) {
+      if (place > 0 || !(await makeRoom?.(size))) return false;
+      await store.change(this.#key, (entry) => entry ?? { id, type, size, chunks: 0, usedAt: Date.now() });
+    }
+    for (const [at, chunk] of chunks.entries()) if (!(await store.append(this.#key, place + at, chunk))) return false;
+    await store.keepRest(this.#key, place + chunks.length, rest);
+    return true;
+  }
+
+  async #discard(): Promise<never> {
+    this.#received = undefined;
+    await this.#store.change(this.#key, (entry) => (isWhole(entry) ? entry : undefined));
+    const problem = `the bytes of ${this.#reading.id} arrived damaged: try again`;
+    throw new RequestError(temporaryErrors('ATTACHMENT_UNAVAILABLE', problem));
+  }
 }

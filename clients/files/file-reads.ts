@@ -1,18 +1,13 @@
 /** Gives the bytes of a file or of its thumbnail: from the device if it has them, and otherwise from the server. */
 import { pause } from '../connection/pause.ts';
 import { RequestError, temporaryErrors } from '../connection/request-error.ts';
-import { type Chunk, download, keyOf, type Reading, readStored } from './download.ts';
+import { type Chunk, Download, type FileContent, keyOf, readStored } from './download.ts';
 import type { FileCache } from './file-cache.ts';
 import type { FileRoute } from './file-route.ts';
 import { type FileStore, isWhole } from './file-store.ts';
 import type { FileTransfer } from './file-types.ts';
 import { chunksOf } from './new-file.ts';
 import { thumbnailOf } from './thumbnail.ts';
-
-export interface FileContent {
-  readonly type: string;
-  readonly chunks: readonly Chunk[];
-}
 
 export interface FileReadsOptions {
   readonly store: FileStore;
@@ -26,6 +21,20 @@ export interface FileReadsOptions {
 
 /** Attempts in a row that bring no byte. A second one may reach another replica. */
 const mostAttempts = 3;
+
+/** Makes attempts until so many in a row have brought no byte. */
+async function persist(download: Download, attempts: number, signal: AbortSignal): Promise<FileContent> {
+  for (let fruitless = 0; ; await pause(0, signal)) {
+    const { furthest } = download;
+    try {
+      return await download.attempt();
+    } catch (error) {
+      fruitless = download.furthest > furthest ? 0 : fruitless + 1;
+      const isFinal = error instanceof RequestError && !error.isTemporary;
+      if (isFinal || fruitless === attempts || signal.aborted) throw error;
+    }
+  }
+}
 
 export class FileReads {
   /** By key, the downloads that are running. */
@@ -50,10 +59,10 @@ export class FileReads {
     });
   }
 
-  /** One attempt to bring a file into the store. @throws {RequestError} @throws {Error} there is no answer */
+  /** Brings a file into the store. @throws {RequestError} @throws {Error} there is no answer */
   fetch(id: string): Promise<unknown> {
     const { store } = this.#options;
-    return this.inTurn(id, async () => isWhole(store.entries.get(id)) || this.#download(id, undefined, () => {}));
+    return this.inTurn(id, async () => isWhole(store.entries.get(id)) || this.#download(id, undefined, true));
   }
 
   /** Runs work on a file after this tab's earlier work on it. */
@@ -69,11 +78,12 @@ export class FileReads {
   }
 
   async #stored(id: string, width: number | undefined): Promise<FileContent | undefined> {
-    const [{ store, cache }, key, chunks] = [this.#options, keyOf(id, width), [] as Chunk[]];
-    const type = await readStored(store, key, (chunk) => chunks.push(chunk)).catch(() => undefined);
-    if (type === undefined || !cache.mayKeep(id)) return undefined;
+    const { store, cache } = this.#options;
+    const key = keyOf(id, width);
+    const content = await readStored(store, key).catch(() => undefined);
+    if (content === undefined || !cache.mayKeep(id)) return undefined;
     await store.change(key, (entry) => entry && { ...entry, usedAt: Date.now() }).catch(() => undefined);
-    return { type, chunks };
+    return content;
   }
 
   /** @returns the original if it cannot be made smaller; undefined if the device lacks that */
@@ -100,30 +110,27 @@ export class FileReads {
   }
 
   async #fetched(id: string, width: number | undefined): Promise<FileContent> {
-    const { signal } = this.#options;
-    for (let [attempts, furthest] = [1, 0]; ; attempts += 1) {
-      const chunks: Chunk[] = [];
-      try {
-        return { type: await this.#download(id, width, (chunk) => chunks.push(chunk)), chunks };
-      } catch (error) {
-        if (error instanceof RequestError && (!error.isTemporary || attempts >= mostAttempts)) throw error;
-        if (chunks.length > furthest) [attempts, furthest] = [0, chunks.length];
-        const problem = `the device lacks the file ${id}, and the server does not answer: to have it offline, give its scope \`files: true\``;
-        if (attempts >= mostAttempts || signal.aborted) throw new RequestError(temporaryErrors('NOT_SYNCED', problem));
-        await pause(0, signal);
-      }
+    try {
+      return await this.#download(id, width, false);
+    } catch (error) {
+      if (error instanceof RequestError) throw error;
+      const problem = `the device lacks the file ${id}, and the server does not answer: to have it offline, give its scope \`files: true\``;
+      throw new RequestError(temporaryErrors('NOT_SYNCED', problem));
     }
   }
 
-  async #download(id: string, width: number | undefined, take: Reading['take']): Promise<string> {
-    const [{ store, cache, route, token, changed }, key] = [this.#options, keyOf(id, width)];
+  async #download(id: string, width: number | undefined, isForStore: boolean): Promise<FileContent> {
+    const { store, cache, route, token, changed, signal } = this.#options;
+    const key = keyOf(id, width);
     const progressed = (loaded: number, size: number) => {
       this.running.set(key, { id, loaded, size });
       changed(id);
     };
     const makeRoom = cache.mayKeep(id) ? (bytes: number) => cache.makeRoom(bytes) : undefined;
+    const download = new Download(store, route, { id, width, token, isForStore, makeRoom, progressed });
     try {
-      return await download(store, route, { id, width, token: token(), makeRoom, progressed, take });
+      // The prefetcher has its own pauses.
+      return await persist(download, isForStore ? 1 : mostAttempts, signal);
     } finally {
       if (this.running.delete(key)) changed(id);
     }

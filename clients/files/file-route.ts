@@ -1,9 +1,17 @@
 /** Single requests to the routes of attachments, with the token of one user. */
+import { fileTransferLimits } from '../../common/limits/file-transfers.ts';
+import { lineLimits } from '../../common/limits/lines.ts';
+import { BatchSize } from '../connection/batch-size.ts';
 import type { Connection } from '../connection/connection.ts';
-import { failureOf, parsed } from '../connection/http.ts';
-import { BlockedError, finalErrors, RequestError } from '../connection/request-error.ts';
-import { anySignal, timeoutSignal } from '../connection/signals.ts';
+import { probes } from '../connection/documents.ts';
+import { failureOf, parsed, SilenceError } from '../connection/http.ts';
+import { BlockedError, finalErrors, RequestError, raise } from '../connection/request-error.ts';
+import { anySignal } from '../connection/signals.ts';
 import type { User } from '../connection/users.ts';
+import type { WatchedRequest } from '../connection/watchdog.ts';
+import { joined } from './joined.ts';
+
+type Direction = 'up' | 'down';
 
 export interface FileRequest {
   readonly method: 'GET' | 'HEAD' | 'POST' | 'PATCH' | 'DELETE';
@@ -11,11 +19,14 @@ export interface FileRequest {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array<ArrayBuffer>;
+  /** The bytes of a file that the request sends or asks for. */
+  readonly piece?: { readonly direction: Direction; readonly bytes: number };
 }
 
 export interface FileAnswer {
   readonly status: number;
   readonly headers: Headers;
+  /** Of a file. A range that was cut has the bytes that came. */
   readonly bytes: Uint8Array<ArrayBuffer>;
   /** Undefined unless the answer is JSON. */
   readonly json: Readonly<Record<string, unknown>> | undefined;
@@ -23,11 +34,9 @@ export interface FileAnswer {
   failure(): Error;
 }
 
-/** Time for one chunk on a very slow network. */
-const longestAnswerMilliseconds = 90_000;
+const { leastPieceBytes, requestsAtOnce, silenceMilliseconds } = fileTransferLimits;
 
-/** Browsers open six connections to a server, and mutations need some of them. */
-const requestsAtOnce = 3;
+const address = { href: '/attachments' };
 
 const notPassedOn = (status: number) =>
   new BlockedError(
@@ -42,6 +51,9 @@ export class FileRoute {
   readonly #user: User;
   readonly #signal: AbortSignal;
   readonly #waiting: (() => void)[] = [];
+  readonly #sizes = { up: new BatchSize(), down: new BatchSize() };
+  /** By method and path, how often a request has stalled since its last answer. */
+  readonly #stalls = new Map<string, number>();
   #running = 0;
 
   constructor(connection: Connection, user: User, signal: AbortSignal) {
@@ -50,42 +62,108 @@ export class FileRoute {
     this.#signal = signal;
   }
 
+  get isConnected(): boolean {
+    return this.#connection.status.get().isConnected;
+  }
+
+  /** V61. What the line has lately moved in a few seconds. */
+  pieceBytes(direction: Direction): number {
+    return Math.max(leastPieceBytes, Math.floor(this.#sizes[direction].bytesAt(performance.now())));
+  }
+
+  /** One small request to the GraphQL endpoint. @throws unless it passes */
+  probe(): Promise<unknown> {
+    const options = { user: this.#user, signal: this.#signal, isPrompt: true, waiting: raise, failed: raise };
+    return this.#connection.request(probes.typename, {}, options);
+  }
+
   /** @throws {RequestError} another user is signed in @throws {Error} there is no answer */
   async send(request: FileRequest): Promise<FileAnswer> {
     if (this.#running < requestsAtOnce) this.#running += 1;
     else await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    const done = new AbortController();
     try {
-      return await this.#send(
-        request,
-        anySignal([this.#signal, done.signal, timeoutSignal(longestAnswerMilliseconds)]),
-      );
+      return await this.#measure(request);
     } finally {
-      done.abort();
       const next = this.#waiting.shift();
       if (next) next();
       else this.#running -= 1;
     }
   }
 
-  async #send({ path, ...init }: FileRequest, signal: AbortSignal): Promise<FileAnswer> {
+  async #measure({ piece, ...request }: FileRequest): Promise<FileAnswer> {
+    if (piece === undefined) return await this.#watch(request);
+    const size = this.#sizes[piece.direction];
+    const shrink = () => size.failed(Math.max(piece.bytes, 2 * leastPieceBytes));
+    const sentAt = performance.now();
+    try {
+      const answer = await this.#watch(request);
+      if (answer.status < 300) size.answered((request.body ?? answer.bytes).length, sentAt, performance.now());
+      // Firewalls refuse a large body with all kinds of statuses.
+      else if (request.body && !isOfTideline(answer)) shrink();
+      return answer;
+    } catch (error) {
+      if (request.body || error instanceof SilenceError) shrink();
+      throw error;
+    }
+  }
+
+  async #watch(request: FileRequest): Promise<FileAnswer> {
+    const key = `${request.method} ${request.path}`;
+    const stalls = this.#stalls.get(key) ?? 0;
+    const mostMilliseconds = silenceMilliseconds * (1 + stalls);
+    const watched = this.#connection.watchdog.watch({ bytes: request.body?.length, stalls, mostMilliseconds });
+    try {
+      const answer = await this.#exchange(request, watched);
+      this.#stalls.delete(key);
+      return answer;
+    } catch (error) {
+      if (watched.hasStalled) this.#stalls.set(key, stalls + 1);
+      const wasSilent = performance.now() - watched.heardAt >= lineLimits.quietMilliseconds;
+      throw wasSilent && !(error instanceof RequestError) ? new SilenceError(address, watched.hasStalled) : error;
+    } finally {
+      watched.end();
+    }
+  }
+
+  async #exchange({ path, ...init }: FileRequest, watched: WatchedRequest): Promise<FileAnswer> {
     // V22. The browser's cache would keep a file after the right to read it has ended.
     const response = await this.#connection.fetchAs(this.#user, `attachments/${path}`, {
       ...init,
       cache: 'no-store',
-      signal,
+      signal: anySignal([this.#signal, watched.signal]),
     });
+    watched.heard();
     const { ok, status, headers } = response;
     const isFile = ok && !path.startsWith('uploads');
-    const bytes = new Uint8Array(isFile ? await response.arrayBuffer() : new ArrayBuffer(0));
+    const bytes = isFile ? await bytesOf(response, watched) : new Uint8Array();
     const json = isFile ? undefined : parsed<Record<string, unknown>>(await response.text());
     const failure = () => {
-      const error = failureOf({ href: '/attachments' }, response, json);
+      const error = failureOf(address, response, json);
       return error instanceof RequestError && error.code === 'NOT_FOUND' ? notPassedOn(status) : error;
     };
     return { status, headers, bytes, json, failure };
   }
 }
+
+async function bytesOf(response: Response, watched: WatchedRequest): Promise<Uint8Array<ArrayBuffer>> {
+  // React Native has no streams.
+  const reader = response.body?.getReader?.();
+  if (reader === undefined) return new Uint8Array(await response.arrayBuffer());
+  const parts: Uint8Array[] = [];
+  try {
+    for (let part = await reader.read(); !part.done; part = await reader.read()) {
+      watched.heard();
+      parts.push(part.value);
+    }
+  } catch (error) {
+    if (response.status !== 206 || parts.length === 0) throw error;
+  }
+  return joined(parts);
+}
+
+/** Whether the refusal of an upload's request comes from the server, and not from a proxy. */
+export const isOfTideline = ({ headers, json }: FileAnswer): boolean =>
+  headers.has('tus-resumable') || Array.isArray(json?.errors);
 
 /** Whether the server has judged this very file. Anything else may pass. */
 export const isRefusal = (error: unknown): error is RequestError =>

@@ -35,14 +35,22 @@ export interface FileEntry {
   readonly size: number;
   /** How many chunks are stored, from the first on. */
   readonly chunks: number;
+  /** V61. The length of the next chunk's beginning, which a download has stored under that chunk's key. */
+  readonly restBytes?: number | undefined;
   readonly usedAt: number;
   readonly own?: OwnFile | undefined;
 }
 
-export const chunkCount = (size: number): number => Math.ceil(size / chunkBytes);
+const chunkCount = (size: number): number => Math.ceil(size / chunkBytes);
 
 export const isWhole = (entry: FileEntry | undefined): entry is FileEntry =>
   entry !== undefined && entry.chunks >= chunkCount(entry.size);
+
+export const storedBytes = (entry: FileEntry | undefined): number =>
+  entry === undefined ? 0 : Math.min(entry.size, entry.chunks * chunkBytes + (entry.restBytes ?? 0));
+
+/** How many keys of chunks the entry uses. */
+const placesOf = (entry: FileEntry | undefined): number => chunkCount(storedBytes(entry));
 
 /** V21. Whether the device may have the only copy. The server drops an upload that no document takes in time. */
 export function isOnlyHere(entry: FileEntry | undefined): entry is FileEntry & { readonly own: OwnFile } {
@@ -106,9 +114,9 @@ export class FileStore {
       after = change(before);
       if (after === before) return new Map();
       const entries = new Map<string, unknown>([[entryPrefix + key, after]]);
-      for (let place = after?.chunks ?? 0; place < (before?.chunks ?? 0); place += 1)
+      for (let place = placesOf(after); place < placesOf(before); place += 1)
         entries.set(chunkKey(key, place), undefined);
-      return chunk && after ? entries.set(chunkKey(key, after.chunks - 1), chunk) : entries;
+      return chunk && after ? entries.set(chunkKey(key, placesOf(after) - 1), chunk) : entries;
     });
     this.#take(key, after, after !== before);
     return after;
@@ -121,8 +129,16 @@ export class FileStore {
 
   /** @returns false if another tab has deleted the file meanwhile @throws {StorageError} */
   async append(key: string, place: number, chunk: Uint8Array): Promise<boolean> {
-    const grown = (entry: FileEntry | undefined) => (entry?.chunks === place ? { ...entry, chunks: place + 1 } : entry);
+    const grown = (entry: FileEntry | undefined) =>
+      entry?.chunks === place ? { ...entry, chunks: place + 1, restBytes: 0 } : entry;
     return ((await this.change(key, grown, chunk))?.chunks ?? 0) > place;
+  }
+
+  /** Stores the beginning of a chunk, unless another tab is further. @throws {StorageError} */
+  async keepRest(key: string, place: number, rest: Uint8Array): Promise<void> {
+    const grown = (entry: FileEntry | undefined) =>
+      entry?.chunks === place && rest.length > (entry.restBytes ?? 0) ? { ...entry, restBytes: rest.length } : entry;
+    if (rest.length > 0) await this.change(key, grown, rest);
   }
 
   /** @returns undefined if the storage has lost the chunk. The file is then deleted. @throws {StorageError} */
@@ -138,7 +154,7 @@ export class FileStore {
       return new Map();
     });
     if (isThere) return await this.chunk(key, place);
-    await this.change(key, (entry) => (entry && entry.chunks > place ? undefined : entry));
+    await this.change(key, (entry) => (placesOf(entry) > place ? undefined : entry));
     return undefined;
   }
 

@@ -2,11 +2,15 @@
 import { finalErrors, RequestError } from '../connection/request-error.ts';
 import { Backoff } from './backoff.ts';
 import type { FileCache } from './file-cache.ts';
-import { type FileStore, isWhole } from './file-store.ts';
+import { type FileRoute, isRefusal } from './file-route.ts';
+import { type FileStore, isWhole, storedBytes } from './file-store.ts';
+import type { FileTransfer } from './file-types.ts';
+import { Obstacles } from './obstacles.ts';
 
 export interface PrefetcherOptions {
   readonly store: FileStore;
   readonly cache: FileCache;
+  readonly route: FileRoute;
   readonly signal: AbortSignal;
   isLeader(): boolean;
   fetch(id: string): Promise<unknown>;
@@ -25,6 +29,7 @@ export class Prefetcher {
   readonly due = new Set<string>();
   error: RequestError | undefined;
   readonly #options: PrefetcherOptions;
+  readonly #obstacles: Obstacles;
   readonly #wanted = new Set<string>();
   readonly #failed = new Set<string>();
   #retry: ReturnType<typeof setTimeout> | undefined;
@@ -32,6 +37,7 @@ export class Prefetcher {
 
   constructor(options: PrefetcherOptions) {
     this.#options = options;
+    this.#obstacles = new Obstacles(options.route, options.signal);
     this.backoff = new Backoff(options.signal);
     options.signal.addEventListener('abort', () => clearTimeout(this.#retry));
   }
@@ -56,6 +62,11 @@ export class Prefetcher {
     if (isWhole(this.#options.store.entries.get(id))) this.#end(id);
   }
 
+  transferOf(id: string): FileTransfer {
+    const { store, cache } = this.#options;
+    return { id, size: cache.inRows.get(id)?.size ?? 0, loaded: storedBytes(store.entries.get(id)) };
+  }
+
   retry(): void {
     for (const id of this.#failed) this.#setDue(id, true);
     this.#failed.clear();
@@ -68,7 +79,8 @@ export class Prefetcher {
   }
 
   #end(id: string): void {
-    if (this.#failed.delete(id) && this.#failed.size === 0) this.error = undefined;
+    this.#obstacles.forget(id);
+    if ((this.#failed.delete(id) || this.due.has(id)) && this.#failed.size === 0) this.error = undefined;
     this.#setDue(id, false);
   }
 
@@ -84,14 +96,28 @@ export class Prefetcher {
     this.#isRunning = true;
     for (let [id] = this.due; id !== undefined && isLeader() && !signal.aborted; [id] = this.due) {
       try {
+        this.#obstacles.sending(id);
         await this.#step(id);
         this.backoff.succeeded();
       } catch (error) {
         if (isAboutFile(error)) this.#putOff([id], error);
-        else await this.backoff.failed(error);
+        else await this.#interrupted(id, error);
       }
     }
     this.#isRunning = false;
+  }
+
+  async #interrupted(id: string, error: unknown): Promise<void> {
+    if (!this.due.has(id)) return;
+    const verdict = this.#obstacles.judge(this.transferOf(id), error);
+    if (verdict) {
+      this.error = verdict;
+      // The other files go first.
+      this.due.delete(id);
+      this.#setDue(id, true);
+    }
+    if (isRefusal(verdict)) this.#putOff([id], verdict);
+    else await this.backoff.failed(error);
   }
 
   async #step(id: string): Promise<void> {

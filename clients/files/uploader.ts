@@ -1,19 +1,21 @@
 /**
- * Uploads the files that only the device has, by the tus protocol, one chunk after the other. The file with the least
+ * Uploads the files that only the device has, by the tus protocol, one piece after the other. The file with the least
  * left goes first, so a film delays no photo.
  */
 
 import { deviceFileLimits } from '../../common/limits/devices.ts';
+import { fileTransferLimits } from '../../common/limits/file-transfers.ts';
 import { base64UrlOf } from '../../common/utf8.ts';
 import type { DocumentName } from '../../replica/crdt/delta.ts';
 import type { RecordFields } from '../../uploads/records/attachments.ts';
-import { finalErrors, RequestError } from '../connection/request-error.ts';
+import { finalErrors, RequestError, temporaryErrors } from '../connection/request-error.ts';
 import type { Status } from '../connection/status.ts';
 import { dropIfErased, lastErasureAt } from './attached-files.ts';
 import { Backoff } from './backoff.ts';
 import type { FileCache } from './file-cache.ts';
-import { type FileAnswer, type FileRequest, type FileRoute, isRefusal } from './file-route.ts';
+import { type FileAnswer, type FileRequest, type FileRoute, isOfTideline, isRefusal } from './file-route.ts';
 import { type FileEntry, type FileStore, isOnlyHere, type OwnFile } from './file-store.ts';
+import { Obstacles } from './obstacles.ts';
 
 type Upload = FileEntry & { readonly own: OwnFile };
 
@@ -27,17 +29,24 @@ export interface UploaderOptions {
 }
 
 const { chunkBytes } = deviceFileLimits;
+const { leastPieceBytes } = fileTransferLimits;
 
-/** Without a bucket, only one replica has an upload. After so many requests that found another, it begins anew. */
-const mostMisses = 6;
+/** Without a bucket, only one replica has an upload. After so many pieces that found another, HEAD looks for it. */
+const mostMissedPieces = 6;
+
+/** The upload then begins anew. Hundreds of pieces meet long runs of bad luck, so the search grows with the loss. */
+const mostMisses = (sent: number): number => mostMissedPieces + Math.min(60, sent / leastPieceBytes);
 
 const tooLarge = ({ filename = 'a file', size }: RecordFields) =>
   new RequestError(
     finalErrors(
       'PAYLOAD_TOO_LARGE',
-      `${filename} has ${size} bytes, which is too much: raise MAX_UPLOAD_BYTES, and let proxies take ${chunkBytes} bytes at once`,
+      `${filename} has ${size} bytes, which is too much: raise MAX_UPLOAD_BYTES, and let proxies take ${leastPieceBytes} bytes at once`,
     ),
   );
+
+const notStored = () =>
+  new RequestError(temporaryErrors('STORE_UNAVAILABLE', 'the server cannot store files now: the upload goes on later'));
 
 function tusMetadata(
   attachment: string,
@@ -59,15 +68,21 @@ export class Uploader {
   readonly #discarded = new Set<string>();
   /** The uploads of which the server has just the bytes that their entries say. */
   readonly #inStep = new Set<string>();
-  /** By id, how often in a row the server has answered with a fault. Such a file lets the others go first. */
+  /** By id, how often in a row the upload has failed while the server answers. Such a file lets the others go first. */
   readonly #faults = new Map<string, number>();
+  readonly #obstacles: Obstacles;
   #misses = 0;
+  /** Half of the last piece that a proxy has refused as too large. */
+  #mostPieceBytes: number = chunkBytes;
+  /** V62. Whether a proxy turns HEAD into GET, as nginx does if it has a cache. */
+  #isHeadLost = false;
   #isRunning = false;
   /** Resolves when the loop has ended. */
   ended: Promise<void> = Promise.resolve();
 
   constructor(options: UploaderOptions) {
     this.#options = options;
+    this.#obstacles = new Obstacles(options.route, options.signal);
     this.backoff = new Backoff(options.signal);
   }
 
@@ -90,6 +105,7 @@ export class Uploader {
     if (own?.discardedFor) this.#discarded.add(id);
     else this.#discarded.delete(id);
     if (own) this.wake();
+    if (!own || own.errors) this.#obstacles.forget(id);
   }
 
   wake(): void {
@@ -111,19 +127,22 @@ export class Uploader {
     this.#isRunning = true;
     for (let upload = this.#next(); upload !== undefined; upload = this.#next()) {
       try {
-        await this.#step(upload).catch((error: unknown) => this.#failed(upload, error));
-        // The request for the offset may pass while each chunk fails.
+        this.#obstacles.sending(upload.id);
+        await this.#step(upload);
+        // The request for the offset may pass while each piece fails.
         if (this.#standsStill(upload)) continue;
         this.#faults.delete(upload.id);
+        this.#obstacles.forget(upload.id);
         this.backoff.succeeded();
         status.set({ error: undefined });
       } catch (error) {
-        status.set({ error: error instanceof RequestError ? error : undefined });
-        await this.backoff.failed(error);
+        await this.#failed(upload, error);
       }
     }
     status.set({ error: undefined });
     this.#inStep.clear();
+    this.#faults.clear();
+    this.#mostPieceBytes = chunkBytes;
     this.#isRunning = false;
   }
 
@@ -131,39 +150,91 @@ export class Uploader {
     return own.upload !== undefined && this.#options.store.entries.get(id)?.own?.upload?.sent === own.upload.sent;
   }
 
-  /** @throws the error, unless it is final */
-  async #failed({ id, own }: Upload, error: unknown): Promise<void> {
+  async #failed(upload: Upload, error: unknown): Promise<void> {
+    const { id, size, own } = upload;
     this.#inStep.delete(id);
-    if (!isRefusal(error)) throw error;
+    const verdict = this.#obstacles.judge({ id, size, loaded: own.upload?.sent ?? 0 }, error);
+    if (isRefusal(verdict) && (await this.#refuse(upload, verdict))) return;
+    if (verdict) this.#faults.set(id, (this.#faults.get(id) ?? 0) + 1);
+    this.#options.status.set({ error: verdict });
+    await this.backoff.failed(error);
+  }
+
+  /** A retry goes on from the bytes that came before a block. @returns whether the refusal is stored */
+  async #refuse({ id, own }: Upload, error: RequestError): Promise<boolean> {
     const { errors } = error.code === 'PAYLOAD_TOO_LARGE' ? tooLarge(own.fields) : error;
-    await this.#options.store.changeOwn(id, { upload: undefined, discardedFor: undefined, errors });
+    const upload = error.code === 'REQUEST_BLOCKED' ? own.upload : undefined;
+    const stored = this.#options.store.changeOwn(id, { upload, discardedFor: undefined, errors });
+    return await stored.then(
+      () => true,
+      () => false,
+    );
   }
 
   async #step({ id, size, own }: Upload): Promise<void> {
     if (own.discardedFor) return await this.#discard(id, own.discardedFor, own.uploaded?.token);
-    const [{ store, route }, { upload, lastErasure }] = [this.#options, own];
+    const { store, route } = this.#options;
+    const { upload, lastErasure } = own;
     if (lastErasure === undefined) return await store.changeOwn(id, { lastErasure: await lastErasureAt(route, id) });
     if (upload === undefined) return await this.#create(id, own);
-    const [{ name, sent }, path] = [upload, `uploads/${upload.name}`];
-    let answer: FileAnswer;
-    if (!this.#inStep.has(id)) answer = await this.#send(id, { method: 'HEAD', path });
-    else if (sent < size) {
-      const body = (await store.chunk(id, Math.floor(sent / chunkBytes)))?.subarray(sent % chunkBytes);
-      if (body === undefined) return;
-      const headers = { 'content-type': 'application/offset+octet-stream', 'upload-offset': String(sent) };
-      answer = await this.#send(id, { method: 'PATCH', path, headers, body });
-    } else answer = await this.#send(id, { method: 'GET', path });
+    const { name, sent } = upload;
+    const path = `uploads/${name}`;
+    let answer: FileAnswer | undefined;
+    if (!this.#inStep.has(id)) answer = await this.#askOffset(path);
+    else if (sent < size) answer = await this.#sendPiece(id, path, sent);
+    else answer = await this.#send({ method: 'GET', path });
+    if (answer === undefined) return;
 
-    const [{ status, headers, json }, offset] = [answer, answer.headers.get('upload-offset')];
-    const isMissed = status === 404 || status === 410;
-    this.#misses = isMissed ? this.#misses + 1 : 0;
-    if (isMissed) return this.#misses % mostMisses > 0 ? undefined : await store.changeOwn(id, { upload: undefined });
-    // Another tab has continued the upload, or the replica is busy with it.
-    if (status === 409 || status === 423) throw new Error(`the upload answers ${status}`);
+    const { status, headers, json } = answer;
+    const offset = headers.get('upload-offset');
+    // The answer to HEAD has no body that shows its sender.
+    const isMissed = (status === 404 || status === 410) && (isOfTideline(answer) || !this.#inStep.has(id));
+    if (isMissed) return await this.#missed(id, sent);
+    this.#misses = 0;
+    if (status === 409) throw new Error('another request has continued the upload');
+    if (json === undefined && (status === 423 || status >= 500) && isOfTideline(answer)) throw notStored();
     if (status < 300 && typeof json?.id === 'string') return await this.#finish(id, json.id, headers);
     if (status >= 300 || offset === null) throw answer.failure();
     this.#inStep.add(id);
     await store.changeOwn(id, { upload: { name, sent: Number(offset) } });
+  }
+
+  async #askOffset(path: string): Promise<FileAnswer> {
+    // Some firewalls refuse this header, so only a request that needs it has it.
+    if (this.#isHeadLost)
+      return await this.#send({ method: 'HEAD', path, headers: { 'x-http-method-override': 'HEAD' } });
+    const answer = await this.#send({ method: 'HEAD', path });
+    const isJson = answer.headers.get('content-type')?.startsWith('application/json') === true;
+    this.#isHeadLost = isJson && (answer.status === 200 || answer.status === 404);
+    return this.#isHeadLost ? await this.#askOffset(path) : answer;
+  }
+
+  /** @returns undefined if the file is gone, or a smaller piece must follow */
+  async #sendPiece(id: string, path: string, sent: number): Promise<FileAnswer | undefined> {
+    const { store, route } = this.#options;
+    const chunk = await store.chunk(id, Math.floor(sent / chunkBytes));
+    if (chunk === undefined) return undefined;
+    const start = sent % chunkBytes;
+    const body = chunk.subarray(start, start + Math.min(route.pieceBytes('up'), this.#mostPieceBytes));
+    const headers = { 'content-type': 'application/offset+octet-stream', 'upload-offset': String(sent) };
+    const answer = await this.#send({
+      method: 'PATCH',
+      path,
+      headers,
+      body,
+      piece: { direction: 'up', bytes: body.length },
+    });
+    if (answer.status !== 413 || isOfTideline(answer) || body.length <= leastPieceBytes) return answer;
+    this.#mostPieceBytes = Math.max(leastPieceBytes, Math.floor(body.length / 2));
+    return undefined;
+  }
+
+  async #missed(id: string, sent: number): Promise<void> {
+    this.#misses += 1;
+    if (this.#misses >= mostMissedPieces) this.#inStep.delete(id);
+    if (this.#misses < mostMisses(sent)) return;
+    this.#misses = 0;
+    await this.#options.store.changeOwn(id, { upload: undefined });
   }
 
   /** X48. If an earlier release or a proxy refuses the request, the upload is left to expire. */
@@ -174,7 +245,7 @@ export class Uploader {
       if (!isUnused() || !store.entries.get(id)?.own?.discardedFor) break;
       const path = `uploads/${id}?collection=${encodeURIComponent(document.collection)}&id=${encodeURIComponent(document.id)}`;
       const headers: Record<string, string> = token === undefined ? {} : { 'causality-token': token };
-      const { status, failure } = await this.#send(id, { method: 'DELETE', path, headers });
+      const { status, failure } = await this.#send({ method: 'DELETE', path, headers });
       if (status === 401 || status === 429 || status >= 500) throw failure();
       if (status === 204) await cache.drop(id, ({ own }) => isUnused() && (!own || own.discardedFor !== undefined));
     }
@@ -184,7 +255,7 @@ export class Uploader {
   async #create(id: string, own: OwnFile): Promise<void> {
     const { store, cache, route } = this.#options;
     const headers = { 'upload-length': String(own.fields.size), 'upload-metadata': tusMetadata(id, own) };
-    const answer = await this.#send(id, { method: 'POST', path: 'uploads', headers });
+    const answer = await this.#send({ method: 'POST', path: 'uploads', headers });
     if (answer.status === 410) await dropIfErased(cache, route, id);
     if (!store.entries.has(id)) return;
     const name = /\/([0-9a-f]{64})$/.exec(answer.headers.get('location') ?? '')?.[1];
@@ -204,10 +275,7 @@ export class Uploader {
     await store.changeOwn(id, { upload: undefined, uploaded });
   }
 
-  async #send(id: string, request: FileRequest): Promise<FileAnswer> {
-    const headers = { ...request.headers, 'tus-resumable': '1.0.0' };
-    const answer = await this.#options.route.send({ ...request, headers });
-    if (answer.status === 500) this.#faults.set(id, (this.#faults.get(id) ?? 0) + 1);
-    return answer;
+  #send(request: FileRequest): Promise<FileAnswer> {
+    return this.#options.route.send({ ...request, headers: { ...request.headers, 'tus-resumable': '1.0.0' } });
   }
 }

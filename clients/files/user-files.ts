@@ -59,7 +59,15 @@ export class UserFiles {
     [this.store, this.cache, this.#route] = [store, cache, route];
     this.reads = new FileReads({ store, cache, route, signal, token, changed });
     this.#uploader = new Uploader({ store, cache, route, signal, isLeader, status: options.status.part() });
-    this.prefetcher = new Prefetcher({ store, cache, signal, isLeader, changed, fetch: (id) => this.reads.fetch(id) });
+    this.prefetcher = new Prefetcher({
+      store,
+      cache,
+      route,
+      signal,
+      isLeader,
+      changed,
+      fetch: (id) => this.reads.fetch(id),
+    });
     this.#tellTabs = joinTabs(`tideline files ${options.name}`, (key) => void store.refresh(key).catch(ignore), signal);
     const check = async (round: AbortSignal) => void (isLeader() && (await checkAttached(store, cache, route, round)));
     inRounds(connection, check, signal);
@@ -71,7 +79,7 @@ export class UserFiles {
     const waiting = [...this.prefetcher.due].filter((id) => !running.has(id));
     return {
       uploads: this.#uploader.due.map(({ id, size, own }) => ({ id, size, loaded: own.upload?.sent ?? 0 })),
-      downloads: [...running.values(), ...waiting.map((id) => this.#waitingDownload(id))],
+      downloads: [...running.values(), ...waiting.map((id) => this.prefetcher.transferOf(id))],
       error: this.prefetcher.error,
     };
   }
@@ -201,7 +209,7 @@ export class UserFiles {
     const errors = entry?.own?.errors;
     const upload = isOnlyHere(entry) && !errors ? { size: entry.size, loaded: entry.own.upload?.sent ?? 0 } : undefined;
     const moving =
-      upload ?? this.#downloadOf(id) ?? (this.prefetcher.due.has(id) ? this.#waitingDownload(id) : undefined);
+      upload ?? this.#downloadOf(id) ?? (this.prefetcher.due.has(id) ? this.prefetcher.transferOf(id) : undefined);
     return { state, progress: moving && moving.loaded / (moving.size || 1), error: errors && new RequestError(errors) };
   }
 
@@ -218,15 +226,6 @@ export class UserFiles {
   #downloadOf(id: string): FileTransfer | undefined {
     for (const transfer of this.reads.running.values()) if (transfer.id === id) return transfer;
     return undefined;
-  }
-
-  #waitingDownload(id: string): FileTransfer {
-    const size = this.cache.inRows.get(id)?.size ?? 0;
-    return {
-      id,
-      size,
-      loaded: Math.min(size, (this.store.entries.get(id)?.chunks ?? 0) * deviceFileLimits.chunkBytes),
-    };
   }
 
   #entryChanged(key: string, entry: FileEntry, isStoredHere: boolean): void {

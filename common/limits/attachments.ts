@@ -76,6 +76,8 @@ export const attachmentLimits = {
    * month may still bring documents that use them.
    */
   expiredKeepMilliseconds: 30 * 24 * 60 * 60 * 1_000,
+  /** How long a request of a resumable upload may go on once the next has come. Its connection is probably dead. */
+  replacedRequestMilliseconds: 500,
   /** How long the rest of a refused upload is read, so that the client gets to read the response. */
   uploadDrainMilliseconds: 2_000,
 } as const;

@@ -11,7 +11,7 @@ import { AttachmentNotFoundError, AttachmentUnavailableError } from '../../commo
 import { answerError } from '../../common/http/answers.ts';
 import type { ByteRange } from '../blobs/blobs.ts';
 import { Images } from '../images.ts';
-import { type AttachmentRecord, findAttachment } from '../records/attachments.ts';
+import { type AttachmentRecord, findAttachment, rangeHeader } from '../records/attachments.ts';
 import { type ImageBox, imageBoxIn, parametersOf } from '../records/image-box.ts';
 import { signatureParameter } from '../signing/signed-urls.ts';
 import { bodyOf, streamOf } from './body.ts';
@@ -74,7 +74,8 @@ export class DownloadHandler {
     const ifRange = request.headers['if-range'];
     const isHead = request.method === 'HEAD';
     const hasRange = !isHead && (ifRange === undefined || ifRange === etag);
-    const ranges = hasRange ? rangesOf(request.headers.range, size) : undefined;
+    const asked = request.headers.range ?? request.headers[rangeHeader]?.toString();
+    const ranges = hasRange ? rangesOf(asked, size) : undefined;
     if (ranges === 'UNSATISFIABLE') {
       response.writeHead(416, { 'Content-Range': `bytes */${size}` }).end();
       return;
@@ -97,8 +98,8 @@ export class DownloadHandler {
 
   /** Sends the client to a bucket that has the bytes, if the operator wants that. @returns whether it did */
   async #redirect({ headers }: IncomingMessage, response: ServerResponse, record: AttachmentRecord): Promise<boolean> {
-    // The bucket has other ETags.
-    if (headers['if-match'] !== undefined || headers['if-range'] !== undefined) return false;
+    // The bucket has other ETags, and knows only the standard header for ranges.
+    if (['if-match', 'if-range', rangeHeader].some((name) => name in headers)) return false;
     const presentation = { contentType: record.contentType, contentDisposition: dispositionOf(record) };
     const url = await this.#options.attachments.directUrl(record, presentation);
     if (url === undefined) return false;

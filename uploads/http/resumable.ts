@@ -72,6 +72,7 @@ export class ResumableHandler {
       path: resumablePath,
       datastore: new UploadStore(this.#options, principal, () => beginUploads(request, principal), end),
       locker: this.#locks,
+      lockDrainTimeout: attachmentLimits.replacedRequestMilliseconds,
       maxSize: uploads.maximumFileBytes,
       // The server has set the headers for other origins.
       allowedOrigins: () => false,
@@ -88,7 +89,6 @@ export class ResumableHandler {
   /** X46. The answer is the same for an unknown attachment and for a hidden one. */
   #answerErasure(response: ServerResponse, attachment: string): void {
     using view = this.#options.replica.read();
-    response.setHeader('Cache-Control', 'no-store');
     answerJson(response, 200, { lastErasure: lastErasureOf(view, attachment) });
   }
 

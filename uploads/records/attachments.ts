@@ -26,6 +26,9 @@ import { isContentType, isFilename } from './names.ts';
 /** The HTTP path for uploads; the URL of each attachment is below it. */
 export const attachmentsPath = '/attachments';
 
+/** V62. Repeats a download's `Range`, which a proxy with a cache drops. */
+export const rangeHeader = 'attachment-range';
+
 /** The HTTP path for uploads that can be resumed; the URL of each upload is below it. */
 export const resumablePath = `${attachmentsPath}/uploads`;
 

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import type { Client, ClientOptions } from '../../../../clients/client/types.ts';
+import { deviceFileLimits } from '../../../../common/limits/devices.ts';
 import { there } from '../../../servers/there.ts';
 import type { TestServer } from '../../../servers/tideline.ts';
 import { root } from '../../../tidy/source-files.ts';
@@ -85,14 +86,15 @@ export async function storedBytes({ storage }: Device): Promise<number> {
   return values.reduce((sum: number, value) => sum + (value instanceof Uint8Array ? value.length : 0), 0);
 }
 
-/** A `fetch` that counts the bytes of uploads, and can hold back the last piece of any large one. */
+/** A `fetch` that counts the bytes of uploads, and can hold back all that follows a file's first chunk. */
 export class Uplink {
   sent = 0;
   isSlow = false;
 
   readonly fetch = async (url: string, init: RequestInit): Promise<Response> => {
     if (init.method !== 'PATCH') return await fetch(url, init);
-    if (this.isSlow && Number(Object(init.headers)['upload-offset']) > 0) throw new TypeError('fetch failed');
+    if (this.isSlow && Number(new Headers(init.headers).get('upload-offset')) >= deviceFileLimits.chunkBytes)
+      throw new TypeError('fetch failed');
     this.sent += Object(init.body).length;
     return await fetch(url, init);
   };

@@ -1,5 +1,5 @@
 /**
- * W52. How many bytes of operations share a request. Pure.
+ * W52. How many bytes of operations, or of a file, share a request. Pure.
  * A batch begins small, and then has what the line moves in a few seconds. A batch without an answer may be too large
  * for the line or for a firewall, so the next has half its size, and the size then grows slowly.
  */
