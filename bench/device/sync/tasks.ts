@@ -96,7 +96,7 @@ export const tasks: MakePart = (issues) => {
         cursor = await list(tab, order);
       });
       yield await figureOf('a second page', tab, () => list(tab, `${order}, after: "${cursor}"`));
-      yield await figureOf('the last page', tab, () => list(tab, order, 'last'));
+      yield await figureOf('the last page of another order', tab, () => list(tab, 'orderBy: [{ due: ASC }]', 'last'));
       yield await figureOf('the first key of a search', tab, () => list(tab, `search: "${typed[0]}"`));
       yield await figureOf('its further keys', tab, async () => {
         for (let length = 2; length <= typed.length; length += 1)
