@@ -120,12 +120,7 @@ export class DeviceClient {
     connection.status.subscribe(() => {
       const status = connection.status.get();
       if (status.isConnected && !this.status.get().isConnected) this.files.lookAgain();
-      this.status.set({
-        ...this.status.get(),
-        ...status,
-        refused: operationsIn(status.refused),
-        unsent: status.unsent ?? [],
-      });
+      this.status.set({ ...this.status.get(), unsent: [], ...status, refused: operationsIn(status.refused) });
     });
     connection.onUser((user) => this.#switchTo(user));
     // W6. Writes of other sources wait for the stored operations.

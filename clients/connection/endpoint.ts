@@ -4,12 +4,12 @@ import { type Address, addressOf } from './address.ts';
 import { probes } from './documents.ts';
 import { type Answer, type Exchange, exchange, type Fetch, post } from './http.ts';
 import type { Reachability } from './reachability.ts';
-import { BlockedError, notReached, RequestError } from './request-error.ts';
+import { BlockedError, notReached, RequestError, type Waiting } from './request-error.ts';
 import { timeoutSignal } from './signals.ts';
 import { type User, userOf } from './users.ts';
 import { Watchdog } from './watchdog.ts';
 
-export type Waiting = (error: RequestError, attempt: number) => void;
+export type { Waiting };
 
 /** How long the answer to a probe may take, in milliseconds. */
 const longestProbe = 5_000;

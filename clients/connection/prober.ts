@@ -20,8 +20,11 @@ const { queueMilliseconds, restMilliseconds, searchMilliseconds } = lineLimits;
 const lifetimeOf = (place: number): number =>
   place % (queueMilliseconds / searchMilliseconds) === 0 ? queueMilliseconds : 2 * searchMilliseconds;
 
-/** The first probe may need a new connection: four round trips of a slow line. */
-const firstWaitMilliseconds = 3_200;
+/**
+ * Milliseconds after the first probes. The first may need a new connection: four round trips of a slow line. The next
+ * follow quickly, as each may get an idle connection of the browser that has died too.
+ */
+const firstWaits = [3_200, 750, 750, 1_500];
 
 /** A line that has only paused delivers all probes at about the same time. */
 const overtakingMilliseconds = 200;
@@ -67,7 +70,7 @@ export class Prober {
     };
     for (let place = 0; findings.length === 0 && !ended.aborted; place += 1) {
       void this.#send(place, ended).then(take, () => undefined);
-      const wait = place === 0 ? Math.max(firstWaitMilliseconds, 2 * this.roundTrip) : searchMilliseconds;
+      const wait = Math.max(firstWaits[place] ?? searchMilliseconds, place === 0 ? 2 * this.roundTrip : 0);
       await sleep(performance.now() + wait, ended, answered.signal);
     }
     if (findings[0]?.lost !== 0) await sleep(performance.now() + overtakingMilliseconds, ended);

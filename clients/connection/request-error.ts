@@ -34,6 +34,8 @@ export class RequestError extends Error {
   }
 }
 
+export type Waiting = (error: RequestError, attempt: number) => void;
+
 /** The token or the way to the server is at fault. That says nothing about the request, which may be sent again. */
 export class BlockedError extends RequestError {
   readonly isBlocked = true;

@@ -1,6 +1,5 @@
 /** W24. A server that asks a client to wait is left alone for so long. */
-import type { Waiting } from './endpoint.ts';
-import { RequestError, temporaryErrors } from './request-error.ts';
+import { RequestError, temporaryErrors, type Waiting } from './request-error.ts';
 
 /** W25. Milliseconds after which an app is told why it gets no answer. */
 export const longestQuietWait = 10_000;

@@ -21,7 +21,7 @@ export const httpLimits = {
   /** A body must bring this much per window, or its sender is disconnected: an eighth of a line of 32 kbit/s. */
   slowestBodyBytesPerSecond: 512,
   bodyWindowMilliseconds: 30_000,
-  /** How long a response may stand still: the system takes 256 KiB at once, and a shared slow line moves 1 KiB a second. */
+  /** A response may stand still so long: the system takes 256 KiB at once, and a shared line may move 1 KiB/s. */
   unreadAnswerMilliseconds: 300_000,
   /** The interval at which the files of the certificate are read: programs renew them days before they expire. */
   certificateLookMilliseconds: 10_000,

@@ -59,6 +59,23 @@ it('stores the copy of a row without the fields that TanStack DB adds', async ()
   expect(await issue(_id)).toEqual({ _id, workspace: team.id });
 });
 
+it('lets later writes pass a write that a firewall blocks', async () => {
+  const issues = await issuesOf(team.tab(ann));
+  const passOn = fetch;
+  using _ = vi
+    .spyOn(globalThis, 'fetch')
+    .mockImplementation(async (url, init) =>
+      String(init?.body).includes('<script>') ? new Response('Forbidden', { status: 403 }) : await passOn(url, init),
+    );
+  issues.insert({ _id: `${team.id} <script>`, workspace: team.id });
+  await world.pass(1_000);
+  issues.insert({ _id: `${team.id} later`, workspace: team.id });
+  await world.pass(60_000);
+
+  expect(await issue(`${team.id} later`)).toBeDefined();
+  expect(issues.utils.status.get()).toMatchObject({ waiting: 1, refused: [] });
+});
+
 it('sends the writes of a former `offline` name, and hands back those that are refused', async () => {
   const first = team.tab(ann);
   const former = await issuesOf(first);
