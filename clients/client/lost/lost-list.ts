@@ -14,7 +14,7 @@ import type { OperationFiles } from '../operation-files.ts';
 import type { Session } from '../session.ts';
 import type { LostRows } from '../types.ts';
 import type { LostStore } from './lost-store.ts';
-import { type FormerRow, judgedPages, type Page } from './pages.ts';
+import { type FormerRow, judgedPages, type Page, sampleOf } from './pages.ts';
 
 /** A firewall, a proxy or the server may refuse a request for what its rows contain. */
 const isAboutContent = (error: unknown): boolean =>
@@ -79,12 +79,12 @@ export class LostList {
     }
   }
 
-  /** A random page gets its turn also if the app never stays open for a second round. */
+  /** By chance, each page gets its turn even if the app never stays open for a second round. */
   async #checkAgain(round: AbortSignal): Promise<void> {
     if (!this.#session.queue.isReady()) return;
     const judged = [...this.#store.pages.get().values()].filter(({ isJudged }) => isJudged);
     await this.#judge();
-    if (judged.length > 0) await this.#check(judged.splice(Math.floor(Math.random() * judged.length), 1), round);
+    if (judged.length > 0) await this.#check(sampleOf(judged, Math.random()), round);
   }
 
   async #check(pages: readonly Page[], signal: AbortSignal): Promise<void> {

@@ -38,6 +38,19 @@ export function* pagesOf(collection: string, token: string, suspects: Iterable<S
   return pages;
 }
 
+/** As many pages as one full page costs to send. @param fraction from 0 to 1: where they begin */
+export function sampleOf(pages: readonly Page[], fraction: number): readonly Page[] {
+  const start = Math.floor(fraction * pages.length);
+  const sample: Page[] = [];
+  let room = lostRowLimits.pageCharacters;
+  for (const page of [...pages.slice(start), ...pages.slice(0, start)]) {
+    if (room <= 0) break;
+    sample.push(page);
+    room -= JSON.stringify(page).length;
+  }
+  return sample;
+}
+
 /** @returns by id, the pages that change; undefined for a page without rows */
 export function judgedPages(pages: ReadonlyMap<string, Page>, verdicts: Verdicts): Map<string, Page | undefined> {
   const erased = erasedAmong(pages.values(), verdicts);

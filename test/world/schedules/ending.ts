@@ -111,6 +111,19 @@ async function searchStorages(stage: Stage): Promise<void> {
   }
 }
 
+/** lost-rows.md: after a restore, entries stay until the app dismisses them, but a check drops erased rows. */
+async function dismissLostRows({ world, recorder, seats }: Stage): Promise<void> {
+  const { restores, writes, holdings } = recorder.journal;
+  if (restores.length === 0) return;
+  if (writes.some(({ form }) => form === 'erasure')) await world.pass(patienceMilliseconds);
+  for (const { device, front } of seats)
+    for (const { rows, dismiss } of front.client.status.get().lost) {
+      const values = new Set(uniqueValuesIn(textIn(rows)));
+      holdings.push({ place: `${device.name}'s list of lost rows`, user: undefined, values });
+      await dismiss();
+    }
+}
+
 /** @returns what the admin reads at the hub */
 export async function end(stage: Stage, operator: Operator): Promise<Screen> {
   const { world, recorder, seats } = stage;
@@ -122,6 +135,7 @@ export async function end(stage: Stage, operator: Operator): Promise<Screen> {
   await converge(stage, operator);
   if (recorder.faults.length === 0) await Promise.all(seats.map(({ front }) => front.client.synced()));
   for (const seat of seats) await seat.dismiss();
+  await dismissLostRows(stage);
   await world.settled();
 
   await searchStorages(stage);

@@ -52,7 +52,7 @@ const member = { members: { some: { user: { eq: claim('sub') }, standing: { eq: 
 const inMyTeam = signedIn({ team: { is: member } });
 const allowing = <Rule>(rule: Rule) => ({ read: rule, create: rule, update: rule, remove: rule });
 
-export function release(...changes: readonly Change[]) {
+export function release(...changes: readonly Change[]): unknown {
   const has = (change: Change) => changes.includes(change);
   const task = {
     team: reference('teams', { onRemove: 'removeDependents', ...(!has('reverse field') && { reverse: 'tasks' }) }),
@@ -96,7 +96,7 @@ export function release(...changes: readonly Change[]) {
     ...(has('collection') && { labels: collection('Label', { task: reference('tasks', { reverse: 'labels' }) }) }),
   };
   // The compiler cannot check rules against fields that come and go.
-  return defineCollections(collections as never, { api: { nonNull: true } });
+  return Reflect.apply(defineCollections, undefined, [collections, { api: { nonNull: true } }]);
 }
 
 export async function addTeam(server: TestServer, team: string, user: string): Promise<void> {

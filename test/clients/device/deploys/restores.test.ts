@@ -203,7 +203,7 @@ it.each(['before', 'after'])(
 
     await erase(server, 'teams', 'south');
     await comeBack();
-    if (when === 'after') await world.pass(600_000);
+    if (when === 'after') await world.pass(300_000);
 
     expect(lostIds(client)).toEqual(['kept']);
     expect(await stored()).not.toContain('secret');
