@@ -38,6 +38,9 @@ export interface ReadOptions {
   readonly completed?: (() => void) | undefined;
 }
 
+/** A tunnel's request was refused. For an operation that is a lost connection, but the status shows it if it lasts. */
+export class WireRefusedError extends RequestError {}
+
 interface Running {
   readonly operation: Operation;
   next(result: FormattedExecutionResult<unknown, unknown>): void;
@@ -121,7 +124,7 @@ export class Socket {
       answer = data;
     };
     const refusal = await this.subscribe(operation, keep, signal);
-    if (refusal !== undefined) throw refusal;
+    if (refusal !== undefined && !(refusal instanceof WireRefusedError)) throw refusal;
     return answer;
   }
 
@@ -215,6 +218,5 @@ function errorOf({ code, reason, refusal }: Ending, wasOpen: boolean): RequestEr
   // W28. A token that expires while the wire is open is no error: the next attempt may have a new token.
   if (code === CloseCode.Unauthorized || (code === CloseCode.Forbidden && !wasOpen))
     return new BlockedError(finalErrors('UNAUTHENTICATED', reason));
-  // The refusal of a tunnel's request says nothing about an operation. The status shows it if it lasts.
-  return refusal?.isTemporary === false ? new RequestError(temporaryErrors(refusal.code, refusal.message)) : refusal;
+  return refusal && new WireRefusedError(temporaryErrors(refusal.code, refusal.message), refusal.retryAfterSeconds);
 }

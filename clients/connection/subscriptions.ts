@@ -8,7 +8,7 @@ import type { Reachability } from './reachability.ts';
 import { BlockedError, notSignedIn, type RequestError, raise } from './request-error.ts';
 import { type RateLimit, Refusals } from './retry-after.ts';
 import { anySignal } from './signals.ts';
-import { type ReadOptions, Socket } from './socket.ts';
+import { type ReadOptions, Socket, WireRefusedError } from './socket.ts';
 import { claimsOf, type User, type Users } from './users.ts';
 import { Dialer, type DialerOptions } from './wires/dialer.ts';
 
@@ -208,7 +208,7 @@ export class Subscriptions {
         if (!signal.aborted) (waiting ?? raise)(error, attempt);
       }
       if (signal.aborted) return;
-      lost?.(refusal);
+      lost?.(refusal instanceof WireRefusedError ? undefined : refusal);
       const connected = new AbortController();
       if (this.#socket?.hasOpened === false) this.#unconnected.add(connected);
       const hasLasted = refusal === undefined && performance.now() - begun > steadyMilliseconds;

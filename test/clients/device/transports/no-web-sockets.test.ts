@@ -203,15 +203,19 @@ it.each(['kill', 'stop'] as const)('goes on at the other replica after a %s', as
   await using scene = await openScene(buffering);
   const { world, site, proxy } = scene;
   proxy.upstream.leadTo(site.at(0));
-  const titles = scene.watchTitle(scene.device.openTab().client);
+  const { client } = scene.device.openTab();
+  const titles = scene.watchTitle(client);
   await world.pass(1_000);
   proxy.upstream.leadTo(site.at(1));
   await world.pass(25_000);
 
   await site.at(0)[end]();
+  const codes: unknown[] = [];
+  client.watch('{ boards { totalCount } }', {}, ({ errors }) => codes.push(errors?.[0]?.extensions?.code));
   await scene.retitle('second', site.at(1));
   await world.pass(end === 'kill' ? 15_000 : 1_000);
 
+  expect(codes).not.toContain('STORE_UNAVAILABLE');
   expect(titles).toEqual(['first', 'second']);
   expect(world.errors).toEqual([]);
 });
