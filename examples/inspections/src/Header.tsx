@@ -22,6 +22,9 @@ export function Header({ title, back }: { title: string | null | undefined; back
         <h1>{title}</h1>
         <output className={`badge ${tone}`}>{words}</output>
       </div>
+      {status.loading?.total !== undefined && (
+        <progress aria-label="Loading" value={status.loading.loaded} max={status.loading.total} />
+      )}
       <div className="notices">
         {status.error?.code === 'UNAUTHENTICATED' ? (
           <button type="button" onClick={() => setToken(undefined)}>

@@ -3,6 +3,7 @@ import { Link } from 'wouter';
 import { client, graphql } from './client.ts';
 import { Header } from './Header.tsx';
 import { setToken, userId } from './session.ts';
+import { Unsent } from './Unsent.tsx';
 
 const jobsQuery = graphql(`
   query Jobs($me: ID!) {
@@ -37,6 +38,7 @@ export function Jobs() {
             <p className="muted">{address}</p>
           </Link>
         ))}
+        <Unsent />
       </main>
       <footer className="row">
         <p className="grow">

@@ -7,6 +7,7 @@ import { admit, linkTo, newMember } from '../../clients/device/site.ts';
 import { bearer } from '../../server/identity/tokens.ts';
 import { openServer } from '../../servers/tideline.ts';
 import { servePage } from '../bundled-page.ts';
+import { startGateway } from '../gateway.ts';
 import { type Desktop, openDesktop } from './desktop.ts';
 import { firefox, webKit } from './engines.ts';
 import type { RemoteTab } from './remote-tab.ts';
@@ -18,8 +19,9 @@ const server = await openServer({
   CORS_ORIGINS: served.url,
 });
 const line = await linkTo(server);
+const gateway = await startGateway([server], 1_000_000);
 afterAll(async () => {
-  for (const opened of [line, server, served]) await opened[Symbol.asyncDispose]();
+  for (const opened of [gateway, line, server, served]) await opened[Symbol.asyncDispose]();
 });
 
 const rows = 2_000;
@@ -39,6 +41,8 @@ beforeAll(async () => {
     cards,
   });
 });
+
+const received = () => line.answered.http + line.answered.webSocket;
 
 async function addMember(): Promise<Member> {
   const member = await newMember('ann');
@@ -83,10 +87,21 @@ describe.runIf(process.platform === 'linux').each([
     await open(tab, port);
   }
 
-  it('loads its rows', async () => {
+  it('goes on with its first load after a reload', async () => {
+    const frozen = line.freezeAfter(0.85 * rows * noiseBytes);
+    await open(tab);
+    await frozen;
+    await expect.poll(async () => (await tab.call('status')).loading?.loaded).toBeGreaterThan(rows / 2);
+    expect((await tab.call('status')).loading?.total).toBe(rows);
+
+    line.cut();
+    await tab.call('reload');
+    const before = received();
+    line.heal();
     await open(tab);
     await tab.call('synced');
 
+    expect(received() - before).toBeLessThan(0.75 * rows * noiseBytes);
     expect(await onDevice(tab, '{ cards { totalCount } }')).toEqual({ cards: { totalCount: rows } });
   });
 
@@ -137,6 +152,20 @@ describe.runIf(process.platform === 'linux').each([
     expect(await asAdmin(server, `{ card(id: "${card}") { votes photo { id sha256 } } }`)).toEqual({
       card: { votes: 7, photo },
     });
+  });
+
+  it('loads, writes and hears of writes without WebSockets', async () => {
+    member = await addMember();
+    await reload(gateway.port);
+    await tab.call('synced');
+
+    await onDevice(tab, vote(8));
+    await tab.call('synced');
+    await asAdmin(server, vote(16));
+
+    await expect.poll(() => onDevice(tab, votes)).toEqual({ card: { votes: 31 } });
+    expect(await asAdmin(server, votes)).toEqual({ card: { votes: 31 } });
+    expect((await tab.call('status')).error).toBeUndefined();
   });
 
   it("downloads a colleague's photo", async () => {

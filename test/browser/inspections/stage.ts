@@ -29,10 +29,12 @@ export interface Phone {
 export interface Stage extends AsyncDisposable {
   /** Errors of the pages. */
   readonly complaints: readonly string[];
+  /** Their addresses outlast a deploy. */
+  readonly replicas: readonly { readonly url: string }[];
   /** A new phone that shows the sign-in page, and has the service worker. */
   phoneAt(replica: Replica): Promise<Phone>;
   /** @returns the data @throws {Error} the answer has errors */
-  asAdmin(replica: Replica, query: string): Promise<unknown>;
+  asAdmin(replica: Replica, query: string, variables?: object): Promise<unknown>;
   /** Restarts one replica after the other with these definitions. */
   deploy(definitionsFile: string): Promise<void>;
 }
@@ -87,6 +89,7 @@ export async function openStage(built: string): Promise<Stage> {
 
   return {
     complaints,
+    replicas: [a, b],
     asAdmin: ask,
     async deploy(file) {
       for (const id of ['a', 'b'] as const) replicas[id] = await start(id, file, replicas[id]);

@@ -216,7 +216,14 @@ describe('The inspections app', { timeout: 240_000 }, () => {
     await network.cut();
     await page.getByLabel('Add photo').setInputFiles(await photoOf('late.jpg', '#10b030'));
     await photosIn(page).toEqual(['late.jpg is green']);
+    await page.getByLabel('Add photo').setInputFiles(await photoOf('mistake.jpg', '#d02010'));
+    await photosIn(page).toHaveLength(2);
     await follow(page, 'Back');
+    await stateOf(page).toBe('Offline · 2 waiting');
+    await page.getByText('Last synced').waitFor();
+    await review(page, 'unsent');
+    await button(page, 'Cancel').last().click();
+    await stateOf(page).toBe('Offline · 1 waiting');
     await stage.asAdmin('a', 'mutation { removeMembership(id: "north-1") { __typename } }');
     await network.mend();
 

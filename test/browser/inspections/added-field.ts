@@ -1,0 +1,18 @@
+/** The example's definitions, in which a check also has a `remark`. */
+import { collection, defineCollections, type SiteOptions, signedIn, string } from 'tideline';
+import { collections, extend, ofMyJob } from '../../../examples/inspections/collections.ts';
+
+const crew = signedIn(ofMyJob);
+const checks = collection(
+  'Check',
+  { ...collections.checks.fields, remark: string() },
+  { access: { read: crew, create: crew, update: signedIn(ofMyJob, { only: { set: ['isDone'] } }) } },
+);
+
+const next = { ...collections, checks };
+
+export default defineCollections(next, {
+  api: { generic: false, nonNull: true },
+  history: { days: 30 },
+  extend: extend as SiteOptions<typeof next>['extend'],
+});
