@@ -1,5 +1,5 @@
 /**
- * V55. Resolvers cannot pause. So a read that meets a long scan ends, the scan goes on in steps, and the read runs again.
+ * V55. Resolvers cannot pause. So a long scan ends its read and goes on in steps, and then the read runs again.
  * Source: React's Suspense.
  */
 import type { Steps } from '../replica/environment/turns.ts';

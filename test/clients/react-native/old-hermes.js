@@ -45,7 +45,7 @@
     clearTimeout() {},
     setInterval: () => 0,
     clearInterval() {},
-    console: { log: print, warn: print, error: print },
+    console: { log: print, warn: print, error: print, assert: (holds, text) => holds || print(text) },
     window: globalThis,
     self: globalThis,
   });
