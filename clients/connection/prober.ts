@@ -21,24 +21,29 @@ const lifetimeOf = (place: number): number =>
   place % (queueMilliseconds / searchMilliseconds) === 0 ? queueMilliseconds : 2 * searchMilliseconds;
 
 /**
- * Milliseconds after the first probes. The first may need a new connection: four round trips of a slow line. The next
- * follow quickly, as each may get an idle connection of the browser that has died too.
+ * Milliseconds after the first probes. Three come in a burst, as each may get an idle connection that has died too.
+ * The wait after them lets the browser free those connections.
  */
-const firstWaits = [3_200, 750, 750, 1_500];
+const firstWaits = [searchMilliseconds, 750, 750, 3_200];
 
 /** A line that has only paused delivers all probes at about the same time. */
 const overtakingMilliseconds = 200;
 
 export class Prober {
-  /** Of the last answered probe, in milliseconds. */
-  roundTrip = 0;
   readonly #probe: Probe;
   #restsUntil = 0;
+  #measured = { roundTrip: 0, at: 0 };
   #search: { readonly found: Promise<Finding | undefined>; readonly ended: AbortController } | undefined;
   #askers = 0;
 
   constructor(probe: Probe) {
     this.#probe = probe;
+  }
+
+  /** In milliseconds; 0 unless a probe was answered lately, as the line may have changed. */
+  get roundTrip(): number {
+    const { roundTrip, at } = this.#measured;
+    return performance.now() - at < restMilliseconds + searchMilliseconds ? roundTrip : 0;
   }
 
   /** @returns undefined if the signal ends first */
@@ -80,7 +85,9 @@ export class Prober {
   async #send(place: number, ended: AbortSignal): Promise<Finding> {
     const sentAt = performance.now();
     const { status, headers } = await this.#probe(anySignal([ended, timeoutSignal(lifetimeOf(place))]));
-    this.roundTrip = Math.min(performance.now() - sentAt, queueMilliseconds);
+    const at = performance.now();
+    // A later probe may have waited for a free connection.
+    if (place === 0) this.#measured = { roundTrip: Math.min(at - sentAt, queueMilliseconds), at };
     const isRefused = status === 429 || status >= 500;
     if (isRefused) {
       const seconds = Math.min(retryAfterIn(headers) ?? 0, longestRetryAfter);

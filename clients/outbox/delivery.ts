@@ -10,7 +10,8 @@ import { fenceDocument } from '../../common/sync-documents.ts';
 import type { Blockage, Controls } from '../connection/blockage.ts';
 import type { Connection, RequestOptions } from '../connection/connection.ts';
 import type { Waiting } from '../connection/endpoint.ts';
-import { BlockedError, isServerFault, RequestError, raise } from '../connection/request-error.ts';
+import { SilenceError } from '../connection/http.ts';
+import { BlockedError, isServerFault, RequestError, raise, temporaryErrors } from '../connection/request-error.ts';
 import { anySignal, throwIfAborted } from '../connection/signals.ts';
 import type { SiteClock } from '../connection/site-clock.ts';
 import { nobody } from '../connection/users.ts';
@@ -69,6 +70,14 @@ const earliestTime = 1e11;
 
 /** The removal of a document that never existed makes no command, so no rule or resolver sees it. */
 const emptyRow = { newDocumentState: { _id: 'fence', _deleted: true } };
+
+/** So many failures are usual on a poor line, and are not reported. */
+const quietFailures = 2;
+
+const unanswered = (cause: unknown) =>
+  new RequestError(
+    temporaryErrors('NO_ANSWER', `mutations get no answer (${cause}): check the server and its proxies`),
+  );
 
 const counted: Verdict = { kind: 'accepted', token: undefined };
 
@@ -151,6 +160,7 @@ export class Delivery {
     const user = isReserved ? nobody : (owner ?? undefined);
     let [client, timesBehind, faults] = ['', 0, 0];
     let verdict: Verdict | RequestError | undefined;
+    let wasConnected = false;
     const isMutation = isOperation(request) && causality !== undefined;
     const blockage = isMutation ? options.blockage : undefined;
     const waiting: Waiting = (error, attempt) => {
@@ -174,11 +184,16 @@ export class Delivery {
       if (claim === undefined) return void ended.abort();
       if (this.#since === undefined && since !== undefined) await late?.storeStamp(since);
       [this.#since, client] = [late ? since : claim.since, causality?.client ?? claim.client];
+      wasConnected = connection.status.get().isConnected;
       blockage?.sending(this.#controlsOf(user, signal));
       return claim.isOwnToken || timesBehind < attemptsWithOldToken ? (claim.token ?? late?.token) : undefined;
     };
-    const failed = (error: unknown) => {
+    const failed = (error: unknown, attempt: number) => {
       blockage?.failed(error);
+      // The sync may keep the device connected while all mutations fail.
+      const isOnline = error instanceof SilenceError ? error.hasStalled : wasConnected;
+      const isUnexplained = blockage?.isSuspected === false && !(error instanceof RequestError);
+      if (isOnline && isUnexplained && attempt >= quietFailures) waiting(unanswered(error), attempt);
       if (isReplicaBehind(error)) timesBehind += 1;
       if (deferralOf(error) !== 'unavailable') clock.doubt();
       this.#isInDoubt ||= deferralOf(error) !== 'fault';

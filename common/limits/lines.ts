@@ -5,7 +5,7 @@ export const lineLimits = {
   /** A request that is silent for so long gets a probe beside it. */
   quietMilliseconds: 2_000,
   /** Between probes that get no answer. A write then arrives within 5 seconds of the network's return. */
-  searchMilliseconds: 2_500,
+  searchMilliseconds: 2_000,
   /** The longest time between probes that are answered. */
   restMilliseconds: 10_000,
   /** A probe may wait so long in the queue of a busy line. */

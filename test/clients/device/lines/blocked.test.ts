@@ -78,7 +78,7 @@ describe('nothing is refused', () => {
   it.each([
     ['in an outage', '', 502],
     ['behind a captive portal', '', 200],
-    ['while all mutations fail', 'mutation', 403],
+    ['while all mutations fail', 'mutation', 502],
     ['while all mutations hang', 'mutation', 'hang'],
   ] as const)('%s', async (_, word, answer) => {
     const { world, proxy, client, sentWithin, stored } = await openField();
@@ -87,8 +87,7 @@ describe('nothing is refused', () => {
     proxy.behaviour = { firewall: { blocks: (body) => body.includes(word), answer } };
     await write(client, 'b');
     await world.pass(300_000);
-    const { isConnected, error } = client.status.get();
-    expect(isConnected && error === undefined).toBe(false);
+    expect(client.status.get().error?.code).toBe(answer === 200 ? 'NOT_FOUND' : 'NO_ANSWER');
     proxy.behaviour = {};
     await sentWithin(60_000);
     expect(await stored()).toEqual({ notes: ['a', 'b'], visits: 2 });

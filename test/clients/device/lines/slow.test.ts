@@ -95,7 +95,7 @@ it('a fast line takes 300 mutations in a few requests', async () => {
 });
 
 describe.each([false, true])('after a dead spot (reload: %s)', (reloads) => {
-  it.each([0.5, 3, 7.1, 29, 60.2, 62.1, 3_600])('W51: of %d s, a write arrives within 5 s', async (seconds) => {
+  it.each([0.5, 3, 5.8, 29, 60.2, 62.1, 3_600])('W51: of %d s, a write arrives within 5 s', async (seconds) => {
     const { world, tab, client, line, openTab, stored } = await openField();
     await write(client, 'a');
     await client.synced();
@@ -114,7 +114,7 @@ describe.each([false, true])('after a dead spot (reload: %s)', (reloads) => {
 it.each([
   [502, 200],
   [429, 150],
-  ['hang', 280],
+  ['hang', 330],
 ] as const)('a site that answers all requests with %s gets few of them', async (answer, most) => {
   const { world, proxy, client } = await openField();
   await write(client, 'a');
