@@ -60,6 +60,8 @@ export interface Write {
   outcome: Outcome;
   /** The code of the failure, or of the entry in `status.refused`. */
   refusal?: string;
+  /** It stays `asked` if the tab ends before `cancel()` resolves. */
+  cancellation?: 'asked' | 'done' | 'too late';
   /** The undo, then the undo of that undo, and so on. */
   readonly undos: Undo[];
   /** When the admin saw that this erasure had left the state `REMOVING`. */
@@ -95,6 +97,15 @@ export interface Versions {
   readonly rows: readonly Row[];
 }
 
+/** One answer with the leaflets of the first shelves. */
+export interface Shelves {
+  readonly reader: string;
+  readonly at: number;
+  readonly count: number;
+  readonly editions: ReadonlySet<number>;
+  readonly titles: ReadonlySet<string>;
+}
+
 /** The unique values and files that a storage has in the end. */
 export interface Holding {
   readonly place: string;
@@ -115,6 +126,13 @@ export class Journal {
   readonly versions: Versions[] = [];
   readonly holdings: Holding[] = [];
   readonly restores: Restore[] = [];
+  readonly shelves: Shelves[] = [];
+  /** At each, the user gains or loses the role `billing`. */
+  readonly roleChanges: { readonly user: string; readonly at: number }[] = [];
+  /** The writes that a firewall does not let pass. */
+  readonly blocked = new Set<number>();
+  /** Until then, members read all drafts among the leaflets. */
+  firstRuleChangeAt = Number.POSITIVE_INFINITY;
   /** The device that has added each file. */
   readonly addersByFile = new Map<string, string>();
   /** Until then, each server had its site's whole log. */

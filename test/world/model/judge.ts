@@ -1,6 +1,7 @@
 /** The verdict on a schedule. docs/internals/world.md says how the model works. */
 import { droppedAfterErasure, keptAfterErasure } from './erasures.ts';
 import type { Fault, Journal, Screen } from './journal.ts';
+import { isLeafletTitle, judgeShelves } from './library.ts';
 import { judgeOutcome } from './outcomes.ts';
 import { Past } from './past.ts';
 import { mayRead } from './rights.ts';
@@ -12,7 +13,7 @@ import { all, no } from './truth.ts';
 function* keptOnDevices(end: State): Generator<Fault> {
   for (const { place, user, values } of end.past.journal.holdings) {
     if (user === undefined) continue;
-    for (const value of values) {
+    for (const value of [...values].filter((text) => !isLeafletTitle(text))) {
       const facts = end.past.facts.filter((fact) => fact.value === value);
       // files.md: an added file "stays for at least a day".
       if (end.past.journal.addersByFile.get(value) === user) continue;
@@ -33,6 +34,7 @@ export function* judge(journal: Journal, end: Screen): Generator<Fault> {
   for (const write of journal.writes) yield* judgeOutcome(past, write, end.receipts);
   for (const screen of [end, ...journal.screens]) yield* seenBy(screen, judgeScreen(past, screen, end));
   for (const versions of journal.versions) yield* seenBy(versions.screen, judgeVersions(past, versions));
+  yield* judgeShelves(journal);
   yield* droppedAfterErasure(state, new Set(end.rows.keys()));
   yield* keptAfterErasure(state);
   yield* keptOnDevices(state);

@@ -5,13 +5,18 @@ import { mayRead, postOf } from './rights.ts';
 import { State } from './state.ts';
 import { no, yes } from './truth.ts';
 
+const mayBeCancelled = ({ cancellation }: Write): boolean => cancellation === 'asked' || cancellation === 'done';
+
 /** False if the write is plainly in order: its documents and its user's rights were there, and nobody touched them. */
 function mayBeRefused(past: Past, write: Write): boolean {
   const { form, queued, user, changes } = write;
   if (form === 'invalid' || !queued || past.mayHaveLostToken(write)) return true;
+  const { blocked, roleChanges } = past.journal;
+  if (blocked.has(write.number)) return true;
   const state = new State(past, queued.before);
   const isUnsure = (other: Write) =>
-    other !== write && (past.saw(write, other) !== yes || other.refusal !== undefined || other.undos.length > 0);
+    other !== write &&
+    (past.saw(write, other) !== yes || other.refusal !== undefined || mayBeCancelled(other) || other.undos.length > 0);
   return changes.some(({ document, field, kind, value }) => {
     const line = past.lineOf(document);
     const deciding = [...line, ...line.map((name) => postOf(name, user))].flatMap((name) => past.actsOn(name));
@@ -20,6 +25,7 @@ function mayBeRefused(past: Past, write: Write): boolean {
     if (past.endsOf(document).some((end) => end.write !== write)) return true;
     if (form !== 'upsert' && !queued.before.rows.has(document)) return true;
     if (mayRead(state, user, document, field) !== yes) return true;
+    if (field === 'fee') return roleChanges.some((change) => change.user === user);
     if (field === 'parent') return mayRead(state, user, value ?? '') !== yes;
     // The file may be erased, hidden by now, or unknown to the device.
     if (field === 'photo' && past.journal.addersByFile.get(value ?? '') !== write.device) return true;
@@ -67,6 +73,8 @@ export function* judgeOutcome(past: Past, write: Write, stored: Receipts): Gener
   if (past.mayBeLost(write)) return;
   if (counts && refusal !== undefined)
     yield { kind: 'refused write counts', text: `write ${number} counts, but was refused with ${refusal}` };
+  if (counts && write.cancellation === 'done')
+    yield { kind: 'cancelled write counts', text: `write ${number} counts, but was cancelled` };
   if (counts && !past.journal.delivered.has(number))
     yield { kind: 'missed event', text: `the sink never got write ${number}` };
 
@@ -78,7 +86,7 @@ export function* judgeOutcome(past: Past, write: Write, stored: Receipts): Gener
   );
   const isUndone = undos.length % 2 === 1;
   if (isKnown && isUndone && counts) yield { kind: 'lost undo', text: `write ${number} was undone, but counts` };
-  if (isKnown && !isUndone && !counts && outcome === 'accepted' && refusal === undefined)
+  if (isKnown && !isUndone && !counts && outcome === 'accepted' && refusal === undefined && !mayBeCancelled(write))
     yield { kind: 'lost write', text: `write ${number} is neither stored nor listed as refused` };
 
   const objections = counts ? arrivals.map((arrival) => objectionTo(write, new State(past, arrival))) : [];

@@ -1,11 +1,21 @@
 /** The clinic's rules, by access.md. Members read and write all of their ward, and everybody the topics. */
-import { collectionOf, type Field, idOf, type Name } from './journal.ts';
+import { collectionOf, type Field, idOf, type Journal, type Name } from './journal.ts';
 import type { State } from './state.ts';
-import { all, any, maybe, no, sureIf, type Truth, truthOf, whichever, yes } from './truth.ts';
+import { all, any, maybe, sureIf, type Truth, truthOf, whichever, yes } from './truth.ts';
 
 export const admin = 'admin';
-/** The user whose token has the role `billing`. */
-export const accountant = 'ann';
+
+/** Whether the user's latest token has the role `billing`. At first, only ann's has. */
+export function isAccountant({ roleChanges }: Journal, user: string, at = Number.POSITIVE_INFINITY): boolean {
+  const changes = roleChanges.filter((change) => change.user === user && change.at <= at);
+  return (user === 'ann') === (changes.length % 2 === 0);
+}
+
+/** A device shows the rows of a former token until it has synced, and a request may be under way. */
+function readsFees({ past: { journal }, moment }: State, user: string): Truth {
+  const hasChanged = journal.roleChanges.some((change) => change.user === user && change.at <= moment.at);
+  return hasChanged && !moment.isSettled ? maybe : truthOf(isAccountant(journal, user, moment.at));
+}
 
 export const postOf = (ward: Name, user: string): Name => `posts/${idOf(ward)}-${user}`;
 export const isPublic = (document: Name): boolean => ['topics', 'replies'].includes(collectionOf(document));
@@ -49,6 +59,6 @@ function isInWardOf(state: State, user: string, document: Name, role?: string): 
 
 export function mayRead(state: State, user: string, document: Name, field?: Field): Truth {
   if (user === admin || isPublic(document)) return yes;
-  if (field === 'fee' && user !== accountant) return no;
-  return isInWardOf(state, user, document, field === 'diagnosis' ? 'DOCTOR' : undefined);
+  const isInWard = isInWardOf(state, user, document, field === 'diagnosis' ? 'DOCTOR' : undefined);
+  return all(isInWard, field === 'fee' ? readsFees(state, user) : yes);
 }

@@ -2,6 +2,7 @@
 import type { Client, ClientOptions, Result } from '../../../clients/client/types.ts';
 import type { Device, Tab } from '../device.ts';
 import type { Name, Screen } from '../model/journal.ts';
+import { queryOfShelves } from './library.ts';
 import { overview, receipts, replies, topics } from './queries.ts';
 import type { Recorder } from './recorder.ts';
 import type { ScopeName } from './steps.ts';
@@ -52,6 +53,7 @@ export class AppTab {
   readonly #user: string;
   readonly #recorder: Recorder;
   readonly #known: Set<number>;
+  #shelves: { readonly count: number; stop(): void } | undefined;
 
   /** @param stored the writes that the device has queued so far */
   constructor(device: Device, recorder: Recorder, stored: readonly number[]) {
@@ -69,6 +71,12 @@ export class AppTab {
     if (!this.watches.has(list)) this.#watch(list, `{ ${receipts} ${topics} ${replies(lists[list])} }`);
   }
 
+  watchShelves(count: number): void {
+    this.#shelves?.stop();
+    this.watches.delete('shelves');
+    this.#shelves = count > 0 ? { count, stop: this.#watch('shelves', queryOfShelves(count)) } : undefined;
+  }
+
   /** A mutation shows by the time that it resolves. */
   expectShown(number: number): void {
     this.#known.add(number);
@@ -76,10 +84,10 @@ export class AppTab {
     if (result && !this.shown?.receipts.has(number)) this.#report('overview', result);
   }
 
-  #watch(name: string, query: string): void {
+  #watch(name: string, query: string): () => void {
     const watch: Watch = { query };
     this.watches.set(name, watch);
-    this.client.watch(query, {}, (result) => {
+    return this.client.watch(query, {}, (result) => {
       watch.result = result;
       this.#report(name, result);
     });
@@ -90,6 +98,10 @@ export class AppTab {
     if (errors?.some(({ extensions }) => !['NOT_SYNCED', 'REPLICA_BEHIND'].includes(String(extensions?.code))))
       this.#recorder.fault('failed read', `${reader} gets ${JSON.stringify(errors)}`);
     if (!data || errors) return;
+    if (name === 'shelves') {
+      this.#recorder.shelves(data, reader, this.#shelves?.count ?? 0);
+      return;
+    }
     // The server's answers travel beside the sync, so either may be ahead.
     const ofDevice = source === 'device' && { device: this.#user, known: new Set(this.#known) };
     const ofList = name in lists &&

@@ -1,6 +1,7 @@
 /** The app of the schedules: wards with members, their charts and notes, and a notice board for all. */
 import {
   attachment,
+  boolean,
   claim,
   collection,
   counter,
@@ -14,6 +15,7 @@ import {
   sink,
   string,
 } from '../../../definitions/language.ts';
+import type { SchemaChange } from './steps.ts';
 
 /** What the app's own code tells the judge. */
 export interface Witness {
@@ -37,9 +39,15 @@ const shared = { write: true } as const;
 const trimTitle = ({ title }: { readonly title: string | null }) =>
   title?.endsWith(' ') ? { title: title.trim() } : undefined;
 
-/** @param release from 2 on, `migrate` trims titles */
-export function clinic(release: number, witness: Witness) {
-  const migration = release > 1 ? { migrate: trimTitle } : {};
+export type DeployedChange = SchemaChange | 'migrate';
+
+export function clinic(changes: ReadonlySet<DeployedChange>, witness: Witness) {
+  const migration = changes.has('migrate') ? { migrate: trimTitle } : {};
+  const newField = changes.has('a new field') && { remark: string() };
+  const hasOtherRules = changes.has('other read rules');
+  // The other rule of charts admits the same users, but a token cannot tell.
+  const chartReaders = [signedIn(inMyWard), ...(hasOtherRules ? [signedIn({ welcomedBy: me })] : [])];
+  const leafletReaders = signedIn(hasOtherRules ? { ...inMyWard, isDraft: { eq: false } } : inMyWard);
   return defineCollections(
     {
       wards: collection('Ward', { title: string() }, { access: { read: signedIn(member), remove: signedIn(member) } }),
@@ -60,8 +68,9 @@ export function clinic(release: number, witness: Witness) {
           diagnosis: string({ read: signedIn({ parent: { is: doctor } }) }),
           fee: string({ read: role('billing') }),
           welcomedBy: string(),
+          ...newField,
         },
-        { access: allowing(signedIn(inMyWard)), ...migration },
+        { access: { ...allowing(signedIn(inMyWard)), read: chartReaders }, ...migration },
       ),
       notes: collection(
         'Note',
@@ -75,6 +84,12 @@ export function clinic(release: number, witness: Witness) {
         { ...content, parent: reference('topics', dependent) },
         { access: allowing(signedIn), indexes: [['parent', 'title']] },
       ),
+      leaflets: collection(
+        'Leaflet',
+        { parent: reference('wards'), shelf: int(), title: string(), body: string(), isDraft: boolean(), ...newField },
+        { access: { read: leafletReaders } },
+      ),
+      ...(changes.has('a new collection') && { rooms: collection('Room', content, { access: allowing(signedIn) }) }),
       slips: collection('Slip', { number: int() }, { access: allowing(signedIn) }),
       receipts: collection(
         'Receipt',
@@ -99,6 +114,7 @@ export function clinic(release: number, witness: Witness) {
           notes: shared,
           topics: shared,
           replies: shared,
+          leaflets: shared,
           slips: shared,
           receipts: shared,
         },

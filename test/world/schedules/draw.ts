@@ -8,6 +8,7 @@ import { Random } from '../../simulation/random.ts';
 import { collectionOf, type Field } from '../model/journal.ts';
 import { admin } from '../model/rights.ts';
 import { EditDrawer, type EditKind, type Focus } from './draw-edits.ts';
+import { HardshipDrawer } from './draw-hardships.ts';
 import {
   type Action,
   type Actor,
@@ -227,5 +228,7 @@ class Drawer {
 
 export function drawSchedule(seed: number): Schedule {
   const random = new Random(seed);
-  return { seed, hasTinyEvents: random.chance(0.25), steps: new Drawer(random).steps };
+  const hasTinyEvents = random.chance(0.25);
+  const { steps } = new Drawer(random);
+  return { seed, hasTinyEvents, steps: new HardshipDrawer(random, steps).steps };
 }

@@ -1,8 +1,8 @@
 /** The end of each schedule: all faults are mended, and everybody must come to the same documents. */
 import { z } from 'zod';
 import type { Screen } from '../model/journal.ts';
+import { isLeafletTitle } from '../model/library.ts';
 import { admin } from '../model/rights.ts';
-import { scopes } from './app-tab.ts';
 import { adminAtHub, type Operator } from './operator.ts';
 import { overview, replies } from './queries.ts';
 import type { Seat } from './seat.ts';
@@ -46,7 +46,7 @@ async function* lagsOf(stage: Stage, seat: Seat): AsyncGenerator<string> {
     for (const [list, { query, result }] of watches) {
       const differs = difference(result?.data, await stage.data({ user, server: 'replica 0' }, query));
       if (differs) yield `${name} (${list}) shows ${differs}`;
-      const isCovered = ['overview', ...seat.scopes].includes(list);
+      const isCovered = ['overview', 'shelves', ...seat.scopes].includes(list);
       if (!isCovered || result?.extensions.source === 'device') continue;
       if (!(await namesErasedFile(stage))) yield `${name} (${list}) asks the server`;
       seat.device.goOffline();
@@ -91,6 +91,16 @@ function textIn(value: unknown): string {
   return typeof value === 'object' && value !== null ? Object.values(value).map(textIn).join('\n') : String(value);
 }
 
+/** A device keeps no piece of a load, and no leaflet that it does not show. */
+async function searchLeftovers({ recorder }: Stage, { device, front }: Seat): Promise<void> {
+  const entries = await device.storage.read('');
+  for (const key of entries.keys())
+    if (/ load\b/.test(key)) recorder.fault('leftover', `${device.name}'s device has the entry ${key}`);
+  const shown = new Set(uniqueValuesIn(textIn(front.watches.get('shelves')?.result?.data)));
+  for (const title of uniqueValuesIn(textIn(entries)).filter(isLeafletTitle))
+    if (!shown.has(title)) recorder.fault('leak', `${device.name}'s device has ${title}, which it does not show`);
+}
+
 async function searchStorages(stage: Stage): Promise<void> {
   const search = (place: string, content: unknown, user?: string) =>
     stage.recorder.journal.holdings.push({ place, user, values: new Set(uniqueValuesIn(textIn(content))) });
@@ -130,14 +140,14 @@ export async function end(stage: Stage, operator: Operator): Promise<Screen> {
   recorder.when = 'in the end';
   await operator.recover(servers);
   for (const of of [...devices, 'the spoke'] as const) operator.changeLine(of, 'works');
-  // A kill may have come before a scope was stored.
-  for (const seat of seats) for (const name of seat.scopes) seat.front.client.sync(scopes[name]);
+  for (const seat of seats) seat.repeatScopes();
   await converge(stage, operator);
   if (recorder.faults.length === 0) await Promise.all(seats.map(({ front }) => front.client.synced()));
   for (const seat of seats) await seat.dismiss();
   await dismissLostRows(stage);
   await world.settled();
 
+  for (const seat of seats) await searchLeftovers(stage, seat);
   await searchStorages(stage);
   const { letters } = await stage.data(adminAtHub, '{ letters { nodes { event } } }');
   const events = lettersType.parse(letters).nodes.map(({ event }) => event);

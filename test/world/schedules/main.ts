@@ -8,6 +8,7 @@ const { values: options } = parseArgs({
   options: {
     seed: { type: 'string', default: '1' },
     steps: { type: 'string' },
+    without: { type: 'string', default: '' },
     twice: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
     'no-shrink': { type: 'boolean', default: false },
@@ -32,13 +33,15 @@ function divergence({ trace: first }: Run, { trace: second }: Run): string | und
 
 const seeds = numbersIn('seed', options.seed);
 const chosen = options.steps === undefined ? undefined : numbersIn('steps', options.steps);
+const leftOut = options.without.split(',');
 const countsByKind = new Map<string, number>();
 const failed: number[] = [];
 let screens = 0;
 
 for (const seed of seeds) {
   const drawn = drawSchedule(seed);
-  const schedule = { ...drawn, steps: drawn.steps.filter(({ number }) => chosen?.includes(number) ?? true) };
+  const steps = drawn.steps.filter(({ number, kind }) => (chosen?.includes(number) ?? true) && !leftOut.includes(kind));
+  const schedule = { ...drawn, steps };
   const run = await runSchedule(schedule, options.trace || options.twice);
   if (options.trace) console.log(run.trace.join('\n'));
   screens += run.journal.screens.length;

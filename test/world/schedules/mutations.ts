@@ -24,6 +24,16 @@ export function documentOf(name: Name, values: Values, fileId?: string): object 
   return { _id: idOf(name), user, ...inputOf(values, fileId) };
 }
 
+/** One transaction. @param others further fields of the mutation */
+export function upsertsOf(lists: Record<string, readonly object[]>, others: readonly string[] = []): Request {
+  const names = Object.keys(lists);
+  const upserts = names.map((name) => `${name}: upsertMany(collection: "${name}", documents: $${name}) { __typename }`);
+  return {
+    query: `mutation (${names.map((name) => `$${name}: [JSON!]!`)}) { ${upserts} ${others} }`,
+    variables: lists,
+  };
+}
+
 /** @param fileId of the edit's photo */
 export function requestOf(edit: Edit, number: number, fileId: string | undefined): Request {
   const documents = documentsOf(edit);

@@ -3,7 +3,8 @@ import { z } from 'zod';
 import type { Backup } from '../backup.ts';
 import { collectionOf, idOf, type Receipts } from '../model/journal.ts';
 import { admin } from '../model/rights.ts';
-import { clinic } from './clinic.ts';
+import { clinic, type DeployedChange } from './clinic.ts';
+import { requestOfEdition } from './library.ts';
 import { receipts } from './queries.ts';
 import type { Stage } from './stage.ts';
 import { type DeviceName, hubServers, type lineStates, type ServerName, type serverEvents, servers } from './steps.ts';
@@ -15,15 +16,16 @@ const linkType = z.object({ hub: z.object({ state: z.string(), backlog: z.number
 export class Operator {
   readonly #stage: Stage;
   #backup: { readonly backup: Backup; readonly kept: Receipts } | undefined;
-  #isDeployed = false;
+  readonly #deployed = new Set<DeployedChange>();
+  #hasLeaflets = false;
 
   constructor(stage: Stage) {
     this.#stage = stage;
   }
 
   changeLine(of: DeviceName | 'the spoke', state: (typeof lineStates)[number]): void {
-    const device = of === 'the spoke' ? undefined : this.#stage.seat(of).device;
-    const { line } = device ?? this.#stage.spoke;
+    const seat = of === 'the spoke' ? undefined : this.#stage.seat(of);
+    const { line } = seat?.device ?? this.#stage.spoke;
     if (state === 'is cut') line.cut();
     else if (state === 'hangs') line.hang();
     else if (state === 'loses answers') line.freeze('answers');
@@ -32,8 +34,8 @@ export class Operator {
     else {
       // The answers that the line has held back are lost.
       if (line.held > 0) line.cut();
-      line.heal();
-      device?.announce('online');
+      (seat?.uplink ?? line).heal();
+      seat?.device.announce('online');
     }
   }
 
@@ -57,16 +59,35 @@ export class Operator {
     }
   }
 
-  async deploy(): Promise<void> {
-    const { hub, spoke, recorder } = this.#stage;
+  async deploy(change: DeployedChange): Promise<void> {
+    const { hub, spoke, recorder, world } = this.#stage;
+    const { journal } = recorder;
+    if (!this.#deployed.delete(change)) this.#deployed.add(change);
+    if (change === 'other read rules') journal.firstRuleChangeAt = Math.min(journal.firstRuleChangeAt, world.now);
     await this.recover(servers);
-    for (const site of [hub, spoke]) await site.deploy({ collections: clinic(2, recorder) });
-    this.#isDeployed = true;
+    for (const site of [hub, spoke]) await site.deploy({ collections: clinic(this.#deployed, recorder) });
+  }
+
+  async addReplicaFor(name: DeviceName): Promise<void> {
+    const { uplink, device } = this.#stage.seat(name);
+    const server = this.#stage.hub.addHost();
+    await server.start();
+    uplink.leadTo([server]);
+    device.line.reset();
+  }
+
+  async publish(edition: number): Promise<boolean> {
+    if (edition > 0 && !this.#hasLeaflets) return false;
+    const { query, variables } = requestOfEdition(edition);
+    const { data, errors } = await this.#stage.ask(adminAtHub, query, variables);
+    if (errors?.some(({ extensions }) => extensions.retry === 'never')) throw new Error(errors[0]?.message);
+    this.#hasLeaflets = true;
+    return Boolean(data) && !errors;
   }
 
   /** Sends what `tideline migrate` sends. */
   async migrate(): Promise<boolean> {
-    if (!this.#isDeployed) return false;
+    if (!this.#deployed.has('migrate')) return false;
     const { recorder } = this.#stage;
     const documents = new Set(
       recorder.journal.writes.flatMap(({ changes }) => changes.map(({ document }) => document)),

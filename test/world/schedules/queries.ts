@@ -4,6 +4,9 @@ import { collectionOf, type Name, type Row, type Screen } from '../model/journal
 
 import { users } from './steps.ts';
 
+/** The model leaves out the documents with such ids. The end of a schedule compares them with the server's. */
+export const fillerPrefix = 'filler-';
+
 const postIds = users.flatMap((user) => [`w1-${user}`, `w2-${user}`]);
 const conflicts = 'conflicts { path retained { value } }';
 const content = `_id title body tags visits photo { id } ${conflicts}`;
@@ -81,7 +84,8 @@ export function contentOf(
   const { receipts, slips, ...pages } = pagesType.parse(data);
   const rows = new Map<Name, Row>();
   for (const [collection, { nodes }] of Object.entries(pages))
-    for (const node of nodes) rows.set(`${collection}/${node._id}`, rowOf(collection, node, files));
+    for (const node of nodes)
+      if (!node._id.startsWith(fillerPrefix)) rows.set(`${collection}/${node._id}`, rowOf(collection, node, files));
   return {
     receipts: new Set(receipts?.nodes.map(({ _id }) => Number(_id))),
     rows,

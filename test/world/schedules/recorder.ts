@@ -2,6 +2,7 @@
 import { type Fault, Journal, type Screen, type Write } from '../model/journal.ts';
 import type { World } from '../world.ts';
 import type { Witness } from './clinic.ts';
+import { shelvesIn } from './library.ts';
 import { contentOf } from './queries.ts';
 
 export class Recorder implements Witness {
@@ -47,6 +48,10 @@ export class Recorder implements Witness {
     this.journal.screens.push(screen);
     this.#world.trace.add(about.reader, () => `shows ${JSON.stringify(data)}`);
     return screen;
+  }
+
+  shelves(data: unknown, reader: string, count: number): void {
+    this.journal.shelves.push({ ...shelvesIn(data), count, reader: `${this.when}, ${reader}`, at: this.#world.now });
   }
 
   fault(kind: string, text: string): void {

@@ -8,7 +8,7 @@ import { Operator } from './operator.ts';
 import { People } from './people.ts';
 import { Recorder } from './recorder.ts';
 import { Stage } from './stage.ts';
-import type { Schedule, Step } from './steps.ts';
+import type { Hardship, Schedule, Step } from './steps.ts';
 import { inWords, kindsOf } from './story.ts';
 
 export interface Run {
@@ -48,7 +48,7 @@ function take(step: Step, stage: Stage, people: People, operator: Operator): unk
     case 'tab':
       return stage.seat(step.device).changeTabs(step.event);
     case 'route':
-      return stage.seat(step.device).device.line.leadTo(...step.to.map((name) => stage.server(name)));
+      return stage.seat(step.device).uplink.leadTo(step.to.map((name) => stage.server(name)));
     case 'clock':
       return stage.seat(step.device).setClock(step.hoursAhead, stage.world.now);
     case 'scope':
@@ -58,13 +58,44 @@ function take(step: Step, stage: Stage, people: People, operator: Operator): unk
     case 'dismiss':
       return stage.seat(step.device).dismiss();
     case 'deploy':
-      return operator.deploy();
+      return operator.deploy('migrate');
     case 'migrate':
       return operator.migrate();
     case 'backup':
       return operator.backUp();
     case 'restore':
       return operator.restore();
+    default:
+      return impose(step, stage, operator);
+  }
+}
+
+function impose(step: Hardship, stage: Stage, operator: Operator): unknown {
+  if (step.kind === 'publish') return operator.publish(step.edition);
+  if (step.kind === 'release') return operator.deploy(step.change);
+  const seat = stage.seat(step.device);
+  switch (step.kind) {
+    case 'crawl':
+      return seat.uplink.crawl();
+    case 'dead spot':
+      return !seat.device.line.isCut && void seat.device.line.deadSpot(step.seconds * 1_000);
+    case 'proxy':
+      return seat.uplink.changeProxy(step.proxy);
+    case 'firewall':
+      stage.recorder.journal.blocked.add(step.write);
+      return seat.uplink.block(step.write, step.answer);
+    case 'cancel':
+      return seat.cancel(step.place);
+    case 'install':
+      return seat.install(step.hasStreams);
+    case 'shelves':
+      return seat.syncShelves(step.count);
+    case 'load':
+      return step.until === 'is under way' ? seat.beginLoad() : seat.endLoad();
+    case 'role':
+      return stage.toggleRole(step.device);
+    case 'new replica':
+      return operator.addReplicaFor(step.device);
   }
 }
 
@@ -83,7 +114,8 @@ async function play(world: World, recorder: Recorder, steps: readonly Step[], ef
     if (step.kind === 'write' && !step.by.server && step.killAfterMilliseconds !== undefined) {
       await world.pass(step.killAfterMilliseconds);
       await stage.seat(step.by.user).changeTabs('loses all tabs');
-    } else if ('by' in step || step.kind === 'migrate') await Promise.race([taken, world.pass(patienceMilliseconds)]);
+    } else if ('by' in step || ['migrate', 'publish', 'cancel'].includes(step.kind))
+      await Promise.race([taken, world.pass(patienceMilliseconds)]);
     else await taken;
     await world.pass(step.pauseMilliseconds);
   }

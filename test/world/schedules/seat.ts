@@ -1,10 +1,15 @@
 /** A user's device with its tabs. */
 import { z } from 'zod';
+import { memoryStorage } from '../../../clients/storage/memory-storage.ts';
 import type { Device } from '../device.ts';
 import type { Write } from '../model/journal.ts';
+import type { Destination } from '../network/line.ts';
+import type { World } from '../world.ts';
 import { AppTab, scopes } from './app-tab.ts';
+import { scopeOfShelves } from './library.ts';
 import type { Recorder } from './recorder.ts';
 import type { ScopeName, tabEvents } from './steps.ts';
+import { Uplink } from './uplink.ts';
 
 const numberType = z.union([
   z.object({ receipt: z.object({ _id: z.coerce.number() }) }).transform(({ receipt }) => receipt._id),
@@ -13,12 +18,16 @@ const numberType = z.union([
 
 export class Seat {
   readonly device: Device;
+  readonly uplink: Uplink;
   readonly scopes = new Set<ScopeName>();
   /** The writes that the device has queued. */
   readonly stored: number[] = [];
   /** The tab in which the user works. */
   front: AppTab;
+  /** How many shelves of leaflets the device syncs. */
+  shelves = 0;
   #back: AppTab | undefined;
+  readonly #world: World;
   readonly #recorder: Recorder;
   #hoursAhead = 0;
   /** Undefined once a server has answered since then. */
@@ -26,7 +35,9 @@ export class Seat {
   /** Their writer may not have known its clock's offset. */
   readonly #writesAfterClockSet: Write[] = [];
 
-  constructor(device: Device, recorder: Recorder) {
+  constructor(world: World, device: Device, server: Destination, recorder: Recorder) {
+    this.#world = world;
+    this.uplink = new Uplink(world, device.line, server);
     this.device = device;
     this.#recorder = recorder;
     this.front = this.#open();
@@ -66,6 +77,56 @@ export class Seat {
     for (const tab of this.tabs) tab.watchList(name);
   }
 
+  async syncShelves(count: number): Promise<boolean> {
+    const { client } = this.front;
+    const former = this.shelves;
+    if (count === former) return false;
+    this.shelves = count;
+    if (count > 0) client.sync(scopeOfShelves(count));
+    for (const tab of this.tabs) tab.watchShelves(count);
+    if (former > 0) await client.sync(scopeOfShelves(former)).evict();
+    return true;
+  }
+
+  /** The storage lacks a scope if it is new, or if a kill came before the scope was stored. */
+  repeatScopes(): void {
+    for (const name of this.scopes) this.front.client.sync(scopes[name]);
+    if (this.shelves > 0) this.front.client.sync(scopeOfShelves(this.shelves));
+  }
+
+  /** Only before the device's first write. */
+  async install(hasStreams: boolean): Promise<void> {
+    this.device.storage = memoryStorage();
+    this.device.hasStreams = hasStreams;
+    await this.changeTabs('loses all tabs');
+    this.repeatScopes();
+  }
+
+  /** Slows the line down. @returns whether a part of a load has come */
+  async beginLoad(): Promise<boolean> {
+    const loading = () => this.front.client.status.get().loading;
+    const deadline = this.#world.now + 15_000;
+    this.uplink.slowDown();
+    await this.#world.until(() => loading()?.loaded !== 0 || this.#world.now > deadline);
+    return Boolean(loading()?.loaded);
+  }
+
+  endLoad(): Promise<void> {
+    return this.#world.within(5 * 60_000, this.front.client.synced());
+  }
+
+  /** @param place among the unsent writes */
+  async cancel(place: number): Promise<boolean> {
+    const entry = this.front.client.status.get().unsent.at(place);
+    const write = entry && this.#recorder.write(numberType.parse(entry.variables));
+    if (!entry || !write) return false;
+    write.cancellation ??= 'asked';
+    const isCancelled = await entry.cancel();
+    this.#recorder.note(this.device.name, () => `cancels write ${write.number}: ${isCancelled}`);
+    if (write.cancellation === 'asked') write.cancellation = isCancelled ? 'done' : 'too late';
+    return isCancelled;
+  }
+
   /** A device knows the time of a write unless its clock was set both before and after, without a contact. */
   setClock(hoursAhead: number, now: number): boolean {
     if (hoursAhead === this.#hoursAhead) return false;
@@ -99,6 +160,7 @@ export class Seat {
   #open(): AppTab {
     const tab = new AppTab(this.device, this.#recorder, this.stored);
     for (const name of this.scopes) tab.watchList(name);
+    tab.watchShelves(this.shelves);
     return tab;
   }
 }

@@ -2,13 +2,13 @@
 import { z } from 'zod';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../../server/identity/tokens.ts';
 import { collectionOf } from '../model/journal.ts';
-import { accountant, admin } from '../model/rights.ts';
+import { admin, isAccountant } from '../model/rights.ts';
 import type { WorldServer } from '../server.ts';
 import type { Site, Spoke } from '../site.ts';
 import type { World } from '../world.ts';
 import { clinic } from './clinic.ts';
 import { bystanders, firstDocuments } from './first-documents.ts';
-import { changesOf, documentOf } from './mutations.ts';
+import { changesOf, documentOf, upsertsOf } from './mutations.ts';
 import type { Recorder } from './recorder.ts';
 import { Seat } from './seat.ts';
 import { type Actor, type DeviceName, devices, homes, type ServerName, servers } from './steps.ts';
@@ -28,10 +28,10 @@ const answerType = z.object({
 });
 export type Answer = z.infer<typeof answerType>;
 
-async function tokenFor(user: string): Promise<string> {
+async function tokenFor(user: string, { journal }: Recorder): Promise<string> {
   if (user === admin) return adminSecret;
   const exp = Math.floor(Date.now() / 1_000) + 7 * 86_400;
-  return await tokenOf({ sub: user, exp, roles: user === accountant ? ['billing'] : [] });
+  return await tokenOf({ sub: user, exp, roles: isAccountant(journal, user) ? ['billing'] : [] });
 }
 
 export class Stage {
@@ -50,13 +50,14 @@ export class Stage {
   }
 
   static async open(world: World, recorder: Recorder): Promise<Stage> {
-    const hub = await world.openSite({ collections: clinic(1, recorder), settings, replicas: 2 });
+    const hub = await world.openSite({ collections: clinic(new Set(), recorder), settings, replicas: 2 });
     const stage = new Stage(world, recorder, hub, await hub.openSpoke('branch', { kind: 'branch' }));
     await stage.#fill();
     await world.settled(1_000);
     for (const name of devices) {
-      const device = await world.openDevice({ name, token: await tokenFor(name), server: stage.server(homes[name]) });
-      stage.seats.push(new Seat(device, recorder));
+      const server = stage.server(homes[name]);
+      const device = await world.openDevice({ name, token: await tokenFor(name, recorder), server });
+      stage.seats.push(new Seat(world, device, server, recorder));
     }
     await Promise.all(stage.seats.map(({ front }) => front.client.synced()));
     return stage;
@@ -72,9 +73,18 @@ export class Stage {
     return seat;
   }
 
+  /** A connection keeps its token, so the device connects again, as when the former token expires. */
+  async toggleRole(user: DeviceName): Promise<void> {
+    const { device } = this.seat(user);
+    this.recorder.journal.roleChanges.push({ user, at: this.world.now });
+    device.token = await tokenFor(user, this.recorder);
+    this.#tokensByUser.set(user, device.token);
+    device.line.reset();
+  }
+
   /** @returns the answer's JSON, or undefined if the connection fails */
   async post(user: string, server: ServerName, path: string, body: string | FormData): Promise<unknown> {
-    const token = this.#tokensByUser.get(user) ?? (await tokenFor(user));
+    const token = this.#tokensByUser.get(user) ?? (await tokenFor(user, this.recorder));
     this.#tokensByUser.set(user, token);
     const headers = { ...bearer(token), ...(typeof body === 'string' && { 'content-type': 'application/json' }) };
     return await fetch(`${this.server(server).url}${path}`, { method: 'POST', headers, body })
@@ -117,11 +127,7 @@ export class Stage {
     const lists: Record<string, readonly object[]> = { receipts: [{ _id: '0' }], posts: bystanders };
     for (const [name, values] of entries)
       lists[collectionOf(name)] = [...(lists[collectionOf(name)] ?? []), documentOf(name, values)];
-    const names = Object.keys(lists);
-    const upserts = names.map(
-      (name) => `${name}: upsertMany(collection: "${name}", documents: $${name}) { __typename }`,
-    );
-    const mutation = `mutation (${names.map((name) => `$${name}: [JSON!]!`)}) { ${upserts} }`;
-    await this.data({ user: admin, server: 'replica 0' }, mutation, lists);
+    const { query, variables } = upsertsOf(lists);
+    await this.data({ user: admin, server: 'replica 0' }, query, variables);
   }
 }

@@ -1,5 +1,6 @@
 /** A schedule is plain data, so it still runs without some of its steps. */
 import type { Field, Name } from '../model/journal.ts';
+import type { Firewall } from '../network/proxy.ts';
 
 export const hubServers = ['replica 0', 'replica 1'] as const;
 export const servers = [...hubServers, 'the spoke'] as const;
@@ -41,7 +42,38 @@ export const tabEvents = ['opens a tab', 'changes tabs', 'reloads a tab', 'loses
 export const scopeNames = ['all', 'filtered', 'by reference', 'window'] as const;
 export type ScopeName = (typeof scopeNames)[number];
 
+export const proxyKinds = [
+  'passes everything',
+  'refuses upgrades',
+  'lets upgrades hang',
+  'buffers and caches',
+  'strips upgrades, buffers and caches',
+] as const;
+export type ProxyKind = (typeof proxyKinds)[number];
+
+/** The second release with the same change takes it back. */
+export const schemaChanges = ['a new field', 'a new collection', 'other read rules'] as const;
+export type SchemaChange = (typeof schemaChanges)[number];
+
+export type Hardship =
+  | { readonly kind: 'crawl' | 'role' | 'new replica'; readonly device: DeviceName }
+  | { readonly kind: 'dead spot'; readonly device: DeviceName; readonly seconds: number }
+  | { readonly kind: 'proxy'; readonly device: DeviceName; readonly proxy: ProxyKind }
+  | {
+      readonly kind: 'firewall';
+      readonly device: DeviceName;
+      readonly write: number;
+      readonly answer: Firewall['answer'];
+    }
+  | { readonly kind: 'cancel'; readonly device: DeviceName; readonly place: number }
+  | { readonly kind: 'install'; readonly device: DeviceName; readonly hasStreams: boolean }
+  | { readonly kind: 'shelves'; readonly device: DeviceName; readonly count: number }
+  | { readonly kind: 'load'; readonly device: DeviceName; readonly until: 'is under way' | 'has ended' }
+  | { readonly kind: 'publish'; readonly edition: number }
+  | { readonly kind: 'release'; readonly change: SchemaChange };
+
 export type Action =
+  | Hardship
   | { readonly kind: 'write'; readonly by: Actor; readonly edit: Edit; readonly killAfterMilliseconds?: number }
   | { readonly kind: 'undo'; readonly by: Actor; readonly write: number }
   | { readonly kind: 'read'; readonly by: Actor; readonly document: Name }
@@ -55,7 +87,7 @@ export type Action =
   | { readonly kind: 'deploy' | 'migrate' | 'backup' | 'restore' };
 
 export type Step = Action & {
-  /** From 1. A write's receipt and values have this number too. */
+  /** From 1, or from 101 for a step of draw-hardships.ts. A write's receipt and values have this number too. */
   readonly number: number;
   readonly pauseMilliseconds: number;
 };

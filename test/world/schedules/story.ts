@@ -1,6 +1,6 @@
 /** Steps in plain words. */
 import { collectionOf } from '../model/journal.ts';
-import type { Action, Actor, Edit, Step, Values } from './steps.ts';
+import type { Action, Actor, Edit, Hardship, Step, Values } from './steps.ts';
 
 const who = ({ user, server }: Actor): string => (server ? `${user} at ${server}` : `${user}'s device`);
 const listed = (values: Values): string =>
@@ -31,6 +31,35 @@ function editInWords(edit: Edit): string {
       return `updates ${edit.documents.join(' and ')} by a filter, with ${listed(edit.values)}`;
     case 'remove by filter':
       return `removes ${edit.documents.join(' and ')} by a filter`;
+  }
+}
+
+function hardshipInWords(action: Hardship): string {
+  switch (action.kind) {
+    case 'crawl':
+      return `${action.device}'s line has 32 kbit/s, 400 ms of delay and a cut each minute from now on`;
+    case 'dead spot':
+      return `${action.device} enters a dead spot of ${action.seconds} s`;
+    case 'proxy':
+      return `${action.device}'s proxy ${action.proxy}`;
+    case 'firewall':
+      return `${action.device}'s firewall answers write ${action.write} with ${action.answer}`;
+    case 'cancel':
+      return `${action.device} cancels the ${action.place === 0 ? 'oldest' : 'newest'} unsent write`;
+    case 'install':
+      return `${action.device} begins with an empty storage, ${action.hasStreams ? 'with' : 'without'} streams`;
+    case 'shelves':
+      return `${action.device} syncs ${action.count} shelves of leaflets`;
+    case 'load':
+      return `${action.device}'s load ${action.until}`;
+    case 'publish':
+      return `the admin publishes edition ${action.edition} of the leaflets`;
+    case 'role':
+      return `${action.device} gains or loses the role billing`;
+    case 'new replica':
+      return `${action.device} moves to a new replica`;
+    case 'release':
+      return `the servers restart in turn, with or again without ${action.change}`;
   }
 }
 
@@ -68,6 +97,8 @@ function actionInWords(action: Action): string {
       return 'the admin backs up the hub';
     case 'restore':
       return 'the admin restores the hub, and the spoke accepts the loss';
+    default:
+      return hardshipInWords(action);
   }
 }
 
@@ -80,6 +111,9 @@ export function kindsOf(action: Action): readonly string[] {
   if (action.kind === 'server') return [`server ${action.event}`];
   if (action.kind === 'tab') return [`device ${action.event}`];
   if (action.kind === 'scope') return [`scope ${action.scope}`];
+  if (action.kind === 'proxy') return [`proxy ${action.proxy}`];
+  if (action.kind === 'load') return [`load ${action.until}`];
+  if (action.kind === 'release') return [`deploy of ${action.change}`];
   if (!('by' in action)) return [action.kind];
   const way = action.by.server ? 'over HTTP' : 'on a device';
   if (action.kind !== 'write') return [`${action.kind} ${way}`];
