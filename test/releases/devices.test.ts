@@ -5,7 +5,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Client } from '../../clients/client/types.ts';
 import { temporaryFolder } from '../replica/replicas.ts';
 import type { Device } from '../world/device.ts';
-import { openWorld, settled } from '../world/present.ts';
+import { openWorld, pass, settled } from '../world/present.ts';
 import { loadRelease, type Release } from './in-world.ts';
 import { openTracker, vote } from './tracker.ts';
 
@@ -133,7 +133,7 @@ describe.each(crossings)('a store of the %s client', (writer, reader) => {
       // The first vote counts, but its answer is lost.
       device.line.freeze('answers');
       await former.client.execute(vote);
-      await settled();
+      await pass(1_000);
       device.goOffline();
       await former.client.execute(vote);
       former.kill();
