@@ -120,12 +120,20 @@ export interface Restore {
   readonly kept: Receipts;
 }
 
+/** What `status.lost` of a device has in the end. */
+export interface Loss {
+  readonly device: string;
+  readonly isAtSpoke: boolean;
+  readonly documents: ReadonlySet<Name>;
+}
+
 export class Journal {
   readonly writes: Write[] = [];
   readonly screens: Screen[] = [];
   readonly versions: Versions[] = [];
   readonly holdings: Holding[] = [];
   readonly restores: Restore[] = [];
+  readonly losses: Loss[] = [];
   readonly shelves: Shelves[] = [];
   /** At each, the user gains or loses the role `billing`. */
   readonly roleChanges: { readonly user: string; readonly at: number }[] = [];

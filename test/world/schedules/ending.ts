@@ -7,7 +7,7 @@ import { adminAtHub, type Operator } from './operator.ts';
 import { overview, replies } from './queries.ts';
 import type { Seat } from './seat.ts';
 import type { Stage } from './stage.ts';
-import { devices, homes, servers, uniqueValuesIn, users } from './steps.ts';
+import { type DeviceName, devices, homes, servers, uniqueValuesIn, users } from './steps.ts';
 
 const everything = `{ ${overview} ${replies()} }`;
 const jobsType = z.object({ erasures: z.array(z.object({ state: z.string() })) });
@@ -52,7 +52,7 @@ async function* lagsOf(stage: Stage, seat: Seat): AsyncGenerator<string> {
       seat.device.goOffline();
       const offline = difference((await client.execute(query)).data, result?.data);
       seat.device.goOnline();
-      await client.synced();
+      await stage.world.within(patienceMilliseconds, client.synced());
       if (offline) yield `${name} (${list}) answers offline with ${offline}`;
     }
   }
@@ -84,6 +84,13 @@ async function converge(stage: Stage, operator: Operator): Promise<void> {
   }
 }
 
+async function dismissLosses(stage: Stage, device: DeviceName): Promise<void> {
+  const { lost } = stage.seat(device).front.client.status.get();
+  const documents = new Set(lost.flatMap(({ collection, rows }) => rows.map(({ _id }) => `${collection}/${_id}`)));
+  stage.recorder.journal.losses.push({ device, isAtSpoke: homes[device] === 'the spoke', documents });
+  for (const entry of lost) await entry.dismiss();
+}
+
 /** All texts and bytes in a structure. */
 function textIn(value: unknown): string {
   if (value instanceof Uint8Array) return Buffer.from(value).toString('latin1');
@@ -91,11 +98,11 @@ function textIn(value: unknown): string {
   return typeof value === 'object' && value !== null ? Object.values(value).map(textIn).join('\n') : String(value);
 }
 
-/** A device keeps no piece of a load, and no leaflet that it does not show. */
+/** A device keeps no piece of a load, no dismissed loss, and no leaflet that it does not show. */
 async function searchLeftovers({ recorder }: Stage, { device, front }: Seat): Promise<void> {
   const entries = await device.storage.read('');
   for (const key of entries.keys())
-    if (/ load\b/.test(key)) recorder.fault('leftover', `${device.name}'s device has the entry ${key}`);
+    if (/ (?:load|lost) /.test(key)) recorder.fault('leftover', `${device.name}'s device has the entry ${key}`);
   const shown = new Set(uniqueValuesIn(textIn(front.watches.get('shelves')?.result?.data)));
   for (const title of uniqueValuesIn(textIn(entries)).filter(isLeafletTitle))
     if (!shown.has(title)) recorder.fault('leak', `${device.name}'s device has ${title}, which it does not show`);
@@ -142,9 +149,9 @@ export async function end(stage: Stage, operator: Operator): Promise<Screen> {
   for (const of of [...devices, 'the spoke'] as const) operator.changeLine(of, 'works');
   for (const seat of seats) seat.repeatScopes();
   await converge(stage, operator);
-  if (recorder.faults.length === 0) await Promise.all(seats.map(({ front }) => front.client.synced()));
+  if (recorder.faults.length === 0) await Promise.all(seats.map((seat) => seat.endLoad()));
   for (const seat of seats) await seat.dismiss();
-  await dismissLostRows(stage);
+  for (const name of devices) await dismissLosses(stage, name);
   await world.settled();
 
   for (const seat of seats) await searchLeftovers(stage, seat);

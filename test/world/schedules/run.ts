@@ -123,6 +123,7 @@ async function play(world: World, recorder: Recorder, steps: readonly Step[], ef
   recorder.faults.push(...judge(recorder.journal, last));
   for (const { queued, outcome, refusal } of recorder.journal.writes)
     if (queued && outcome === 'accepted' && refusal) effects.push('refusal of a queued write');
+  for (const { documents } of recorder.journal.losses) if (documents.size > 0) effects.push('lost rows on a device');
 }
 
 export async function runSchedule({ seed, hasTinyEvents, steps }: Schedule, isTraced = false): Promise<Run> {

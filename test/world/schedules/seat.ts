@@ -111,8 +111,9 @@ export class Seat {
     return Boolean(loading()?.loaded);
   }
 
-  endLoad(): Promise<void> {
-    return this.#world.within(5 * 60_000, this.front.client.synced());
+  async endLoad(): Promise<void> {
+    const failed = (error: unknown) => this.#recorder.fault('out of sync', `synced() of ${this.device.name}: ${error}`);
+    await this.#world.within(5 * 60_000, this.front.client.synced()).catch(failed);
   }
 
   /** @param place among the unsent writes */
