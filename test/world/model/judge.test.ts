@@ -3,6 +3,9 @@ import { expect, it } from 'vitest';
 import { importsOf, projectFiles } from '../../tidy/source-files.ts';
 import { type Change, Journal, type Row, type Screen, type Write } from './journal.ts';
 import { judge } from './judge.ts';
+import { judgeShelves, leafletsOf } from './library.ts';
+import { judgeLosses } from './losses.ts';
+import { Past } from './past.ts';
 
 const document = 'topics/t';
 const empty: Row = {
@@ -93,6 +96,41 @@ it('notices a ward that somebody reads without a post there', () => {
   const writes = [write(0, [], { ...title('East'), document: 'wards/w' })];
 
   expect(faultsOf(writes, end, { ...end, user: 'eve' })).toEqual(['leak']);
+});
+
+it('holds `cancel()` to its answer', () => {
+  const stored = screen([0, 1], { title: ['older'] });
+  const dropped = screen([0], { title: ['first'] });
+
+  expect(faultsOf([first, { ...older, cancellation: 'done' }], dropped)).toEqual([]);
+  expect(faultsOf([first, { ...older, cancellation: 'done' }], stored)).toEqual(['cancelled write counts']);
+  expect(faultsOf([first, { ...older, cancellation: 'too late' }], dropped)).toEqual(['lost write']);
+});
+
+it.each([
+  [[0, 3], []],
+  [[0], ['torn library']],
+])('judges an answer that names edition 3, and has the leaflets of %j', (editions, faults) => {
+  const journal = new Journal();
+  const titles = new Set(leafletsOf(new Set(editions)).flatMap((leaflet) => (leaflet.isLocked ? [] : leaflet.title)));
+  journal.shelves.push({ reader: 'ann', at: 0, count: 3, editions: new Set([0, 3]), titles });
+
+  expect([...judgeShelves(journal)].map(({ kind }) => kind)).toEqual(faults);
+});
+
+it.each([
+  [['receipts/1'], []],
+  [[], ['silent loss']],
+  [['receipts/0', 'receipts/1'], ['false loss']],
+])('judges a device that lists %j after a restore has lost write 1', (listed, faults) => {
+  const journal = new Journal();
+  const kept = new Set([0]);
+  journal.writes.push(first, older);
+  journal.screens.push({ ...screen([0, 1], {}), device: 'ann' });
+  journal.restores.push({ at: 120_000, kept });
+  journal.losses.push({ device: 'ann', isAtSpoke: false, documents: new Set(listed) });
+
+  expect([...judgeLosses(new Past(journal), kept)].map(({ kind }) => kind)).toEqual(faults);
 });
 
 it('imports nothing from outside its folder', () => {
