@@ -7,7 +7,7 @@ import { adminAtHub, type Operator } from './operator.ts';
 import { overview, replies } from './queries.ts';
 import type { Seat } from './seat.ts';
 import type { Stage } from './stage.ts';
-import { type DeviceName, devices, homes, servers, uniqueValuesIn, users } from './steps.ts';
+import { devices, homes, servers, uniqueValuesIn, users } from './steps.ts';
 
 const everything = `{ ${overview} ${replies()} }`;
 const jobsType = z.object({ erasures: z.array(z.object({ state: z.string() })) });
@@ -84,13 +84,6 @@ async function converge(stage: Stage, operator: Operator): Promise<void> {
   }
 }
 
-async function dismissLosses(stage: Stage, device: DeviceName): Promise<void> {
-  const { lost } = stage.seat(device).front.client.status.get();
-  const documents = new Set(lost.flatMap(({ collection, rows }) => rows.map(({ _id }) => `${collection}/${_id}`)));
-  stage.recorder.journal.losses.push({ device, isAtSpoke: homes[device] === 'the spoke', documents });
-  for (const entry of lost) await entry.dismiss();
-}
-
 /** All texts and bytes in a structure. */
 function textIn(value: unknown): string {
   if (value instanceof Uint8Array) return Buffer.from(value).toString('latin1');
@@ -129,16 +122,18 @@ async function searchStorages(stage: Stage): Promise<void> {
 }
 
 /** lost-rows.md: after a restore, entries stay until the app dismisses them, but a check drops erased rows. */
-async function dismissLostRows({ world, recorder, seats }: Stage): Promise<void> {
-  const { restores, writes, holdings } = recorder.journal;
-  if (restores.length === 0) return;
-  if (writes.some(({ form }) => form === 'erasure')) await world.pass(patienceMilliseconds);
-  for (const { device, front } of seats)
-    for (const { rows, dismiss } of front.client.status.get().lost) {
-      const values = new Set(uniqueValuesIn(textIn(rows)));
-      holdings.push({ place: `${device.name}'s list of lost rows`, user: undefined, values });
-      await dismiss();
-    }
+async function dismissLostRows(stage: Stage): Promise<void> {
+  const { restores, writes, holdings, losses } = stage.recorder.journal;
+  if (restores.length > 0 && writes.some(({ form }) => form === 'erasure'))
+    await stage.world.pass(patienceMilliseconds);
+  for (const device of devices) {
+    const { lost } = stage.seat(device).front.client.status.get();
+    const documents = new Set(lost.flatMap(({ collection, rows }) => rows.map(({ _id }) => `${collection}/${_id}`)));
+    const values = new Set(uniqueValuesIn(textIn(lost)));
+    losses.push({ device, isAtSpoke: homes[device] === 'the spoke', documents });
+    holdings.push({ place: `${device}'s list of lost rows`, user: undefined, values });
+    for (const { dismiss } of lost) await dismiss();
+  }
 }
 
 /** @returns what the admin reads at the hub */
@@ -151,7 +146,7 @@ export async function end(stage: Stage, operator: Operator): Promise<Screen> {
   await converge(stage, operator);
   if (recorder.faults.length === 0) await Promise.all(seats.map((seat) => seat.endLoad()));
   for (const seat of seats) await seat.dismiss();
-  for (const name of devices) await dismissLosses(stage, name);
+  await dismissLostRows(stage);
   await world.settled();
 
   for (const seat of seats) await searchLeftovers(stage, seat);
