@@ -35,9 +35,10 @@ export class Endpoint {
     this.#reachability = reachability;
     this.#url = url;
     this.#accessToken = accessToken;
-    const body = JSON.stringify({ query: probes.typename });
-    const probe = (signal: AbortSignal) => post({ fetch, url: this.address, body, accessToken: accessToken(), signal });
-    this.watchdog = new Watchdog(probe, () => reachability.lost());
+    this.watchdog = new Watchdog(
+      (signal) => this.#probeLine(signal),
+      () => reachability.lost(),
+    );
   }
 
   get address(): Address {
@@ -104,6 +105,27 @@ export class Endpoint {
       if (answeredAt === attempt - 1) waiting(notReached(url, problem), attempt);
       answeredAt = attempt;
     };
+  }
+
+  /**
+   * W51. A probe to another origin must need no preflight. Chromium does not abort a preflight with its request, so six
+   * probes in a dead spot would hold all its connections.
+   */
+  #probeLine(signal: AbortSignal): Promise<Response> {
+    const url = this.address;
+    const query = probes.typename;
+    const origin = globalThis.document?.location?.origin;
+    if (origin === undefined || url.href.startsWith(`${origin}/`))
+      return post({
+        fetch: this.#fetch,
+        url,
+        body: JSON.stringify({ query }),
+        accessToken: this.#accessToken(),
+        signal,
+      });
+    const target = new URL(url.href);
+    target.searchParams.set('query', query);
+    return this.#fetch(target.href, { cache: 'no-store', signal });
   }
 
   async #ask<Data>(query: string, accessToken: string | undefined, signal?: AbortSignal): Promise<Data> {

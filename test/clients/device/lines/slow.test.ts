@@ -1,5 +1,6 @@
 /** Mutations and plain queries on slow lines, and after dead spots. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { Connection } from '../../../../clients/connection/connection.ts';
 import { withoutStreams } from '../../../world/network/fetch.ts';
 import { upsert } from '../../adapters/members.ts';
 import { openField, write } from './field.ts';
@@ -109,6 +110,18 @@ describe.each([false, true])('after a dead spot (reload: %s)', (reloads) => {
     await world.pass(5_000);
     expect(await stored()).toEqual({ notes: ['a', 'b'], visits: 2 });
   });
+});
+
+it('a page of another origin probes without a preflight', async () => {
+  const { world, device, line } = await openField();
+  vi.stubGlobal('document', { location: { origin: 'http://127.0.0.1:1' } });
+  onTestFinished(() => void vi.unstubAllGlobals());
+  const sent = vi.fn((url: string, init: RequestInit) => fetch(url, init));
+  const connection = new Connection({ url: `${line.url}/graphql`, accessToken: () => device.token, fetch: sent });
+  void line.deadSpot(20_000);
+  await world.within(25_000, connection.request(report));
+  await connection.dispose();
+  expect(sent.mock.calls.filter(([, { headers }]) => headers)).toHaveLength(2);
 });
 
 it.each([
