@@ -56,7 +56,7 @@ export interface ChangesPage {
   readonly removed: readonly string[];
   readonly token: string;
   readonly hasMore: boolean;
-  /** The token for a client that has all removals, and the documents up to an id. A page with unlogged changes has none. */
+  /** The token for a client that has all removals, and the documents up to an id. Unlogged changes rule it out. */
   readonly tokenUpTo?: (id: string) => string | undefined;
   /** @see LoggedTimeline */
   readonly unlogged?: string | undefined;

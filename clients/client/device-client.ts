@@ -110,17 +110,14 @@ export class DeviceClient {
     this.connection = connection;
     this.#opening = statusOf(connection).part();
     this.#opening.set({ loading: { loaded: 0 } });
-    this.status = new WritableStore<ClientStatus>({
-      ...connection.status.get(),
-      refused: [],
-      unsent: [],
-      lost: noLostRows,
-    });
+    const unsent: ClientStatus['unsent'] = [];
+    const lists = { refused: [], unsent, lost: noLostRows };
+    this.status = new WritableStore<ClientStatus>({ ...connection.status.get(), ...lists });
     const operationsIn = memoized((refused: readonly RefusedWrite[]) => refused.filter(isOperation));
     connection.status.subscribe(() => {
       const status = connection.status.get();
       if (status.isConnected && !this.status.get().isConnected) this.files.lookAgain();
-      this.status.set({ ...this.status.get(), unsent: [], ...status, refused: operationsIn(status.refused) });
+      this.status.set({ ...this.status.get(), unsent, ...status, refused: operationsIn(status.refused) });
     });
     connection.onUser((user) => this.#switchTo(user));
     // W6. Writes of other sources wait for the stored operations.

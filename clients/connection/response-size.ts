@@ -1,6 +1,6 @@
 /**
  * V48. The size of the bulk response to ask for. A proxy or a `fetch` that buffers is silent until the response is
- * whole, so the size follows the longest silence. On a line that streams, that is a round trip, and the size only grows.
+ * whole, so the size follows the longest silence. On a line that streams, that is a round trip, so the size grows.
  */
 import { bulkLimits } from '../../common/limits/bulk.ts';
 

@@ -110,8 +110,8 @@ function nextRound(resume: Resume, differences: number): Resume {
 }
 
 /**
- * The scope's attempt has ended early. A summary that has not arrived may be too large for the line, or the device may be
- * offline. The answer to a small summary tells which, and counts as a round.
+ * The scope's attempt has ended early. A summary that has not arrived may be too large for the line, or the device may
+ * be offline. The answer to a small summary tells which, and counts as a round.
  */
 export function interrupted(track: Track): Track {
   const { resume } = track;

@@ -1,4 +1,4 @@
-/** The pages that bring a device's rows of one scope up to date: the changes since a place, a difference, or all rows. */
+/** The pages that bring a device's scope up to date: the changes since a place, a difference, or all rows. */
 import type { GuardedReplica } from '../../access/live/guarded-replica.ts';
 import { both } from '../../access/sight.ts';
 import type { Digest } from '../../common/comparison/digest.ts';

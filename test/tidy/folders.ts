@@ -39,6 +39,7 @@ export const folders: readonly Folder[] = [
   },
   { path: 'clients/storage/value-file.ts', seenBy: ['clients/storage/file-storage.ts'] },
   { path: 'clients/storage/file-storage.ts', seenBy: ['clients/client/'] },
+  { path: 'common/comparison/', packages: nothing },
   { path: 'common/http/', seenBy: ['uploads/', 'server/', 'cli/'] },
   { path: 'replica/environment/', packages: nothing },
   { path: 'replica/values/', packages: nothing },
