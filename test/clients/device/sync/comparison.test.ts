@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { summarise, withRemovedIds } from '../../../../clients/sync/summaries.ts';
+import { type Summarised, summarise, withRemovedIds } from '../../../../clients/sync/summaries.ts';
 import { digestOf } from '../../../../common/comparison/digest.ts';
 import { Sketch, sketchBytesFor } from '../../../../common/comparison/sketch.ts';
 import { syncLimits } from '../../../../common/limits/devices.ts';
@@ -24,7 +24,7 @@ it('V36: ends with the rows of the server in a few rounds, and sends only those 
     let rounds = 0;
     for (let differences: number | undefined = 0; differences !== undefined; rounds += 1) {
       const key = hash('md5', `${same} ${rounds}`).slice(0, 16);
-      const made = atOnce(summarise(device, { key, differences, roomBytes: syncLimits.summaryBytes }));
+      const made: Summarised = atOnce(summarise(device, { key, differences, roomBytes: syncLimits.summaryBytes }));
       const digests = new Map(Array.from(server, ([id, row]) => [id, rowDigester(key)(row)]));
       const { missing, surplus, rest }: Comparison = atOnce(compare(checkedSummary(made.summary), digests));
       for (const id of withRemovedIds({ scope: '', ...surplus }, made).removed ?? []) device.delete(id);
