@@ -56,7 +56,7 @@ export class Obstacles {
     this.#obstaclesById.delete(id);
   }
 
-  /** @returns the error to show, which is a refusal if the block lasts; undefined if the network explains the failure */
+  /** @returns the error to show, which is a refusal if the block lasts; undefined in an outage */
   judge({ id, loaded, size }: FileTransfer, error: unknown): RequestError | undefined {
     const last = this.#obstaclesById.get(id);
     const obstacle = last?.loaded === loaded ? last : this.#begin(id, loaded);

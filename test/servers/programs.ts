@@ -17,8 +17,6 @@ export interface Program {
   readonly lighter?: string;
   /** Other names or paths that serve as well. */
   readonly others?: readonly string[];
-  /** Its tests are skipped on other systems. */
-  readonly needsLinux?: boolean;
 }
 
 export const programs = {
@@ -42,14 +40,13 @@ export const programs = {
       '/Applications/Chromium.app/Contents/MacOS/Chromium',
     ],
   },
-  firefox: { debian: 'firefox-esr', others: ['firefox-esr'], needsLinux: true },
+  firefox: { debian: 'firefox-esr', others: ['firefox-esr'] },
   // The browser that comes with WebKitGTK.
   MiniBrowser: {
     debian: 'libwebkit2gtk-4.1-0',
     others: [`/usr/lib/${machine()}-linux-gnu/webkit2gtk-4.1/MiniBrowser`],
-    needsLinux: true,
   },
-  Xvfb: { debian: 'xvfb', needsLinux: true },
+  Xvfb: { debian: 'xvfb' },
   // On Debian, only root has /usr/sbin on PATH.
   nginx: { debian: 'nginx', conda: 'nginx=1.31.1', brew: 'nginx', others: ['/usr/sbin/nginx'] },
   caddy: { debian: 'caddy', conda: 'caddy=2.11.2', brew: 'caddy' },

@@ -15,8 +15,7 @@ const hasConda = onPath('micromamba') !== undefined;
 
 const isProgram = (name: string): name is ProgramName => Object.hasOwn(programs, name);
 const sourcesOf = (name: ProgramName): Program => programs[name];
-const isNeeded = (name: ProgramName) => process.platform === 'linux' || !sourcesOf(name).needsLinux;
-const isMissing = (name: ProgramName) => isNeeded(name) && findProgram(name) === undefined;
+const isMissing = (name: ProgramName) => findProgram(name) === undefined;
 
 /** @returns whether the command succeeded */
 function run(command: string, ...args: readonly string[]): Promise<boolean> {

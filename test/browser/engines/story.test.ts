@@ -56,7 +56,7 @@ async function onDevice(tab: RemoteTab, document: string, variables = {}) {
   return data;
 }
 
-describe.runIf(process.platform === 'linux').each([
+describe.each([
   { name: 'Firefox', engine: firefox, isPrivate: false, card: 'card1' },
   { name: 'Firefox in private mode', engine: firefox, isPrivate: true, card: 'card2' },
   { name: 'WebKit', engine: webKit, isPrivate: false, card: 'card3' },
@@ -176,7 +176,7 @@ describe.runIf(process.platform === 'linux').each([
     expect(await tab.call('hashOfFile', photo.id)).toBe(photo.sha256);
   });
 
-  it.skipIf(isPrivate)('keeps rows, files and an unsent write when the browser is killed', async () => {
+  it(`keeps ${isPrivate ? 'nothing' : 'rows, files and an unsent write'} when the browser is killed`, async () => {
     line.cut();
     await onDevice(tab, vote(32));
     const shown = await onDevice(tab, votes);
@@ -184,6 +184,10 @@ describe.runIf(process.platform === 'linux').each([
     await desktop.start();
     await open(tab);
 
+    if (isPrivate)
+      return expect(await tab.call('execute', votes)).toMatchObject({
+        errors: [{ extensions: { code: 'NOT_SYNCED' } }],
+      });
     expect(await onDevice(tab, votes)).toEqual(shown);
     expect(await tab.call('hashOfFile', photo.id)).toBe(photo.sha256);
     line.heal();
