@@ -43,7 +43,7 @@ export type DeployedChange = SchemaChange | 'migrate';
 
 export function clinic(changes: ReadonlySet<DeployedChange>, witness: Witness) {
   const migration = changes.has('migrate') ? { migrate: trimTitle } : {};
-  const newField = changes.has('a new field') && { remark: string() };
+  const newField: object = changes.has('a new field') ? { remark: string() } : {};
   const hasOtherRules = changes.has('other read rules');
   // The other rule of charts admits the same users, but a token cannot tell.
   const chartReaders = [signedIn(inMyWard), ...(hasOtherRules ? [signedIn({ welcomedBy: me })] : [])];
