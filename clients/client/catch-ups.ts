@@ -99,8 +99,9 @@ export class CatchUps {
       await live();
       if (own.whole === whole) break;
     }
-    if (reader() === own && after === undefined && !signal.aborted) own.confirm(Date.now());
     await Promise.all([store.settled(), own.settled()]);
-    return reader() === own;
+    if (reader() !== own) return false;
+    if (after === undefined && !isFresh && !signal.aborted) own.confirm(Date.now());
+    return true;
   }
 }

@@ -51,6 +51,8 @@ export class ConfirmedCopy {
   readonly #unshown = new Map<string, Set<string>>();
   /** The state that the storage had last. */
   #stored: StoredState | undefined;
+  /** Of the last call of `unsaved`. */
+  #offeredVersion: string | undefined;
   /** What `sendingKey` had at the last load. */
   #sending: unknown;
   /** The prefix of the values that this tab gives `sendingKey` while it knows all that other tabs have sent. */
@@ -73,15 +75,17 @@ export class ConfirmedCopy {
   }
 
   /** Whether no other tab has stored a copy since, or has sent operations that new rows may include. */
-  isBasedOn(found: Entries): boolean {
+  isBasedOn(found: Entries, version = this.#stored?.version): boolean {
     const sending = found.get(sendingKey);
     const knowsSent = sending === this.#sending || String(sending).startsWith(this.#ownSending);
-    return knowsSent && stateIn(found)?.version === this.#stored?.version;
+    return knowsSent && stateIn(found)?.version === version;
   }
 
   /** The entry after which other tabs must read the outbox before they store rows. */
   noteSending(found: Entries): Entries {
-    return new Map([[sendingKey, (this.isBasedOn(found) ? this.#ownSending : '') + newKey()]]);
+    // The storage may have this tab's last commit before the tab hears so.
+    const isCurrent = this.isBasedOn(found) || this.isBasedOn(found, this.#offeredVersion);
+    return new Map([[sendingKey, (isCurrent ? this.#ownSending : '') + newKey()]]);
   }
 
   /** @throws {RangeError} a patch does not fit, and the copy is half changed */
@@ -150,6 +154,7 @@ export class ConfirmedCopy {
     }));
     const state: StoredState = { version, token, basedOn, syncedAt, manifest: manifest?.hash, scopes };
     if (state.manifest !== this.#stored?.manifest) entries.set(manifestKey, JSON.stringify(manifest));
+    this.#offeredVersion = version;
     const saved = () => {
       this.#stored = state;
       for (const { rows } of held) for (const chunk of rows.chunks) chunk.version ??= version;

@@ -1,7 +1,9 @@
 /** Each operation arrives and shows once, whoever else uses the storage, and whatever the storage forgets. */
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest';
+import { ConfirmedCopy } from '../../../clients/client/confirmed-copy.ts';
 import type { Client } from '../../../clients/client/types.ts';
 import { type DeviceStorage, type StorageEnd, StorageError } from '../../../clients/storage/storage.ts';
+import { atOnce } from '../../../replica/environment/turns.ts';
 import type { WorldServer } from '../../world/server.ts';
 import { World } from '../../world/world.ts';
 import type { Member } from '../adapters/members.ts';
@@ -179,4 +181,14 @@ it('keeps the rows of a scope that another process has added', async () => {
   device.goOffline();
 
   expect((await device.tab().execute('{ receipts { totalCount } }')).data).toEqual({ receipts: { totalCount: 1 } });
+});
+
+it("V4: does not take a tab's own commit for another's, if the tab sends before it hears of that commit", () => {
+  const copy = new ConfirmedCopy();
+  const { entries, saved } = atOnce(copy.unsaved('first'));
+
+  const sending = copy.noteSending(entries);
+  saved();
+
+  expect(copy.isBasedOn(new Map([...entries, ...sending]))).toBe(true);
 });
