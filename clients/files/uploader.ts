@@ -231,6 +231,8 @@ export class Uploader {
 
   async #missed(id: string, sent: number): Promise<void> {
     this.#misses += 1;
+    // The probes beside slow pieces can fall into step with a round robin, which a further request shifts.
+    if (this.#inStep.has(id) && this.#misses > 1 && Math.random() < 0.5) await this.#options.route.probe();
     if (this.#misses >= mostMissedPieces) this.#inStep.delete(id);
     if (this.#misses < mostMisses(sent)) return;
     this.#misses = 0;
