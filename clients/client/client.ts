@@ -6,6 +6,7 @@ import type { Client, ClientOptions } from './types.ts';
 
 export { Connection, newKey as newId } from '../connection/connection.ts';
 export { RequestError } from '../connection/request-error.ts';
+export { membersOf } from '../connection/sets.ts';
 export type * from '../files/file-types.ts';
 export { clearStored } from '../outbox/clear-stored.ts';
 export { indexedDbStorage } from '../storage/indexed-db-storage.ts';

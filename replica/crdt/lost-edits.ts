@@ -6,6 +6,7 @@
 
 import { invariant } from '../../common/invariant.ts';
 import { equalValues, isValueObject, type Value, type ValueObject } from '../values/value.ts';
+import { type Counter, counterValue } from './counter.ts';
 import { applyOperations, stampsInNode } from './document.ts';
 import type { DocumentNode, DocumentState } from './document-node.ts';
 import { shownType } from './node.ts';
@@ -41,8 +42,18 @@ function differs(node: DocumentNode | undefined, former: Value | undefined, isAf
     const keys = Object.keys({ ...shown, ...former });
     return keys.some((key) => differs(node.map?.get(key), former[key], isAfterLoss));
   }
+  if (node.counter && shownType(node) === 'COUNTER') return lacksIncrements(node.counter, former, isAfterLoss);
   const stamps = stampsInNode(node);
   // A deploy may have added a default.
   if (former === undefined && stamps.every(({ isDefault }) => isDefault)) return false;
   return !stamps.some(isAfterLoss);
+}
+
+/** An increment replaces nothing. Cells after a loss have new origins, so the others give the restored value. */
+function lacksIncrements(counter: Counter, former: Value | undefined, isAfterLoss: IsAfterLoss): boolean {
+  const [base] = counter.bases;
+  if (base && (base.stamp.isDefault ? former === undefined : isAfterLoss(base.stamp))) return false;
+  const later = new Set(counter.presence.filter(isAfterLoss).map(({ origin }) => origin));
+  const cells = counter.cells.filter(({ origin }) => !later.has(origin));
+  return counterValue({ ...counter, cells }) !== (former ?? 0);
 }

@@ -87,6 +87,23 @@ it('V52: lists lost documents and edits, but no edit from after the restore', as
   });
 });
 
+it('V52: lists a lost increment beneath a later increment, but not beneath a later value', async () => {
+  await using world = await World.open();
+  const { client, put, restore, comeBack } = await openApp(world);
+  const visit = (id: string, visits: number) =>
+    client.execute(`mutation { updateTask(id: "${id}", increment: { visits: ${visits} }) { __typename } }`);
+  await visit('a', 5);
+  await visit('s', 5);
+  await restore();
+  await put({ _id: 's', visits: 2 });
+  await visit('a', 1);
+  await visit('b', 1);
+
+  await comeBack();
+
+  expect(lostRows(client)).toMatchObject([{ _id: 'a', before: { visits: 5 } }]);
+});
+
 it('lists the lost rows of a large scope, which the device compares by digests', async () => {
   await using world = await World.open();
   const { server, client, restore, comeBack } = await openApp(world, 1_500);
