@@ -13,7 +13,7 @@ import type { Reachability } from './reachability.ts';
 import { notSignedIn, RequestError } from './request-error.ts';
 import { firstResponseBytes, nextResponseBytes, type Transfer } from './response-size.ts';
 import { type RateLimit, Refusals } from './retry-after.ts';
-import { anySignal, throwIfAborted } from './signals.ts';
+import { anySignal, throwIfAborted, unlessAborted } from './signals.ts';
 import type { User, Users } from './users.ts';
 import type { WatchedRequest } from './watchdog.ts';
 
@@ -47,16 +47,18 @@ interface BulkParts {
 class Attempt implements Transfer {
   bytes = 0;
   longestSilenceMilliseconds = 0;
+  readonly signal: AbortSignal;
   readonly #watched: WatchedRequest;
 
-  constructor(watched: WatchedRequest) {
+  constructor(watched: WatchedRequest, signal: AbortSignal) {
+    this.signal = anySignal([signal, watched.signal]);
     this.#watched = watched;
   }
 
   async wait<Value>(arrival: Promise<Value>): Promise<Value> {
     const begun = performance.now();
     try {
-      const value = await arrival;
+      const value = await unlessAborted(arrival, this.signal);
       this.#watched.heard();
       return value;
     } finally {
@@ -121,11 +123,11 @@ export class Bulk {
     const body = this.#bodyOf(operation);
     const url = endpoint.address;
     const watched = this.#watch(utf8Length(body));
-    const attempt = new Attempt(watched);
+    const attempt = new Attempt(watched, signal);
     const unwatch = reachability.watch(() => watched.end());
     try {
       const request = { fetch, url, body, accessToken: signedIn.accessToken, headers: { accept: bulkType } };
-      const response = await attempt.wait(post({ ...request, signal: anySignal([signal, watched.signal]) }));
+      const response = await attempt.wait(post({ ...request, signal: attempt.signal }));
       const reader = new BulkReader(attempt.chunksOf(response));
       if (!(await reader.begin())) {
         this.#checkRefusal(url, response, await reader.refusal());

@@ -13,7 +13,7 @@ import {
   temporaryErrors,
 } from './request-error.ts';
 import { retryAfterIn } from './retry-after.ts';
-import { anySignal } from './signals.ts';
+import { anySignal, unlessAborted } from './signals.ts';
 import type { Expectation, Watchdog, WatchedRequest } from './watchdog.ts';
 
 export interface Answer<Data> {
@@ -88,7 +88,7 @@ export async function exchange<Data>(
   let isTideline = false;
   try {
     const response = await post({ ...request, signal });
-    const data = parsed<Data>(await textOf(response, watched));
+    const data = parsed<Data>(await unlessAborted(textOf(response, watched), signal));
     const isAnswer =
       response.ok && data !== undefined && data.errors === undefined && (member === undefined || member in data);
     isTideline = isAnswer || errorsIn(data) !== undefined;

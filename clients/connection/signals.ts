@@ -22,5 +22,18 @@ export function timeoutSignal(milliseconds: number): AbortSignal {
 }
 
 export function throwIfAborted(signal: AbortSignal | undefined): void {
-  if (signal?.aborted) throw signal.reason ?? Object.assign(new Error('it was aborted'), { name: 'AbortError' });
+  if (signal?.aborted) throw reasonOf(signal);
 }
+
+/** In Node 20, the read of a body may never settle if its request is aborted after the last byte has come. */
+export function unlessAborted<Value>(read: Promise<Value>, signal: AbortSignal): Promise<Value> {
+  return new Promise((resolve, reject) => {
+    const abort = () => reject(reasonOf(signal));
+    signal.addEventListener('abort', abort);
+    if (signal.aborted) abort();
+    void read.then(resolve, reject).then(() => signal.removeEventListener('abort', abort));
+  });
+}
+
+const reasonOf = ({ reason }: AbortSignal): unknown =>
+  reason ?? Object.assign(new Error('it was aborted'), { name: 'AbortError' });

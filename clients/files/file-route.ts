@@ -6,7 +6,7 @@ import type { Connection } from '../connection/connection.ts';
 import { probes } from '../connection/documents.ts';
 import { failureOf, parsed, SilenceError } from '../connection/http.ts';
 import { BlockedError, finalErrors, RequestError, raise } from '../connection/request-error.ts';
-import { anySignal } from '../connection/signals.ts';
+import { anySignal, unlessAborted } from '../connection/signals.ts';
 import type { User } from '../connection/users.ts';
 import type { WatchedRequest } from '../connection/watchdog.ts';
 import { joined } from './joined.ts';
@@ -126,16 +126,17 @@ export class FileRoute {
   }
 
   async #exchange({ path, ...init }: FileRequest, watched: WatchedRequest): Promise<FileAnswer> {
+    const signal = anySignal([this.#signal, watched.signal]);
     // V22. The browser's cache would keep a file after the right to read it has ended.
     const response = await this.#connection.fetchAs(this.#user, `attachments/${path}`, {
       ...init,
       cache: 'no-store',
-      signal: anySignal([this.#signal, watched.signal]),
+      signal,
     });
     watched.heard();
     const { ok, status, headers } = response;
     const isFile = ok && !path.startsWith('uploads');
-    const bytes = isFile ? await bytesOf(response, watched) : new Uint8Array();
+    const bytes = isFile ? await bytesOf(response, watched, signal) : new Uint8Array();
     const json = isFile ? undefined : parsed<Record<string, unknown>>(await response.text());
     const failure = () => {
       const error = failureOf(address, response, json);
@@ -145,13 +146,18 @@ export class FileRoute {
   }
 }
 
-async function bytesOf(response: Response, watched: WatchedRequest): Promise<Uint8Array<ArrayBuffer>> {
+async function bytesOf(
+  response: Response,
+  watched: WatchedRequest,
+  signal: AbortSignal,
+): Promise<Uint8Array<ArrayBuffer>> {
   // React Native has no streams.
   const reader = response.body?.getReader?.();
   if (reader === undefined) return new Uint8Array(await response.arrayBuffer());
+  const read = () => unlessAborted(reader.read(), signal);
   const parts: Uint8Array[] = [];
   try {
-    for (let part = await reader.read(); !part.done; part = await reader.read()) {
+    for (let part = await read(); !part.done; part = await read()) {
       watched.heard();
       parts.push(part.value);
     }

@@ -3,7 +3,7 @@ import { parseTunnelEvent, type TunnelRequest } from '../../../common/tunnel-for
 import type { Address } from '../address.ts';
 import { authorizationOf, type Fetch, failureOf, parsed } from '../http.ts';
 import { newKey } from '../random.ts';
-import { anySignal, throwIfAborted } from '../signals.ts';
+import { anySignal, throwIfAborted, unlessAborted } from '../signals.ts';
 
 export interface TunnelRoute {
   readonly fetch: Fetch;
@@ -52,7 +52,7 @@ export async function askTunnel(route: TunnelRoute, request: TunnelRequest, aski
     let events = 0;
     let heardAt = 0;
     let hasPaused = false;
-    await readText(response, (text) => {
+    const read = readText(response, (text) => {
       throwIfAborted(signal);
       hasPaused ||= events === 1 && rest === '' && performance.now() - heardAt > tellingPauseMilliseconds;
       heardAt = performance.now();
@@ -66,6 +66,7 @@ export async function askTunnel(route: TunnelRoute, request: TunnelRequest, aski
         asking.take(name, data);
       }
     });
+    await unlessAborted(read, signal);
     if (events === 0) throw failureOf(route.address, response, parsed(rest));
     return hasPaused;
   } finally {

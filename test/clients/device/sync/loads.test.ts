@@ -131,3 +131,21 @@ it('moves lastSyncedAt on while the sync is idle, and keeps it offline and acros
   expect(client.status.get().lastSyncedAt).toBeGreaterThan(hungAt - 180_000);
   expect(client.status.get().lastSyncedAt).toBeLessThanOrEqual(hungAt);
 });
+
+it('leaves no request behind if the body of an ended load never settles', async () => {
+  const { world, device } = await openWorkspaces(1);
+  let requests = 0;
+  const endless = async (url: string, init: RequestInit) => {
+    requests += 1;
+    const response = await fetch(url, init);
+    if (!String(init.body).includes('TidelineSync')) return response;
+    const bytes = new Uint8Array(await response.arrayBuffer());
+    return new Response(new ReadableStream({ start: (body) => body.enqueue(bytes) }), response);
+  };
+  await device.openTab({ sync: [issues], fetch: endless }).client.synced();
+  requests = 0;
+
+  await world.pass(60_000);
+
+  expect(requests).toBe(0);
+});
