@@ -4,6 +4,7 @@
  */
 import { BadUserInputError, ForbiddenError } from '../common/errors.ts';
 import type { Loss, LossVerdict } from '../common/loss-verdicts.ts';
+import { idsIn } from '../definitions/reference-paths.ts';
 import { documentValue, valueAt } from '../replica/crdt/document.ts';
 import { lacksEdits } from '../replica/crdt/lost-edits.ts';
 import type { Stamp } from '../replica/crdt/stamp.ts';
@@ -11,6 +12,7 @@ import type { LogId, Time } from '../replica/crdt/version.ts';
 import type { Steps } from '../replica/environment/turns.ts';
 import { erasureAt, type OwnersOf, statesOf } from '../replica/erasure/tombstones.ts';
 import { decodeToken, type Token } from '../replica/names/causality-token.ts';
+import { fieldReader } from '../replica/query/filters/fields.ts';
 import { withoutHidden } from '../replica/query/hidden-fields.ts';
 import { momentsOf, type Past, type Recollection } from '../replica/query/past/timeline.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
@@ -20,11 +22,33 @@ import type { Path } from '../replica/values/keypath.ts';
 import { equalValues } from '../replica/values/value.ts';
 import type { View } from '../replica/view.ts';
 import type { Rights } from './rights.ts';
-import { conditionsOf } from './rule-filter.ts';
+import { conditionsOf, type Join, joinsOf } from './rule-filter.ts';
 import { fieldsReadBy, RuleTimeline } from './rule-timeline.ts';
 import { isVisible, maskedIn, sightRules } from './sight.ts';
 import { isTokenOf } from './token-tags.ts';
 import { Verdicts } from './verdicts.ts';
+
+/** Follows a claimed row's references only to documents that the principal sees. Others count as missing. */
+class ClaimVerdicts extends Verdicts {
+  readonly #rights: Rights;
+  readonly #whole: Verdicts;
+
+  constructor(view: View, rights: Rights, whole: Verdicts) {
+    super(view);
+    this.#rights = rights;
+    this.#whole = whole;
+  }
+
+  override holds(join: Join, id: string): boolean {
+    const target = join.kind === 'is' ? this.target(join.collection, id) : undefined;
+    return target !== undefined && isVisible(this.#rights, target, this.#whole) && this.#whole.holds(join, id);
+  }
+}
+
+interface History {
+  readonly past: Past;
+  readonly timeline: RuleTimeline;
+}
 
 /** Serves the rows of one collection, in one request. */
 export class LossJudge implements Disposable {
@@ -39,8 +63,9 @@ export class LossJudge implements Disposable {
   readonly #recollection: Recollection;
   readonly #view: View;
   readonly #verdicts: Verdicts;
-  #past: (Past & Disposable) | undefined;
-  #timeline: RuleTimeline | undefined;
+  readonly #ofClaims: Verdicts;
+  readonly #histories = new Map<string, History>();
+  readonly #pasts: Disposable[] = [];
 
   /** @param token of the rows @throws {BadUserInputError} */
   constructor(replica: Replica, rights: Rights, token: string, ownersOf: OwnersOf) {
@@ -54,6 +79,7 @@ export class LossJudge implements Disposable {
     this.#recollection = replica.recollection;
     this.#view = replica.read();
     this.#verdicts = new Verdicts(this.#view);
+    this.#ofClaims = new ClaimVerdicts(this.#view, rights, this.#verdicts);
   }
 
   *verdictOn(row: StoredDocument): Steps<LossVerdict> {
@@ -62,7 +88,7 @@ export class LossJudge implements Disposable {
     if (stored && this.#sees(stored)) return this.#compared(row, stored);
     const isWithdrawn = yield* stored ? this.#sawDocument(row) : this.#sawRemoval(row);
     if (isWithdrawn) return 'WITHDRAWN';
-    if (this.#sees(row)) return this.#lossOf(row, this.#unreadIn(row));
+    if (isVisible(this.#rights, row, this.#ofClaims)) return this.#lossOf(row, this.#unreadIn(row, this.#ofClaims));
     if (yield* this.#wouldHaveSeen(row)) return 'WITHDRAWN';
     if (!this.#hasSameSight) return 'SUPERSEDED';
     // The documents that gave the right are lost too.
@@ -71,7 +97,7 @@ export class LossJudge implements Disposable {
 
   [Symbol.dispose](): void {
     this.#view.close();
-    this.#past?.[Symbol.dispose]();
+    for (const past of this.#pasts) past[Symbol.dispose]();
   }
 
   /** A lost row has no tombstone if its owner was erased after the restore. X51 tells any writer of an erasure too. */
@@ -102,9 +128,9 @@ export class LossJudge implements Disposable {
     return { hidden: hidden.flatMap((path) => path.slice(0, 1)), owners: this.#ownersOf(row) };
   }
 
-  #unreadIn(document: StoredDocument): readonly Path[] {
+  #unreadIn(document: StoredDocument, verdicts = this.#verdicts): readonly Path[] {
     const { collection } = document;
-    return [...this.#rights.hidden(collection), ...maskedIn(this.#rights.masks(collection), document, this.#verdicts)];
+    return [...this.#rights.hidden(collection), ...maskedIn(this.#rights.masks(collection), document, verdicts)];
   }
 
   #sees(document: StoredDocument): boolean {
@@ -132,21 +158,31 @@ export class LossJudge implements Disposable {
   }
 
   /** L57. `changes` tells the principal of such a document too. */
-  *#sawDocument({ collection, id }: StoredDocument): Steps<boolean> {
+  *#sawDocument({ collection, id }: Pick<StoredDocument, 'collection' | 'id'>): Steps<boolean> {
     const { past, timeline } = yield* this.#historyOf(collection);
     return momentsOf(past, timeline, collection, id).some(({ seen }) => seen !== undefined);
   }
 
-  /** Whether the principal had the right to such a row in this history. */
+  /** Whether the principal had the right to such a row in this history, through documents that the principal saw. */
   *#wouldHaveSeen(row: StoredDocument): Steps<boolean> {
+    const rule = this.#rights.visible(row.collection);
+    for (const join of rule ? joinsOf(rule) : []) {
+      if (join.kind === 'some') return false;
+      for (const id of idsIn(join.path, fieldReader(join.path)(row)))
+        if (!(yield* this.#sawDocument({ collection: join.collection, id }))) return false;
+    }
     const { past, timeline } = yield* this.#historyOf(row.collection);
     return [past.since, ...timeline.turnsOf(row)].some((position) => timeline.holds(row, position));
   }
 
-  *#historyOf(collection: string): Steps<{ readonly past: Past; readonly timeline: RuleTimeline }> {
+  *#historyOf(collection: string): Steps<History> {
+    const known = this.#histories.get(collection);
+    if (known !== undefined) return known;
     const rules = sightRules(this.#rights, collection);
-    this.#past ??= yield* this.#recollection.longestPast(fieldsReadBy(collection, conditionsOf(rules)));
-    this.#timeline ??= yield* RuleTimeline.over(this.#past, rules);
-    return { past: this.#past, timeline: this.#timeline };
+    const past = yield* this.#recollection.longestPast(fieldsReadBy(collection, conditionsOf(rules)));
+    this.#pasts.push(past);
+    const history = { past, timeline: yield* RuleTimeline.over(past, rules) };
+    this.#histories.set(collection, history);
+    return history;
   }
 }

@@ -261,6 +261,18 @@ it('V53: says the same of hidden, secretly removed and unknown documents', async
   expect(await ask({ title: 'no id' })).toBe('BAD_USER_INPUT');
 });
 
+it('V53: tells nothing of a hidden document behind a claimed reference', async () => {
+  await using world = await World.open();
+  const { site, server, device, client } = await openApp(world);
+  await site.deploy({ collections: release('rule behind reference') });
+  const rows = ['north', 'south', 'unknown'].map((team) => ({ _id: 'claimed', team }));
+  const variables = { collection: 'tasks', token: client.basedOn().split('.')[0], rows };
+
+  const { data } = await server.ask(lossDocument, variables, bearer(device.token ?? ''));
+
+  expect(data).toMatchObject({ viewer: { lossVerdicts: [{ hidden: [] }, 'SUPERSEDED', 'SUPERSEDED'] } });
+});
+
 it('V51: keeps the rows through a kill before the verdict, and shows them in each tab until one dismisses them', async () => {
   await using world = await World.open();
   const { proxy, device, tab, put, restore, stored } = await openApp(world);
