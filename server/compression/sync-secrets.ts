@@ -90,6 +90,7 @@ export class SyncSecrets {
   #row(row: unknown, { names, mayHoldFiles }: Guarded): string {
     return this.#object(row, (value, key) => {
       if (key === 'patch') return this.#list(value, (step) => this.#step(step, names));
+      if (key === 'conflicts') return this.#list(value, (conflict) => this.#conflict(conflict, names));
       const isOpen = key === 'value' || key === '_id' || (key === 'attachments' && !mayHoldFiles);
       return isOpen ? this.#without(names, value) : this.#secret(value);
     });
@@ -98,6 +99,13 @@ export class SyncSecrets {
   #step(step: unknown, names: Guarded['names']): string {
     const isOpen = isObject(step) && ![step.path, step.from].flatMap(keysIn).some((key) => names.has(key));
     return isOpen ? this.#object(step, (value) => this.#without(names, value)) : this.#secret(step);
+  }
+
+  #conflict(conflict: unknown, names: Guarded['names']): string {
+    const path = isObject(conflict) ? conflict.path : undefined;
+    // Other keypaths have escapes, which may hide a name.
+    const isOpen = typeof path === 'string' && /^[\w.]+$/.test(path) && !path.split('.').some((key) => names.has(key));
+    return isOpen ? this.#without(names, conflict) : this.#secret(conflict);
   }
 
   #other(value: unknown): string {

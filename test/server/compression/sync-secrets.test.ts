@@ -83,7 +83,11 @@ it('V47: leaves out guarded values in patches, conflicts, digests and the record
     { op: 'remove', path: '/holder/born/SECRET' },
     { op: 'add', path: '/holder', value: { born: 'SECRET' } },
   ];
-  const conflicts = [{ path: 'pin', shown: { value: 'SECRET' } }];
+  const conflicts = [
+    { path: 'pin', shown: { value: 'SECRET' } },
+    { path: 'holder.born', shown: { value: 'SECRET' } },
+    { path: 'holder', retained: [{ value: { born: 'SECRET', name: 'RETAINED' } }] },
+  ];
   const change = {
     scope: 'cards',
     dropped: 'SECRET',
@@ -93,7 +97,7 @@ it('V47: leaves out guarded values in patches, conflicts, digests and the record
   const { event, compressed } = await firstFrame(syncOf('changes'), cards, change);
 
   expect(event.changes).toEqual([change]);
-  expect(compressed).toContain('OPEN');
+  expect(compressed).toMatch(/OPEN.*RETAINED/);
   expect(compressed).not.toContain('SECRET');
 });
 
