@@ -87,11 +87,12 @@ export class HandBack {
   }
 
   #sendAsVisitor(status: Status, signal: AbortSignal): void {
-    const { outbox } = this.#session.queue;
+    const { outbox, customMutations } = this.#session.queue;
     const store = this.#visitorWrites;
     // V4. Another tab may still show the visitor's rows.
     store.companion = { names: basisKeys, change: (found) => new ConfirmedCopy().noteSending(found) };
     const queue = new OperationQueue({
+      customMutations,
       outbox,
       store,
       status,

@@ -59,6 +59,7 @@ export interface OperationQueueOptions {
   readonly store: WriteStore;
   readonly user: User;
   readonly status: Status;
+  readonly customMutations: ReadonlySet<string>;
   isLeader(): boolean;
   shownVersion(): string;
   /** `answers` has a further one. */
@@ -78,6 +79,7 @@ export class OperationQueue implements WriteSource {
   lastAnswer: LastAnswer | undefined;
   uploads: Uploads | undefined;
   readonly creations: Creations;
+  readonly customMutations: ReadonlySet<string>;
   readonly #answered: () => void;
   readonly #status: Status;
   /** The keys of the stored operations that are known to have arrived. */
@@ -88,13 +90,23 @@ export class OperationQueue implements WriteSource {
   #batchLength: number = syncLimits.batchedOperations;
   readonly #batchSize = new BatchSize();
 
-  constructor({ outbox, store, user, status, isLeader, shownVersion, answered }: OperationQueueOptions) {
+  constructor({
+    outbox,
+    store,
+    user,
+    status,
+    customMutations,
+    isLeader,
+    shownVersion,
+    answered,
+  }: OperationQueueOptions) {
     this.name = `operations of ${user}`;
     this.outbox = outbox;
     this.store = store;
     this.isReady = isLeader;
     this.after = shownVersion;
     this.#answered = answered;
+    this.customMutations = customMutations;
     this.user = user;
     this.#status = status.part();
     this.creations = new Creations(store);
@@ -128,6 +140,12 @@ export class OperationQueue implements WriteSource {
 
   isAside(write: OutboxWrite): boolean {
     return this.uploads?.isAside(write) ?? false;
+  }
+
+  /** A custom resolver may wait for another service, which a repetition would call again. */
+  isPrompt(write: OutboxWrite): boolean {
+    const words = operationIn(write).query.split(/\W+/);
+    return !words.some((word) => this.customMutations.has(word));
   }
 
   waiting(user: User | null, error: RequestError | undefined): void {
@@ -229,6 +247,7 @@ export class OperationQueue implements WriteSource {
   async #post(writes: readonly OutboxWrite[], signal: AbortSignal): Promise<readonly BatchAnswer[]> {
     const { connection, token, clock } = this.outbox;
     const bodies = writes.map((write) => this.bodyOf(write));
+    const isPrompt = writes.every((write) => this.isPrompt(write));
     const sentAt = performance.now();
     try {
       const options = {
@@ -237,8 +256,8 @@ export class OperationQueue implements WriteSource {
         token,
         member: '0',
         failed: raise,
-        isPrompt: true,
-        mostMilliseconds: longestBatchMilliseconds,
+        isPrompt,
+        mostMilliseconds: isPrompt ? longestBatchMilliseconds : undefined,
       };
       const { data } = await connection.post<readonly BatchAnswer[]>('', bodies, options);
       this.#batchSize.answered(bytesOf(writes), sentAt, performance.now());

@@ -96,6 +96,7 @@ export class Session {
       store,
       user,
       status,
+      customMutations: new Set(Object.keys(options.optimistic)),
       answered: () => this.#check(),
       shownVersion: () => this.shown.basedOn,
       isLeader: () => this.#tabs.isLeader,

@@ -53,6 +53,8 @@ export interface DeliveryOptions {
   readonly blockage: Blockage;
   /** A24. Notes the client of an attempt. @returns its `causality.seen` */
   seen(client: string): object | undefined;
+  /** @see WriteSource.isPrompt */
+  readonly isPrompt?: boolean | undefined;
   /** @see WriteSource.after */
   readonly after?: (() => string) | undefined;
   /** Is called before each attempt. @returns undefined if the turn is over */
@@ -215,7 +217,7 @@ export class Delivery {
       const { token, data: answer } = await connection.post(path, json, {
         ...keyed,
         member,
-        isPrompt: isOperation(request),
+        isPrompt: options.isPrompt,
         user,
         signal,
         waiting,

@@ -1,4 +1,5 @@
 /** Sends the writes of one user, one after the other. Each tab has a sender, and a lease decides who sends a write. */
+import { lineLimits } from '../../common/limits/lines.ts';
 import { utf8Length } from '../../common/utf8.ts';
 import { Blockage } from '../connection/blockage.ts';
 import type { Connection } from '../connection/connection.ts';
@@ -40,8 +41,6 @@ export interface SenderHost {
  * that sends an open source may be in its longest pause. Any other source may be about to be opened.
  */
 const patience = { open: 20_000, other: 5_000 };
-
-const graceMilliseconds = 2_000;
 
 /** Deferred writes have already waited through the shorter pauses. */
 const firstRound = 3;
@@ -124,6 +123,14 @@ export class Sender {
     return write && !this.#host.isHeld(write) ? write : undefined;
   }
 
+  /** The server may still be running the next operation of a batch. */
+  get #graceMilliseconds(): number {
+    const [next] = this.#due();
+    const source = [...this.#host.sources].find(({ name }) => name === next?.source);
+    const mayBeSlow = next?.state === 'sent' && source?.isPrompt?.(next) === false;
+    return mayBeSlow ? lineLimits.answerMilliseconds : lineLimits.quietMilliseconds;
+  }
+
   async #step(write: OutboxWrite): Promise<void> {
     const [host, ended] = [this.#host, new AbortController()];
     const [canSend, leased] = [host.canSend(write), leasedFor(write, host.tab, Date.now())];
@@ -136,7 +143,7 @@ export class Sender {
       if (isOver && isSending && isOperation(write.request) && this.#endedCount !== endedCount) {
         endedCount = this.#endedCount;
         clearTimeout(grace);
-        grace = setTimeout(() => ended.abort(), graceMilliseconds);
+        grace = setTimeout(() => ended.abort(), this.#graceMilliseconds);
       }
       if ((isOver && grace === undefined) || host.canSend(write) !== canSend) ended.abort();
     };
@@ -169,7 +176,8 @@ export class Sender {
       signal,
       due: (most) => this.#runOf(write, most),
       post: async (late, isJoined) => {
-        const options = { ...this.#deliveryOptions(write, signal), after: source?.after };
+        const isPrompt = source?.isPrompt?.(write);
+        const options = { ...this.#deliveryOptions(write, signal), after: source?.after, isPrompt };
         const verdict = await new Delivery(write, late, options).run(isJoined);
         if (verdict?.kind === 'refused' && (await this.#findsOlder(write))) return undefined;
         if (verdict?.kind !== 'accepted') return verdict;

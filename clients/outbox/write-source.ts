@@ -23,6 +23,8 @@ export interface WriteSource {
   replaces?(placeholder: OutboxWrite): boolean;
   /** V23. Whether a write lets later ones pass for now. Call `Outbox.wake` when that changes. */
   isAside?(write: OutboxWrite): boolean;
+  /** W50. Whether the server answers this write at once, so that a short silence may lead to a repetition. */
+  isPrompt?(write: OutboxWrite): boolean;
   /** V9. The version that a replica must have before it takes a write of this source. */
   readonly after?: () => string;
   /** All writes of a user that are left are deferred, or wait for those. */
