@@ -2,6 +2,7 @@
 import { bulkType } from '../../common/bulk-format.ts';
 import { bulkLimits } from '../../common/limits/bulk.ts';
 import { lineLimits } from '../../common/limits/lines.ts';
+import { memoized } from '../../common/memoized.ts';
 import { utf8Length } from '../../common/utf8.ts';
 import type { Address } from './address.ts';
 import { BulkReader, type NextChunk } from './bulk-reader.ts';
@@ -35,7 +36,7 @@ export type BulkOutcome = 'ended' | 'unavailable';
 
 export type TakeData<Data> = (data: Data) => void | Promise<void>;
 
-interface BulkParts {
+export interface BulkParts {
   readonly endpoint: Endpoint;
   readonly users: Users;
   readonly rateLimit: RateLimit;
@@ -83,7 +84,10 @@ class Attempt implements Transfer {
   }
 }
 
-export class Bulk {
+/** The loads of a connection share what they learn of its line. */
+export const bulkOf = memoized((connection: { readonly bulkParts: BulkParts }) => new Bulk(connection.bulkParts));
+
+class Bulk {
   readonly #parts: BulkParts;
   #responseBytes = firstResponseBytes();
   #stalls = 0;

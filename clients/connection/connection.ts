@@ -6,7 +6,7 @@
 
 import { lineLimits } from '../../common/limits/lines.ts';
 import { addressOf } from './address.ts';
-import { Bulk, type BulkOperation, type BulkOptions, type BulkOutcome, type TakeData } from './bulk.ts';
+import type { BulkParts } from './bulk.ts';
 import { clockOf } from './device-clock.ts';
 import { naming, type Query } from './documents.ts';
 import { Endpoint } from './endpoint.ts';
@@ -79,7 +79,6 @@ export class Connection {
   readonly #endpoint: Endpoint;
   readonly #users: Users;
   readonly #subscriptions: Subscriptions;
-  readonly #bulk: Bulk;
   #lifetime = new AbortController();
 
   constructor(options: ConnectionOptions) {
@@ -93,13 +92,6 @@ export class Connection {
         this.#subscriptions.closeSocket();
       },
       steady: (claims) => this.#subscriptions.useClaims(claims),
-    });
-    this.#bulk = new Bulk({
-      endpoint: this.#endpoint,
-      users: this.#users,
-      rateLimit: this.#rateLimit,
-      reachability: this.#reachability,
-      fetch: this.fetch,
     });
     this.#subscriptions = new Subscriptions({
       endpoint: this.#endpoint,
@@ -289,9 +281,15 @@ export class Connection {
     return this.#subscriptions.follow(query, variables, next, signal, options);
   }
 
-  /** @see Bulk.run */
-  bulk<Data>(operation: BulkOperation, next: TakeData<Data>, options: BulkOptions): Promise<BulkOutcome> {
-    return this.#bulk.run(operation, next, options);
+  /** Only a device makes bulk requests, so other pages bundle no inflater. */
+  get bulkParts(): BulkParts {
+    return {
+      endpoint: this.#endpoint,
+      users: this.#users,
+      rateLimit: this.#rateLimit,
+      reachability: this.#reachability,
+      fetch: this.fetch,
+    };
   }
 
   /** @see Subscriptions.shown */

@@ -2,6 +2,7 @@
  * Makes the attempts of one run, until its signal ends them.
  * V34. A load takes a compressed request of its own. It takes the socket only where such requests do not pass.
  */
+import { bulkOf } from '../connection/bulk.ts';
 import type { Connection } from '../connection/connection.ts';
 import { probes } from '../connection/documents.ts';
 import { pause } from '../connection/pause.ts';
@@ -75,7 +76,7 @@ async function overHttp(run: SyncRun, refusals: Refusals): Promise<'advanced' | 
     return take(sync);
   };
   try {
-    const outcome = await connection.bulk({ ...request, extensions }, next, { user, signal, waiting });
+    const outcome = await bulkOf(connection).run({ ...request, extensions }, next, { user, signal, waiting });
     if (outcome === 'unavailable') return outcome;
     if (!hasAdvanced) run.lost(undefined);
   } catch (error) {

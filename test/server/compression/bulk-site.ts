@@ -1,5 +1,6 @@
 /** A site in the world with notes, and a connection that loads them in bulk. */
 import { createHash } from 'node:crypto';
+import { bulkOf } from '../../../clients/connection/bulk.ts';
 import { Connection } from '../../../clients/connection/connection.ts';
 import type { Fetch } from '../../../clients/connection/http.ts';
 import { modeDocument } from '../../../common/sync-documents.ts';
@@ -75,7 +76,9 @@ export class Load {
       this.#isWhole = !sync.hasMore;
     };
     const { lifetime: signal } = this.#connection;
-    const outcome = await this.#connection.bulk({ query: modeDocument, variables, extensions }, take, { signal });
+    const outcome = await bulkOf(this.#connection).run({ query: modeDocument, variables, extensions }, take, {
+      signal,
+    });
     return this.#isWhole ? 'whole' : outcome;
   }
 
