@@ -90,7 +90,7 @@ export class LossJudge implements Disposable {
     if (isWithdrawn) return 'WITHDRAWN';
     if (isVisible(this.#rights, row, this.#ofClaims)) return this.#lossOf(row, this.#unreadIn(row, this.#ofClaims));
     if (yield* this.#wouldHaveSeen(row)) return 'WITHDRAWN';
-    if (!this.#hasSameSight) return 'SUPERSEDED';
+    if (!this.#hasSameSight) return 'WITHHELD';
     // The documents that gave the right are lost too.
     return this.#lossOf(row, []);
   }

@@ -10,7 +10,8 @@ export interface Loss {
 }
 
 /**
- * `SAME`: the site has just this row. `SUPERSEDED`: later writes, or other rights, explain the difference.
+ * `SAME`: the site has or had just this row. `SUPERSEDED`: later writes explain the difference.
  * `WITHDRAWN`: the document was removed or hidden after the loss.
+ * `WITHHELD`: changed rules do not admit the row, so the user may not know whether the site has it.
  */
-export type LossVerdict = Loss | 'SAME' | 'SUPERSEDED' | 'WITHDRAWN' | 'ERASED';
+export type LossVerdict = Loss | 'SAME' | 'SUPERSEDED' | 'WITHDRAWN' | 'WITHHELD' | 'ERASED';

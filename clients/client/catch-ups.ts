@@ -58,6 +58,7 @@ export class CatchUps {
   /** Resolves once this tab's socket has had all events and patches up to now, and up to a token. */
   async flush(after: string | undefined, signal: AbortSignal): Promise<void> {
     const seen = new AbortController();
+    void this.#options.connection.watchdog.expectMessage(seen.signal);
     await this.probe(after, () => seen.abort(), anySignal([signal, this.#options.signal, seen.signal]));
     seen.abort();
   }

@@ -5,8 +5,10 @@
 
 import { syncLimits } from '../../common/limits/devices.ts';
 import { sha256Hex } from '../../common/sha256.ts';
+import { decodeToken } from '../../replica/names/causality-token.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';
 import { idempotencyKeyOf, isJudged, type OutboxWrite } from '../outbox/outbox-write.ts';
+import { inOrder } from '../outbox/write-queue.ts';
 import type { OperationQueue } from './operation-queue.ts';
 
 export interface Inclusion {
@@ -20,15 +22,28 @@ const holdMilliseconds = 2_000;
 
 const digestOf = (salt: string | null, key: string) => sha256Hex(JSON.stringify([salt, key, 0])).slice(0, 32);
 
+const keysOf = (writes: readonly OutboxWrite[]) => new Set(writes.map(({ key }) => key));
+
 const expiredProblem = 'the server no longer knows whether this write arrived: look at the data before you retry';
+
+/**
+ * V39. Whether a version lacks an accepted operation whose key it does not name. A linked site has other keys, and
+ * a site that has forgotten a key still has the operation while it keeps the same log.
+ */
+function lacks(version: string, { acceptedAt }: OutboxWrite, isExpired: boolean): boolean {
+  if (acceptedAt === undefined) return false;
+  const accepted = decodeToken(acceptedAt, 'acceptedAt');
+  const shown = decodeToken(version, 'version');
+  return accepted.spoke?.name === shown.spoke?.name && (!isExpired || accepted.log !== shown.log);
+}
 
 export class Inclusions {
   readonly #queue: OperationQueue;
   #salt: string | null = null;
   #digests = new WeakMap<OutboxWrite, string>();
   #asked: ReadonlySet<string> = new Set();
-  /** The server waits for these, so its first version has them even if it has forgotten their keys. */
-  #awaited: readonly string[] = [];
+  /** The accepted operations in their order. The server waits for the last before its first version. */
+  #awaited: readonly OutboxWrite[] = [];
   #hold = holdMilliseconds;
   #release = () => {};
 
@@ -50,10 +65,10 @@ export class Inclusions {
       release();
     };
     this.#asked = new Set(sent.map(idempotencyKeyOf));
-    this.#awaited = sent.filter(({ state }) => state === 'accepted').map(({ key }) => key);
-    const atLeast = this.#awaited.length > 0 ? outbox.token : undefined;
-    const unanswered = sent.filter(({ state }) => state !== 'accepted');
-    const keys = unanswered.map((write) => ({ key: idempotencyKeyOf(write), since: write.since }));
+    this.#awaited = sent.filter(({ state }) => state === 'accepted').sort(inOrder);
+    const last = this.#awaited.at(-1);
+    const atLeast = last && (last.acceptedAt ?? outbox.token);
+    const keys = sent.map((write) => ({ key: idempotencyKeyOf(write), since: write.since }));
     return { client: store.client, atLeast, sent: keys };
   }
 
@@ -78,14 +93,26 @@ export class Inclusions {
 
   /** @returns the keys of the operations that a whole version adds */
   take({ included, expired, version }: Inclusion): readonly string[] {
-    const [shown, awaited] = [this.#named(included), this.#awaited];
-    this.#awaited = [];
-    for (const write of this.#named(expired)) {
+    const shown = this.#named(included);
+    const forgotten = this.#named(expired);
+    for (const write of forgotten) {
       const error = new RequestError(finalErrors('IDEMPOTENCY_EXPIRED', expiredProblem));
       if (!isJudged(write)) this.#queue.refuse(write, error);
     }
     for (const write of shown) this.#queue.arrived(write, version);
-    return [...awaited, ...shown.map(({ key }) => key)];
+    const shownKeys = keysOf(shown);
+    return [...this.#takeUnnamed(version, shownKeys, keysOf(forgotten)), ...shownKeys];
+  }
+
+  /** @returns the keys of the awaited operations that a version has although it does not name them */
+  #takeUnnamed(version: string, shown: ReadonlySet<string>, expired: ReadonlySet<string>): ReadonlySet<string> {
+    const last = this.#awaited.at(-1);
+    const unnamed = this.#awaited.filter(({ key }) => !shown.has(key));
+    const lacking = new Set(unnamed.filter((write) => lacks(version, write, expired.has(write.key))));
+    this.#awaited = [];
+    // An earlier operation may only be late. It stays accepted, so the sync opens again and waits for it.
+    if (last && lacking.has(last)) this.#queue.handBackLost([...lacking]);
+    return keysOf(unnamed.filter((write) => !lacking.has(write)));
   }
 
   #sent(): readonly OutboxWrite[] {

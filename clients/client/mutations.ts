@@ -15,6 +15,7 @@ import type { WriteChanges } from '../outbox/write-store.ts';
 import { Cancellations, receiptOfCancelled } from './cancellations.ts';
 import { withoutErased } from './erased-operation.ts';
 import { fileIdsOf, operationIn } from './operation-queue.ts';
+import { overdueCode } from './overdue.ts';
 import { type ClientRequest, failure, requestOf, resultFrom } from './requests.ts';
 import { askServer, haveArrived, isOnline, patienceMilliseconds, tokenIn, whileOnline } from './server-operations.ts';
 import type { Session } from './session.ts';
@@ -40,9 +41,11 @@ const withId = (result: Result, { key }: OutboxWrite): Result => ({
   extensions: { ...result.extensions, id: key },
 });
 
-/** W53. The tabs that do not send learn of a blockage from the operation. */
+const blockageCodes: ReadonlySet<unknown> = new Set(['REQUEST_BLOCKED', overdueCode]);
+
+/** W53, W57. The tabs that do not send learn of a blockage from the operation. */
 const blockageOf = ({ lastErrors }: OutboxWrite) =>
-  lastErrors?.[0]?.extensions?.code === 'REQUEST_BLOCKED' ? lastErrors : undefined;
+  blockageCodes.has(lastErrors?.[0]?.extensions?.code) ? lastErrors : undefined;
 
 interface Making {
   readonly basedOn?: string | undefined;

@@ -14,10 +14,11 @@ import type { User } from '../connection/users.ts';
 import { bodyOf } from '../outbox/delivery.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 import { type Causality, idempotencyKeyOf, type OutboxWrite, operationRequest } from '../outbox/outbox-write.ts';
-import { claimed, judged, type Verdict } from '../outbox/transitions.ts';
+import { claimed, judged, lostBySite, type Verdict } from '../outbox/transitions.ts';
 import type { Turn, WriteSource } from '../outbox/write-source.ts';
 import type { LastAnswer, WriteStore } from '../outbox/write-store.ts';
 import { Creations } from './creations.ts';
+import { whenOverdue } from './overdue.ts';
 import type { RequestBody } from './requests.ts';
 
 export interface OperationBody extends RequestBody {
@@ -176,7 +177,17 @@ export class OperationQueue implements WriteSource {
     this.store.put([judged(write, { kind: 'refused', error }) ?? write]);
   }
 
+  /** V39. */
+  handBackLost(lost: readonly OutboxWrite[]): void {
+    void this.store.update(keysOf(lost), (writes) => byKey(writes.map(lostBySite)));
+  }
+
   async send(turn: Turn): Promise<Verdict | undefined> {
+    const stop = whenOverdue(this.outbox.connection, (error) => this.waiting(this.user, error));
+    return await this.#send(turn).finally(stop);
+  }
+
+  async #send(turn: Turn): Promise<Verdict | undefined> {
     const { write, signal } = turn;
     this.#turnKey = write.key;
     // The tab that has seen the refusal may have ended.
@@ -231,8 +242,10 @@ export class OperationQueue implements WriteSource {
     const claims = await store.update(keysOf(batch), (writes) => byKey(leading(writes, claim)));
     const sent = [...claims.values()].filter((write) => write !== undefined);
     const answers = sent.length === 0 ? [] : await this.#post(sent, signal);
+    const tokensByKey = new Map<string, string | undefined>();
     const taken = leading(sent, (write, place) => {
       const token = answers[place]?.extensions?.causality?.token;
+      tokensByKey.set(write.key, token);
       if (token !== undefined) this.arrived(write, token, answers[place]);
       return token === undefined ? undefined : write;
     });
@@ -240,7 +253,7 @@ export class OperationQueue implements WriteSource {
     if (this.#failedKey === undefined)
       this.#batchLength = Math.min(shortBatch * this.#batchLength, syncLimits.batchedOperations);
     else if (batch.length > shortBatch) this.#batchLength = shortBatch;
-    const accept = (write: OutboxWrite) => judged(write, { kind: 'accepted', token: undefined });
+    const accept = (write: OutboxWrite) => judged(write, { kind: 'accepted', token: tokensByKey.get(write.key) });
     await store.update(keysOf(taken), (writes) => byKey(leading(writes, accept)), { answer: this.lastAnswer });
   }
 

@@ -5,6 +5,7 @@ import { RequestError, raise } from '../connection/request-error.ts';
 import { sleep } from '../connection/retry-after.ts';
 import { anySignal, timeoutSignal } from '../connection/signals.ts';
 import type { OutboxWrite } from '../outbox/outbox-write.ts';
+import { overdueCode } from './overdue.ts';
 import { resultFrom } from './requests.ts';
 import type { Session } from './session.ts';
 import type { Result } from './types.ts';
@@ -41,8 +42,10 @@ const hasHeard = ({ connection }: Session, milliseconds: number): boolean =>
 export async function whileOnline(session: Session, holds: () => boolean): Promise<boolean> {
   const { status, watchdog } = session.connection;
   for (let waited = 0; waited < patienceMilliseconds && !holds(); ) {
+    const { error } = status.get();
+    const isFailing = error !== undefined && error.code !== overdueCode;
     // The upload has its own probes.
-    const isUploading = watchdog.uploadMilliseconds > probeMilliseconds && status.get().error === undefined;
+    const isUploading = watchdog.uploadMilliseconds > probeMilliseconds && !isFailing;
     const isKnown = (waited === 0 || isUploading) && status.get().isConnected;
     const online = isKnown || isOnline(session);
     const held = session.until(holds, timeoutSignal(probeMilliseconds));

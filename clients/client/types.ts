@@ -66,6 +66,8 @@ export interface LostRows {
   readonly id: string;
   readonly collection: string;
   readonly rows: readonly LostRow[];
+  /** How many further rows may be lost. The user may no longer read them, so the device has dropped them. */
+  readonly withheld: number;
   /** The ids of the rows' files. The device keeps those that it has, for `client.files.get` and for mutations. */
   readonly files: readonly string[];
   readonly dismiss: () => Promise<void>;

@@ -63,6 +63,11 @@ export class Blockage {
     this.#subject = subject;
   }
 
+  /** Whether no control has failed since the last round began. */
+  get mayFailAlone(): boolean {
+    return this.isSuspected || !this.#hasFailedControl;
+  }
+
   /** @returns a final error if the request is blocked */
   verdict(): RequestError | undefined {
     const evidence = this.#evidence;

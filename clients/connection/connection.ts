@@ -10,7 +10,16 @@ import type { BulkParts } from './bulk.ts';
 import { clockOf } from './device-clock.ts';
 import { naming, type Query } from './documents.ts';
 import { Endpoint } from './endpoint.ts';
-import { type Answer, authorizationOf, type Fetch, failureOf, parsed, post, SilenceError } from './http.ts';
+import {
+  type Answer,
+  authorizationOf,
+  type Exchange,
+  type Fetch,
+  failureOf,
+  parsed,
+  post,
+  SilenceError,
+} from './http.ts';
 import { jsonFieldsOf } from './json.ts';
 import { pause } from './pause.ts';
 import { newKey } from './random.ts';
@@ -44,7 +53,10 @@ export interface ConnectionOptions {
   readonly fetch?: Fetch | undefined;
 }
 
-export interface RequestOptions extends Patient, Pick<Expectation, 'isPrompt' | 'mostMilliseconds'> {
+export interface RequestOptions
+  extends Patient,
+    Pick<Expectation, 'isPrompt' | 'mostMilliseconds'>,
+    Pick<Exchange, 'failsAlone'> {
   /** The `Idempotency-Key` of a mutation, if it may be sent again later; by default, each request has its own. */
   readonly idempotencyKey?: string;
   /** Gives the stamp from before the first attempt with this key. Called for each attempt, after `ready`. */
@@ -220,7 +232,8 @@ export class Connection {
           };
           isSent = true;
           const expectation = { stalls, isPrompt, mostMilliseconds };
-          return await this.#endpoint.exchange<Data>({ url, body, accessToken, headers, signal, member, expectation });
+          const request = { url, body, accessToken, headers, signal, member, expectation };
+          return await this.#endpoint.exchange<Data>({ ...request, failsAlone: options.failsAlone });
         }
       } catch (error) {
         throwIfAborted(signal);

@@ -39,6 +39,8 @@ export interface Exchange extends Post {
   /** A member that Tideline's answer has, if that is known. */
   readonly member?: string | undefined;
   readonly expectation: Expectation;
+  /** W53. Whether other requests pass, so that a failure of this request says nothing about the line. */
+  readonly failsAlone?: (() => boolean) | undefined;
 }
 
 /** A request has ended after seconds without a byte. */
@@ -106,7 +108,7 @@ export async function exchange<Data>(
     ended();
     watched.end();
     if (isTideline) reachability.answered();
-    else if (!request.signal?.aborted) reachability.lost();
+    else if (!request.signal?.aborted && !request.failsAlone?.()) reachability.lost();
   }
 }
 

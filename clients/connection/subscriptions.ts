@@ -65,7 +65,7 @@ export class Subscriptions {
     this.#endpoint = options.endpoint;
     this.#users = options.users;
     this.#dialer = new Dialer(options);
-    // W47. A dead spot that has swallowed a request has probably swallowed the wire, too.
+    // W47. A dead spot that has swallowed an answer has probably swallowed the wire, too.
     options.endpoint.watchdog.stalls.subscribe(() => this.#socket?.check());
   }
 

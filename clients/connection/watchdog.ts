@@ -60,7 +60,7 @@ export class WatchedRequest {
 export class Watchdog {
   /** When a request or a probe last got bytes. */
   heardAt = Number.NEGATIVE_INFINITY;
-  /** Counts the stalled requests. Other connections may have died with them. */
+  /** Counts the stalled requests and waits. Other connections may have died with them. */
   readonly stalls = new WritableStore(0);
   readonly #prober: Prober;
   readonly #lost: () => void;
@@ -103,6 +103,14 @@ export class Watchdog {
       if (request.hasStalled) this.stalls.set(this.stalls.get() + 1);
     });
     return request;
+  }
+
+  /** W47. The caller waits for a message on a wire until the signal ends. Silence of an idle line counts as a stall. */
+  async expectMessage(signal: AbortSignal): Promise<void> {
+    const since = performance.now();
+    await sleep(since + quietMilliseconds, signal);
+    const isSilent = this.#aliveAt <= since && this.#requests.size === 0;
+    if (isSilent && !signal.aborted) this.stalls.set(this.stalls.get() + 1);
   }
 
   /** Waits until no byte has come for longer than a busy line explains. @returns false if the signal ends first */

@@ -168,6 +168,8 @@ export class Delivery {
     const waiting: Waiting = (error, attempt) => {
       // The blockage reports the same failure, with the right remedy.
       if (blockage?.isSuspected && error instanceof BlockedError) return;
+      // The address has just worked, so the controls decide whether it is to blame.
+      if (client !== '' && blockage?.mayFailAlone && error.code === 'NOT_FOUND') return;
       late?.waiting(error, attempt);
       options.waiting(error, attempt);
     };
@@ -218,6 +220,7 @@ export class Delivery {
         ...keyed,
         member,
         isPrompt: options.isPrompt,
+        failsAlone: () => blockage?.isSuspected === true,
         user,
         signal,
         waiting,

@@ -89,6 +89,8 @@ export interface OutboxWrite {
   readonly generation?: number;
   /** W18. The idempotency stamp from before its first attempt. */
   readonly since?: string | undefined;
+  /** V39. The causality token of an accepted operation. Release 0697735b stored none. */
+  readonly acceptedAt?: string | undefined;
   /** Of the last time that it was deferred. */
   readonly deferral?: Deferral | undefined;
   readonly errors?: readonly GraphQLAnswerError[] | undefined;

@@ -63,13 +63,23 @@ export function judged(write: OutboxWrite, verdict: Verdict): OutboxWrite | unde
   // The source of a placeholder knows whether further edits wait, and keeps refusals itself.
   if (write.request === undefined && verdict.kind !== 'deferred')
     return { ...write, state: 'queued', deferral: undefined, errors: undefined };
-  if (verdict.kind === 'accepted')
-    return isOperation(write.request) ? { ...write, state: 'accepted', errors: undefined } : undefined;
+  if (verdict.kind === 'accepted') {
+    const acceptedAt = verdict.token ?? write.acceptedAt;
+    return isOperation(write.request) ? { ...write, state: 'accepted', acceptedAt, errors: undefined } : undefined;
+  }
   if (isJudged(write)) return write;
   const deferral = verdict.kind === 'deferred' ? verdict.deferral : undefined;
   const kept = verdict.kind === 'refused' ? withoutErasedRows(write, verdict.error) : write;
   return { ...kept, state: verdict.kind, lease: undefined, deferral, errors: verdict.error?.errors };
 }
+
+const lossErrors = finalErrors(
+  'IDEMPOTENCY_EXPIRED',
+  'the site had accepted this mutation and no longer knows it, as after a restore: look at the data before you retry',
+);
+
+/** V39. A replica that is cut off may still have the operation, so the code is that of an open outcome. */
+export const lostBySite = (write: OutboxWrite): OutboxWrite => ({ ...write, state: 'refused', errors: lossErrors });
 
 export const cancellationErrors = finalErrors('CANCELLED', 'the app has cancelled this mutation');
 

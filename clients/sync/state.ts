@@ -30,6 +30,8 @@ export interface Whole {
   readonly token: string | undefined;
   /** The causality token; undefined until this reader has had a whole version. */
   readonly version?: string;
+  /** V9. The token that the device has given up. */
+  readonly lostToken?: string | undefined;
 }
 
 export interface SyncState {
@@ -78,6 +80,12 @@ export const needsSocket = ({ phase, run: main }: SyncState, run: number): boole
 
 export const tracksOf = (state: SyncState, run: number): readonly Track[] =>
   state.tracks.filter(({ lane }) => lane === (run === state.run ? 'main' : run));
+
+/** V51. The server does not get a token that the device has given up, so the device marks the scopes itself. */
+export function lossMarksOf({ whole, isFormerServer }: SyncState): readonly ScopeChange[] {
+  const [lostToken] = whole.lostToken?.split('~') ?? [];
+  return lostToken && !isFormerServer ? whole.scopes.map(({ key }) => ({ scope: key, lostToken })) : [];
+}
 
 export const sideRunsOf = ({ tracks }: SyncState): ReadonlySet<number> =>
   new Set(tracks.map(({ lane }) => lane).filter((lane) => typeof lane === 'number'));

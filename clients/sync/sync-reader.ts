@@ -15,6 +15,7 @@ import {
   isOpen,
   isVersionLost,
   loadingOf,
+  lossMarksOf,
   needsSocket,
   runsOf,
   type SyncEvent,
@@ -277,7 +278,7 @@ export class SyncReader {
     const { inclusions, next } = this.#options;
     const { token, version } = event;
     const tracks = tracksOf(state, state.run);
-    const changes = tracks.flatMap(({ pieces }) => changesIn(pieces));
+    const changes = tracks.flatMap(({ pieces }) => changesIn(pieces)).concat(lossMarksOf(state));
     const scopes = tracks.map(({ scope }) => scope);
     const advanced = transitions.advanced(state, state.run, event);
     const included = inclusions.take(event);

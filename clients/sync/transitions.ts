@@ -180,7 +180,8 @@ function withoutTokens(state: SyncState): SyncState {
   const tracks = state.tracks.map((track) =>
     track.resume.kind === 'token' ? { ...track, resume: bySummary() } : track,
   );
-  const next = { ...state, tracks, whole: { scopes: state.whole.scopes, token: undefined } };
+  const { scopes, token, lostToken = token } = state.whole;
+  const next = { ...state, tracks, whole: { scopes, token: undefined, lostToken } };
   return moved(next, ({ lane }) => lane !== 'main' && lane !== 'dormant', 'waiting');
 }
 

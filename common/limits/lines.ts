@@ -24,6 +24,8 @@ export const lineLimits = {
   batchBytes: 512 * kibibyte,
   /** A batch should take so long: several round trips, and little to lose at a cut. */
   batchMilliseconds: 6_000,
+  /** The status reports a mutation that has had no answer for so long. */
+  overdueMilliseconds: 30_000,
   /** A mutation is refused as blocked no sooner, so that a proxy's passing fault can end. */
   blockedMilliseconds: 20_000,
 } as const;

@@ -16,7 +16,8 @@ interface LossArguments {
 }
 
 /** @throws {BadUserInputError} @throws {PayloadTooLargeError} */
-export function* lossVerdicts({ collection, token, rows }: LossArguments, context: Context): Steps<LossVerdict[]> {
+export async function lossVerdicts(args: LossArguments, context: Context): Promise<LossVerdict[]> {
+  const { collection, token, rows } = args;
   const { definitions, replica } = context;
   context.documents?.checkScope(context.principal, collection, '');
   const definition = definitions.get(collection);
@@ -24,6 +25,18 @@ export function* lossVerdicts({ collection, token, rows }: LossArguments, contex
     throw new BadUserInputError('collection', 'the typed API has no such collection: name that of a scope');
   if (rows.length > lostRowLimits.pageRows)
     throw new BadUserInputError('rows', `may have at most ${lostRowLimits.pageRows} members`);
+  const verdicts = await context.turns.run(verdictsOn(args, context));
+  if (!verdicts.includes('SUPERSEDED')) return verdicts;
+  // V54. A device keeps a listed row that is superseded. If its version was only late (V9), nothing was lost.
+  const hasArrived = await replica.waitFor(token, 0).then(
+    () => true,
+    () => false,
+  );
+  return hasArrived ? verdicts.map((verdict) => (verdict === 'SUPERSEDED' ? 'SAME' : verdict)) : verdicts;
+}
+
+function* verdictsOn({ collection, token, rows }: LossArguments, context: Context): Steps<LossVerdict[]> {
+  const { definitions, replica } = context;
   using judge = replica.lossJudge(token, (row) => ownersOf(definitions.collections, row));
   const verdicts: LossVerdict[] = [];
   for (const [place, row] of rows.entries()) {

@@ -31,7 +31,7 @@ export function addViewer(builder: Builder): void {
           rows: t.arg({ type: ['JSON'], required: true, description: 'The values that the device had.' }),
         },
         // Verdicts are JSON, but their interface has no index signature.
-        resolve: async (_, args, context) => (await context.turns.run(lossVerdicts(args, context))) as Json,
+        resolve: async (_, args, context) => (await lossVerdicts(args, context)) as Json,
       }),
     }),
   });

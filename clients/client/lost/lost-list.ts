@@ -82,7 +82,7 @@ export class LostList {
   /** By chance, each page gets its turn even if the app never stays open for a second round. */
   async #checkAgain(round: AbortSignal): Promise<void> {
     if (!this.#session.queue.isReady()) return;
-    const judged = [...this.#store.pages.get().values()].filter(({ isJudged }) => isJudged);
+    const judged = [...this.#store.pages.get().values()].filter(({ isJudged, rows }) => isJudged && rows.length > 0);
     await this.#judge();
     if (judged.length > 0) await this.#check(sampleOf(judged, Math.random()), round);
   }
@@ -139,6 +139,7 @@ export class LostList {
       id,
       collection: page.collection,
       rows: page.rows.map((row) => ({ _id: idOf(row), before: row.value, after: row.after })),
+      withheld: page.withheld ?? 0,
       files: [...new Map(filesOf(page)).keys()],
       dismiss: () => this.#change(() => new Map([[id, undefined]])),
     };

@@ -16,6 +16,8 @@ export interface Page {
   /** False while the rows are only suspects, which the app does not get. */
   readonly isJudged: boolean;
   readonly rows: readonly FormerRow[];
+  /** @see LostRows.withheld */
+  readonly withheld?: number;
 }
 
 export type Verdicts = ReadonlyMap<FormerRow, LossVerdict>;
@@ -51,7 +53,7 @@ export function sampleOf(pages: readonly Page[], fraction: number): readonly Pag
   return sample;
 }
 
-/** @returns by id, the pages that change; undefined for a page without rows */
+/** @returns by id, the pages that change; undefined for a page with nothing left to tell */
 export function judgedPages(pages: ReadonlyMap<string, Page>, verdicts: Verdicts): Map<string, Page | undefined> {
   const erased = erasedAmong(pages.values(), verdicts);
   const changes = new Map<string, Page | undefined>();
@@ -60,7 +62,9 @@ export function judgedPages(pages: ReadonlyMap<string, Page>, verdicts: Verdicts
     const partOf = page.isJudged ? keptPart : lostPart;
     const rows = page.rows.filter((row) => !erased.has(row)).flatMap((row) => partOf(row, verdicts.get(row)) ?? []);
     if (page.rows.every((row, place) => row === rows[place])) continue;
-    changes.set(id, rows.length === 0 ? undefined : { ...page, isJudged: true, rows });
+    const isWithheld = (row: FormerRow) => verdicts.get(row) === 'WITHHELD' && !erased.has(row);
+    const withheld = (page.withheld ?? 0) + page.rows.filter(isWithheld).length;
+    changes.set(id, rows.length + withheld === 0 ? undefined : { ...page, isJudged: true, rows, withheld });
   }
   return changes;
 }

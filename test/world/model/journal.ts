@@ -30,6 +30,8 @@ export interface Change {
 
 /** A server was about to commit a write. Retries can cause several arrivals. */
 export interface Arrival {
+  /** When the write was made. */
+  readonly askedAt?: number;
   readonly at: number;
   readonly receipts: Receipts;
 }
@@ -78,6 +80,8 @@ export interface Screen {
   /** Set if a device answered, whose unsent writes show too. */
   readonly device: string | undefined;
   readonly at: number;
+  /** When the request was made. Undefined for a watch. */
+  readonly askedAt?: number;
   /** All lines work, and all jobs are done. */
   readonly isSettled: boolean;
   readonly receipts: Receipts;
@@ -125,6 +129,7 @@ export interface Loss {
   readonly device: string;
   readonly isAtSpoke: boolean;
   readonly documents: ReadonlySet<Name>;
+  readonly values: ReadonlySet<string>;
 }
 
 export class Journal {

@@ -4,8 +4,11 @@ import { importsOf, projectFiles } from '../../tidy/source-files.ts';
 import { type Change, Journal, type Row, type Screen, type Write } from './journal.ts';
 import { judge } from './judge.ts';
 import { judgeShelves, leafletsOf } from './library.ts';
-import { judgeLosses } from './losses.ts';
+import { hiddenAmongLosses, judgeLosses } from './losses.ts';
 import { Past } from './past.ts';
+import { mayRead } from './rights.ts';
+import { type Moment, State } from './state.ts';
+import { maybe, no } from './truth.ts';
 
 const document = 'topics/t';
 const empty: Row = {
@@ -128,9 +131,24 @@ it.each([
   journal.writes.push(first, older);
   journal.screens.push({ ...screen([0, 1], {}), device: 'ann' });
   journal.restores.push({ at: 120_000, kept });
-  journal.losses.push({ device: 'ann', isAtSpoke: false, documents: new Set(listed) });
+  journal.losses.push({ device: 'ann', isAtSpoke: false, documents: new Set(listed), values: new Set() });
 
   expect([...judgeLosses(new Past(journal), kept)].map(({ kind }) => kind)).toEqual(faults);
+});
+
+it('denies a fee to an answer that is later than the loss of the role, and to the list of lost rows', () => {
+  const journal = new Journal();
+  const fee: Change = { kind: 'set', document: 'wards/w', field: 'fee', value: 'high' };
+  const post: Change = { kind: 'set', document: 'posts/w-ann', field: 'parent', value: 'wards/w' };
+  journal.writes.push({ ...write(0, [], fee, post), form: 'upsert' }, older);
+  journal.roleChanges.push({ user: 'ann', at: 30_000 });
+  journal.losses.push({ device: 'ann', isAtSpoke: false, documents: new Set(), values: new Set(['high']) });
+  const stateAt = (moment: Partial<Moment>) =>
+    new State(new Past(journal), { at: 90_000, receipts: new Set([0]), ...moment });
+  const moments = [{}, { receipts: new Set([0, 1]) }, { askedAt: 20_000 }, { askedAt: 40_000 }];
+
+  expect(moments.map((moment) => mayRead(stateAt(moment), 'ann', 'wards/w', 'fee'))).toEqual([maybe, no, maybe, no]);
+  expect([...hiddenAmongLosses(stateAt({}))]).toMatchObject([{ kind: 'leak' }]);
 });
 
 it('imports nothing from outside its folder', () => {

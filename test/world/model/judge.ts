@@ -2,7 +2,7 @@
 import { droppedAfterErasure, keptAfterErasure } from './erasures.ts';
 import type { Fault, Journal, Screen } from './journal.ts';
 import { isLeafletTitle, judgeShelves } from './library.ts';
-import { judgeLosses } from './losses.ts';
+import { hiddenAmongLosses, judgeLosses } from './losses.ts';
 import { judgeOutcome } from './outcomes.ts';
 import { Past } from './past.ts';
 import { mayRead } from './rights.ts';
@@ -36,6 +36,7 @@ export function* judge(journal: Journal, end: Screen): Generator<Fault> {
   for (const screen of [end, ...journal.screens]) yield* seenBy(screen, judgeScreen(past, screen, end));
   for (const versions of journal.versions) yield* seenBy(versions.screen, judgeVersions(past, versions));
   yield* judgeLosses(past, end.receipts);
+  yield* hiddenAmongLosses(state);
   yield* judgeShelves(journal);
   yield* droppedAfterErasure(state, new Set(end.rows.keys()));
   yield* keptAfterErasure(state);

@@ -5,7 +5,7 @@ import { mayRead, postOf } from './rights.ts';
 import { State } from './state.ts';
 import { no, yes } from './truth.ts';
 
-const mayBeCancelled = ({ cancellation }: Write): boolean => cancellation === 'asked' || cancellation === 'done';
+export const mayBeCancelled = ({ cancellation }: Write): boolean => cancellation === 'asked' || cancellation === 'done';
 
 /** False if the write is plainly in order: its documents and its user's rights were there, and nobody touched them. */
 function mayBeRefused(past: Past, write: Write): boolean {

@@ -11,10 +11,21 @@ export function isAccountant({ roleChanges }: Journal, user: string, at = Number
   return (user === 'ann') === (changes.length % 2 === 0);
 }
 
-/** A device shows the rows of a former token until it has synced, and a request may be under way. */
-function readsFees({ past: { journal }, moment }: State, user: string): Truth {
-  const hasChanged = journal.roleChanges.some((change) => change.user === user && change.at <= moment.at);
-  return hasChanged && !moment.isSettled ? maybe : truthOf(isAccountant(journal, user, moment.at));
+/** client.md: after a change of the token, "a mounted query changes over within a second". */
+const changeOverMilliseconds = 3_000;
+
+/** A watch shows the rows of a former token until it has synced, as a later write of somebody else proves. */
+function tokenTimeOf({ past, moment }: State, user: string): number {
+  if (moment.isSettled) return moment.at;
+  const shown = past.journal.writes.filter(({ number, device }) => device !== user && moment.receipts.has(number));
+  return moment.askedAt ?? Math.max(...shown.map(({ at }) => at)) - changeOverMilliseconds;
+}
+
+function readsFees(state: State, user: string): Truth {
+  const { journal } = state.past;
+  const { at } = state.moment;
+  const last = journal.roleChanges.findLast((change) => change.user === user && change.at <= at);
+  return last && last.at >= tokenTimeOf(state, user) ? maybe : truthOf(isAccountant(journal, user, at));
 }
 
 export const postOf = (ward: Name, user: string): Name => `posts/${idOf(ward)}-${user}`;

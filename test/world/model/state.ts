@@ -8,7 +8,7 @@ import { type Arrival, type Field, isRegister, type Name, type Screen } from './
 import { type Act, type Fact, type Past, undosOf } from './past.ts';
 import { all, any, maybe, no, not, sureIf, type Truth, truthOf, yes } from './truth.ts';
 
-export type Moment = Pick<Screen, 'receipts' | 'at'> & Partial<Pick<Screen, 'device' | 'isSettled'>>;
+export type Moment = Pick<Screen, 'receipts' | 'at'> & Partial<Pick<Screen, 'askedAt' | 'device' | 'isSettled'>>;
 
 export class State {
   readonly past: Past;

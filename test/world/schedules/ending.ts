@@ -121,16 +121,16 @@ async function searchStorages(stage: Stage): Promise<void> {
   }
 }
 
-/** lost-rows.md: after a restore, entries stay until the app dismisses them, but a check drops erased rows. */
+/** lost-rows.md: after a restore, entries stay until the app dismisses them, but a check drops erased and hidden rows. */
 async function dismissLostRows(stage: Stage): Promise<void> {
-  const { restores, writes, holdings, losses } = stage.recorder.journal;
-  if (restores.length > 0 && writes.some(({ form }) => form === 'erasure'))
+  const { holdings, losses } = stage.recorder.journal;
+  if (stage.seats.some(({ front }) => front.client.status.get().lost.length > 0))
     await stage.world.pass(patienceMilliseconds);
   for (const device of devices) {
     const { lost } = stage.seat(device).front.client.status.get();
     const documents = new Set(lost.flatMap(({ collection, rows }) => rows.map(({ _id }) => `${collection}/${_id}`)));
     const values = new Set(uniqueValuesIn(textIn(lost)));
-    losses.push({ device, isAtSpoke: homes[device] === 'the spoke', documents });
+    losses.push({ device, isAtSpoke: homes[device] === 'the spoke', documents, values });
     holdings.push({ place: `${device}'s list of lost rows`, user: undefined, values });
     for (const { dismiss } of lost) await dismiss();
   }

@@ -101,7 +101,8 @@ export class People {
   }
 
   async read(by: Actor, document: Name): Promise<boolean> {
-    const { recorder } = this.#stage;
+    const { recorder, world } = this.#stage;
+    const askedAt = world.now;
     const query = `query ($collection: String!, $id: ID!) {
       ${overview} history(collection: $collection, id: $id) { nodes { before after } }
     }`;
@@ -109,7 +110,7 @@ export class People {
     if (errors) this.#outcomeOf('a read', { errors });
     if (!data || errors) return false;
     const { history, ...pages } = data;
-    const screen = recorder.screen(pages, { reader: `${by.user} at ${serverOf(by)}`, user: by.user });
+    const screen = recorder.screen(pages, { reader: `${by.user} at ${serverOf(by)}`, user: by.user, askedAt });
     const nodes = versionsType.parse(history).nodes.flatMap(({ before, after }) => [before ?? [], after ?? []].flat());
     const rows = nodes.map((node) => rowOf(collectionOf(document), node, recorder.contentsByFileId));
     recorder.journal.versions.push({ screen, document, rows });

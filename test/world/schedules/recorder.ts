@@ -27,7 +27,7 @@ export class Recorder implements Witness {
     // A redo creates the receipt again.
     if (!write || write.undos.filter(({ outcome }) => outcome !== 'failed').length > 1) return;
     const others = this.journal.writes.map((other) => other.number).filter((other) => other !== number && has(other));
-    write.arrivals.push({ at: this.#world.now, receipts: new Set(others) });
+    write.arrivals.push({ askedAt: write.at, at: this.#world.now, receipts: new Set(others) });
     this.note('a server', () => `takes write ${number} after ${others}`);
   }
 

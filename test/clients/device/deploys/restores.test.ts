@@ -14,6 +14,7 @@ import { emptyRedis } from '../../../simulation/redis.ts';
 import { restoredCopyOf } from '../../../together/sites/restored-copy.ts';
 import { World } from '../../../world/world.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
+import { refusals } from '../shop.ts';
 import { Device, newMember } from '../site.ts';
 import { embeddedSettings } from './embedded.ts';
 import { addTeam, release, remove, settings } from './releases.ts';
@@ -62,7 +63,22 @@ async function openApp(world: World, noteCount = 0) {
     await world.within(4_000, client.synced());
   };
   const stored = async () => JSON.stringify([...(await device.storage.read(''))]);
-  return { site, server, proxy, device, tab, client, put, restore, comeBack, stored };
+  /** Mutations are still answered. */
+  const blockSync = () => {
+    const blocks = (body: Buffer) => /TidelineSync|"tunnel"/.test(String(body));
+    proxy.behaviour = { upgrades: 'refuse', firewall: { blocks, answer: 502 } };
+    device.line.reset();
+  };
+  const send = async (fields: string) => {
+    await save(client, fields);
+    await world.until(() => client.status.get().waiting === 0);
+  };
+  const lostToken = async () => {
+    await put({ _id: 'a', title: 'edited' });
+    await restore();
+    return client.basedOn();
+  };
+  return { site, server, proxy, device, tab, client, put, restore, comeBack, stored, blockSync, send, lostToken };
 }
 
 it('V52: lists lost documents and edits, but no edit from after the restore', async () => {
@@ -102,6 +118,107 @@ it('V52: lists a lost increment beneath a later increment, but not beneath a lat
   await comeBack();
 
   expect(lostRows(client)).toMatchObject([{ _id: 'a', before: { visits: 5 } }]);
+});
+
+it.each([false, true])('V39: hands back a lost mutation whose rows never came (a later one: %s)', async (hasLater) => {
+  await using world = await World.open();
+  const { site, server, proxy, device, tab, blockSync, send } = await openApp(world);
+  blockSync();
+  await send('_id: "a", title: "in the backup"');
+  const backup = await site.backup();
+  await send('_id: "b", title: "lost"');
+  await site.restore(backup);
+  if (hasLater) await send('_id: "s", title: "later"');
+  await world.pass(1_000);
+  tab.kill();
+  proxy.behaviour = {};
+
+  const { client } = device.openTab({ sync });
+  await world.within(15_000, client.synced());
+
+  expect(refusals(client)).toEqual(['IDEMPOTENCY_EXPIRED']);
+  expect((await client.execute('{ task(id: "b") { title } }')).data).toEqual({ task: { title: 'old' } });
+  await client.status.get().refused[0]?.retry();
+  await client.synced();
+  expect(await asAdmin(server, '{ task(id: "b") { title } }')).toEqual({ task: { title: 'lost' } });
+});
+
+it('V39: hands nothing back that changed nothing, or that waits in the journal of another replica', async () => {
+  await using world = await World.open();
+  const { site, proxy, client, blockSync, send } = await openApp(world);
+  blockSync();
+  await send('_id: "a"');
+  proxy.upstream.leadTo(site.at(1));
+  site.at(1).cutFromRedis();
+  await send('_id: "b", title: "journaled"');
+  proxy.upstream.leadTo(site.at(0));
+  proxy.behaviour = {};
+  await world.pass(60_000);
+
+  site.at(1).healRedis();
+  await client.synced();
+
+  expect(client.status.get()).toMatchObject({ refused: [], lost: [] });
+});
+
+it('V9: lists the lost rows and mutations after Redis and all disks went back together', async () => {
+  await using world = await World.open();
+  const { site, proxy, client, put, blockSync, send } = await openApp(world);
+  await world.settled();
+  const redis = site.redis.redis.contents;
+  const disks = new Map(site.replicas.map((server) => [server, server.disk.contents]));
+  for (let count = 0; count < 20; count += 1) await put({ _id: 'new', team: 'north', title: `${count}` });
+  await world.settled();
+  blockSync();
+  await send('_id: "b", title: "lost"');
+  for (const server of site.replicas) server.kill();
+  site.redis.redis.setBack(redis);
+  for (const [server, contents] of disks) server.disk.contents = contents;
+  for (const server of site.replicas) await server.start();
+  proxy.behaviour = {};
+
+  await world.within(300_000, client.synced());
+
+  expect(lostIds(client)).toEqual(['new']);
+  expect(refusals(client)).toEqual(['IDEMPOTENCY_EXPIRED']);
+});
+
+it('V54: drops the listed rows once a version that was taken for lost arrives', async () => {
+  await using world = await World.open();
+  const { site, server, proxy, device, client, put } = await openApp(world);
+  const moveTo = (replica: number) => {
+    proxy.upstream.leadTo(site.at(replica));
+    device.line.reset();
+  };
+  moveTo(0);
+  server.cutFromRedis();
+  await put({ _id: 'a', title: 'journaled' });
+  await client.synced();
+  moveTo(1);
+  await world.until(() => lostIds(client).length > 0, 300_000);
+
+  server.healRedis();
+  await put({ _id: 'a', title: 'later' });
+  await world.pass(300_000);
+
+  expect(client.status.get().lost).toEqual([]);
+});
+
+it('V53: counts the rows of a lost team that changed rules no longer admit, and keeps none of their values', async () => {
+  await using world = await World.open();
+  const { site, server, client, put, restore, comeBack, stored } = await openApp(world);
+  for (const _id of ['a', 'b', 's']) await put({ _id, state: 'OPEN' });
+  await addTeam(server, 'east', 'ann');
+  for (const _id of ['one', 'two']) await put({ _id, team: 'east', title: 'secret' });
+  await restore();
+  await site.deploy({ collections: release('hidden field') });
+
+  await comeBack();
+  await world.pass(300_000);
+
+  expect(client.status.get().lost).toMatchObject([{ collection: 'tasks', withheld: 2 }]);
+  expect(lostIds(client)).toEqual(['a', 'b', 's']);
+  expect(await stored()).not.toContain('secret');
 });
 
 it('lists the lost rows of a large scope, which the device compares by digests', async () => {
@@ -244,11 +361,12 @@ it('V54: drops listed rows that the site has again, or that the user may no long
 
 it('V53: says the same of hidden, secretly removed and unknown documents', async () => {
   await using world = await World.open();
-  const { server, device, client, put } = await openApp(world);
+  const { server, device, put, lostToken } = await openApp(world);
+  const token = await lostToken();
   await put({ _id: 'removed', team: 'west' });
   await remove(server, 'tasks', 'removed');
   const ask = async (row: object) => {
-    const variables = { collection: 'tasks', token: client.basedOn(), rows: [row] };
+    const variables = { collection: 'tasks', token, rows: [row] };
     const { data, errors } = await server.ask(lossDocument, variables, bearer(device.token ?? ''));
     return data ?? errors[0]?.extensions?.code;
   };
@@ -263,14 +381,15 @@ it('V53: says the same of hidden, secretly removed and unknown documents', async
 
 it('V53: tells nothing of a hidden document behind a claimed reference', async () => {
   await using world = await World.open();
-  const { site, server, device, client } = await openApp(world);
+  const { site, server, device, lostToken } = await openApp(world);
+  const token = await lostToken();
   await site.deploy({ collections: release('rule behind reference') });
   const rows = ['north', 'south', 'unknown'].map((team) => ({ _id: 'claimed', team }));
-  const variables = { collection: 'tasks', token: client.basedOn().split('.')[0], rows };
+  const variables = { collection: 'tasks', token: token.split('.')[0], rows };
 
   const { data } = await server.ask(lossDocument, variables, bearer(device.token ?? ''));
 
-  expect(data).toMatchObject({ viewer: { lossVerdicts: [{ hidden: [] }, 'SUPERSEDED', 'SUPERSEDED'] } });
+  expect(data).toMatchObject({ viewer: { lossVerdicts: [{ hidden: [] }, 'WITHHELD', 'WITHHELD'] } });
 });
 
 it('V51: keeps the rows through a kill before the verdict, and shows them in each tab until one dismisses them', async () => {

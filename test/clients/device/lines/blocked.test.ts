@@ -63,6 +63,41 @@ describe('a mutation is refused, and later mutations go on,', () => {
   });
 });
 
+describe('the status', () => {
+  it.each([403, 502, 'reset'] as const)(
+    'stays connected and blames only the mutation that meets %s',
+    async (answer) => {
+      const { world, client, sentWithin } = await queueBehind({ blocks: isLarge, answer });
+      const codes = new Set<string | undefined>();
+      client.status.subscribe(() => codes.add(client.status.get().error?.code));
+      await world.until(() => codes.has('REQUEST_BLOCKED'));
+      const connections = new Set<boolean>();
+      client.status.subscribe(() => connections.add(client.status.get().isConnected));
+      await sentWithin(60_000);
+
+      expect(codes).toEqual(new Set([undefined, 'REQUEST_BLOCKED']));
+      expect(connections).toEqual(new Set([true]));
+    },
+  );
+
+  it('W57: tells each tab of a large mutation that hangs, until the app cancels it', async () => {
+    const { world, proxy, client, openTab, textOf, stored } = await openField();
+    const clients = [client, openTab().client];
+    const codes = () => clients.map(({ status }) => status.get().error?.code);
+    await world.settled();
+    proxy.behaviour = { firewall: { blocks: isLarge, answer: 'hang' } };
+    await write(client, 'a', textOf(700_000));
+    await write(client, 'b');
+    await world.pass(31_000);
+
+    expect(codes()).toEqual(['ANSWER_OVERDUE', 'ANSWER_OVERDUE']);
+    await client.status.get().unsent[0]?.cancel();
+    await world.within(10_000, client.synced());
+    expect(codes()).toEqual([undefined, undefined]);
+    expect(await stored()).toEqual({ notes: ['b'], visits: 1 });
+  });
+});
+
 describe('nothing is refused', () => {
   it.each([403, 413, 'hang'] as const)('if only batches are too large, and get %s', async (answer) => {
     const { device, proxy, client, textOf, sentWithin, stored } = await openField();

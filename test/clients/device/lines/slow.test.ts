@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Connection } from '../../../../clients/connection/connection.ts';
 import { withoutStreams } from '../../../world/network/fetch.ts';
 import { upsert } from '../../adapters/members.ts';
-import { openField, write } from './field.ts';
+import { openField, shownBy, write } from './field.ts';
 
 const report = '{ report(id: "long") { text } }';
 
@@ -110,6 +110,16 @@ describe.each([false, true])('after a dead spot (reload: %s)', (reloads) => {
     await world.pass(5_000);
     expect(await stored()).toEqual({ notes: ['a', 'b'], visits: 2 });
   });
+});
+
+it('W47: synced() notices a socket that a dead spot has swallowed', async () => {
+  const { world, site, client, line } = await openField();
+  await line.deadSpot(1_000);
+  await upsert(site.at(0), 'notes', { _id: 'a', job: 'roof' });
+
+  await world.within(5_000, client.synced());
+
+  expect((await shownBy(client)).notes).toEqual(['a']);
 });
 
 it('a page of another origin probes without a preflight', async () => {
