@@ -1,30 +1,32 @@
 /** Issues under the membership rule of examples/tracker. */
 import { claim, collection, defineCollections, reference, signedIn, string } from 'tideline';
 
-const member = { memberships: { some: { user: { eq: claim('sub') } } } };
-const byMember = signedIn({ workspace: { is: member } });
+export const member = { memberships: { some: { user: { eq: claim('sub') } } } };
+export const byMember = signedIn({ workspace: { is: member } });
 
-export default defineCollections({
+export const tenancy = {
   workspaces: collection('Workspace', { name: string() }, { access: { read: signedIn(member) } }),
   memberships: collection(
     'Membership',
     { workspace: reference('workspaces', { reverse: 'memberships' }), user: string() },
     { indexes: [['user']], access: { read: byMember } },
   ),
-  issues: collection(
-    'Issue',
-    {
-      workspace: reference('workspaces'),
-      title: string(),
-      description: string(),
-      status: string(),
-      priority: string(),
-      project: string(),
-      assignee: string(),
-      label: string(),
-      rank: string(),
-      due: string(),
-    },
-    { access: { read: byMember, update: byMember } },
-  ),
+};
+
+export const issueFields = {
+  workspace: reference('workspaces'),
+  title: string(),
+  description: string(),
+  status: string(),
+  priority: string(),
+  project: string(),
+  assignee: string(),
+  label: string(),
+  rank: string(),
+  due: string(),
+};
+
+export default defineCollections({
+  ...tenancy,
+  issues: collection('Issue', issueFields, { access: { read: byMember, update: byMember } }),
 });

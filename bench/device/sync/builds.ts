@@ -9,6 +9,7 @@ import { serveBundle } from '../bundle.ts';
 export const release = '0697735b';
 export const definitionsFile = 'bench/device/sync/collections.ts';
 const pageFile = 'test/clients/device/bench/sync-page.ts';
+const copiedFiles = ['bench/device/collections.ts', definitionsFile, pageFile];
 
 export interface Build extends AsyncDisposable {
   readonly folder: string;
@@ -18,7 +19,7 @@ export interface Build extends AsyncDisposable {
 export async function openBuild(name: 'client' | 'release'): Promise<Build> {
   const isRelease = name === 'release';
   const folder = isRelease ? await unpackRelease(release) : root;
-  if (isRelease) for (const file of [definitionsFile, pageFile]) await cp(join(root, file), join(folder, file));
+  if (isRelease) for (const file of copiedFiles) await cp(join(root, file), join(folder, file));
   execFileSync(process.execPath, ['scripts/build.js'], { cwd: folder });
   const bundle = await serveBundle(join(folder, pageFile));
   return {
