@@ -77,10 +77,9 @@ export class Site implements AsyncDisposable {
 
   async restore(): Promise<void> {
     await this.#server?.end('SIGTERM');
-    const former = this.#processOptions.env.REDIS_URL;
     this.#replicas += 1;
     this.#database += 1;
-    await this.#command('restore', join(this.#folder, 'backup'), '--erasures-from', former);
+    await this.#command('restore', join(this.#folder, 'backup'));
     await this.restart();
   }
 
