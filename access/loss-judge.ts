@@ -110,9 +110,9 @@ export class LossJudge implements Disposable {
     const unread = this.#unreadIn(stored);
     const shown = withoutHidden(stored, unread);
     const former = documentValue(withoutHidden(row, unread).state);
-    if (equalValues(documentValue(shown.state), former)) return 'SAME';
-    if (!lacksEdits(shown.state, former, (stamp) => this.#isAfterLoss(stamp))) return 'SUPERSEDED';
-    return { ...this.#lossOf(row, unread), after: documentJson(shown) };
+    if (lacksEdits(shown.state, former, (stamp) => this.#isAfterLoss(stamp), this.#time))
+      return { ...this.#lossOf(row, unread), after: documentJson(shown) };
+    return equalValues(documentValue(shown.state), former) ? 'SAME' : 'SUPERSEDED';
   }
 
   /** A queued write has its client's time, so the place of a stamp counts too. */

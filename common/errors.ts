@@ -305,8 +305,14 @@ export class OperationTooCostlyError extends TidelineError {
 /** Another request was sent with this idempotency key before. */
 export class IdempotencyMismatchError extends TidelineError {
   readonly code = 'IDEMPOTENCY_MISMATCH';
-  constructor() {
+  readonly #token: string;
+  /** @param token of a version that has the other request */
+  constructor(token: string) {
     super('another request was sent with this Idempotency-Key: nothing was written; make a new key for each request');
+    this.#token = token;
+  }
+  override get details() {
+    return { token: this.#token };
   }
 }
 

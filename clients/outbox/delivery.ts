@@ -34,6 +34,7 @@ import {
   isSeenUnknown,
   mayHaveCounted,
   type Verdict,
+  verdictOnTakenKey,
 } from './transitions.ts';
 import type { LateRequest } from './write-source.ts';
 
@@ -81,8 +82,6 @@ const unanswered = (cause: unknown) =>
     temporaryErrors('NO_ANSWER', `mutations get no answer (${cause}): check the server and its proxies`),
   );
 
-const counted: Verdict = { kind: 'accepted', token: undefined };
-
 export class Delivery {
   readonly #write: OutboxWrite;
   readonly #late: LateRequest | undefined;
@@ -112,7 +111,7 @@ export class Delivery {
       return await this.run(isJoined);
     }
     if (answer instanceof RequestError && isKeyTaken(answer)) {
-      const fenced = await this.#fence(counted);
+      const fenced = await this.#fence(verdictOnTakenKey(answer));
       if (fenced !== 'fenced') return fenced;
       this.#generation += 1;
       return this.#late ? { kind: 'deferred', deferral: 'fault', error: undefined } : await this.run(isJoined);
@@ -133,7 +132,7 @@ export class Delivery {
     );
     if (answer instanceof RequestError) {
       const refusal = { kind: 'refused', error: answer } as const;
-      if (isKeyTaken(answer)) return counted;
+      if (isKeyTaken(answer)) return verdictOnTakenKey(answer);
       return mayHaveCounted(refusal) ? refusal : otherwise;
     }
     return answer?.kind === 'deferred' ? { ...answer, deferral: 'unanswered' } : answer && 'fenced';

@@ -100,13 +100,17 @@ export function cancelled(write: OutboxWrite): OutboxWrite {
   return isUntried(write) ? asCancelled(write) : { ...write, isCancelling: true };
 }
 
+/** W36. A fence has found that the write has counted. Released servers name no token. */
+export function verdictOnTakenKey({ errors }: RequestError): Verdict {
+  const token = errors[0]?.extensions?.token;
+  return { kind: 'accepted', token: typeof token === 'string' ? token : undefined };
+}
+
 /** @param refusal of the fence of a cancelled operation. If it leaves the outcome open, the operation goes on. */
 export function afterFence(write: OutboxWrite, refusal: RequestError | undefined): OutboxWrite | undefined {
   if (isJudged(write)) return write;
   if (refusal === undefined) return asCancelled(write);
-  return isKeyTaken(refusal)
-    ? judged(write, { kind: 'accepted', token: undefined })
-    : { ...write, isCancelling: false };
+  return isKeyTaken(refusal) ? judged(write, verdictOnTakenKey(refusal)) : { ...write, isCancelling: false };
 }
 
 export const isRefusedForCertain = ({ state, errors = [] }: OutboxWrite): boolean =>

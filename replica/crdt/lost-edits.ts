@@ -12,6 +12,7 @@ import type { DocumentNode, DocumentState } from './document-node.ts';
 import { shownType } from './node.ts';
 import { shownValue } from './shown.ts';
 import type { Stamp } from './stamp.ts';
+import type { Time } from './version.ts';
 import { DraftWriter } from './writers.ts';
 
 type IsAfterLoss = (stamp: Stamp) => boolean;
@@ -27,20 +28,46 @@ export function stateShowing(fields: ValueObject): DocumentState {
   return state;
 }
 
-export function lacksEdits({ root }: DocumentState, former: ValueObject, isAfterLoss: IsAfterLoss): boolean {
+/** @param time the newest of the lost history */
+export function lacksEdits(
+  { root }: DocumentState,
+  former: ValueObject,
+  isAfterLoss: IsAfterLoss,
+  time: Time | undefined,
+): boolean {
   const creations = root.map?.presence ?? [];
   // A document that was created anew has replaced nothing.
   const isNew = creations.length > 0 && creations.every(isAfterLoss);
-  return differs(root, former, isNew ? () => false : isAfterLoss);
+  return isNew ? differs(root, former, () => false) : differs(root, former, isAfterLoss, time);
 }
 
-function differs(node: DocumentNode | undefined, former: Value | undefined, isAfterLoss: IsAfterLoss): boolean {
+/**
+ * Whether later increments have changed a counter. If it has its former value, they hide lost increments.
+ * Only their time counts: an increment that a replica has appended to a new log again is not lost.
+ */
+export function isRecounted(node: DocumentNode, time: Time): boolean {
+  if (node.counter && shownType(node) === 'COUNTER')
+    return lacksIncrements(node.counter, shownValue(node), (stamp) => stamp.time > time);
+  const children: DocumentNode[] = [];
+  node.map?.forEach(
+    (_, child) => void children.push(child),
+    () => undefined,
+  );
+  return children.some((child) => isRecounted(child, time));
+}
+
+function differs(
+  node: DocumentNode | undefined,
+  former: Value | undefined,
+  isAfterLoss: IsAfterLoss,
+  time?: Time,
+): boolean {
   const shown = node && shownValue(node);
-  if (equalValues(shown, former)) return false;
+  if (equalValues(shown, former)) return node !== undefined && time !== undefined && isRecounted(node, time);
   if (node === undefined) return true;
   if (shownType(node) === 'MAP' && isValueObject(shown) && isValueObject(former)) {
     const keys = Object.keys({ ...shown, ...former });
-    return keys.some((key) => differs(node.map?.get(key), former[key], isAfterLoss));
+    return keys.some((key) => differs(node.map?.get(key), former[key], isAfterLoss, time));
   }
   if (node.counter && shownType(node) === 'COUNTER') return lacksIncrements(node.counter, former, isAfterLoss);
   const stamps = stampsInNode(node);

@@ -66,7 +66,7 @@ export class IdempotentRequests implements StateWatcher {
       if (key === undefined) break;
       const running = this.#running.get(key);
       const known = running ? undefined : this.known(key);
-      if (known) return checked(known, asked);
+      if (known) return this.#checked(known, asked);
       await (running ? running.ended : this.#outcome(key));
     }
     if (!this.hasKeys)
@@ -106,7 +106,7 @@ export class IdempotentRequests implements StateWatcher {
     const { key } = asked;
     const counted =
       this.#running.get(key)?.counted ?? (idempotencyKeys.has(asked) ? idempotencyKeys.find(key) : undefined);
-    return counted && checked(counted, asked);
+    return counted && this.#checked(counted, asked);
   }
 
   applied({ delta: { origin, number, idempotency }, isVoid }: PreparedTransaction): void {
@@ -119,6 +119,11 @@ export class IdempotentRequests implements StateWatcher {
     const { log, state } = this.#options;
     this.#hasKeys ||= log.format >= keyedFormat || state.prefix.idempotencyKeys.size > 0;
     return this.#hasKeys;
+  }
+
+  #checked(counted: KeyedTransaction, { fingerprint }: IdempotencyKey): KeyedTransaction {
+    if (counted.fingerprint !== fingerprint) throw new IdempotencyMismatchError(this.#options.state.token);
+    return counted;
   }
 
   #isUsed(key: string): boolean {
@@ -151,9 +156,4 @@ export class IdempotentRequests implements StateWatcher {
       throw error instanceof ReplicaBehindError ? new OutcomeUnknownError() : error;
     }
   }
-}
-
-function checked(counted: KeyedTransaction, { fingerprint }: IdempotencyKey): KeyedTransaction {
-  if (counted.fingerprint !== fingerprint) throw new IdempotencyMismatchError();
-  return counted;
 }

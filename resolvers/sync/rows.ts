@@ -45,6 +45,8 @@ export interface ScopeChange {
   readonly joined?: true;
   /** V51. The site has lost the version of `after`. This token names that version for `viewer.lossVerdicts`. */
   readonly lostToken?: string;
+  /** V52. The ids of rows whose counters were incremented after that loss. */
+  readonly recounted?: readonly string[];
 }
 
 /**

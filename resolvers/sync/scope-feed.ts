@@ -19,6 +19,7 @@ import { attachmentsCollection } from '../../replica/values/collections.ts';
 import { compareStrings } from '../../replica/values/value.ts';
 import { attachmentRecord, fieldsOf, type RecordFields } from '../../uploads/records/attachments.ts';
 import type { OpenLive } from '../live-selection.ts';
+import type { Recounts } from './recounts.ts';
 import type { ScopeChange, SyncMode } from './rows.ts';
 import {
   areTiny,
@@ -82,13 +83,16 @@ export class ScopeFeed implements CopyListener, Disposable {
   #edge: ScopeChange['edge'];
   /** False from the first page until the device has a whole version again. */
   #isExact = true;
+  /** Undefined unless the device's version is lost. */
+  #recounts: Recounts | undefined;
 
   /** @throws {BadUserInputError} the filter names a hidden field */
-  constructor(scope: CheckedScope, host: FeedHost, start: Start) {
+  constructor(scope: CheckedScope, host: FeedHost, start: Start, recounts: Recounts | undefined) {
     const { replica } = host;
     const after = start.kind === 'token' ? start.token : undefined;
     this.scope = scope;
     this.#host = host;
+    this.#recounts = recounts;
     this.place = after && placeIn(after, scope.former ?? scope, replica);
     const exact = after?.isWhole ? this.place : undefined;
     // Recent history knows no journaled version, but the present one needs no history.
@@ -178,9 +182,22 @@ export class ScopeFeed implements CopyListener, Disposable {
     const unsent = this.isPaging ? page?.rows : this.#edits;
     if (unsent === undefined || room.bytes <= 0) return undefined;
     if (this.#pages && unsent.size === 0) room.bytes -= emptyPageBytes;
-    const rows = takeRows(unsent, this.scope.definition, room, this.#isExact, (id) => this.#recordOf(id));
+    const rows = takeRows(
+      unsent,
+      this.scope.definition,
+      room,
+      this.#isExact,
+      (id) => this.#recordOf(id),
+      this.#recounts,
+    );
     const edge = this.#edge;
-    const change = { scope: this.scope.key, ...this.#note, ...rows, ...(edge !== undefined && { edge }) };
+    const change = {
+      scope: this.scope.key,
+      ...this.#note,
+      ...rows,
+      ...this.#recounts?.take(),
+      ...(edge !== undefined && { edge }),
+    };
     this.#note = this.#edge = undefined;
     this.place = this.#placeAfter(change, page);
     if (unsent.size > 0) return change;
@@ -194,6 +211,11 @@ export class ScopeFeed implements CopyListener, Disposable {
   reached(token: string): void {
     this.place = token;
     this.#isExact = true;
+  }
+
+  /** The device has a whole version of the present history. */
+  endRecounts(): void {
+    this.#recounts = undefined;
   }
 
   [Symbol.dispose](): void {
@@ -226,7 +248,10 @@ export class ScopeFeed implements CopyListener, Disposable {
       collection: definition.name,
       filter,
       compares: mode !== undefined,
-      rowOf: (document) => rowOf(document, definition, (id) => this.#recordOf(id)),
+      rowOf: (document) => {
+        this.#recounts?.check(document);
+        return rowOf(document, definition, (id) => this.#recordOf(id));
+      },
     };
   }
 

@@ -11,10 +11,11 @@ import { ReplicaBehindError } from '../../common/errors.ts';
 import { syncLimits } from '../../common/limits/devices.ts';
 import { operationLimits } from '../../common/limits/operations.ts';
 import { type Steps, unless } from '../../replica/environment/turns.ts';
-import { withoutTag } from '../../replica/names/causality-token.ts';
+import { decodeToken, withoutTag } from '../../replica/names/causality-token.ts';
 import type { KeyListener } from '../../replica/replica.ts';
 import type { Context } from '../context.ts';
 import { newestOnly, type OpenSource, type SourceListener } from '../streams.ts';
+import { Recounts } from './recounts.ts';
 import type { ScopeChange, SyncMode } from './rows.ts';
 import { scopeError } from './scope-error.ts';
 import { type CheckedScope, type FeedHost, ScopeFeed, type Start } from './scope-feed.ts';
@@ -123,7 +124,8 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
 
   async add(scope: CheckedScope, start: Start): Promise<void> {
     if (this.hasEnded) return;
-    const feed = new ScopeFeed(scope, this, start);
+    const progress = this.#lost && decodeToken(this.#lost.version, 'after').progress;
+    const feed = new ScopeFeed(scope, this, start, progress && new Recounts(progress.time));
     this.#feeds = [...this.#feeds, feed];
     this.#hashes = undefined;
     if (this.isOpen) this.#note({ scope: scope.key, joined: true });
@@ -316,6 +318,7 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     const lost = this.#lost;
     if (lost === undefined) return [];
     this.#lost = undefined;
+    for (const feed of this.#feeds) feed.endRecounts();
     return this.scopes.map((scope) => ({
       scope: scope.key,
       lostToken: placeIn(lost, scope.former ?? scope, this.replica) ?? withoutTag(lost.version),

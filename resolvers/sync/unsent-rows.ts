@@ -10,6 +10,7 @@ import { documentJson } from '../../replica/store/documents.ts';
 import { attachmentsIn } from '../../replica/values/value.ts';
 import type { RecordFields } from '../../uploads/records/attachments.ts';
 import { conflictsIn } from '../document.ts';
+import type { Recounts } from './recounts.ts';
 import type { RowPatch, ScopeChange, SyncRow } from './rows.ts';
 
 export interface RowEdit {
@@ -106,11 +107,13 @@ export function takeRows(
   room: Room,
   isExact: boolean,
   recordOf: RecordReader,
+  recounts: Recounts | undefined,
 ): Omit<ScopeChange, 'scope'> {
   const taken: { rows?: SyncRow[]; patches?: RowPatch[]; removed?: string[] } = {};
   for (const [id, edit] of unsent) {
     if (room.bytes <= 0) break;
     unsent.delete(id);
+    if (edit.is) recounts?.check(edit.is);
     const one = isExact ? encoderOf(definition)(edit) : encoded({ id, is: edit.is }, definition);
     const sent = typeof one.sent === 'string' ? one.sent : withRecords(one.sent, one.attachments, recordOf, room);
     room.bytes -= one.bytes;

@@ -38,7 +38,9 @@ export class LostStore {
     const formers = yield* formersIn(copy, batch);
     yield* copy.apply(batch);
     for (const [collection, { token, rowsById }] of formers) {
+      const recounted = new Set(batch.changes.flatMap((change) => change.recounted ?? []));
       const forgetIfSame = (row: SyncRow) => {
+        if (recounted.has(idOf(row))) return;
         if (sameJson(rowsById.get(idOf(row))?.value, row.value)) rowsById.delete(idOf(row));
       };
       for (const scope of copy.scopes)

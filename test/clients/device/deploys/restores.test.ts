@@ -120,6 +120,27 @@ it('V52: lists a lost increment beneath a later increment, but not beneath a lat
   expect(lostRows(client)).toMatchObject([{ _id: 'a', before: { visits: 5 } }]);
 });
 
+it.each([0, 200])('V52: lists a lost increment that an equal one hides, among %i more rows', async (rowCount) => {
+  await using world = await World.open();
+  const { site, server, device, client, put, comeBack } = await openApp(world);
+  const visit = (id: string) => `mutation { updateTask(id: "${id}", increment: { visits: 1 }) { __typename } }`;
+  for (let count = 0; count < rowCount; count += 1) await put({ _id: `t${count}`, team: 'north', visits: 1 });
+  await asAdmin(server, visit('s'));
+  const backup = await site.backup();
+  for (const id of ['a', 'b', 's']) await asAdmin(server, visit(id));
+  await world.settled();
+  device.goOffline();
+  await site.restore(backup);
+  await asAdmin(server, visit('a'));
+  await client.execute(visit('b'));
+  await put({ _id: 's', visits: 2 });
+
+  await comeBack();
+  await world.pass(300_000);
+
+  expect(lostIds(client)).toEqual(['a', 'b']);
+});
+
 it.each([false, true])('V39: hands back a lost mutation whose rows never came (a later one: %s)', async (hasLater) => {
   await using world = await World.open();
   const { site, server, proxy, device, tab, blockSync, send } = await openApp(world);
@@ -141,6 +162,26 @@ it.each([false, true])('V39: hands back a lost mutation whose rows never came (a
   await client.status.get().refused[0]?.retry();
   await client.synced();
   expect(await asAdmin(server, '{ task(id: "b") { title } }')).toEqual({ task: { title: 'lost' } });
+});
+
+it('V39: hands back a lost mutation that a late cancellation had found committed', async () => {
+  await using world = await World.open();
+  const { proxy, device, client, restore, comeBack, blockSync, send } = await openApp(world);
+  blockSync();
+  await send('_id: "a", title: "answered"');
+  device.line.freeze('answers');
+  await save(client, '_id: "b", title: "unanswered"');
+  await world.pass(1_000);
+  const cancelled = client.status.get().unsent[0]?.cancel();
+  device.goOffline();
+  device.goOnline();
+  expect(await cancelled).toBe(false);
+
+  await restore();
+  proxy.behaviour = {};
+  await comeBack();
+
+  expect(refusals(client)).toEqual(['IDEMPOTENCY_EXPIRED', 'IDEMPOTENCY_EXPIRED']);
 });
 
 it('V39: hands nothing back that changed nothing, or that waits in the journal of another replica', async () => {

@@ -1,0 +1,24 @@
+/** V52. Names the rows of a scope that may hide a lost increment, as a device suspects only the rows that differ. */
+import { isRecounted } from '../../replica/crdt/lost-edits.ts';
+import type { Time } from '../../replica/crdt/version.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import type { ScopeChange } from './rows.ts';
+
+export class Recounts {
+  readonly #time: Time;
+  readonly #ids: string[] = [];
+
+  /** @param time the newest of the lost history */
+  constructor(time: Time) {
+    this.#time = time;
+  }
+
+  /** Call it for each document that is compared or sent, as its reader sees it. */
+  check({ id, state }: StoredDocument): void {
+    if (isRecounted(state.root, this.#time)) this.#ids.push(id);
+  }
+
+  take(): Pick<ScopeChange, 'recounted'> {
+    return this.#ids.length === 0 ? {} : { recounted: this.#ids.splice(0) };
+  }
+}
