@@ -58,7 +58,7 @@ export interface LostRow {
   readonly _id: string;
   /** As the device last had it, with the stored names of its fields. */
   readonly before: Readonly<Fields>;
-  /** As the site had it when the device learnt of the loss. Undefined if the document is gone. */
+  /** As the site had it at the last check. Undefined if the document is gone. */
   readonly after: Readonly<Fields> | undefined;
 }
 

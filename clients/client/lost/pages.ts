@@ -1,6 +1,7 @@
 /** The rows that a device has dropped after a restore, and what the server's verdicts make of them. Pure. */
 import { lostRowLimits } from '../../../common/limits/devices.ts';
 import type { Loss, LossVerdict } from '../../../common/loss-verdicts.ts';
+import { sameJson } from '../../../device/results.ts';
 import type { Steps } from '../../../replica/environment/turns.ts';
 import type { SyncRow } from '../../../resolvers/sync/rows.ts';
 import { attachmentIdsIn } from '../../../uploads/records/attachments.ts';
@@ -71,7 +72,7 @@ export function judgedPages(pages: ReadonlyMap<string, Page>, verdicts: Verdicts
 
 /** A row that the app has got is not superseded: the app may be writing it back. */
 function keptPart(row: FormerRow, verdict: LossVerdict | undefined): FormerRow | undefined {
-  const isAsBefore = typeof verdict === 'object' && verdict.hidden.length === 0;
+  const isAsBefore = typeof verdict === 'object' && verdict.hidden.length === 0 && sameJson(verdict.after, row.after);
   return verdict === undefined || verdict === 'SUPERSEDED' || isAsBefore ? row : lostPart(row, verdict);
 }
 

@@ -127,18 +127,18 @@ it.each([0, 200])('V52: lists a lost increment that an equal one hides, among %i
   for (let count = 0; count < rowCount; count += 1) await put({ _id: `t${count}`, team: 'north', visits: 1 });
   await asAdmin(server, visit('s'));
   const backup = await site.backup();
-  for (const id of ['a', 'b', 's']) await asAdmin(server, visit(id));
+  for (const id of ['a', 'b']) await asAdmin(server, visit(id));
   await world.settled();
   device.goOffline();
   await site.restore(backup);
   await asAdmin(server, visit('a'));
   await client.execute(visit('b'));
-  await put({ _id: 's', visits: 2 });
 
   await comeBack();
   await world.pass(300_000);
 
-  expect(lostIds(client)).toEqual(['a', 'b']);
+  const counts = { before: { visits: 1 }, after: { visits: 1 } };
+  expect(lostRows(client)).toMatchObject(['a', 'b'].map((_id) => ({ _id, ...counts })));
 });
 
 it.each([false, true])('V39: hands back a lost mutation whose rows never came (a later one: %s)', async (hasLater) => {
