@@ -122,7 +122,11 @@ describe('a mutation with an Idempotency-Key', () => {
       ...headers,
       accept: 'application/graphql-response+json',
     });
-    expect(body.errors[0].extensions).toEqual({ code: 'IDEMPOTENCY_MISMATCH', retry: 'never' });
+    expect(body.errors[0].extensions).toEqual({
+      code: 'IDEMPOTENCY_MISMATCH',
+      retry: 'never',
+      token: expect.any(String),
+    });
     expect(status).toBe(422);
     expect(await notesOf(a, 'four')).toEqual(count(0));
   });
