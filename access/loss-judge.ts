@@ -25,7 +25,7 @@ import type { Rights } from './rights.ts';
 import { conditionsOf, type Join, joinsOf } from './rule-filter.ts';
 import { fieldsReadBy, RuleTimeline } from './rule-timeline.ts';
 import { isVisible, maskedIn, sightRules } from './sight.ts';
-import { isTokenOf } from './token-tags.ts';
+import { isTokenOf, taggedForReadRules } from './token-tags.ts';
 import { Verdicts } from './verdicts.ts';
 
 /** Follows a claimed row's references only to documents that the principal sees. Others count as missing. */
@@ -55,7 +55,7 @@ export class LossJudge implements Disposable {
   readonly #rights: Rights;
   readonly #ownersOf: OwnersOf;
   readonly #token: Token;
-  readonly #hasSameSight: boolean;
+  readonly #hasSameRules: (collection: string) => boolean;
   /** The newest time in the device's version; undefined if its token does not say. */
   readonly #time: Time | undefined;
   readonly #origin: string;
@@ -72,7 +72,8 @@ export class LossJudge implements Disposable {
     this.#rights = rights;
     this.#ownersOf = ownersOf;
     this.#token = decodeToken(token, 'token');
-    this.#hasSameSight = isTokenOf(rights, token);
+    this.#hasSameRules = (collection) =>
+      isTokenOf(rights, token) || token === taggedForReadRules(rights, collection, token);
     this.#time = this.#token.progress?.time;
     this.#origin = replica.id;
     this.#log = decodeToken(replica.token, 'token').log;
@@ -90,7 +91,7 @@ export class LossJudge implements Disposable {
     if (isWithdrawn) return 'WITHDRAWN';
     if (isVisible(this.#rights, row, this.#ofClaims)) return this.#lossOf(row, this.#unreadIn(row, this.#ofClaims));
     if (yield* this.#wouldHaveSeen(row)) return 'WITHDRAWN';
-    if (!this.#hasSameSight) return 'WITHHELD';
+    if (!this.#hasSameRules(row.collection)) return 'WITHHELD';
     // The documents that gave the right are lost too.
     return this.#lossOf(row, []);
   }

@@ -8,6 +8,7 @@ import { createHash } from 'node:crypto';
 import { memoized } from '../common/memoized.ts';
 import { tagOf, withoutTag, withTag } from '../replica/names/causality-token.ts';
 import type { Rights } from './rights.ts';
+import { sightRules } from './sight.ts';
 import { shortHash, textOf } from './text.ts';
 
 /** The hashes of the rights, of what is unlogged, and of the query. Released replicas take at most 32 characters. */
@@ -31,6 +32,12 @@ export const isTokenOf = (rights: Rights, token: string): boolean => tagOf(token
 export function retaggedFor(rights: Rights, token: string): string {
   const rest = tagOf(token)?.slice(tagFor(rights).length);
   return taggedFor(rights, withoutTag(token), rest);
+}
+
+/** V53. A lost token has the hash of one collection's read rules as its tag, so that it outlives other deploys. */
+export function taggedForReadRules(rights: Rights, collection: string, token: string): string {
+  const rules = [sightRules(rights, collection), rights.hidden(collection)];
+  return withTag(withoutTag(token), shortHash(textOf(rules)));
 }
 
 /** @see taggedFor */

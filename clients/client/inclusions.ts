@@ -44,6 +44,8 @@ export class Inclusions {
   #asked: ReadonlySet<string> = new Set();
   /** The accepted operations in their order. The server waits for the last before its first version. */
   #awaited: readonly OutboxWrite[] = [];
+  /** V9. From giving up a version until the next whole version, which may take several requests. */
+  #startsOver = false;
   #hold = holdMilliseconds;
   #release = () => {};
 
@@ -67,7 +69,7 @@ export class Inclusions {
     this.#asked = new Set(sent.map(idempotencyKeyOf));
     this.#awaited = sent.filter(({ state }) => state === 'accepted').sort(inOrder);
     const last = this.#awaited.at(-1);
-    const atLeast = last && (last.acceptedAt ?? outbox.token);
+    const atLeast = last && !this.#startsOver ? (last.acceptedAt ?? outbox.token) : undefined;
     const keys = sent.map((write) => ({ key: idempotencyKeyOf(write), since: write.since }));
     return { client: store.client, atLeast, sent: keys };
   }
@@ -84,6 +86,7 @@ export class Inclusions {
 
   /** Later operations stop waiting for a write that no replica has. */
   startedOver(version: string): void {
+    this.#startsOver = true;
     this.#queue.outbox.accepted({ source: this.#queue.name }, version);
   }
 
@@ -110,6 +113,7 @@ export class Inclusions {
     const unnamed = this.#awaited.filter(({ key }) => !shown.has(key));
     const lacking = new Set(unnamed.filter((write) => lacks(version, write, expired.has(write.key))));
     this.#awaited = [];
+    this.#startsOver = false;
     // An earlier operation may only be late. It stays accepted, so the sync opens again and waits for it.
     if (last && lacking.has(last)) this.#queue.handBackLost([...lacking]);
     return keysOf(unnamed.filter((write) => !lacking.has(write)));

@@ -6,6 +6,7 @@
  */
 import type { GuardedReplica } from '../../access/live/guarded-replica.ts';
 import { fenceFingerprint } from '../../access/operation-keys.ts';
+import { taggedForReadRules } from '../../access/token-tags.ts';
 import { asError } from '../../common/as-error.ts';
 import { ReplicaBehindError } from '../../common/errors.ts';
 import { syncLimits } from '../../common/limits/devices.ts';
@@ -313,7 +314,7 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     return event;
   }
 
-  /** V51. A token keeps its tag only for a scope whose sight is the same. */
+  /** V51. A token has a tag only for a scope whose sight is the same. */
   #takeLostTokens(): readonly ScopeChange[] {
     const lost = this.#lost;
     if (lost === undefined) return [];
@@ -321,7 +322,9 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     for (const feed of this.#feeds) feed.endRecounts();
     return this.scopes.map((scope) => ({
       scope: scope.key,
-      lostToken: placeIn(lost, scope.former ?? scope, this.replica) ?? withoutTag(lost.version),
+      lostToken: placeIn(lost, scope.former ?? scope, this.replica)
+        ? taggedForReadRules(this.replica.rights, scope.definition.name, lost.version)
+        : withoutTag(lost.version),
     }));
   }
 

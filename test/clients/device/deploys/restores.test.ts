@@ -204,11 +204,13 @@ it('V39: hands nothing back that changed nothing, or that waits in the journal o
 
 it('V9: lists the lost rows and mutations after Redis and all disks went back together', async () => {
   await using world = await World.open();
-  const { site, proxy, client, put, blockSync, send } = await openApp(world);
+  const { site, server: first, proxy, client, put, blockSync, send } = await openApp(world, 1_500);
   await world.settled();
   const redis = site.redis.redis.contents;
   const disks = new Map(site.replicas.map((server) => [server, server.disk.contents]));
   for (let count = 0; count < 20; count += 1) await put({ _id: 'new', team: 'north', title: `${count}` });
+  // So many differences take the device several requests.
+  await addNotes(first, 'new', 600);
   await world.settled();
   blockSync();
   await send('_id: "b", title: "lost"');
@@ -220,7 +222,7 @@ it('V9: lists the lost rows and mutations after Redis and all disks went back to
 
   await world.within(300_000, client.synced());
 
-  expect(lostIds(client)).toEqual(['new']);
+  expect(lostIds(client)).toHaveLength(601);
   expect(refusals(client)).toEqual(['IDEMPOTENCY_EXPIRED']);
 });
 
@@ -305,6 +307,23 @@ it('lists the rows of a team that is lost with its members', async () => {
   await comeBack();
 
   expect(lostIds(client)).toEqual(['new']);
+});
+
+it('V54: keeps the listed rows of a lost team through deploys, until their read rule changes', async () => {
+  await using world = await World.open();
+  const { site, server, client, put, restore, comeBack } = await openApp(world);
+  await addTeam(server, 'east', 'ann');
+  await put({ _id: 'new', team: 'east' });
+  await restore();
+  await comeBack();
+
+  await site.deploy({ collections: release('field', 'file field', 'guard elsewhere') });
+  await world.pass(300_000);
+  expect(lostIds(client)).toEqual(['new']);
+
+  await site.deploy({ collections: release('read rule') });
+  await world.pass(300_000);
+  expect(client.status.get().lost).toMatchObject([{ rows: [], withheld: 1 }]);
 });
 
 it('lists the lost rows of a window, but none that was only pushed out', async () => {
