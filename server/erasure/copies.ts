@@ -1,4 +1,4 @@
-/** X8. System documents that hold copies of values: a spoke's backlog, refused writes and dead letters. */
+/** X8. System documents that hold copies of values: a spoke's backlog, refused writes, key requests and dead letters. */
 import { putRecord } from '../../access/erasure.ts';
 import { ownershipsOf, ownersOf } from '../../definitions/owners.ts';
 import { memberAt } from '../../definitions/required.ts';
@@ -56,8 +56,10 @@ export async function* copiesIn(site: Site): AsyncGenerator<Copy> {
   const { replica } = site;
   for await (const record of documentsOf(replica, backlogCollection)) yield* backlogCopy(site, record);
   // A spoke has only copies of the hub's records.
-  if (!replica.hub.status)
+  if (!replica.hub.status) {
     for await (const record of documentsOf(replica, refusedCollection)) yield refusedCopy(site, record);
+    for await (const record of documentsOf(replica, requestsCollection)) yield* keyRequestCopy(site, record);
+  }
   for (const name of [...replica.watches.reader.collections()].filter((one) => one.startsWith(lettersPrefix)))
     for await (const record of documentsOf(replica, name)) yield letterCopy(site, record);
 }
@@ -104,17 +106,33 @@ function backlogCopy(site: Site, record: StoredDocument): readonly Copy[] {
     const { state } = backlogDocument({ ...delta, operations }, wasVoid, bytesBefore);
     putRecord(writer, record.collection, record.id, fieldsOf({ ...record, state }));
   };
-  return [{ record, scrub, sightings: written.map((one) => sightingIn(site, holderOf(site, one) ?? one, delta.time)) }];
+  return [{ record, scrub, sightings: written.map((one) => sightingIn(site, holderIn(site, one) ?? one, delta.time)) }];
 }
 
-/** S42. A request for a unique key has the values of the document that gets them. */
-function holderOf({ definitions }: Site, { collection, operations }: Written<WireOperation>): Written | undefined {
+function holderIn(site: Site, { collection, operations }: Written<WireOperation>): Written | undefined {
   if (collection !== requestsCollection) return undefined;
   const fields = Object.fromEntries(
     operations.flatMap((one) => (one.kind === 'assign' ? [[one.path[0], one.value]] : [])),
   );
+  return holderOf(site, fields);
+}
+
+/** S42. A request for a unique key has the values of the document that gets them. */
+function holderOf({ definitions }: Site, fields: ValueObject): Written | undefined {
+  const [holder] = Array.isArray(fields.holders) ? fields.holders : [];
   const key = definitions.collections.flatMap(uniqueKeysOf).find((one) => idOfKey(one) === fields.key);
-  return key && { collection: key.collection, id: String(fields.holders?.[0]), operations: [] };
+  return key && { collection: key.collection, id: String(holder), operations: [] };
+}
+
+/** S43. The asking site removes its request only after the write, so that removal may come after the forgetting. */
+function keyRequestCopy(site: Site, record: StoredDocument): readonly Copy[] {
+  const holder = holderOf(site, fieldsOf(record));
+  const time = record.state.lastStamp?.time ?? 0;
+  const tombstone = holder && tombstoneAt(statesOf(site.replica.watches.reader), holder, time);
+  // X4. A later request may reserve its values for a new document.
+  if (!holder || !tombstone || time > tombstone.time) return [];
+  const scrub: Copy['scrub'] = (writer) => void writer.remove(record.collection, record.id);
+  return [{ record, scrub, sightings: [sightingIn(site, holder, time)] }];
 }
 
 export function refusedCopy(site: Site, record: StoredDocument): Copy {

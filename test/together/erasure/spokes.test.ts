@@ -1,5 +1,6 @@
 /** Erasures at a hub, and what its spokes do. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import { Asker } from '../../../server/deciders/asker.ts';
 import { openHub } from '../../servers/sites.ts';
 import { tracesOf } from '../../servers/traces.ts';
 import { admin, environment, eraseAda, idsAt, put, reaches, run, stored, system } from './site.ts';
@@ -36,6 +37,23 @@ it('X9: reaches a spoke that the user has left, with its own collections and its
   expect(await tracesOf(['Newstead'], { folders: [spoke.dataFolder] })).toEqual([]);
   const folders = [hub.dataFolder, spoke.dataFolder];
   expect(await tracesOf(['Lovelace', 'countess', 'Ockham', 'Horsley'], { folders })).toEqual([]);
+});
+
+it('X8: takes a unique value out of a request that the spoke has not removed yet', async () => {
+  const { errandFor } = Asker.prototype;
+  using _ = vi.spyOn(Asker.prototype, 'errandFor').mockImplementation(function (this: Asker, wanted) {
+    return { ...errandFor.call(this, wanted), end() {} };
+  });
+  await using hub = await openHub({ environment, system });
+  await using spoke = await hub.openSpoke('store-7', { system });
+  await put(spoke, { users: [ada, { _id: 'bob', store: '7', email: 'bob@example.org' }] });
+  await expect.poll(() => idsAt(hub, 'users')).toEqual(['ada', 'bob']);
+
+  await run(hub, eraseAda);
+  await reaches(hub, 'DONE');
+
+  expect(await tracesOf(['Lovelace', 'countess'], { folders: [hub.dataFolder, spoke.dataFolder] })).toEqual([]);
+  expect(Object.values(stored(hub, '__keyRequests'))).toMatchObject([{ holders: ['bob'] }]);
 });
 
 it('X10, X13: names a spoke that is away, drops its late writes, and lets it use the id again', async () => {
