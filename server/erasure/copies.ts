@@ -1,4 +1,4 @@
-/** X8. System documents that hold copies of values: a spoke's backlog, refused writes, key requests and dead letters. */
+/** X8. System documents with copies of values: a backlog, refused writes, key requests and dead letters. */
 import { putRecord } from '../../access/erasure.ts';
 import { ownershipsOf, ownersOf } from '../../definitions/owners.ts';
 import { memberAt } from '../../definitions/required.ts';
