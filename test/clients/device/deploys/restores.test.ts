@@ -2,84 +2,21 @@
 import { expect, it, vi } from 'vitest';
 import { ConfirmedCopy } from '../../../../clients/client/confirmed-copy.ts';
 import { LostStore } from '../../../../clients/client/lost/lost-store.ts';
-import type { Client } from '../../../../clients/client/types.ts';
 import { memoryStorage } from '../../../../clients/storage/memory-storage.ts';
 import { lostRowLimits } from '../../../../common/limits/devices.ts';
 import { lossDocument } from '../../../../common/sync-documents.ts';
 import { atOnce } from '../../../../replica/environment/turns.ts';
 import { temporaryFolder } from '../../../replica/replicas.ts';
 import { bearer, tokenOf } from '../../../server/identity/tokens.ts';
-import { openServer, type TestServer } from '../../../servers/tideline.ts';
+import { openServer } from '../../../servers/tideline.ts';
 import { emptyRedis } from '../../../simulation/redis.ts';
 import { restoredCopyOf } from '../../../together/sites/restored-copy.ts';
 import { World } from '../../../world/world.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
-import { refusals } from '../shop.ts';
 import { Device, newMember } from '../site.ts';
 import { embeddedSettings } from './embedded.ts';
-import { addTeam, release, remove, settings } from './releases.ts';
-
-const sync = [{ collection: 'tasks' }, { collection: 'notes' }];
-const save = (client: Client, fields: string) =>
-  client.execute(`mutation { upsertTask(task: { ${fields} }) { __typename } }`);
-const lostRows = (client: Client) =>
-  client.status
-    .get()
-    .lost.flatMap(({ rows }) => rows)
-    .sort((one, other) => one._id.localeCompare(other._id));
-const lostIds = (client: Client) => lostRows(client).map(({ _id }) => _id);
-const erase = (server: TestServer, collection: string, id: string) =>
-  asAdmin(server, `mutation { erase(collection: "${collection}", id: "${id}") { state } }`);
-
-const addNotes = (server: TestServer, text: string, length: number) =>
-  asAdmin(server, 'mutation ($notes: [JSON!]!) { upsertMany(collection: "notes", documents: $notes) { __typename } }', {
-    notes: Array.from({ length }, (_, place) => ({ _id: `${text} ${place}`, text })),
-  });
-
-/** The backup has Ann's tasks `a` and `b` in the north, and `s` in the south. */
-async function openApp(world: World, noteCount = 0) {
-  const site = await world.openSite({ collections: release(), settings, replicas: 2 });
-  const server = site.at(0);
-  const put = (task: object) => upsert(server, 'tasks', task);
-  for (const team of ['north', 'south']) await addTeam(server, team, 'ann');
-  for (const _id of ['a', 'b', 's']) await put({ _id, team: _id === 's' ? 'south' : 'north', title: 'old' });
-  await put({ _id: 'foreign', team: 'west' });
-  if (noteCount > 0) await addNotes(server, 'old', noteCount);
-  const backup = await site.backup();
-  const proxy = world.openProxy(site.replicas);
-  const device = await world.openDevice({ name: 'ann', server: proxy, token: await tokenOf({ sub: 'ann' }) });
-  const tab = device.openTab({ sync });
-  const { client } = tab;
-  await client.synced();
-  const restore = async () => {
-    await world.settled();
-    device.goOffline();
-    await site.restore(backup);
-    await world.settled();
-  };
-  const comeBack = async () => {
-    await world.settled();
-    device.goOnline();
-    await world.within(4_000, client.synced());
-  };
-  const stored = async () => JSON.stringify([...(await device.storage.read(''))]);
-  /** Mutations are still answered. */
-  const blockSync = () => {
-    const blocks = (body: Buffer) => /TidelineSync|"tunnel"/.test(String(body));
-    proxy.behaviour = { upgrades: 'refuse', firewall: { blocks, answer: 502 } };
-    device.line.reset();
-  };
-  const send = async (fields: string) => {
-    await save(client, fields);
-    await world.until(() => client.status.get().waiting === 0);
-  };
-  const lostToken = async () => {
-    await put({ _id: 'a', title: 'edited' });
-    await restore();
-    return client.basedOn();
-  };
-  return { site, server, proxy, device, tab, client, put, restore, comeBack, stored, blockSync, send, lostToken };
-}
+import { addTeam, release, remove } from './releases.ts';
+import { addNotes, erase, lostIds, lostRows, openApp, save, sync } from './restored-app.ts';
 
 it('V52: lists lost documents and edits, but no edit from after the restore', async () => {
   await using world = await World.open();
@@ -139,112 +76,6 @@ it.each([0, 200])('V52: lists a lost increment that an equal one hides, among %i
 
   const counts = { before: { visits: 1 }, after: { visits: 1 } };
   expect(lostRows(client)).toMatchObject(['a', 'b'].map((_id) => ({ _id, ...counts })));
-});
-
-it.each([false, true])('V39: hands back a lost mutation whose rows never came (a later one: %s)', async (hasLater) => {
-  await using world = await World.open();
-  const { site, server, proxy, device, tab, blockSync, send } = await openApp(world);
-  blockSync();
-  await send('_id: "a", title: "in the backup"');
-  const backup = await site.backup();
-  await send('_id: "b", title: "lost"');
-  await site.restore(backup);
-  if (hasLater) await send('_id: "s", title: "later"');
-  await world.pass(1_000);
-  tab.kill();
-  proxy.behaviour = {};
-
-  const { client } = device.openTab({ sync });
-  await world.within(15_000, client.synced());
-
-  expect(refusals(client)).toEqual(['IDEMPOTENCY_EXPIRED']);
-  expect((await client.execute('{ task(id: "b") { title } }')).data).toEqual({ task: { title: 'old' } });
-  await client.status.get().refused[0]?.retry();
-  await client.synced();
-  expect(await asAdmin(server, '{ task(id: "b") { title } }')).toEqual({ task: { title: 'lost' } });
-});
-
-it('V39: hands back a lost mutation that a late cancellation had found committed', async () => {
-  await using world = await World.open();
-  const { proxy, device, client, restore, comeBack, blockSync, send } = await openApp(world);
-  blockSync();
-  await send('_id: "a", title: "answered"');
-  device.line.freeze('answers');
-  await save(client, '_id: "b", title: "unanswered"');
-  await world.pass(1_000);
-  const cancelled = client.status.get().unsent[0]?.cancel();
-  device.goOffline();
-  device.goOnline();
-  expect(await cancelled).toBe(false);
-
-  await restore();
-  proxy.behaviour = {};
-  await comeBack();
-
-  expect(refusals(client)).toEqual(['IDEMPOTENCY_EXPIRED', 'IDEMPOTENCY_EXPIRED']);
-});
-
-it('V39: hands nothing back that changed nothing, or that waits in the journal of another replica', async () => {
-  await using world = await World.open();
-  const { site, proxy, client, blockSync, send } = await openApp(world);
-  blockSync();
-  await send('_id: "a"');
-  proxy.upstream.leadTo(site.at(1));
-  site.at(1).cutFromRedis();
-  await send('_id: "b", title: "journaled"');
-  proxy.upstream.leadTo(site.at(0));
-  proxy.behaviour = {};
-  await world.pass(60_000);
-
-  site.at(1).healRedis();
-  await client.synced();
-
-  expect(client.status.get()).toMatchObject({ refused: [], lost: [] });
-});
-
-it('V9: lists the lost rows and mutations after Redis and all disks went back together', async () => {
-  await using world = await World.open();
-  const { site, server: first, proxy, client, put, blockSync, send } = await openApp(world, 1_500);
-  await world.settled();
-  const redis = site.redis.redis.contents;
-  const disks = new Map(site.replicas.map((server) => [server, server.disk.contents]));
-  for (let count = 0; count < 20; count += 1) await put({ _id: 'new', team: 'north', title: `${count}` });
-  // So many differences take the device several requests.
-  await addNotes(first, 'new', 600);
-  await world.settled();
-  blockSync();
-  await send('_id: "b", title: "lost"');
-  for (const server of site.replicas) server.kill();
-  site.redis.redis.setBack(redis);
-  for (const [server, contents] of disks) server.disk.contents = contents;
-  for (const server of site.replicas) await server.start();
-  proxy.behaviour = {};
-
-  await world.within(300_000, client.synced());
-
-  expect(lostIds(client)).toHaveLength(601);
-  expect(refusals(client)).toEqual(['IDEMPOTENCY_EXPIRED']);
-});
-
-it('V54: drops the listed rows once a version that was taken for lost arrives', async () => {
-  await using world = await World.open();
-  const { site, server, proxy, device, client, put } = await openApp(world);
-  const moveTo = (replica: number) => {
-    proxy.upstream.leadTo(site.at(replica));
-    device.line.reset();
-  };
-  moveTo(0);
-  server.cutFromRedis();
-  await put({ _id: 'a', title: 'journaled' });
-  await client.synced();
-  moveTo(1);
-  await world.until(() => lostIds(client).length > 0, 300_000);
-
-  server.healRedis();
-  await put({ _id: 'a', title: 'later' });
-  await world.pass(300_000);
-
-  expect(client.status.get().lost).toEqual([]);
 });
 
 it('V53: counts the rows of a lost team that changed rules no longer admit, and keeps none of their values', async () => {
