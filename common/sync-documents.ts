@@ -14,12 +14,13 @@ export const syncDocument = `subscription TidelineSync(
 /** V34. A load of added scopes is not `$isShown`, and needs no manifest. */
 export const modeDocument = `subscription TidelineSync(
   $mode: String!, $scopes: [SyncScope!]!, $after: String, $atLeast: CausalToken, $client: String,
-  $sent: [SyncOperation!], $manifest: String, $mutations: [String!], $name: String, $isShown: Boolean! = true
+  $sent: [SyncOperation!], $manifest: String, $mutations: [String!], $name: String, $answered: [CausalToken!],
+  $isShown: Boolean! = true
 ) {
   sync(
     mode: $mode, scopes: $scopes, after: $after, atLeast: $atLeast, client: $client,
-    sent: $sent, manifest: $manifest, mutations: $mutations, name: $name
-  ) { changes hasMore isLast token version included expired keySalt manifest @include(if: $isShown) }
+    sent: $sent, manifest: $manifest, mutations: $mutations, name: $name, answered: $answered
+  ) { changes hasMore isLast token version included expired unreachable keySalt manifest @include(if: $isShown) }
 }`;
 
 /** V37. */

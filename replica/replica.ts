@@ -236,6 +236,9 @@ export interface WholeReplica {
    */
   waitFor(token: string, maximumMilliseconds: number): Promise<void>;
 
+  /** V39. As `waitFor`, but a spoke takes a token of another site for unreachable unless its hub vouches for it. */
+  verifyToken(token: string, maximumMilliseconds: number): Promise<void>;
+
   /**
    * Opens a live query. Calls `next` once for each transaction that changes it, in the turn of the change. `next` must
    * not throw; it may read in this turn, but not write.

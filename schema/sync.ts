@@ -56,6 +56,11 @@ export function addSync(builder: Builder): void {
         nullable: true,
         description: 'The digests of the keys of `sent` that the site may have forgotten.',
       }),
+      unreachable: t.stringList({
+        nullable: true,
+        description: 'In the first event: the tokens of `answered` that the site has lost, or cannot verify.',
+        resolve: ({ opening }) => opening?.unreachable,
+      }),
       keySalt: t.string({
         nullable: true,
         description: "In the first event. A key's digest is 32 hex digits of the SHA-256 of `[keySalt,key,0]` as JSON.",
@@ -78,6 +83,7 @@ export function addSync(builder: Builder): void {
         scopes: t.arg({ type: [scope], required: true, description: 'All that the device keeps.' }),
         after: t.arg.string({ description: 'The `token` of the last event.' }),
         atLeast: t.arg({ type: 'CausalToken', description: 'A version to wait for, such as that of a write.' }),
+        answered: t.arg({ type: ['CausalToken'], description: 'The tokens of the answers to `sent`, to wait for.' }),
         client: t.arg.string({ description: "The `causality.client` of the device's mutations." }),
         sent: t.arg({ type: [sent], description: 'The mutations that were sent, and that no event has included.' }),
         manifest: t.arg.string({ description: 'The hash of the manifest that the device has.' }),

@@ -102,6 +102,11 @@ export class GuardedReplica {
     return this.#replica.waitFor(token, maximumMilliseconds);
   }
 
+  /** @see Replica.verifyToken */
+  verifyToken(token: string, maximumMilliseconds: number): Promise<void> {
+    return this.#replica.verifyToken(token, maximumMilliseconds);
+  }
+
   /** @see Replica.writesBy */
   writesBy(author: string | undefined, range: WriteRange): readonly string[] {
     return this.#replica.writesBy(author, range);

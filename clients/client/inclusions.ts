@@ -9,13 +9,8 @@ import { decodeToken } from '../../replica/names/causality-token.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';
 import { idempotencyKeyOf, isJudged, type OutboxWrite } from '../outbox/outbox-write.ts';
 import { inOrder } from '../outbox/write-queue.ts';
+import type { SyncEvent } from '../sync/state.ts';
 import type { OperationQueue } from './operation-queue.ts';
-
-export interface Inclusion {
-  readonly version: string;
-  readonly included: readonly string[] | null;
-  readonly expired: readonly string[] | null;
-}
 
 /** A WebSocket that does not open must not keep writes back for longer. */
 const holdMilliseconds = 2_000;
@@ -26,15 +21,10 @@ const keysOf = (writes: readonly OutboxWrite[]) => new Set(writes.map(({ key }) 
 
 const expiredProblem = 'the server no longer knows whether this write arrived: look at the data before you retry';
 
-/**
- * V39. Whether a version lacks an accepted operation whose key it does not name. A linked site has other keys, and
- * a site that has forgotten a key still has the operation while it keeps the same log.
- */
-function lacks(version: string, { acceptedAt }: OutboxWrite, isExpired: boolean): boolean {
-  if (acceptedAt === undefined) return false;
-  const accepted = decodeToken(acceptedAt, 'acceptedAt');
-  const shown = decodeToken(version, 'version');
-  return accepted.spoke?.name === shown.spoke?.name && (!isExpired || accepted.log !== shown.log);
+/** An accepted operation, and the token of its answer if the server is asked about that. */
+interface AnsweredWrite {
+  readonly write: OutboxWrite;
+  readonly token: string | undefined;
 }
 
 export class Inclusions {
@@ -42,8 +32,10 @@ export class Inclusions {
   #salt: string | null = null;
   #digests = new WeakMap<OutboxWrite, string>();
   #asked: ReadonlySet<string> = new Set();
-  /** The accepted operations in their order. The server waits for the last before its first version. */
-  #awaited: readonly OutboxWrite[] = [];
+  /** In their order. The server waits for them before its first version. */
+  #awaited: readonly AnsweredWrite[] = [];
+  /** The tokens whose history the site has lost. Undefined at a released server. */
+  #unreachable: SyncEvent['unreachable'];
   /** V9. From giving up a version until the next whole version, which may take several requests. */
   #startsOver = false;
   #hold = holdMilliseconds;
@@ -67,18 +59,18 @@ export class Inclusions {
       release();
     };
     this.#asked = new Set(sent.map(idempotencyKeyOf));
-    this.#awaited = sent.filter(({ state }) => state === 'accepted').sort(inOrder);
-    const last = this.#awaited.at(-1);
-    const atLeast = last && !this.#startsOver ? (last.acceptedAt ?? outbox.token) : undefined;
+    const accepted = sent.filter(({ state }) => state === 'accepted').sort(inOrder);
+    const versions = this.#await(accepted);
     const keys = sent.map((write) => ({ key: idempotencyKeyOf(write), since: write.since }));
-    return { client: store.client, atLeast, sent: keys };
+    return { client: store.client, sent: keys, ...(!this.#startsOver && versions) };
   }
 
   /** @returns false if the server may have missed an operation, so that the sync must open again */
-  opened(salt: string | null): boolean {
+  opened({ keySalt, unreachable }: SyncEvent): boolean {
     const isComplete = this.#sent().every((write) => this.#asked.has(idempotencyKeyOf(write)));
     this.#hold = isComplete ? holdMilliseconds : 2 * this.#hold;
-    this.#salt = salt;
+    this.#salt = keySalt;
+    this.#unreachable = unreachable;
     this.#digests = new WeakMap();
     this.#release();
     return isComplete;
@@ -95,7 +87,7 @@ export class Inclusions {
   }
 
   /** @returns the keys of the operations that a whole version adds */
-  take({ included, expired, version }: Inclusion): readonly string[] {
+  take({ included, expired, version }: SyncEvent): readonly string[] {
     const shown = this.#named(included);
     const forgotten = this.#named(expired);
     for (const write of forgotten) {
@@ -107,16 +99,44 @@ export class Inclusions {
     return [...this.#takeUnnamed(version, shownKeys, keysOf(forgotten)), ...shownKeys];
   }
 
+  /** Beyond the limit of tokens, only its key can show that a version has an older operation. */
+  #await(accepted: readonly OutboxWrite[]): object {
+    const tokens = accepted.map(({ acceptedAt }) => acceptedAt ?? this.#queue.outbox.token);
+    const answered = [...new Set(tokens)].filter((token) => token !== undefined).slice(-syncLimits.answeredTokens);
+    this.#awaited = accepted.map((write, place) => ({
+      write,
+      token: answered.find((token) => token === tokens[place]),
+    }));
+    return { atLeast: tokens.at(-1), answered };
+  }
+
   /** @returns the keys of the awaited operations that a version has although it does not name them */
   #takeUnnamed(version: string, shown: ReadonlySet<string>, expired: ReadonlySet<string>): ReadonlySet<string> {
-    const last = this.#awaited.at(-1);
-    const unnamed = this.#awaited.filter(({ key }) => !shown.has(key));
-    const lacking = new Set(unnamed.filter((write) => lacks(version, write, expired.has(write.key))));
+    const last = this.#awaited.at(-1)?.write;
+    const present: OutboxWrite[] = [];
+    const lacking: OutboxWrite[] = [];
+    for (const { write, token } of this.#awaited) {
+      if (shown.has(write.key)) continue;
+      if (this.#lacks(version, token, expired.has(write.key))) lacking.push(write);
+      else present.push(write);
+    }
     this.#awaited = [];
     this.#startsOver = false;
-    // An earlier operation may only be late. It stays accepted, so the sync opens again and waits for it.
-    if (last && lacking.has(last)) this.#queue.handBackLost([...lacking]);
-    return keysOf(unnamed.filter((write) => !lacking.has(write)));
+    // A released server waits only for the last operation. An earlier one stays accepted, so the sync opens again.
+    const mayBeLate = this.#unreachable === undefined && lacking.at(-1) !== last;
+    if (lacking.length > 0 && !mayBeLate) this.#queue.handBackLost(lacking);
+    return keysOf(present);
+  }
+
+  /**
+   * V39. Whether a version lacks an accepted operation whose key it does not name. A linked site has other keys, and
+   * a site that has forgotten a key still has the operation while it keeps the same log.
+   */
+  #lacks(version: string, token: string | undefined, isExpired: boolean): boolean {
+    if (token === undefined || this.#startsOver || this.#unreachable?.includes(token)) return true;
+    const accepted = decodeToken(token, 'acceptedAt');
+    const shown = decodeToken(version, 'version');
+    return accepted.spoke?.name === shown.spoke?.name && (!isExpired || accepted.log !== shown.log);
   }
 
   #sent(): readonly OutboxWrite[] {

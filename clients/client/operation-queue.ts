@@ -177,6 +177,14 @@ export class OperationQueue implements WriteSource {
     this.store.put([judged(write, { kind: 'refused', error }) ?? write]);
   }
 
+  /** V39. Release 0697735b stored only the token of the last answer, which the next answer replaces. */
+  adoptStoredToken(): void {
+    const { store } = this;
+    const token = store.answer?.token;
+    const bare = [...store.writes.values()].filter(({ state, acceptedAt }) => state === 'accepted' && !acceptedAt);
+    void store.update(keysOf(bare), (writes) => byKey(writes.map((write) => ({ ...write, acceptedAt: token }))));
+  }
+
   /** V39. */
   handBackLost(lost: readonly OutboxWrite[]): void {
     void this.store.update(keysOf(lost), (writes) => byKey(writes.map(lostBySite)));
@@ -242,10 +250,8 @@ export class OperationQueue implements WriteSource {
     const claims = await store.update(keysOf(batch), (writes) => byKey(leading(writes, claim)));
     const sent = [...claims.values()].filter((write) => write !== undefined);
     const answers = sent.length === 0 ? [] : await this.#post(sent, signal);
-    const tokensByKey = new Map<string, string | undefined>();
     const taken = leading(sent, (write, place) => {
       const token = answers[place]?.extensions?.causality?.token;
-      tokensByKey.set(write.key, token);
       if (token !== undefined) this.arrived(write, token, answers[place]);
       return token === undefined ? undefined : write;
     });
@@ -253,7 +259,9 @@ export class OperationQueue implements WriteSource {
     if (this.#failedKey === undefined)
       this.#batchLength = Math.min(shortBatch * this.#batchLength, syncLimits.batchedOperations);
     else if (batch.length > shortBatch) this.#batchLength = shortBatch;
-    const accept = (write: OutboxWrite) => judged(write, { kind: 'accepted', token: tokensByKey.get(write.key) });
+    // V39. The last token stands for the whole batch, so a sync has few tokens to check.
+    const token = answers[taken.length - 1]?.extensions?.causality?.token;
+    const accept = (write: OutboxWrite) => judged(write, { kind: 'accepted', token });
     await store.update(keysOf(taken), (writes) => byKey(leading(writes, accept)), { answer: this.lastAnswer });
   }
 

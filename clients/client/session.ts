@@ -158,6 +158,7 @@ export class Session {
     const { outbox } = queue;
     this.status.set({ loading: { loaded: 0 } });
     await this.store.inTurn(() => this.store.load());
+    queue.adoptStoredToken();
     outbox.add(queue.store, signal);
     outbox.attach(queue, signal);
     outbox.serve(this.user);

@@ -75,7 +75,7 @@ export function judged(write: OutboxWrite, verdict: Verdict): OutboxWrite | unde
 
 const lossErrors = finalErrors(
   'IDEMPOTENCY_EXPIRED',
-  'the site had accepted this mutation and no longer knows it, as after a restore: look at the data before you retry',
+  'the site had accepted this mutation but cannot confirm it, as after a restore: look at the data before you retry',
 );
 
 /** V39. A replica that is cut off may still have the operation, so the code is that of an open outcome. */

@@ -59,6 +59,7 @@ export interface SyncEvent {
   readonly version: string;
   readonly included: readonly string[] | null;
   readonly expired: readonly string[] | null;
+  readonly unreachable?: readonly string[] | null;
   readonly keySalt: string | null;
   readonly manifest?: HashedManifest | null;
 }

@@ -32,7 +32,7 @@ import * as transitions from './transitions.ts';
 /** V3. @see Inclusions */
 export interface IncludedOperations {
   ask(): object;
-  opened(salt: string | null): boolean;
+  opened(event: SyncEvent): boolean;
   startedOver(version: string): void;
   lost(): void;
   take(event: SyncEvent): readonly string[];
@@ -257,7 +257,7 @@ export class SyncReader {
   /** @param opens whether it is the first event of the main subscription @throws {RequestError} */
   #take({ run, summaries }: Attempt, event: SyncEvent, opens: boolean): void {
     const { inclusions, mutations, copy, answered } = this.#options;
-    if (opens && !inclusions.opened(event.keySalt)) {
+    if (opens && !inclusions.opened(event)) {
       this.#change(transitions.reopened);
       return;
     }

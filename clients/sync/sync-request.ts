@@ -30,7 +30,7 @@ export function requestOf(state: SyncState, attempt: Attempt, ofOperations: obje
   const shown = {
     manifest: state.manifest?.hash,
     ...ofOperations,
-    ...(isVersionLost(state) && { atLeast: undefined }),
+    ...(isVersionLost(state) && { atLeast: undefined, answered: undefined }),
   };
   if (state.isFormerServer) {
     const [token = after] = tracks.flatMap(({ resume }) => (resume.kind === 'token' ? resume.token : []));

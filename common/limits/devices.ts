@@ -14,6 +14,8 @@ export const syncLimits = {
   tokenlessFailures: 100,
   /** Queued operations in one request: 1,000 take two round trips. */
   batchedOperations: 500,
+  /** V39. The tokens of answers that a sync checks when it opens. A spoke may ask its hub about each. */
+  answeredTokens: 100,
   customMutations: 1_000,
   /** Documents that are read at once. */
   pageRows: 1_000,

@@ -1,5 +1,5 @@
 /** Holds a request until this replica shows all that its token shows, whichever of the linked sites gave it (S19). */
-import { TokenUnreachableError } from '../../common/errors.ts';
+import { ReplicaBehindError, TokenUnreachableError } from '../../common/errors.ts';
 import { siteLimits } from '../../common/limits/linked-sites.ts';
 import type { Log } from '../log/log.ts';
 import { encodeToken, type Token, type TokenVersion } from '../names/causality-token.ts';
@@ -31,9 +31,8 @@ export class TokenWaits {
     const { state, log, standing, follower, waiters } = this.#parts;
     const { settings } = state.prefix.hub;
     const atHub = token.spoke?.atHub ?? token;
-    // A token of this spoke's own lost history names writes that may never reach the hub.
-    if (settings.name !== '' && token.spoke?.name !== settings.name && !standing.knows(token))
-      return this.#untilRefreshed(atHub, maximumMilliseconds);
+    if (this.#isForeignAtSpoke(token))
+      return this.#untilRefreshed(atHub, maximumMilliseconds, { trustsPositions: true });
     const wanted = settings.name !== '' || standing.knows(token) ? token : atHub;
     const isHere = () => standing.knows(wanted) && standing.shows(wanted) && this.isWhole;
     if (isHere()) return;
@@ -50,13 +49,39 @@ export class TokenWaits {
     await waiters.wait(isHere, maximumMilliseconds, () => Math.max(1, wanted.position - state.head.position));
   }
 
+  /**
+   * V39. A hub that went back within its log uses positions again, which a spoke's cursor cannot tell. So a spoke asks
+   * the hub, and vouches for no token on which the hub stays silent.
+   * @throws {ReplicaBehindError} @throws {TokenUnreachableError}
+   */
+  async untilVerified(token: Token, maximumMilliseconds: number): Promise<void> {
+    await this.until(token, maximumMilliseconds);
+    if (!this.#isForeignAtSpoke(token)) return;
+    try {
+      await this.#untilRefreshed(token.spoke?.atHub ?? token, maximumMilliseconds, { trustsPositions: false });
+    } catch (error) {
+      throw error instanceof ReplicaBehindError ? new TokenUnreachableError() : error;
+    }
+  }
+
   /** S13. False while a large refresh is put in place. */
   get isWhole(): boolean {
     return this.#parts.state.prefix.hub.settings.placing === null;
   }
 
+  /** A token of this spoke's own lost history names writes that may never reach the hub. */
+  #isForeignAtSpoke(token: Token): boolean {
+    const { state, standing } = this.#parts;
+    const { name } = state.prefix.hub.settings;
+    return name !== '' && token.spoke?.name !== name && !standing.knows(token);
+  }
+
   /** At a spoke. @param wanted a version of the hub, for all that this site knows */
-  async #untilRefreshed(wanted: TokenVersion, maximumMilliseconds: number): Promise<void> {
+  async #untilRefreshed(
+    wanted: TokenVersion,
+    maximumMilliseconds: number,
+    { trustsPositions }: { readonly trustsPositions: boolean },
+  ): Promise<void> {
     const { state, waiters, questions } = this.#parts;
     const { log, position, mark, journaled } = wanted;
     const question = encodeToken({ log, position, mark, journaled, evicted: false });
@@ -64,7 +89,8 @@ export class TokenWaits {
     const id = questionId(question);
     const isHere = () => {
       const { cursor, settings } = state.prefix.hub;
-      if (cursor?.log === log && position <= cursor.position && journaled.size === 0) return this.isWhole;
+      const hasPassed = cursor?.log === log && position <= cursor.position && journaled.size === 0;
+      if (hasPassed && (trustsPositions || cursor.mark.startsWith(mark))) return this.isWhole;
       const isReached = settings.answers.find(([answered]) => answered === id)?.[1];
       if (isReached === false) throw new TokenUnreachableError();
       return isReached === true && this.isWhole;

@@ -3,7 +3,7 @@ import { StoreUnavailableError } from '../../common/errors.ts';
 import { liveLimits } from '../../common/limits/live-queries.ts';
 import { logLimits } from '../../common/limits/log.ts';
 import type { ChangesPage, ChangesRequest } from '../changes-page.ts';
-import { HybridClock, millisecondsOf } from '../crdt/clock.ts';
+import { HybridClock } from '../crdt/clock.ts';
 import { type Steps, type Turns, turnsBy } from '../environment/turns.ts';
 import type { StagingObserver } from '../environment/write-observer.ts';
 import { StoredVersions } from '../events/stored-versions.ts';
@@ -35,10 +35,10 @@ import { Link } from '../sync/link.ts';
 import { chooseOrigin, openPrefix, StartAborted, type StartOptions, unsentOf } from '../sync/start/start.ts';
 import { TableWriter } from '../sync/table-writer.ts';
 import type { CommitCheck, EarlierWrite, Transaction } from '../transaction.ts';
-import { isSystemCollection } from '../values/collections.ts';
 import type { View } from '../view.ts';
 import { countersOf } from './counters.ts';
 import { Participation } from './participation.ts';
+import { statusOf } from './status-report.ts';
 import { type Parts, putTogether } from './wiring.ts';
 
 class RunningReplica implements WholeReplica {
@@ -93,34 +93,15 @@ class RunningReplica implements WholeReplica {
   }
 
   get status(): ReplicaStatus {
-    const { timers, log } = this.#options;
-    const parts = this.#parts;
-    const head = parts?.state.head;
-    const isEmbedded = log.storage === 'EMBEDDED';
-    let documentCount = 0;
-    for (const [collection, count] of parts?.state.counts ?? [])
-      if (!isSystemCollection(collection)) documentCount += count;
-    return {
-      id: this.id,
-      ready: parts !== undefined,
-      connected: isEmbedded || this.#link.kind === 'attached',
-      problem: this.#link.problem ?? parts?.outbox.problem ?? this.#options.memoryProblem?.(),
-      diskProblem: this.#tableWriter?.problem,
-      storage: log.storage,
-      format: log.format,
+    return statusOf({
+      options: this.#options,
+      parts: this.#parts,
+      link: this.#link,
+      participation: this.#participation,
+      tableWriter: this.#tableWriter,
+      clock: this.#clock,
       startedAtMilliseconds: this.#startedAtMilliseconds,
-      clockMilliseconds: Math.max(millisecondsOf(this.#clock.last), timers.now()),
-      version: head ? [{ log: head.log, position: head.position }] : [],
-      waiting: parts?.follower.early ?? 0,
-      unsent: isEmbedded ? 0 : this.#participation.unsent,
-      documentCount,
-      evictedCount: parts?.state.evictions.size ?? 0,
-      unindexedCount: parts?.state.prefix.documents.indexes.lacking(parts.state.counts) ?? 0,
-      lastWriteAtMilliseconds: parts?.applier.lastWriteAtMilliseconds,
-      peers: head ? this.#participation.peers.status(head) : [],
-      silentPeers: head ? this.#participation.peers.silentStatus(head) : [],
-      ...parts?.snapshotWriter?.status,
-    };
+    });
   }
 
   get siteFormat(): number {
@@ -200,6 +181,10 @@ class RunningReplica implements WholeReplica {
 
   async waitFor(token: string, maximumMilliseconds: number): Promise<void> {
     await this.#check().waits.until(decodeToken(token, 'token'), maximumMilliseconds);
+  }
+
+  async verifyToken(token: string, maximumMilliseconds: number): Promise<void> {
+    await this.#check().waits.untilVerified(decodeToken(token, 'token'), maximumMilliseconds);
   }
 
   live(definition: LiveQueryDefinition, next: (event: LiveEvent) => void): OpenLiveQuery {

@@ -27,6 +27,7 @@ import type { Room } from './unsent-rows.ts';
 export interface Opening {
   readonly keySalt: string | undefined;
   readonly manifest: object | undefined;
+  readonly unreachable?: readonly string[];
 }
 
 export interface SyncEvent {

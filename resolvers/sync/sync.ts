@@ -1,8 +1,9 @@
 /** Resolver of the subscription `sync`: many scopes with one token, for devices. docs/internals/device-sync.md */
 import { authorOf, clientHashOf } from '../../access/author.ts';
 import { storedKeyOf } from '../../access/operation-keys.ts';
-import { BadUserInputError } from '../../common/errors.ts';
+import { BadUserInputError, TokenUnreachableError } from '../../common/errors.ts';
 import { syncLimits } from '../../common/limits/devices.ts';
+import { operationLimits } from '../../common/limits/operations.ts';
 import { memoized } from '../../common/memoized.ts';
 import { definedFields } from '../../definitions/values.ts';
 import { each } from '../../replica/environment/turns.ts';
@@ -24,6 +25,7 @@ export interface SyncArguments {
   readonly scopes: readonly ScopeInput[];
   readonly after?: Optional<string>;
   readonly atLeast?: Optional<string>;
+  readonly answered?: Optional<readonly string[]>;
   readonly client?: Optional<string>;
   readonly sent?: Optional<readonly SentOperationInput[]>;
   readonly mutations?: Optional<readonly string[]>;
@@ -66,13 +68,14 @@ async function sourceOf(args: SyncArguments, context: Context, schema: SyncSchem
   const after = args.after == null ? undefined : decodeSyncToken(args.after);
   const isReached = await waitForAfter(replica, after?.version);
   await waitForAfter(replica, args.atLeast);
+  const unreachable = await unreachableAmong(args.answered ?? [], context);
   const named = namedSyncsOf(replica.keys);
   const name = args.name == null || mode === 'LOAD' ? undefined : privateName(context, args.name);
   const manifest = schema.asksForManifest ? schema.manifest(args.scopes.map((one) => one.collection)) : undefined;
   const source = new SyncSource(context, {
     client: args.client == null ? undefined : clientHashOf(principal, args.client),
     mode,
-    opening: { keySalt: authorOf(principal), manifest },
+    opening: { keySalt: authorOf(principal), manifest, unreachable },
     lost: isReached || mode === undefined ? undefined : after,
     disposed: name === undefined ? undefined : forgetting(named, name),
   });
@@ -88,6 +91,18 @@ async function sourceOf(args: SyncArguments, context: Context, schema: SyncSchem
   }
   if (name !== undefined) named.set(name, source);
   return source;
+}
+
+/** V39. Waits for the versions that can still come. @throws {ReplicaBehindError} */
+async function unreachableAmong(tokens: readonly string[], { replica }: Context): Promise<readonly string[]> {
+  const unreachable = new Set<string>();
+  const verify = (token: string) =>
+    replica.verifyToken(token, operationLimits.tokenWaitMilliseconds).catch((error: unknown) => {
+      if (!(error instanceof TokenUnreachableError)) throw error;
+      unreachable.add(token);
+    });
+  await Promise.all(tokens.map(verify));
+  return [...unreachable];
 }
 
 /** A closure within `sourceOf` would keep the whole request in memory. */
@@ -127,13 +142,14 @@ function ordersBySecret({ definitions }: Context, collection: string, orderBy: u
   return fields.some(({ path, field }) => field.read !== undefined && order.includes(`"${path[0]}`));
 }
 
-function checkArguments({ scopes, sent, mutations, atLeast, without }: SyncArguments): void {
+function checkArguments({ scopes, sent, mutations, atLeast, answered, without }: SyncArguments): void {
   const checkLength = (name: string, list: Optional<readonly unknown[]>, most: number) => {
     if (list && list.length > most) throw new BadUserInputError(name, `may have at most ${most} members`);
   };
   checkLength('scopes', scopes, syncLimits.scopes);
   checkLength('without', without, syncLimits.scopes);
   checkLength('sent', sent, syncLimits.operations);
+  checkLength('answered', answered, syncLimits.answeredTokens);
   checkLength('mutations', mutations, syncLimits.customMutations);
   const keys = new Set(scopes.map(({ key }) => key).filter((key) => /^[\w-]{1,64}$/.test(key)));
   if (keys.size < scopes.length)
@@ -144,6 +160,7 @@ function checkArguments({ scopes, sent, mutations, atLeast, without }: SyncArgum
       'has a `since` that is no stamp: pass the one that the operation was sent with',
     );
   if (atLeast != null) decodeToken(atLeast, 'atLeast');
+  for (const token of answered ?? []) decodeToken(token, 'answered');
 }
 
 function checkedMode(mode: Optional<string>): SyncMode | undefined {

@@ -3,6 +3,8 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Client } from '../../clients/client/types.ts';
+import { blockSyncAt } from '../clients/device/deploys/faults.ts';
+import { refusals } from '../clients/device/shop.ts';
 import { temporaryFolder } from '../replica/replicas.ts';
 import type { Device } from '../world/device.ts';
 import { openWorld, pass, settled } from '../world/present.ts';
@@ -167,5 +169,30 @@ describe.each(crossings)('a store of the %s client', (writer, reader) => {
 
     await tracker.expectInSync(first.client, 2);
     await expectNoPieces(tracker.device);
+  });
+});
+
+describe.each(['released', 'present'] as const)('the %s server', (of) => {
+  it.each([true, false])("V39: hands a released client's vote back only if it is lost (%s)", async (isLost) => {
+    const { site, proxy, device, openTab, deploy } = await openTracker(release, 'present');
+    const former = openTab('released');
+    await former.client.synced();
+    const before = await site.backup();
+    blockSyncAt(proxy, device);
+    await former.client.execute(vote);
+    await pass(10_000);
+    former.kill();
+    await site.restore(isLost ? before : await site.backup());
+    // The release has its own error classes, so it would not know the world's error for a replaced log.
+    await settled();
+    await deploy(of);
+    proxy.behaviour = {};
+
+    const { client } = openTab('present');
+    await client.synced();
+
+    expect(refusals(client)).toEqual(isLost ? ['IDEMPOTENCY_EXPIRED'] : []);
+    const { data } = await client.execute('{ issue(id: "i0") { votes } }');
+    expect(data).toEqual({ issue: { votes: isLost ? 0 : 1 } });
   });
 });

@@ -63,6 +63,7 @@ export async function openTracker(release: Release, version: Version, environmen
   await world.settled();
 
   return {
+    site,
     device,
     proxy,
     openTab: (of: Version) =>

@@ -198,6 +198,7 @@ it.each([
   [{ scopes: [cards, cards] }, { argument: 'scopes' }],
   [{ scopes: [cards], after: 'nonsense' }, { argument: 'after' }],
   [{ scopes: [], sent: [{ key: 'k', since: 'today' }] }, { argument: 'sent' }],
+  [{ scopes: [], answered: ['nonsense'], mode: 'LOAD' }, { argument: 'answered' }],
 ])('refuses %j, and names what is wrong', async (variables, named) => {
   const refused = sync(await newMember('ann'), variables).next();
 

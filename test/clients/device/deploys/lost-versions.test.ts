@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { World } from '../../../world/world.ts';
 import { asAdmin } from '../../adapters/members.ts';
 import { refusals } from '../shop.ts';
+import { snapshotOf } from './faults.ts';
 import { addNotes, lostIds, openApp, save, sync } from './restored-app.ts';
 
 it.each([false, true])('V39: hands back a lost mutation whose rows never came (a later one: %s)', async (hasLater) => {
@@ -70,18 +71,14 @@ it('V9: lists the lost rows and mutations after Redis and all disks went back to
   await using world = await World.open();
   const { site, server: first, proxy, client, put, blockSync, send } = await openApp(world, 1_500);
   await world.settled();
-  const redis = site.redis.redis.contents;
-  const disks = new Map(site.replicas.map((server) => [server, server.disk.contents]));
+  const setBack = snapshotOf(site);
   for (let count = 0; count < 20; count += 1) await put({ _id: 'new', team: 'north', title: `${count}` });
   // So many differences take the device several requests.
   await addNotes(first, 'new', 600);
   await world.settled();
   blockSync();
   await send('_id: "b", title: "lost"');
-  for (const server of site.replicas) server.kill();
-  site.redis.redis.setBack(redis);
-  for (const [server, contents] of disks) server.disk.contents = contents;
-  for (const server of site.replicas) await server.start();
+  await setBack();
   proxy.behaviour = {};
 
   await world.within(300_000, client.synced());

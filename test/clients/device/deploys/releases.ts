@@ -97,8 +97,9 @@ export function release(...changes: readonly Change[]): unknown {
     ),
     ...(has('collection') && { labels: collection('Label', { task: reference('tasks', { reverse: 'labels' }) }) }),
   };
+  const spokes = { shop: { teams: { read: true }, members: { read: true }, tasks: { write: true } } };
   // The compiler cannot check rules against fields that come and go.
-  return Reflect.apply(defineCollections, undefined, [collections, { api: { nonNull: true } }]);
+  return Reflect.apply(defineCollections, undefined, [collections, { api: { nonNull: true }, spokes }]);
 }
 
 export async function addTeam(server: TestServer, team: string, user: string): Promise<void> {

@@ -3,6 +3,7 @@ import { tokenOf } from '../../../server/identity/tokens.ts';
 import type { TestServer } from '../../../servers/tideline.ts';
 import type { World } from '../../../world/world.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
+import { blockSyncAt } from './faults.ts';
 import { addTeam, release, settings } from './releases.ts';
 
 export const sync = [{ collection: 'tasks' }, { collection: 'notes' }];
@@ -49,12 +50,7 @@ export async function openApp(world: World, noteCount = 0) {
     await world.within(4_000, client.synced());
   };
   const stored = async () => JSON.stringify([...(await device.storage.read(''))]);
-  /** Mutations are still answered. */
-  const blockSync = () => {
-    const blocks = (body: Buffer) => /TidelineSync|"tunnel"/.test(String(body));
-    proxy.behaviour = { upgrades: 'refuse', firewall: { blocks, answer: 502 } };
-    device.line.reset();
-  };
+  const blockSync = () => blockSyncAt(proxy, device);
   const send = async (fields: string) => {
     await save(client, fields);
     await world.until(() => client.status.get().waiting === 0);
