@@ -7,7 +7,7 @@ import { namedAttachments } from '../../replica/crdt/attachments.ts';
 import { timeAt } from '../../replica/crdt/clock.ts';
 import type { DocumentName, Intent, WireOperation } from '../../replica/crdt/delta.ts';
 import type { Time } from '../../replica/crdt/version.ts';
-import { isWhole, statesOf, tombstoneAt } from '../../replica/erasure/tombstones.ts';
+import { isWhole, statesOf, type Tombstone, tombstoneAt } from '../../replica/erasure/tombstones.ts';
 import { contentOf, keepOfRefused, type Written } from '../../replica/hub-records/refused-writes.ts';
 import { withoutMembers } from '../../replica/query/members.ts';
 import { type StoredDocument, storedDocument } from '../../replica/query/stored-document.ts';
@@ -124,11 +124,17 @@ function holderOf({ definitions }: Site, fields: ValueObject): Written | undefin
   return key && { collection: key.collection, id: String(holder), operations: [] };
 }
 
+/** The tombstone of the document that a key request was made for. */
+export function tombstoneOfRequest(site: Site, request: StoredDocument): Tombstone | undefined {
+  const holder = holderOf(site, fieldsOf(request));
+  return holder && tombstoneAt(statesOf(site.replica.watches.reader), holder, request.state.lastStamp?.time ?? 0);
+}
+
 /** S43. The asking site removes its request only after the write, so that removal may come after the forgetting. */
 function keyRequestCopy(site: Site, record: StoredDocument): readonly Copy[] {
   const holder = holderOf(site, fieldsOf(record));
   const time = record.state.lastStamp?.time ?? 0;
-  const tombstone = holder && tombstoneAt(statesOf(site.replica.watches.reader), holder, time);
+  const tombstone = tombstoneOfRequest(site, record);
   // X4. A later request may reserve its values for a new document.
   if (!holder || !tombstone || time > tombstone.time) return [];
   const scrub: Copy['scrub'] = (writer) => void writer.remove(record.collection, record.id);

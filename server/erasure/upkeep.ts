@@ -19,6 +19,7 @@ import {
 } from '../../replica/erasure/tombstones.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { refusedCollection } from '../../replica/values/collections.ts';
+import { requestsCollection } from '../../resolvers/constraints/key-requests.ts';
 import { isErasedCopy } from '../../uploads/erased.ts';
 import { attachmentsWith, recordOf } from '../../uploads/records/attachments.ts';
 import type { AttachmentService } from '../../uploads/service.ts';
@@ -26,7 +27,7 @@ import { watch, writeEach } from '../deciders/records.ts';
 import type { Jobs } from '../jobs/jobs.ts';
 import { isPassing } from '../jobs/tools.ts';
 import { Alarm, wait } from '../jobs/waiting.ts';
-import { refusedCopy } from './copies.ts';
+import { refusedCopy, tombstoneOfRequest } from './copies.ts';
 import { ErasureJob, type JobOptions } from './job.ts';
 import { documentsOf, erasureIn, fieldsOf } from './records.ts';
 
@@ -47,6 +48,7 @@ export class ErasureUpkeep {
   readonly #options: UpkeepOptions;
   /** Undefined if all records have to be read. */
   #changed: StoredDocument[] | undefined;
+  readonly #endedRequests: StoredDocument[] = [];
 
   constructor(options: UpkeepOptions) {
     this.#options = options;
@@ -66,6 +68,11 @@ export class ErasureUpkeep {
     const lists = [erasuresCollection, hubErasuresCollection, carriedCollection];
     while (!signal.aborted && lists.every((name) => reader.count(name) === 0))
       await alarm.wait(erasureLimits.retryMilliseconds);
+    // Only its end shows whether a key request was for an erased document, or for a new document with that id.
+    using _requests = watch(replica, [requestsCollection], (changes) => {
+      for (const { before, after } of changes ?? []) if (before && !after) this.#endedRequests.push(before);
+      alarm.ring();
+    });
     const deleteFiles = () =>
       this.#follow([erasuresCollection, tombstonesCollection].map((name) => documentsOf(replica, name)));
     jobs.run('erasure', (held) => new ErasureJob({ ...this.#options, deleteFiles }, held).run());
@@ -109,6 +116,7 @@ export class ErasureUpkeep {
     const sources = this.#changed ? [this.#changed] : watched.map((name) => documentsOf(replica, name));
     this.#changed = [];
     await this.#follow(sources);
+    this.#noteLateRequests();
     await this.#reportLateWrites();
   }
 
@@ -140,17 +148,32 @@ export class ErasureUpkeep {
 
   /** A dropped write leaves its files in the queue, and a refused write may hold a new dependent. */
   #noteIfLate(record: StoredDocument): void {
-    const { erasures, watches, hub } = this.#options.replica;
-    const note = (key: string) => erasures.lateWrites.set(key, erasures.lateWrites.get(key) ?? []);
-    if (record.collection === erasedFilesCollection && fieldsOf(record).isLate) note(String(fieldsOf(record).erasure));
+    const { watches, hub } = this.#options.replica;
+    if (record.collection === erasedFilesCollection && fieldsOf(record).isLate)
+      this.#note(String(fieldsOf(record).erasure));
     if (record.collection !== refusedCollection || hub.status || !watches.reader.get(record.collection, record.id))
       return;
     const states = statesOf(watches.reader);
     for (const { collection, id, owners = [], time } of refusedCopy(this.#options, record).sightings)
       for (const owner of isWhole(states.state(collection, id)) ? [] : owners) {
         const tombstone = tombstoneAt(states, owner, time);
-        if (tombstone) note(tombstone.erasure);
+        if (tombstone) this.#note(tombstone.erasure);
       }
+  }
+
+  /** X6. A key request that a spoke's backlog brings after the forgetting leaves its values in the hub's log. */
+  #noteLateRequests(): void {
+    const requests = this.#endedRequests.splice(0);
+    if (this.#options.replica.hub.status) return;
+    for (const request of requests) {
+      const tombstone = tombstoneOfRequest(this.#options, request);
+      if (tombstone) this.#note(tombstone.erasure);
+    }
+  }
+
+  #note(erasure: string): void {
+    const { lateWrites } = this.#options.replica.erasures;
+    lateWrites.set(erasure, lateWrites.get(erasure) ?? []);
   }
 
   /** X6 */

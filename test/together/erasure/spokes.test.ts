@@ -56,6 +56,27 @@ it('X8: takes a unique value out of a request that the spoke has not removed yet
   expect(Object.values(stored(hub, '__keyRequests'))).toMatchObject([{ holders: ['bob'] }]);
 });
 
+it('X6: keeps no unique value of a request that reaches the hub after the erasure', async () => {
+  await using hub = await openHub({ environment, system });
+  await put(hub, { users: [ada] });
+  await using spoke = await hub.openSpoke('store-7', { system });
+  const { errandFor } = Asker.prototype;
+  using _ = vi.spyOn(Asker.prototype, 'errandFor').mockImplementation(function (this: Asker, wanted) {
+    spoke.link.cut();
+    return errandFor.call(this, wanted);
+  });
+  await expect(put(spoke, { users: [{ _id: 'ada', email: 'enchantress@example.org' }] })).rejects.toThrow();
+  const folders = [hub.dataFolder, spoke.dataFolder];
+  expect(await tracesOf(['enchantress'], { folders })).not.toEqual([]);
+  await run(hub, eraseAda);
+  await reaches(hub, 'WAITING');
+
+  spoke.link.heal();
+  await reaches(hub, 'DONE');
+
+  expect(await tracesOf(['countess', 'enchantress'], { folders })).toEqual([]);
+});
+
 it('X10, X13: names a spoke that is away, drops its late writes, and lets it use the id again', async () => {
   await using hub = await openHub({ environment, system });
   await put(hub, { users: [ada, { _id: 'taken', store: '8' }] });
