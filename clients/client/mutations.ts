@@ -3,6 +3,7 @@
 import { syncLimits } from '../../common/limits/devices.ts';
 import { aliasPrefix } from '../../common/operation-names.ts';
 import type { Trial } from '../../device/engine-types.ts';
+import { sameJson } from '../../device/results.ts';
 import { newKey } from '../connection/connection.ts';
 import { badInput, finalErrors, RequestError, temporaryErrors } from '../connection/request-error.ts';
 import { timeoutSignal } from '../connection/signals.ts';
@@ -31,15 +32,23 @@ const outboxFull = `the device has ${syncLimits.operations} unsent mutations, wh
 const unanswered = 'the mutation is stored on the device and counts once, but the server has not given its result';
 
 /** V31. The alias stands where the server's result has the id of the transaction. */
-const withAlias = (result: Result, { key }: OutboxWrite): Result => ({
+const withAlias = (result: Result, { key, originalKey = key }: OutboxWrite): Result => ({
   ...result,
-  extensions: { ...result.extensions, causality: { transaction: aliasPrefix + key } },
+  extensions: { ...result.extensions, causality: { transaction: aliasPrefix + originalKey } },
 });
 
 const withId = (result: Result, { key }: OutboxWrite): Result => ({
   ...result,
   extensions: { ...result.extensions, id: key },
 });
+
+/** V40. An accepted operation that was handed back may still arrive, so an unchanged retry shares its key. */
+function keysOfRetry(replaced: OutboxWrite, body: ClientRequest['body']): Partial<OutboxWrite> | undefined {
+  const { key, originalKey = key, generation = 0, acceptedAt } = replaced;
+  const { query, variables } = operationIn(replaced);
+  const isUnchanged = query === body.query && sameJson(variables, body.variables);
+  return acceptedAt !== undefined && isUnchanged ? { originalKey, generation } : undefined;
+}
 
 const blockageCodes: ReadonlySet<unknown> = new Set(['REQUEST_BLOCKED', overdueCode]);
 
@@ -134,6 +143,7 @@ export class Mutations {
     const formerUser = this.#formerUser;
     const write = {
       ...made,
+      ...(replaced && keysOfRetry(replaced, body)),
       ...(formerUser && { formerUser }),
       ...queue.creations.useOf(made.key, trial.creates, named),
     };

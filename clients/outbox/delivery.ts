@@ -212,7 +212,7 @@ export class Delivery {
     const json = () => bodyOf(request, clock, { client, seen: causality && seen(), after: options.after?.() });
     try {
       const keyed = {
-        idempotencyKey: idempotencyKeyOf({ key, generation }),
+        idempotencyKey: idempotencyKeyOf({ key, originalKey: this.#write.originalKey, generation }),
         idempotencySince: () => this.#since,
       };
       const { token, data: answer } = await connection.post(path, json, {

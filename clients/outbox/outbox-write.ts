@@ -57,6 +57,8 @@ export interface Lease {
 export interface OutboxWrite {
   /** Unique, and the `Idempotency-Key` of its request. */
   readonly key: string;
+  /** V40. The key of the operation that this write retries, which is then its `Idempotency-Key`. */
+  readonly originalKey?: string | undefined;
   /** The name of the `WriteSource` that made it. */
   readonly source: string;
   /** The name of the collection on the server. */
@@ -113,8 +115,10 @@ export const operationRequest = <Body extends object>(body: Body, causality?: Ca
   causality,
 });
 
-export const idempotencyKeyOf = ({ key, generation = 0 }: Pick<OutboxWrite, 'key' | 'generation'>): string =>
-  keyOfGeneration(key, generation);
+type WriteKeys = Pick<OutboxWrite, 'key' | 'originalKey' | 'generation'>;
+
+export const idempotencyKeyOf = ({ key, originalKey = key, generation = 0 }: WriteKeys): string =>
+  keyOfGeneration(originalKey, generation);
 
 /** A request to the replication endpoint. */
 export const pushRequest = <Body extends object>(

@@ -65,7 +65,12 @@ it('X6: keeps no unique value of a request that reaches the hub after the erasur
     spoke.link.cut();
     return errandFor.call(this, wanted);
   });
-  await expect(put(spoke, { users: [{ _id: 'ada', email: 'enchantress@example.org' }] })).rejects.toThrow();
+  const { errors } = await spoke.ask(
+    'mutation { upsertUser(user: { _id: "ada", email: "enchantress@example.org" }) { __typename } }',
+    {},
+    admin,
+  );
+  expect(errors).toMatchObject([{ message: expect.stringContaining('has not answered') }]);
   const folders = [hub.dataFolder, spoke.dataFolder];
   expect(await tracesOf(['enchantress'], { folders })).not.toEqual([]);
   await run(hub, eraseAda);

@@ -3,10 +3,13 @@ import { expect, it } from 'vitest';
 import { syncLimits } from '../../../../common/limits/devices.ts';
 import type { Site } from '../../../world/site.ts';
 import { World } from '../../../world/world.ts';
+import { asAdmin } from '../../adapters/members.ts';
 import { refusals } from '../shop.ts';
 import { snapshotOf } from './faults.ts';
 import { openApp } from './restored-app.ts';
 
+const visit = 'mutation { updateTask(id: "b", increment: { visits: 1 }) { __typename } }';
+const visitsOfB = '{ task(id: "b") { visits } }';
 const handedBack = ['IDEMPOTENCY_EXPIRED'];
 
 async function openSites(world: World) {
@@ -53,11 +56,11 @@ it('hands back the oldest mutation beyond the limit of tokens, and shows none tw
   const visits = syncLimits.answeredTokens + 1;
   blockSync();
   for (let count = 0; count < visits; count += 1) {
-    await client.execute('mutation { updateTask(id: "b", increment: { visits: 1 }) { __typename } }');
+    await client.execute(visit);
     await world.until(() => client.status.get().waiting === 0);
   }
   const shown: unknown[] = [];
-  client.watch('{ task(id: "b") { visits } }', {}, ({ data }) => shown.push(data));
+  client.watch(visitsOfB, {}, ({ data }) => shown.push(data));
 
   await moveTo(sites.shop);
 
@@ -141,4 +144,34 @@ it.each(['hub', 'depot'] as const)('hands back at the %s what a dead spoke never
   await client.status.get().refused[0]?.retry();
   await client.synced();
   expect(await titles()).toEqual(['old', 'stranded', 'old']);
+});
+
+it.each([
+  ['hub', 'shop', 'before'],
+  ['hub', 'shop', 'after'],
+  ['shop', 'hub', 'before'],
+  ['shop', 'hub', 'after'],
+] as const)('V40: counts a write of the %s once, with a retry at the %s %s it arrives', async (from, to, when) => {
+  await using world = await World.open();
+  const { sites, client, blockSync, moveTo } = await openSites(world);
+  const heal = async () => {
+    sites.shop.line.heal();
+    await world.pass(60_000);
+  };
+  await moveTo(sites[from]);
+  sites.shop.line.cut();
+  blockSync();
+  await client.execute(visit);
+  await world.until(() => client.status.get().waiting === 0);
+  await moveTo(sites[to], 300_000);
+  expect(refusals(client)).toEqual(handedBack);
+
+  if (when === 'after') await heal();
+  await client.status.get().refused[0]?.retry();
+  await client.synced();
+  await heal();
+
+  expect(refusals(client)).toEqual([]);
+  expect((await client.execute(visitsOfB)).data).toEqual({ task: { visits: 1 } });
+  expect(await asAdmin(sites.hub.at(0), visitsOfB)).toEqual({ task: { visits: 1 } });
 });
