@@ -4,10 +4,12 @@
  * X40. A value is on disk before its key commits, and is overwritten after its key has let go of it.
  */
 import { createHash } from 'node:crypto';
-import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, readSync, rmSync } from 'node:fs';
+import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
 import { open, type RootDatabase } from 'lmdb';
+import { checkLmdbFile } from '../../common/lmdb/check-file.ts';
+import { LmdbGate } from '../../common/lmdb/gate.ts';
 import { type DeviceStorage, type Entries, storageErrorOf, withOwnBytes } from './storage.ts';
 import { allocate, type Extent, emptySpace, type Space, unusedIn, ValueFile } from './value-file.ts';
 
@@ -17,6 +19,7 @@ interface Folder {
   /** The extent of each entry's record. */
   readonly table: Table;
   readonly values: ValueFile;
+  readonly gate: LmdbGate;
 }
 
 /** The key of each entry begins with a zero. */
@@ -28,9 +31,6 @@ type Entry = readonly [key: string, value: unknown];
 /** LMDB takes keys of up to 1,978 bytes. */
 const longestStem = 400;
 
-/** The magic number in LMDB's first page, after the page header. */
-const magic = { at: 24, value: 0xbeefc0de };
-
 /** @param folder on a local disk. The first use creates it. */
 export function fileStorage(folder: string): DeviceStorage {
   const path = resolve(folder);
@@ -38,7 +38,8 @@ export function fileStorage(folder: string): DeviceStorage {
   const withFolder = async <Result>(work: (folder: Folder) => Result): Promise<Result> => {
     try {
       opened ??= openFolder(path);
-      return work(opened);
+      const folder = opened;
+      return folder.gate.hold(() => work(folder));
     } catch (error) {
       throw storageErrorOf(error);
     }
@@ -51,26 +52,30 @@ export function fileStorage(folder: string): DeviceStorage {
       const folder = opened;
       opened = undefined;
       folder?.values.close();
-      await folder?.table.close();
+      await Promise.all([folder?.table.close(), folder?.gate.close()]);
     },
   };
 }
 
 function openFolder(path: string): Folder {
   const firstMade = mkdirSync(path, { recursive: true, mode: 0o700 });
+  const gate = new LmdbGate(path);
   const values = new ValueFile(join(path, 'values'));
   let table: Table | undefined;
   try {
-    table = openTable(join(path, 'keys.mdb'));
+    table = gate.hold(() => openTable(join(path, 'keys.mdb')));
     flushNames(path, firstMade === undefined ? path : dirname(firstMade));
-    const folder = { table, values };
-    // A killed process may have written values that no key names.
-    wipe(folder, unusedIn);
-    adopt(folder, join(path, 'device.mdb'));
+    const folder = { table, values, gate };
+    gate.hold(() => {
+      // A killed process may have written values that no key names.
+      wipe(folder, unusedIn);
+      adopt(folder, join(path, 'device.mdb'));
+    });
     return folder;
   } catch (error) {
     values.close();
     void table?.close();
+    void gate.close();
     throw error;
   }
 }
@@ -106,20 +111,11 @@ function adopt(folder: Folder, path: string): void {
 }
 
 function openTable(path: string): Table {
-  checkFile(path);
+  // A missing file is created for its owner alone.
+  closeSync(openSync(path, 'a', 0o600));
+  checkLmdbFile(path);
   // Without overlapping, a commit returns only once it is on disk.
   return open({ path, overlappingSync: false, encoding: 'binary', keyEncoding: 'binary' });
-}
-
-/** LMDB would crash the process over a file of another kind. A missing file is created, for its owner alone. */
-function checkFile(path: string): void {
-  const [file, head] = [openSync(path, 'a+', 0o600), Buffer.alloc(magic.at + 4)];
-  try {
-    const isEmpty = readSync(file, head, { position: 0 }) === 0;
-    if (!isEmpty && head.readUInt32LE(magic.at) !== magic.value) throw storageErrorOf(`${path} is not an LMDB file`);
-  } finally {
-    closeSync(file);
-  }
 }
 
 /** LMDB takes no empty key. UTF-16 keeps a prefix that ends within a character. */

@@ -8,6 +8,7 @@ import { access, constants, mkdir, open, realpath, stat } from 'node:fs/promises
 import { dirname, join } from 'node:path';
 import { ConfigurationError, FolderInUseError, UnknownFormatError } from '../../common/errors.ts';
 import { logLimits } from '../../common/limits/log.ts';
+import { gateFile } from '../../common/lmdb/gate.ts';
 import type { Head } from '../crdt/version.ts';
 import type { Turns } from '../environment/turns.ts';
 import { keyedFormat, readableFormats } from '../log/formats.ts';
@@ -142,11 +143,12 @@ async function makeFolder(path: string): Promise<string> {
 async function checkPermissions(folder: string): Promise<void> {
   const { R_OK, W_OK, X_OK } = constants;
   const store = join(folder, storeFile);
+  const locks = [`${storeFile}-lock`, gateFile, `${gateFile}-lock`].map((name) => join(folder, name));
   const attempts: readonly (readonly [string, () => Promise<void>])[] = [
     [folder, () => access(folder, R_OK | W_OK | X_OK)],
     [store, async () => await (await open(store, 'r+')).close()],
-    // Must not be opened: closing it would release locks that this process may hold on it.
-    [`${store}-lock`, () => access(`${store}-lock`, R_OK | W_OK)],
+    // Opening and closing a lock file would release the locks that this process may hold on it.
+    ...locks.map((lock) => [lock, () => access(lock, R_OK | W_OK)] as const),
   ];
   for (const [path, attempt] of attempts) {
     try {
@@ -199,7 +201,7 @@ const isFolder = async (path: string): Promise<boolean> =>
 
 function openStore(path: string): Store {
   try {
-    return new Store(path);
+    return new Store(path, { isShared: true });
   } catch (error) {
     throw new ConfigurationError([
       (name) =>

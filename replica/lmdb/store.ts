@@ -1,9 +1,11 @@
 /** The LMDB environment of a data folder: its tables, and atomic writes that are flushed to disk. */
-import { closeSync, openSync, readSync, renameSync, statSync } from 'node:fs';
+import { renameSync, statSync } from 'node:fs';
 import { copyFile, open as openFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { open } from 'lmdb';
 import { StoreUnavailableError } from '../../common/errors.ts';
+import { checkLmdbFile } from '../../common/lmdb/check-file.ts';
+import { LmdbGate } from '../../common/lmdb/gate.ts';
 import { flushNames } from './flush-names.ts';
 import { type Root, Table } from './table.ts';
 
@@ -16,15 +18,13 @@ const binary = { encoding: 'binary', keyEncoding: 'binary' } as const;
 
 const same = (bytes: Uint8Array) => bytes;
 
-/** The magic number in LMDB's first page, after the page header. */
-const magic = { at: 24, value: 0xbeefc0de };
-
 /** The store's file name in the data folder. */
 export const storeFile = 'replica.mdb';
 
 export class Store {
   readonly folder: string;
   #root: Root;
+  readonly #gate: LmdbGate | undefined;
   readonly #openedInode: bigint | undefined;
   readonly #tables = new Map<string, Table>();
   readonly #inPlace = new Map<string, TableInPlace>();
@@ -33,11 +33,20 @@ export class Store {
   #copying: Promise<unknown> = Promise.resolve();
   #isClosing = false;
 
-  /** @throws {Error} the file cannot be opened, or is not an LMDB file */
-  constructor(folder: string, { readOnly = false } = {}) {
+  /**
+   * A store `isShared` if other processes, such as a backup, may open it while this process writes.
+   * @throws {Error} the file cannot be opened, or is not an LMDB file
+   */
+  constructor(folder: string, { readOnly = false, isShared = false } = {}) {
     this.folder = folder;
     this.#openedInode = inodeIn(folder);
-    this.#root = openRoot(folder, readOnly);
+    this.#gate = isShared ? new LmdbGate(folder) : LmdbGate.existingIn(folder);
+    try {
+      this.#root = this.#gated(() => openRoot(folder, readOnly));
+    } catch (error) {
+      void this.#gate?.close();
+      throw error;
+    }
   }
 
   /** X25. Whether the holder of the folder has replaced the file since this store began to open it. */
@@ -52,7 +61,8 @@ export class Store {
 
   table(name: string): Table {
     const table =
-      this.#tables.get(name) ?? new Table(name, this.#root, (root) => root.openDB<Buffer, Buffer>(name, binary));
+      this.#tables.get(name) ??
+      new Table(name, this.#root, (root) => this.#gated(() => root.openDB<Buffer, Buffer>(name, binary)));
     this.#tables.set(name, table);
     return table;
   }
@@ -69,7 +79,7 @@ export class Store {
     const key = `${name} ${readKey.name}`;
     const table =
       this.#inPlace.get(key) ??
-      new Table(name, this.#root, (root) => root.openDB<Uint8Array, Buffer | string>(name, options));
+      new Table(name, this.#root, (root) => this.#gated(() => root.openDB<Uint8Array, Buffer | string>(name, options)));
     this.#inPlace.set(key, table);
     return table;
   }
@@ -125,7 +135,11 @@ export class Store {
   /** Runs a transaction that excludes all other processes. It blocks, so use it only for opening and closing. */
   exclusively<T>(work: () => T): T {
     this.#root.resetReadTxn();
-    return this.#root.transactionSync(work);
+    return this.#gated(() => this.#root.transactionSync(work));
+  }
+
+  #gated<T>(work: () => T): T {
+    return this.#gate ? this.#gate.hold(work) : work();
   }
 
   /** Runs work one after another, so that data that it has read does not change before it writes. */
@@ -138,21 +152,13 @@ export class Store {
   }
 
   /**
-   * Writes all in one transaction; resolves once it is flushed to disk.
+   * Writes all in one transaction; resolves once it is flushed to disk. Call it in turn.
    * @throws {StoreUnavailableError} nothing was written
    */
   async commit(writes: readonly Write[]): Promise<void> {
     if (writes.length === 0) return;
-    const pending = new Set<Promise<unknown>>();
     try {
-      pending.add(
-        this.#root.batch(() => {
-          for (const [{ database }, key, value] of writes) {
-            pending.add(value === undefined ? database.remove(key) : database.put(key, value));
-          }
-        }),
-      );
-      await Promise.all(pending);
+      await this.#gated(() => this.#write(writes));
       this.#committed?.(writes);
     } catch (error) {
       // LMDB passes the cause as a further promise, which no one else handles.
@@ -161,6 +167,18 @@ export class Store {
       }
       throw new StoreUnavailableError('the disk of DATA_DIR is full or failing', { cause: error });
     }
+  }
+
+  async #write(writes: readonly Write[]): Promise<void> {
+    const pending = new Set<Promise<unknown>>();
+    pending.add(
+      this.#root.batch(() => {
+        for (const [{ database }, key, value] of writes) {
+          pending.add(value === undefined ? database.remove(key) : database.put(key, value));
+        }
+      }),
+    );
+    await Promise.all(pending);
   }
 
   /** The copy is as of one commit, and takes no more room than its content. @param folder exists, and has no store */
@@ -177,6 +195,7 @@ export class Store {
     // Another thread reads the memory that closing takes away.
     await this.#copying;
     await this.#root.close();
+    await this.#gate?.close();
   }
 }
 
@@ -184,7 +203,7 @@ const inodeIn = (folder: string) => statSync(join(folder, storeFile), { bigint: 
 
 function openRoot(folder: string, readOnly: boolean): Root {
   const path = join(folder, storeFile);
-  checkFile(path);
+  checkLmdbFile(path);
   return open<Buffer, Buffer>({
     path,
     readOnly,
@@ -195,19 +214,4 @@ function openRoot(folder: string, readOnly: boolean): Root {
     eventTurnBatching: false,
     ...binary,
   });
-}
-
-/** LMDB maps the file into memory and follows its pointers: a file of another kind would crash the process. */
-function checkFile(path: string): void {
-  const head = Buffer.alloc(magic.at + 4);
-  let length: number;
-  try {
-    const file = openSync(path, 'r');
-    length = readSync(file, head);
-    closeSync(file);
-  } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return;
-    throw error;
-  }
-  if (length > 0 && head.readUInt32LE(magic.at) !== magic.value) throw new Error(`${path} is not an LMDB file`);
 }

@@ -37,6 +37,7 @@ export const folders: readonly Folder[] = [
     ],
     seenBy: ['clients/', 'testing/', 'console/'],
   },
+  { path: 'common/lmdb/', seenBy: ['replica/lmdb/', 'clients/storage/file-storage.ts'] },
   { path: 'clients/storage/value-file.ts', seenBy: ['clients/storage/file-storage.ts'] },
   { path: 'clients/storage/file-storage.ts', seenBy: ['clients/client/'] },
   { path: 'common/comparison/', packages: nothing },
@@ -182,7 +183,7 @@ export const circle: readonly string[] = [
 export const keptTo: Readonly<Record<string, readonly string[]>> = {
   '@opentelemetry/api': ['server/telemetry/tracing/'],
   ioredis: ['replica/redis/'],
-  lmdb: ['replica/lmdb/', 'clients/storage/file-storage.ts'],
+  lmdb: ['common/lmdb/', 'replica/lmdb/', 'clients/storage/file-storage.ts'],
   jose: ['server/identity/'],
   multer: ['uploads/'],
   '@pothos/core': ['schema/', 'definitions/extension.ts'],
