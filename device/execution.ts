@@ -25,6 +25,14 @@ export type Memory = Map<
   WeakMap<StoredDocument, { readonly data: Data | null; readonly reads: Reads | undefined }>
 >;
 
+/** A field that the device cannot answer. It is null in the data, also if it is required. */
+export interface Hole {
+  readonly path: readonly (string | number)[];
+  /** The nearest document around the field. */
+  readonly within: TypedDocument | undefined;
+  readonly reason: NotSyncedError;
+}
+
 /** Whether the server would answer with this error, too. */
 export const isRefusal = (error: unknown): error is TidelineError =>
   error instanceof TidelineError && !(error instanceof NotSyncedError);
@@ -45,11 +53,13 @@ const typedOf = (value: unknown): TypedDocument | undefined =>
 export class Execution {
   /** Learns what is shown of each document that is within no other one. */
   onDocument: ((id: string, data: unknown) => void) | undefined;
+  /** If set, a field that throws NotSyncedError is noted here, and the run goes on. */
+  holes: Hole[] | undefined;
   readonly #reader: LocalReader;
   readonly #memory: Memory | undefined;
   readonly #errors: GraphQLFormattedError[] = [];
   readonly #path: (string | number)[] = [];
-  #depth = 0;
+  #within: TypedDocument | undefined;
 
   constructor(reader: LocalReader, memory?: Memory) {
     this.#reader = reader;
@@ -70,15 +80,20 @@ export class Execution {
       const value = this.#field(field, parent);
       this.#path.pop();
       if (value === null && field.shape.isRequired) return null;
-      data[field.key] = value;
+      data[field.key] = value ?? null;
     }
     return data;
   }
 
+  /** Undefined for a hole. */
   #field(field: PlannedField, parent: unknown): unknown {
     try {
       return this.#complete(field.shape, field.resolve(parent, field.args, this.#reader.context, field.info));
     } catch (error) {
+      if (this.holes && error instanceof NotSyncedError) {
+        this.holes.push({ path: [...this.#path], within: this.#within, reason: error });
+        return undefined;
+      }
       if (!isRefusal(error)) throw error;
       this.#errors.push(errorAt(error, field, [...this.#path]));
       return null;
@@ -104,8 +119,11 @@ export class Execution {
       case 'document': {
         const typed = typedOf(value);
         invariant(typed?.definition.type === shape.name, 'a value fits its type');
+        const outer = this.#within;
+        this.#within = typed;
         const data = this.#document(shape.fields, typed);
-        if (this.#depth === 0) this.onDocument?.(typed.document.id, data);
+        this.#within = outer;
+        if (outer === undefined) this.onDocument?.(typed.document.id, data);
         return data;
       }
     }
@@ -135,14 +153,14 @@ export class Execution {
     const [reads, { length }] = [new Reads(outer.round), this.#errors];
     const shortages = this.#reader.shortages?.length;
     this.#reader.reads = reads;
-    this.#depth += 1;
+    const holes = this.holes?.length;
     try {
       const data = this.#object(fields, typed);
       const isWhole = this.#errors.length === length && this.#reader.shortages?.length === shortages;
-      if (isWhole) made.set(typed.document, { data, reads: reads.isEmpty ? undefined : reads });
+      if (isWhole && this.holes?.length === holes)
+        made.set(typed.document, { data, reads: reads.isEmpty ? undefined : reads });
       return data;
     } finally {
-      this.#depth -= 1;
       this.#reader.reads = outer;
       if (!reads.isEmpty) outer.parts.push(reads);
     }

@@ -18,6 +18,7 @@ import {
   Kind,
   type SelectionSetNode,
   typeFromAST,
+  visit,
 } from 'graphql';
 import { canDivide } from '../replica/query/text/words.ts';
 import { withOwnMembers } from '../resolvers/inherited-names.ts';
@@ -67,31 +68,42 @@ export function planOf(
       ],
     };
   const { variableDefinitions = [] } = operation;
-  for (const { type, variable } of variableDefinitions)
-    if (!typeFromAST(schema, type)) throw needsServer(`the type of $${variable.name.value}`);
-  const values = getVariableValues(schema, variableDefinitions, withOwnMembers(variables, schema));
+  const known = variableDefinitions.filter(({ type }) => typeFromAST(schema, type));
+  const foreign = variableDefinitions.filter((one) => !known.includes(one)).map(({ variable }) => variable.name.value);
+  if (foreign.length > 0 && root.name !== 'Query') throw needsServer(`the type of $${foreign[0]}`);
+  const values = getVariableValues(schema, known, withOwnMembers(variables, schema));
   if (values.errors) return { errors: values.errors.map((error) => plainError(error)) };
   const fragments = document.definitions.flatMap((one) =>
     one.kind === Kind.FRAGMENT_DEFINITION ? [[one.name.value, one] as const] : [],
   );
   // graphql-js 17 has another name and form for the values, which its own functions take.
   const variableValues = values.coerced ?? Reflect.get(values, 'variableValues');
-  return new Plan(schema, root, operation.selectionSet, { fragments: Object.fromEntries(fragments), variableValues });
+  const scope = { fragments: Object.fromEntries(fragments), variableValues };
+  return new Plan(schema, root, operation.selectionSet, scope, foreign);
 }
 
-/** Each method throws NotSyncedError for a selection that only the server can answer. */
+/**
+ * In a query, a field that only the server can answer gets a resolver that throws NotSyncedError. In other operations,
+ * the methods throw that error.
+ */
 export class Plan {
   readonly root: string;
   readonly fields: readonly SelectedField[];
+  /** Why the server must answer some of the fields that are planned so far. */
+  readonly serverOnly: NotSyncedError[] = [];
   readonly #schema: GraphQLSchema;
   readonly #scope: Omit<Info, 'fieldNodes'>;
+  /** The variables of types that only the server knows. */
+  readonly #foreignVariables: readonly string[];
 
   constructor(
     schema: GraphQLSchema,
     root: GraphQLObjectType,
     selection: SelectionSetNode,
     scope: Omit<Info, 'fieldNodes'>,
+    foreignVariables: readonly string[],
   ) {
+    this.#foreignVariables = foreignVariables;
     this.#schema = schema;
     this.#scope = scope;
     this.root = root.name;
@@ -101,8 +113,21 @@ export class Plan {
   /** With all that is selected below the field. */
   planned(field: SelectedField): PlannedField {
     const { key, name, type, args, info, resolve } = field;
-    if (resolve === undefined) throw needsServer(`the field ${name}`);
-    return { key, name, type, args, info, resolve, shape: this.#shapeOf(type, info.fieldNodes) };
+    try {
+      if (resolve === undefined) throw needsServer(`the field ${name}`);
+      return { key, name, type, args, info, resolve, shape: this.#shapeOf(type, info.fieldNodes) };
+    } catch (error) {
+      return this.#leftToServer(key, name, info, error);
+    }
+  }
+
+  #leftToServer(key: string, name: string, info: Info, error: unknown): PlannedField {
+    if (this.root !== 'Query' || !(error instanceof NotSyncedError)) throw error;
+    this.serverOnly.push(error);
+    const resolve = () => {
+      throw error;
+    };
+    return { key, name, info, type: GraphQLString, args: {}, resolve, shape: this.#shapeOf(GraphQLString, []) };
   }
 
   #shapeOf(type: GraphQLOutputType, nodes: readonly FieldNode[], isRequired = false): Shape {
@@ -143,18 +168,37 @@ export class Plan {
     return Array.from(byKey, ([key, fieldNodes]) => {
       // An assignment to this key would set the result's prototype.
       if (key === '__proto__') throw needsServer(`the alias ${key}`);
-      const [name, info] = [fieldNodes[0].name.value, { fieldNodes, fragments, variableValues }];
-      if (name === '__typename') return { key, name, info, type: GraphQLString, args: {}, resolve: () => type.name };
-      const field = type.getFields()[name];
-      if (field === undefined && type.extensions.is === 'attachment')
-        throw new NotSyncedError(
-          `the field ${name} needs the server: select id, and pass it to useFile or client.files`,
-        );
-      if (field === undefined) throw needsServer(`the field ${name}`);
-      const args = getArgumentValues(field, fieldNodes[0], variableValues);
-      if (type.name !== 'Mutation' && typeof args.search === 'string' && !canDivide(args.search))
-        throw needsServer('on this platform, a search in a script without spaces');
-      return { key, name, info, type: field.type, args, resolve: resolvers.get(field) };
+      const [node] = fieldNodes;
+      const name = node.name.value;
+      const info = { fieldNodes, fragments, variableValues };
+      try {
+        return { key, name, info, ...this.#bound(type, node) };
+      } catch (error) {
+        return this.#leftToServer(key, name, info, error);
+      }
+    });
+  }
+
+  #bound(type: GraphQLObjectType, node: FieldNode): Pick<SelectedField, 'type' | 'args' | 'resolve'> {
+    const name = node.name.value;
+    if (name === '__typename') return { type: GraphQLString, args: {}, resolve: () => type.name };
+    const field = type.getFields()[name];
+    if (field === undefined && type.extensions.is === 'attachment')
+      throw new NotSyncedError(`the field ${name} needs the server: select id, and pass it to useFile or client.files`);
+    if (field === undefined) throw needsServer(`the field ${name}`);
+    if (this.#foreignVariables.length > 0) this.#checkVariables(node);
+    const args = getArgumentValues(field, node, this.#scope.variableValues);
+    if (type.name !== 'Mutation' && typeof args.search === 'string' && !canDivide(args.search))
+      throw needsServer('on this platform, a search in a script without spaces');
+    return { type: field.type, args, resolve: resolvers.get(field) };
+  }
+
+  #checkVariables(node: FieldNode): void {
+    visit(node, {
+      SelectionSet: () => false,
+      Variable: ({ name }) => {
+        if (this.#foreignVariables.includes(name.value)) throw needsServer(`the type of $${name.value}`);
+      },
     });
   }
 

@@ -61,6 +61,7 @@ export class Watch {
     try {
       if (plan.root === 'Mutation') throw needsServer('a watched mutation');
       this.#fields ??= plan.fields.map((field) => plan.planned(field));
+      if (plan.serverOnly[0]) throw plan.serverOnly[0];
       const [field] = this.#fields;
       if (plan.root === 'Subscription' && field) return this.#event(field, reader);
       return { kind: 'answered', result: new Execution(reader, this.#memory).run(this.#fields) };
