@@ -27,6 +27,8 @@ export interface LoadedScope {
   readonly size?: number | undefined;
   /** The cursor of the first match beyond the window; undefined if the scope has all matches. */
   readonly edge?: string | undefined;
+  /** With `$each` and `first`: the edges by the place of their value. A window without an edge has all its matches. */
+  readonly edges?: Readonly<Record<number, string>> | undefined;
 }
 
 /** A window, and a size at which it may cover a read. */

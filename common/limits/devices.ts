@@ -8,6 +8,12 @@ export const syncLimits = {
   rows: 500_000,
   /** Of one window, also once it has grown. The server looks at them all when one of them changes. */
   windowRows: 5_000,
+  /** Of the `$each` of one scope. Each request of the sync names them all. */
+  eachValues: 1_000,
+  /** Of all scopes with `$each` and `first` in one sync. Each is a live list at the server. */
+  windows: 2_000,
+  /** The sum of the sizes of those windows. The server holds their rows in memory. */
+  eachWindowRows: 100_000,
   /** In the outbox of one device. */
   operations: 10_000,
   /** Mutations that failed without a token, and wait for their user. They share one stored entry. */

@@ -31,6 +31,8 @@ export interface ScopeChange {
   readonly removed?: readonly string[];
   /** Of a window: the cursor of the first match beyond it, or null if it has all. Left out while it stays the same. */
   readonly edge?: string | null;
+  /** V74. The same for the windows of `$each`, by the place of their value. */
+  readonly edges?: Readonly<Record<number, string | null>>;
   /** This member and the following come only with a `mode`. The scope resumes from this token; null if none serves. */
   readonly after?: string | null;
   /** About how many rows are to come, with those of this change. */
