@@ -32,6 +32,8 @@ const tools = new Set([
   'react-dom',
   'rxjs',
   'wonka',
+  '@urql/exchange-auth',
+  '@urql/exchange-retry',
   'vega-datasets',
   '@gql.tada/internal',
   '@graphql-codegen/core',
@@ -45,7 +47,9 @@ const tools = new Set([
 const installed = { ...clientsPackage.dependencies, 'graphql-ws': rootPackage.dependencies['graphql-ws'] };
 
 it('docs/guide/clients-tested.md lists each client of the tests, with the version that they run', () => {
-  const clients = Object.entries(installed).filter(([name]) => !tools.has(name));
+  const clients = Object.entries(installed).filter(
+    ([name, version]) => !tools.has(name) && !version.startsWith('npm:'),
+  );
   expect(rows.length).toBeGreaterThan(10);
   expect(rows.toSorted()).toEqual(clients.toSorted());
 });

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { compileFunction } from 'node:vm';
-import { build, type Plugin } from 'esbuild';
+import { type BuildOptions, build, type Plugin } from 'esbuild';
 import { root } from '../../tidy/source-files.ts';
 
 export type Bundle<Exports> = (globals: Record<string, unknown>) => Exports;
@@ -21,7 +21,11 @@ const mutating = ([file, right, wrong]: Mutation): Plugin => ({
 });
 
 /** @param entry a package, or a path from the repository's root */
-export async function bundle<Exports>(entry: string, mutation?: Mutation): Promise<Bundle<Exports>> {
+export async function bundle<Exports>(
+  entry: string,
+  mutation?: Mutation,
+  options: Pick<BuildOptions, 'alias' | 'define' | 'absWorkingDir'> = {},
+): Promise<Bundle<Exports>> {
   const { outputFiles } = await build({
     stdin: { contents: `export * from ${JSON.stringify(entry)}`, resolveDir: root },
     nodePaths: [join(root, 'test/clients/node_modules')],
@@ -30,6 +34,7 @@ export async function bundle<Exports>(entry: string, mutation?: Mutation): Promi
     define: { 'process.env.NODE_ENV': '"production"' },
     write: false,
     plugins: mutation ? [mutating(mutation)] : [],
+    ...options,
   });
   let run: ReturnType<typeof compileFunction> | undefined;
   return (globals) => {

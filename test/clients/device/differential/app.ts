@@ -1,0 +1,134 @@
+/** What the apps of all libraries share. It runs in a page of the world, under StrictMode, and records each commit. */
+import {
+  Component,
+  type ComponentType,
+  createElement,
+  type ReactNode,
+  StrictMode,
+  Suspense,
+  useLayoutEffect,
+} from 'react';
+import { createRoot } from 'react-dom/client';
+import type { OperationClient } from '../../../../clients/client/types.ts';
+import type { Write } from './story.ts';
+
+export interface Row {
+  readonly rank: number;
+  readonly votes: number;
+  readonly loud?: string | null | undefined;
+}
+
+/** What a view shows. It has no rows while it loads. */
+export interface Frame {
+  readonly rows?: readonly Row[] | undefined;
+  readonly error?: string | undefined;
+}
+
+export interface ViewProps {
+  readonly name: string;
+  readonly policy: string;
+  /** The global id of the pinned message. */
+  readonly id: string;
+}
+
+export interface Setup {
+  /** Undefined for the plain library, which uses `url` and `token`. */
+  readonly client: OperationClient | undefined;
+  readonly url: string;
+  readonly token: string;
+  readonly options: unknown;
+}
+
+export interface Mutation extends Write {
+  readonly id: string;
+  /** The input of `createMessage`, for `add` and `spam`. */
+  readonly message: Readonly<Record<string, unknown>>;
+  /** For an optimistic response: the votes after the mutation. */
+  readonly votes: number;
+  readonly context: { readonly waitFor?: 'server' };
+}
+
+interface Library {
+  readonly views: Readonly<Record<string, ComponentType<ViewProps>>>;
+  provide(children: ReactNode): ReactNode;
+  /** Rejects with the library's error. */
+  mutate(mutation: Mutation): Promise<unknown>;
+}
+
+interface Shown {
+  readonly rows?: readonly Row[] | undefined;
+  readonly error?: unknown;
+  refetch?(): unknown;
+  more?(): unknown;
+}
+
+const shownByView = new Map<string, Shown>();
+const framesByView = new Map<string, Frame[]>();
+
+/** The code of a GraphQL error, or OFFLINE if the server was not reached. */
+function codeOf(error: unknown): string | undefined {
+  if (!error) return undefined;
+  const code = /"code":"(\w+)"/.exec(JSON.stringify(error))?.[1] ?? String(error);
+  return /NOT_SYNCED|fetch failed|Failed to fetch|ECONN/.test(code) ? 'OFFLINE' : code;
+}
+
+/** Each view ends with this call. */
+export function useShown(name: string, shown: Shown): null {
+  const rows = shown.rows?.map(({ rank, votes, loud }) => ({ rank, votes, loud }));
+  useLayoutEffect(() => {
+    shownByView.set(name, shown);
+    framesByView.get(name)?.push({ rows, error: codeOf(shown.error) });
+  });
+  return null;
+}
+
+const Blank = ({ name, error }: { readonly name: string; readonly error?: unknown }) => useShown(name, { error });
+
+class Boundary extends Component<{ readonly name: string; readonly children?: ReactNode }> {
+  override state = { error: undefined };
+  static getDerivedStateFromError = (error: unknown) => ({ error });
+  override render() {
+    const { name, children } = this.props;
+    const fallback = createElement(Blank, { name, error: this.state.error });
+    return this.state.error ? fallback : createElement(Suspense, { fallback }, children);
+  }
+}
+
+/** The views render no elements, so React needs only this much of a document. */
+function container(): Element {
+  Object.assign(globalThis, { HTMLIFrameElement: class {} });
+  const ownerDocument = { addEventListener() {} };
+  return { nodeType: 1, tagName: 'MAIN', ownerDocument, addEventListener() {} } as unknown as Element;
+}
+
+export function startApp({ views, provide, mutate }: Library) {
+  const root = createRoot(container(), { onCaughtError() {} });
+  const elementsByView = new Map<string, ReactNode>();
+  const render = () => root.render(createElement(StrictMode, null, provide([...elementsByView.values()])));
+  return {
+    mount(props: ViewProps): void {
+      const { name } = props;
+      framesByView.set(name, []);
+      elementsByView.set(
+        name,
+        createElement(Boundary, { key: name, name }, createElement(views[name] ?? Blank, props)),
+      );
+      render();
+    },
+    unmount(name: string): void {
+      for (const map of [elementsByView, framesByView, shownByView]) map.delete(name);
+      render();
+    },
+    /** The view shows the error of a failed action. */
+    act: (name: string, action: 'refetch' | 'more') => void Promise.allSettled([shownByView.get(name)?.[action]?.()]),
+    mutate: (mutation: Mutation) => mutate(mutation).then(() => undefined, codeOf),
+    /** What each view showed at the last call, and all that it has shown since. */
+    takeFrames(): Map<string, readonly Frame[]> {
+      const taken = new Map(framesByView);
+      for (const [name, frames] of taken) framesByView.set(name, frames.slice(-1));
+      return taken;
+    },
+  };
+}
+
+export type App = ReturnType<typeof startApp>;

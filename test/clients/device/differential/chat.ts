@@ -1,0 +1,78 @@
+/** The backend of the stories: messages that the members of their chat may read and write. */
+import {
+  claim,
+  collection,
+  counter,
+  defineCollections,
+  int,
+  reference,
+  signedIn,
+  string,
+} from '../../../../definitions/language.ts';
+import { encodeGlobalId } from '../../../../resolvers/global-ids.ts';
+import { adminSecret, jwtSecret } from '../../../server/identity/tokens.ts';
+import type { Site } from '../../../world/site.ts';
+import type { World } from '../../../world/world.ts';
+import { asAdmin, upsert } from '../../adapters/members.ts';
+import { firstRanks, type Write } from './story.ts';
+
+const member = { memberships: { some: { user: { eq: claim('sub') } } } };
+const inMyChat = signedIn({ chat: { is: member } });
+
+const collections = defineCollections(
+  {
+    chats: collection('Chat', { name: string() }, { access: { read: signedIn(member) } }),
+    memberships: collection('Membership', {
+      chat: reference('chats', { reverse: 'memberships' }),
+      user: string({ index: true }),
+    }),
+    messages: collection(
+      'Message',
+      {
+        chat: reference('chats', { reverse: 'messages' }),
+        rank: int({ index: true }),
+        text: string(),
+        votes: counter(),
+      },
+      {
+        access: { read: inMyChat, create: inMyChat, update: inMyChat, remove: inMyChat },
+        beforeCommit: ({ after }) => (after?.text === 'spam' ? { code: 'SPAM', message: 'is spam' } : undefined),
+      },
+    ),
+  },
+  {
+    // Only the server can run these two.
+    extend(builder, { transaction }) {
+      builder.objectField('Message', 'loud', (t) => t.string({ resolve: ({ votes }) => `${votes ?? 0}!` }));
+      builder.mutationField('cheer', (t) =>
+        t.field({
+          type: 'Message',
+          nullable: true,
+          args: { id: t.arg.id({ required: true }) },
+          resolve: (_, { id }, context) =>
+            transaction(context, ({ update }) => update('messages', id, { increment: { votes: 1 } })),
+        }),
+      );
+    },
+  },
+);
+
+export const idOf = (rank: number): string => encodeGlobalId({ view: 'typed', collection: 'messages', id: `m${rank}` });
+
+export const messageOf = ({ action, rank }: Write) => ({ _id: `m${rank}`, chat: 'ours', rank, text: action });
+
+export function writeAt(site: Site, write: Write): Promise<unknown> {
+  const id = `id: "m${write.rank}"`;
+  if (write.action === 'add') return upsert(site.at(0), 'messages', messageOf(write));
+  const field = write.action === 'remove' ? `removeMessage(${id})` : `updateMessage(${id}, increment: { votes: 1 })`;
+  return asAdmin(site.at(0), `mutation { ${field} { __typename } }`);
+}
+
+export async function openChat(world: World): Promise<Site> {
+  const site = await world.openSite({ collections, settings: { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret } });
+  for (const _id of ['ours', 'theirs']) await upsert(site.at(0), 'chats', { _id });
+  await upsert(site.at(0), 'memberships', { chat: 'ours', user: 'ann' });
+  await upsert(site.at(0), 'messages', { chat: 'theirs', rank: 1_000 });
+  for (const rank of firstRanks) await writeAt(site, { action: 'add', rank });
+  return site;
+}

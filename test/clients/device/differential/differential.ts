@@ -1,0 +1,65 @@
+/** Runs seeded stories under a plain library and under the device client: docs/internals/world.md. */
+import { join } from 'node:path';
+import { beforeAll, describe, expect, it } from 'vitest';
+import type { ClientOptions } from '../../../../clients/client/types.ts';
+import { scaled, seed } from '../../../seed.ts';
+import { root } from '../../../tidy/source-files.ts';
+import { bundle } from '../../../world/platform/bundles.ts';
+import { faultsOf } from './judge.ts';
+import { type Program, play } from './run.ts';
+import { describeStep, drawStory, type Repertoire, type Step } from './story.ts';
+
+export interface Driver extends Repertoire {
+  /** A file of this folder that exports `start(setup: Setup): App`. */
+  readonly app: string;
+  /** Packages of test/clients that replace others, for another version. */
+  readonly alias?: Record<string, string>;
+  /** Makes `setup.options`. */
+  readonly options?: () => unknown;
+  /** How many seeds run by default. */
+  readonly seeds?: number;
+  /** Run beside the seeds, by their titles. */
+  readonly stories?: Readonly<Record<string, readonly Step[]>>;
+}
+
+const clients: Readonly<Record<string, Partial<ClientOptions>>> = {
+  'a scope': { sync: [{ collection: 'messages' }] },
+  'no scope': {},
+};
+
+export function describeDifferences(title: string, driver: Driver): void {
+  describe(title, () => {
+    let program: Program;
+    beforeAll(async () => {
+      // StrictMode and the libraries' warnings need the development build.
+      const define = { 'process.env.NODE_ENV': '"development"' };
+      const build = { define, alias: driver.alias, absWorkingDir: join(root, 'test/clients') };
+      program = {
+        load: await bundle(`./test/clients/device/differential/${driver.app}`, undefined, build),
+        options: await driver.options?.(),
+      };
+    });
+
+    const seeds = Array.from({ length: scaled(driver.seeds ?? 3) }, (_, at) => seed + at);
+    const drawn = seeds.map((seed) => [`seed ${seed}`, drawStory(seed, driver)] as const);
+
+    it.each([...Object.entries(driver.stories ?? {}), ...drawn])('%s', async (_, story) => {
+      const plain = await play(story, program);
+      const errors = plain.flatMap(({ late }) => [...late.values()].flat()).flatMap(({ error }) => error ?? []);
+      expect(
+        errors.filter((error) => error !== 'OFFLINE'),
+        'the plain app is broken',
+      ).toEqual([]);
+
+      const reports: string[] = [];
+      for (const [name, options] of Object.entries(clients)) {
+        const ours = await play(story, program, options);
+        const faults = ours.map((scene, at) => [...faultsOf(driver, plain[at] ?? scene, scene)]);
+        const first = faults.findIndex(({ length }) => length > 0);
+        const steps = story.slice(0, first + 1).map(describeStep);
+        if (first >= 0) reports.push(`With ${name}, after: ${steps.join(', ')}`, ...(faults[first] ?? []));
+      }
+      if (reports.length > 0) expect.fail(reports.join('\n'));
+    });
+  });
+}

@@ -1,0 +1,79 @@
+/** Online, the device client shows the same or newer data and the same errors. Offline, it shows at least as much. */
+import type { Frame, Row } from './app.ts';
+import type { Scene } from './run.ts';
+import { pinnedRank, type Repertoire, type Shape, type Write } from './story.ts';
+
+const textOf = (rows: readonly Row[]) => rows.map(({ rank, votes }) => `${rank}:${votes}`).join(' ');
+const framesOf = ({ early, late }: Scene, view: string) => [...(early.get(view) ?? []), ...(late.get(view) ?? [])];
+const lastOf = (scene: Scene, view: string): Frame => framesOf(scene, view).at(-1) ?? {};
+
+function describeFrames(scene: Scene, view: string): string {
+  const texts = framesOf(scene, view).map(({ rows, error = '' }) => `[${rows ? textOf(rows) : 'no rows'}]${error}`);
+  return texts.filter((text, at) => text !== texts[at - 1]).join(' ');
+}
+
+function knownRows({ known }: Scene, shape: Shape | undefined): Row[] {
+  const rows = [...known].map(([rank, votes]) => ({ rank, votes })).sort((one, other) => other.rank - one.rank);
+  return rows.filter(({ rank }) => shape !== 'one' || rank === pinnedRank);
+}
+
+function shows({ rows }: Frame, { action, rank }: Write, { known }: Scene): boolean {
+  const row = rows?.find((row) => row.rank === rank);
+  return action === 'remove' ? rows !== undefined && row === undefined : row?.votes === (known.get(rank) ?? 0);
+}
+
+function* faultsOnTheWay(view: string, plain: Scene, ours: Scene): Iterable<string> {
+  const { step, known } = ours;
+  const frames = framesOf(ours, view);
+  for (const { rows = [] } of frames) {
+    if (new Set(rows.map(({ rank }) => rank)).size < rows.length) yield 'shows a row twice';
+    if (rows.some(({ rank, votes }) => votes > (known.get(rank) ?? votes))) yield 'counts a vote twice';
+  }
+  const plainFrames = framesOf(plain, view);
+  if (plainFrames.every(({ rows }) => rows) && frames.some(({ rows }) => !rows)) yield 'is blank for a moment';
+  if (step.kind !== 'own') return;
+  const showsEarly = (scene: Scene) => shows(scene.early.get(view)?.at(-1) ?? {}, step, ours);
+  const isInSight = step.action === 'spam' || shows(lastOf(ours, view), step, ours);
+  const isGuessed = showsEarly(plain) && !shows(plainFrames[0] ?? {}, step, ours);
+  if (ours.isOnline && isInSight && isGuessed && !showsEarly(ours)) yield 'shows the write later';
+  const showing = frames.filter(({ rows }) => rows).map((frame) => shows(frame, step, ours));
+  const isAccepted = ours.refusal === undefined;
+  if (isAccepted && showing.some((isShown, at) => !isShown && showing[at - 1])) yield 'takes the write back';
+}
+
+function* faultsAtRest(view: string, shape: Shape | undefined, plain: Scene, ours: Scene): Iterable<string> {
+  const theirs = lastOf(plain, view);
+  const { rows, error } = lastOf(ours, view);
+  const isGap = !ours.isOnline && error === 'OFFLINE' && rows?.some(({ loud }) => loud === null);
+  const isSpared = error === undefined && theirs.error === 'OFFLINE';
+  if (error !== theirs.error && !isSpared && !isGap) yield `has the error ${error}, not ${theirs.error}`;
+  if (rows === undefined) {
+    if (theirs.rows !== undefined) yield 'has no rows';
+    return;
+  }
+  const remaining = theirs.rows?.filter(({ rank }) => ours.known.has(rank)) ?? [];
+  if (rows.length < remaining.length) yield 'has fewer rows';
+  for (const { rank, votes, loud } of remaining) {
+    const row = rows.find((row) => row.rank === rank);
+    if (row && (row.votes < votes || (loud && !row.loud))) yield `has less of the row ${rank}`;
+  }
+  if (!ours.isOnline) return;
+  const expected = knownRows(ours, shape).slice(0, shape === 'pages' ? rows.length : undefined);
+  if (textOf(rows) !== textOf(expected)) yield `differs from the server's [${textOf(expected)}]`;
+  if (rows.some(({ votes, loud }) => loud !== undefined && loud !== `${votes}!`))
+    yield 'has an old value of the server';
+}
+
+export function* faultsOf({ shapesByView }: Repertoire, plain: Scene, ours: Scene): Iterable<string> {
+  const isQueued = plain.refusal === 'OFFLINE' && ours.refusal === undefined;
+  if (ours.refusal !== plain.refusal && !isQueued) yield `the mutation ends with ${ours.refusal}, not ${plain.refusal}`;
+  if (plain.logged.length === 0) yield* ours.logged;
+  for (const view of ours.late.keys()) {
+    const faults = new Set([
+      ...faultsOnTheWay(view, plain, ours),
+      ...faultsAtRest(view, shapesByView[view], plain, ours),
+    ]);
+    const frames = `\n  plain: ${describeFrames(plain, view)}\n  ours:  ${describeFrames(ours, view)}`;
+    if (faults.size > 0) yield `${view} ${[...faults].join(', and ')}${frames}`;
+  }
+}

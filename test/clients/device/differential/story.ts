@@ -1,0 +1,96 @@
+/** What a user and the world do to an app, whatever its library is. */
+import { Random } from '../../../simulation/random.ts';
+
+/** A message is known by its rank. `cheer` is a vote that only the server can run, and `spam` is a refused `add`. */
+export interface Write {
+  readonly action: 'add' | 'vote' | 'remove' | 'cheer' | 'spam';
+  readonly rank: number;
+}
+
+export type Step =
+  | { readonly kind: 'mount'; readonly view: string; readonly policy: string }
+  | { readonly kind: 'unmount' | 'refetch' | 'more'; readonly view: string }
+  | ({ readonly kind: 'own' | 'other' } & Write)
+  | { readonly kind: 'cut' | 'heal' };
+
+/** All messages, the message of `pinnedRank`, or pages of three. The highest rank comes first. */
+export type Shape = 'list' | 'one' | 'pages';
+
+export interface Repertoire {
+  readonly shapesByView: Readonly<Record<string, Shape>>;
+  readonly policies: readonly string[];
+}
+
+export const firstRanks = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
+
+/** No story removes this message. */
+export const pinnedRank = 9;
+
+const kinds = [
+  'view',
+  'view',
+  'view',
+  'more',
+  'more',
+  'refetch',
+  'own',
+  'own',
+  'own',
+  'other',
+  'other',
+  'line',
+] as const;
+
+export function drawStory(seed: number, { shapesByView, policies }: Repertoire, length = 30): Step[] {
+  const random = new Random(seed);
+  const views = Array.from({ length: 3 }, () => random.pick(Object.keys(shapesByView)));
+  const mounted = new Set<string>();
+  /** The user edits only messages that are known at both ends. */
+  const editable = new Set(firstRanks);
+  let lastRank = firstRanks.length;
+  let isOnline = true;
+
+  function drawWrite(kind: 'own' | 'other'): Step | undefined {
+    const asksServer = kind === 'own' && isOnline ? (['cheer', 'spam'] as const) : [];
+    const action = random.pick<Write['action']>(['add', 'vote', 'remove', ...asksServer]);
+    if (action === 'add' || action === 'spam') {
+      lastRank += 1;
+      if (action === 'add' && isOnline) editable.add(lastRank);
+      return { kind, action, rank: lastRank };
+    }
+    const rank = random.pick([pinnedRank, ...[...editable].slice(-6)]);
+    if (action !== 'remove') return { kind, action, rank };
+    // A removal that is concurrent with an edit is a conflict, which the plain library does not know.
+    if (rank === pinnedRank || (!isOnline && editedOffline.has(rank))) return undefined;
+    editable.delete(rank);
+    return { kind, action, rank };
+  }
+
+  function drawStep(): Step | undefined {
+    const kind = random.pick(kinds);
+    const view = random.pick(views);
+    if (kind === 'view') {
+      if (mounted.delete(view)) return { kind: 'unmount', view };
+      mounted.add(view);
+      return { kind: 'mount', view, policy: random.pick(policies) };
+    }
+    if (kind === 'own' || kind === 'other') return steps.length > 0 ? drawWrite(kind) : undefined;
+    if (kind !== 'line')
+      return mounted.has(view) && (kind === 'refetch' || shapesByView[view] === 'pages') ? { kind, view } : undefined;
+    if (steps.length < 3) return undefined;
+    isOnline = !isOnline;
+    editedOffline.clear();
+    return { kind: isOnline ? 'heal' : 'cut' };
+  }
+
+  const editedOffline = new Set<number>();
+  const steps: Step[] = [];
+  while (steps.length < length) {
+    const step = drawStep();
+    if (step !== undefined) steps.push(step);
+    if (step !== undefined && 'rank' in step) editedOffline.add(step.rank);
+  }
+  return isOnline ? steps : [...steps, { kind: 'heal' }];
+}
+
+export const describeStep = (step: Step): string => Object.values(step).join(' ');
