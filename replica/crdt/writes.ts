@@ -11,9 +11,8 @@ import type { DocumentNode, DocumentState } from './document-node.ts';
 import { floorsOf } from './floors.ts';
 import { Edit } from './map.ts';
 import { counterIsLive, emptyNode, isLive, mapIsLive, nodeAt, shownType } from './node.ts';
-import { SeenPart } from './seen-part.ts';
+import type { SeenPart } from './seen-part.ts';
 import { shownValue } from './shown.ts';
-import type { Sight } from './sight.ts';
 import type { Totals } from './totals.ts';
 import { CounterNode, RegisterNode } from './tree.ts';
 import { type IsCounter, isKept, type UpsertOptions } from './upsert-options.ts';
@@ -62,10 +61,10 @@ export class DocumentDraft {
 
   /**
    * @param writer covers everything, as a transaction has seen all that its staging sees
-   * @param sight what the client had seen, if the transaction was made earlier
+   * @param seen what the client had seen of this state, if the transaction was made earlier
    */
-  constructor(state: DocumentState | undefined, writer: Writer, sight?: Sight) {
-    this.#seen = sight && new SeenPart(state, writer, sight);
+  constructor(state: DocumentState | undefined, writer: Writer, seen?: SeenPart) {
+    this.#seen = seen;
     this.writer = writer;
     this.former = state;
     this.#state = state;

@@ -5,6 +5,7 @@ import { seenState } from '../crdt/conditions.ts';
 import type { Condition, DocumentOperations, Intent } from '../crdt/delta.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { updateOverImplied } from '../crdt/implied-sets.ts';
+import { SeenPart } from '../crdt/seen-part.ts';
 import type { Earlier, Origin, Time, Writer } from '../crdt/version.ts';
 import { DraftWriter } from '../crdt/writers.ts';
 import { DocumentDraft, type UpdateOperation, type WriteStrategy } from '../crdt/writes.ts';
@@ -318,7 +319,7 @@ export class PrivateView extends RunNotes implements WholeWriter {
     const former = this.#former(collection, id);
     const sight = this.sight && !isSystemCollection(collection) ? this.sight.of(collection, id, former) : undefined;
     const made: Draft = {
-      draft: new DocumentDraft(former.state, this.#writer, sight),
+      draft: new DocumentDraft(former.state, this.#writer, sight && new SeenPart(former.state, this.#writer, sight)),
       upserted: false,
       removed: false,
     };

@@ -9,6 +9,7 @@ import { decodeDelta } from '../../../replica/codec/delta-codec.ts';
 import type { Delta, Idempotency } from '../../../replica/crdt/delta.ts';
 import { applyOperations, applyVoid } from '../../../replica/crdt/document.ts';
 import type { DocumentState } from '../../../replica/crdt/document-node.ts';
+import { SeenPart } from '../../../replica/crdt/seen-part.ts';
 import type { Context, LogId, Origin, Placed, Position } from '../../../replica/crdt/version.ts';
 import { DeltaWriter, DraftWriter, ObservingWriter } from '../../../replica/crdt/writers.ts';
 import { DocumentDraft } from '../../../replica/crdt/writes.ts';
@@ -147,7 +148,9 @@ export class Replica {
     const writer = new DraftWriter(this.origin, number, time, earlier);
     const drafts = new Map<string, DocumentDraft>();
     for (const { id, request, isAsOfNow = false } of writes) {
-      const draft = drafts.get(id) ?? new DocumentDraft(states.get(id), writer, client?.sightOf(id));
+      const sight = drafts.has(id) ? undefined : client?.sightOf(id);
+      const seen = sight && new SeenPart(states.get(id), writer, sight);
+      const draft = drafts.get(id) ?? new DocumentDraft(states.get(id), writer, seen);
       draft.isAsOfNow = isAsOfNow;
       ask(draft, request);
       drafts.set(id, draft);
