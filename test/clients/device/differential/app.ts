@@ -27,6 +27,8 @@ export interface Frame {
 export interface ViewProps {
   readonly name: string;
   readonly policy: string;
+  /** Differs for each mount. */
+  readonly visit: number;
   /** The global id of the pinned message. */
   readonly id: string;
 }

@@ -23,7 +23,7 @@ export interface Driver extends Repertoire {
 }
 
 const clients: Readonly<Record<string, Partial<ClientOptions>>> = {
-  'a scope': { sync: [{ collection: 'messages' }] },
+  'a scope': { sync: [{ collection: 'chats' }, { collection: 'messages' }] },
   'no scope': {},
 };
 

@@ -74,7 +74,7 @@ export async function play(
         await writeAt(site, step);
         break;
       case 'mount':
-        app.mount({ name: step.view, policy: step.policy, id: idOf(pinnedRank) });
+        app.mount({ name: step.view, policy: step.policy, visit: world.now, id: idOf(pinnedRank) });
         break;
       case 'unmount':
         app.unmount(step.view);
