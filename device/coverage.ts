@@ -3,6 +3,7 @@ import { coerceInputValue, isInputType } from 'graphql';
 import type { ReadFrom } from '../access/rule-filter.ts';
 import { syncLimits } from '../common/limits/devices.ts';
 import { memoized } from '../common/memoized.ts';
+import type { CollectionDefinition } from '../definitions/definitions.ts';
 import { idField } from '../definitions/names.ts';
 import { fieldBelow, referenceIn, rootOf } from '../definitions/values.ts';
 import { atOnce } from '../replica/environment/turns.ts';
@@ -15,14 +16,17 @@ import type { Path } from '../replica/values/keypath.ts';
 import type { Value } from '../replica/values/value.ts';
 import { decodeGlobalId } from '../resolvers/global-ids.ts';
 import { withOwnMembers } from '../resolvers/inherited-names.ts';
+import { conditionOf, type Each, splitEach } from '../resolvers/sync/each.ts';
 import { isTypedInput, typedFilter, typedOrder } from '../resolvers/typed/filters.ts';
 import type { Api } from './api.ts';
-import type { LoadedScope } from './engine-types.ts';
+import type { LoadedScope, Variables } from './engine-types.ts';
 import { implies } from './implication.ts';
 import { entryOf } from './keyed.ts';
-import { NotSyncedError } from './results.ts';
+import { isMemberTest, LoadedFamily, type LoadedMember, type MemberTests } from './needs/loaded-family.ts';
+import { type FamilyName, type Member, type Need, needMetBy } from './needs/needs.ts';
+import { NotSyncedError, needsServer } from './results.ts';
 import { isGenerated, type Row, type Slot } from './row.ts';
-import { Edge, edges, Window } from './window.ts';
+import { Edge, edgeIdOf, edges, Window } from './window.ts';
 
 /** Reads rows without asking for coverage. */
 export interface Evidence {
@@ -38,11 +42,22 @@ const predicateOf = memoized((filter: Filter) => compileFilter(filter));
 const edgeOf = (window: Window, order: readonly OrderField[], evidence: Evidence) =>
   new Edge(window, evidence.slot(edges, window.edgeId), order);
 
+const always: Filter = { kind: 'and', filters: [] };
+
+const onlyMember: MemberTests = new Map([['', { member: '', test: undefined }]]);
+
+/** Each change of scopes makes a new coverage, which need not read the members of the other scopes again. */
+const knownTests = memoized((_: CollectionDefinition) => new WeakMap<Each['values'], MemberTests>());
+
+const hasEdge = (member: LoadedMember, evidence: Evidence): member is LoadedMember & { edgeId: string } =>
+  member.edgeId !== undefined && evidence.slot(edges, member.edgeId) !== undefined;
+
 export class Coverage {
   readonly #api: Api;
   readonly #whole = new Set<string>();
   readonly #filters = new Map<string, Filter[]>();
   readonly #windows = new Map<string, Window[]>();
+  readonly #families = new Map<string, Map<FamilyName, LoadedFamily>>();
   /** What the tests that stand for references ask of their targets. */
   readonly #targets = new Map<Filter, ReadFrom | undefined>();
 
@@ -58,21 +73,37 @@ export class Coverage {
 
   /** False if no scope would bring the row. */
   mayHold(row: Row, evidence: Evidence): boolean {
-    const filters = this.#filters.get(row.collection) ?? [];
+    const filters = [...(this.#filters.get(row.collection) ?? [])];
+    const windows = [...(this.#windows.get(row.collection) ?? [])];
+    for (const family of this.#familiesOf(row.collection))
+      for (const member of family.namedBy(row))
+        if (hasEdge(member, evidence)) windows.push(family.windowOf(member, member.edgeId));
+        else filters.push(family.filterOf([member]) ?? always);
     const mayMatch = (filter: Filter | undefined) => !filter || this.#holds(filter, row, evidence) !== false;
     const isWithin = (window: Window) => mayMatch(window.filter) && edgeOf(window, window.order, evidence).follows(row);
-    const windows = this.#windows.get(row.collection) ?? [];
     return this.#whole.has(row.collection) || filters.some(mayMatch) || windows.some(isWithin);
   }
 
-  /** Whether a scope without an edge is known to bring the row. */
-  mustHold(row: Row, evidence: Evidence): boolean {
+  /** Whether a declared scope without an edge is known to bring the row. */
+  declaresRow(row: Row, evidence: Evidence): boolean {
     const filters = this.#filters.get(row.collection) ?? [];
     return this.#whole.has(row.collection) || filters.some((filter) => this.#holds(filter, row, evidence));
   }
 
-  /** @param besides counts as a further scope */
-  covers(collection: string, filter: Filter | undefined, evidence: Evidence, besides?: Filter): boolean {
+  /** The members whose filters are known to hold for the row, wherever their edges are. */
+  membersWith(row: Row, evidence: Evidence): readonly Need[] {
+    return this.#familiesOf(row.collection).flatMap((family) => {
+      const holds = (member: LoadedMember) => this.#holds(family.filterOf([member]) ?? always, row, evidence);
+      return family.namedBy(row).flatMap((member) => (holds(member) ? member.need : []));
+    });
+  }
+
+  covers(collection: string, filter: Filter | undefined, evidence: Evidence): boolean {
+    return this.declares(collection, filter, evidence) || this.derivedCover(collection, filter, evidence) !== undefined;
+  }
+
+  /** Whether the declared scopes cover a read. @param besides counts as a further scope */
+  declares(collection: string, filter: Filter | undefined, evidence: Evidence, besides?: Filter): boolean {
     const filters = this.#filters.get(collection) ?? [];
     return (
       this.#whole.has(collection) ||
@@ -83,11 +114,25 @@ export class Coverage {
     );
   }
 
-  /** The edges before which the device has all matches of a read. */
+  /** V66. The members of one family that cover a read, with the declared scopes. */
+  derivedCover(collection: string, filter: Filter | undefined, evidence: Evidence): readonly Need[] | undefined {
+    for (const family of this.#familiesOf(collection)) {
+      const whole = family.namedIn(filter).filter((member) => !hasEdge(member, evidence));
+      if (whole.length > 0 && this.declares(collection, filter, evidence, family.filterOf(whole) ?? always))
+        return whole.map(({ need }) => need);
+    }
+    return undefined;
+  }
+
+  /** The edges before which the device has all matches of a read. Those of declared windows come first. */
   *edgesFor({ collection, filter, order }: PageRequest, evidence: Evidence): Generator<Edge> {
-    for (const window of this.#windows.get(collection) ?? []) {
+    const windows = [...(this.#windows.get(collection) ?? [])];
+    for (const family of this.#familiesOf(collection))
+      for (const member of family.namedIn(filter))
+        if (hasEdge(member, evidence)) windows.push(family.windowOf(member, member.edgeId));
+    for (const window of windows) {
       if (window.sharedWith(order).fields.length === 0) continue;
-      if (!window.filter || this.covers(collection, filter, evidence, window.filter))
+      if (!window.filter || this.declares(collection, filter, evidence, window.filter))
         yield edgeOf(window, order, evidence);
     }
   }
@@ -121,25 +166,53 @@ export class Coverage {
     return `${field?.kind === 'reference' ? idField(name) : name}: { eq: ${JSON.stringify(filter.value)} }`;
   }
 
+  #familiesOf(collection: string): readonly LoadedFamily[] {
+    return [...(this.#families.get(collection)?.values() ?? [])];
+  }
+
   #add(scope: LoadedScope, place: number): void {
     const { collection, where, orderBy, edge } = scope;
-    const { definitions, schema } = this.#api;
     const filters = entryOf(this.#filters, collection, () => []);
-    const definition = definitions.get(collection);
-    const type = schema.getType(`${definition?.type}Filter`);
+    const definition = this.#api.definitions.get(collection);
+    if (definition === undefined) return;
+    const { each, rest } = splitEach(where);
+    const filter = this.#filterOf(definition, rest);
+    const order = () => typedOrder(definition, orderBy);
+    if (each || scope.isDerived) {
+      const { family } = needMetBy(scope);
+      const tests = each ? this.#testsOf(definition, each) : onlyMember;
+      const families = entryOf(this.#families, collection, () => new Map());
+      entryOf(families, family, () => new LoadedFamily(family, filter, order())).add(scope, place, tests);
+    } else if (edge !== undefined) {
+      const window = new Window(scope, edgeIdOf(scope, place), filter, order());
+      entryOf(this.#windows, collection, () => []).push(window);
+    } else if (filter) filters.push(filter);
+    else this.#whole.add(collection);
+  }
+
+  #testsOf(definition: CollectionDefinition, { path, values }: Each): MemberTests {
+    const known = knownTests(definition);
+    const testOf = (member: Member) => {
+      const test = this.#filterOf(definition, conditionOf(path, member));
+      return isMemberTest(test) ? [[test.value, { member, test }] as const] : [];
+    };
+    const tests = known.get(values) ?? new Map(values.flatMap(testOf));
+    known.set(values, tests);
+    return tests;
+  }
+
+  /** @throws if the manifest cannot read the filter */
+  #filterOf(definition: CollectionDefinition, where: Variables | undefined): Filter | undefined {
+    const { definitions, schema } = this.#api;
+    const type = schema.getType(`${definition.type}Filter`);
     const input = isInputType(type) && coerceInputValue(withOwnMembers(where ?? {}, schema), type);
-    if (definition === undefined || !isTypedInput(input)) return;
+    if (!isTypedInput(input)) throw needsServer('this filter');
     const join = (path: Path, target?: ReadFrom): Filter => {
       const test: Filter = { kind: 'passes', path, test: () => false };
       this.#targets.set(test, target);
       return test;
     };
-    const filter = atOnce(typedFilter(definition, input, { definitions, reader: { matching: () => [] }, join }));
-    if (edge !== undefined) {
-      const window = new Window(scope, place, filter, typedOrder(definition, orderBy));
-      entryOf(this.#windows, collection, () => []).push(window);
-    } else if (filter) filters.push(filter);
-    else this.#whole.add(collection);
+    return atOnce(typedFilter(definition, input, { definitions, reader: { matching: () => [] }, join }));
   }
 
   #fieldAt(collection: string, path: Path) {

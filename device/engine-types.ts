@@ -17,6 +17,10 @@ export interface LocalRequest {
 
 /** A scope of which the device has all rows. */
 export interface LoadedScope {
+  /** Tells the scope from all others. Without it, its place among them does. */
+  readonly key?: string;
+  /** V64. Set if `autoSync` has asked for the scope. */
+  readonly isDerived?: true | undefined;
   readonly collection: string;
   /** The typed filter, as JSON. */
   readonly where?: Variables | undefined;

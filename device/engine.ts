@@ -6,7 +6,7 @@ import type { Manifest } from '../resolvers/manifest.ts';
 import type { SyncRow } from '../resolvers/sync/rows.ts';
 import { apiOf } from './api.ts';
 import { bindResolvers } from './bindings.ts';
-import { Coverage } from './coverage.ts';
+import { Coverage, type Evidence } from './coverage.ts';
 import type {
   EngineUpdate,
   Footprint,
@@ -22,9 +22,12 @@ import { footprintOf, namedIn } from './footprint.ts';
 import { ByDocument } from './keyed.ts';
 import type { Version } from './layer.ts';
 import { type OptimisticFunctions as Functions, MutationRun } from './mutation.ts';
+import type { Need } from './needs/needs.ts';
+import { type Survey, surveyOf } from './needs/survey.ts';
+import { Paused } from './pace.ts';
 import { Plan, planOf } from './plan.ts';
 import type { Ground } from './reader.ts';
-import { Reads } from './reads.ts';
+import { Changes, type IdRead, Reads } from './reads.ts';
 import { needsServer, notSynced, sameJson } from './results.ts';
 import { ConfirmedRow } from './row.ts';
 import { type Effect, Store } from './store.ts';
@@ -46,13 +49,19 @@ const boundApiOf = memoized((manifest: Manifest) => {
 });
 
 /** All that coverage depends on, but for the place of an edge. */
-const outlineOf = ({ collection, where, orderBy, first, edge }: LoadedScope) => [
+const outlineOf = ({ key, collection, where, orderBy, first, edge }: LoadedScope) => [
+  key,
   collection,
   where,
   orderBy,
   first,
   !edge,
 ];
+
+const declaredOutlineOf = (scopes: readonly LoadedScope[]) => scopes.filter((one) => !one.isDerived).map(outlineOf);
+
+/** A survey's first run may scan for so many steps. */
+const surveySteps = 16;
 
 export class Engine implements LocalEngine {
   readonly #optimistic: OptimisticFunctions;
@@ -66,11 +75,18 @@ export class Engine implements LocalEngine {
   #watches = new Watches(this.#source);
   #scopes: readonly LoadedScope[] = [];
   #ground: Ground;
+  /** Those since `takeChanges`. They touch all until its first call, and so cost nothing without `autoSync`. */
+  #changes = new Changes();
+  readonly #confirmed: Evidence = {
+    confirmed: (collection, id) => this.#store.confirmed(collection, id),
+    slot: (collection, id) => this.#store.confirmed(collection, id),
+  };
 
   constructor(manifest: Manifest, optimistic: OptimisticFunctions = {}) {
     const api = boundApiOf(manifest);
     this.#optimistic = optimistic;
     this.#ground = { api, coverage: new Coverage(api, []), version: this.#store };
+    this.#changes.touchAll();
   }
 
   update(update: EngineUpdate): void {
@@ -81,7 +97,46 @@ export class Engine implements LocalEngine {
     const rows = [...(update.rows ?? []), ...changedEdges(former, scopes)];
     if (rows.length > manyChanges) this.#store.dropIdleViews(this.#watches.reads());
     const changes = this.#store.update({ ...update, rows }, hasOtherScopes);
+    this.#changes.addAll(changes);
+    if (hasOtherScopes && !sameJson(declaredOutlineOf(scopes), declaredOutlineOf(former))) this.#changes.touchAll();
+    if (hasOtherScopes) changes.touchAll();
     if (!changes.isEmpty) this.#watches.show(changes);
+  }
+
+  /** V65. What may have changed the needs of queries since the last call, but for derived scopes. */
+  takeChanges(): Changes {
+    const changes = this.#changes;
+    this.#changes = new Changes();
+    return changes;
+  }
+
+  /** V65. The survey is of the version at its last step. @param documents further rows that the query needs */
+  *survey(request: LocalRequest, documents: readonly IdRead[]): Steps<Survey> {
+    this.#store.sweep(this.#watches.reads());
+    for (let steps = surveySteps; ; steps *= 2) {
+      // A plan remembers its filters, but each run must see them made.
+      const plan = this.#planOf(request);
+      if (!(plan instanceof Plan)) return { ...surveyOf(this.#ground, undefined, documents), errors: plan.errors };
+      const outcome = this.#store.pace.within(steps, () => surveyOf(this.#ground, plan, documents));
+      if (!(outcome instanceof Paused)) return outcome;
+      try {
+        yield* outcome.rest;
+      } catch {
+        // The next run meets the same error, and goes on past it.
+        steps = Number.POSITIVE_INFINITY;
+      }
+    }
+  }
+
+  /** V71. */
+  rowsOfOutbox(): readonly IdRead[] {
+    return this.#store.rowsOfOutbox();
+  }
+
+  /** V72. The members of derived scopes that a confirmed row matches. */
+  membersWith({ collection, id }: IdRead): readonly Need[] {
+    const row = this.#store.confirmed(collection, id);
+    return row ? this.#ground.coverage.membersWith(row, this.#confirmed) : [];
   }
 
   /** V58. Makes the indexes and views that the watches of another engine need, so that `succeed` is quick. */
@@ -130,9 +185,10 @@ export class Engine implements LocalEngine {
 
   matcherOf({ collection, where }: LoadedScope): (row: SyncRow) => boolean {
     const coverage = new Coverage(this.#ground.api, [{ collection, where }]);
-    const confirmed = (target: string, id: string) => this.#store.confirmed(target, id);
-    const evidence = { confirmed, slot: confirmed };
-    return (row) => coverage.mustHold(new ConfirmedRow(collection, String(row.value._id), row), evidence);
+    return (synced) => {
+      const row = new ConfirmedRow(collection, String(synced.value._id), synced);
+      return coverage.declaresRow(row, this.#confirmed) || coverage.membersWith(row, this.#confirmed).length > 0;
+    };
   }
 
   watch(request: LocalRequest, listener: (answer: LocalAnswer) => void, run: StepRunner = atOnce): () => void {

@@ -96,11 +96,7 @@ export class LocalReader implements SharedReader, Evidence {
 
   page(request: PageRequest): Steps<Page> {
     const { collection, filter, order } = request;
-    checkQuery(this, request);
-    const cut = cutOf(request, (id) => this.slot(collection, id) ?? undefined);
-    // L11. The server would complete a shortened cursor from its document.
-    for (const cursor of [cut.after, cut.before])
-      if (cursor?.keys.some(({ shortened }) => shortened)) this.get(collection, cursor.id);
+    const cut = this.cutOf(request);
     if (!this.ground.coverage.covers(collection, filter, this)) return done(this.#pageInWindow(request, cut));
     return done(this.#view(collection, SortedView, filter, order).page(cut));
   }
@@ -159,32 +155,57 @@ export class LocalReader implements SharedReader, Evidence {
     throw error;
   }
 
-  #pageInWindow(request: PageRequest, cut: PageCut): Page {
-    const [{ collection, filter, order }, { coverage }] = [request, this.ground];
-    const miss = (window?: string) => this.miss(coverage.missing(collection, filter, window));
-    let view: SortedView | undefined;
-    let least: { readonly read: WindowRead; readonly rows: number } | undefined;
-    for (const edge of coverage.edgesFor(request, this)) {
-      view ??= this.#view(collection, SortedView, filter, order);
+  protected cutOf(request: PageRequest): PageCut {
+    const { collection } = request;
+    checkQuery(this, request);
+    const cut = cutOf(request, (id) => this.slot(collection, id) ?? undefined);
+    // L11. The server would complete a shortened cursor from its document.
+    for (const cursor of [cut.after, cut.before])
+      if (cursor?.keys.some(({ shortened }) => shortened)) this.get(collection, cursor.id);
+    return cut;
+  }
+
+  /** A page as each of the windows that may have it sees it. */
+  protected *windowReads(request: PageRequest, cut: PageCut): Generator<WindowRead> {
+    const { collection, filter, order } = request;
+    let page: Page | undefined;
+    for (const edge of this.ground.coverage.edgesFor(request, this)) {
+      page ??= this.#view(collection, SortedView, filter, order).page(cut);
       const hasEdge = this.slot(collection, edge.id) !== undefined;
-      const read = { edge, cut, page: view.page(cut), hasEdge, hasAllMatches: edge.window.isWithin(filter) };
+      yield { edge, cut, page, hasEdge, hasAllMatches: edge.window.isWithin(filter) };
+    }
+  }
+
+  #pageInWindow(request: PageRequest, cut: PageCut): Page {
+    const { collection, filter, order } = request;
+    const { coverage } = this.ground;
+    const miss = (window?: string) => this.miss(coverage.missing(collection, filter, window));
+    // A window with just these matches, and then the larger window, knows best whether a further page exists.
+    const reads = [...this.windowReads(request, cut)].sort(
+      (one, other) => Number(other.hasAllMatches) - Number(one.hasAllMatches) || other.edge.size - one.edge.size,
+    );
+    let least: { readonly read: WindowRead; readonly rows: number } | undefined;
+    for (const read of reads) {
       const rows = shortageOf(read);
       if (rows === 0) return provenPage(read, miss);
       if (rows !== undefined && (least === undefined || rows < least.rows)) least = { read, rows };
     }
-    if (least === undefined || view === undefined) return miss(coverage.windowFor(request));
+    if (least === undefined) return miss(coverage.windowFor(request));
     const { edge, page } = least.read;
-    const [{ scope }, size] = [edge.window, edge.size + least.rows];
-    const window = JSON.stringify({ collection, where: scope.where, orderBy: scope.orderBy, first: size });
+    const { scope, need } = edge.window;
+    const growth = need ? undefined : { scope, size: edge.size + least.rows };
+    const window =
+      growth && JSON.stringify({ collection, where: scope.where, orderBy: scope.orderBy, first: growth.size });
     if (this.shortages === undefined) return miss(window);
-    const shortage: Shortage = { growth: { scope, size }, error: coverage.missing(collection, filter, window) };
+    const shortage: Shortage = { ...(growth && { growth }), error: coverage.missing(collection, filter, window) };
     this.shortages.push(shortage);
     const short = shortPage(least.read, miss, () => {
       shortage.isTold = true;
     });
     if (short) return short;
     // Any row shows whether the selection needs the server anyway.
-    const documents = page.documents.length > 0 ? page.documents : view.page(firstRow).documents;
+    const { documents } =
+      page.documents.length > 0 ? page : this.#view(collection, SortedView, filter, order).page(firstRow);
     return { ...page, documents, totalCount: () => miss() };
   }
 

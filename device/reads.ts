@@ -34,6 +34,13 @@ export class Changes {
     if (after) rows.push(after);
   }
 
+  addAll(others: Changes): void {
+    this.#count += others.#count;
+    if (this.touchesAll) return;
+    for (const id of others.#ids) this.#ids.add(id);
+    for (const [collection, rows] of others.#rows) entryOf(this.#rows, collection, () => []).push(...rows);
+  }
+
   touches(scans: readonly Scan[], ids: readonly IdRead[] = []): boolean {
     if (this.touchesAll) return scans.length + ids.length > 0;
     for (const { id } of ids) if (this.#ids.has(id)) return true;

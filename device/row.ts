@@ -47,6 +47,10 @@ export class ConfirmedRow extends Row {
     this.#json = value;
   }
 
+  isOf({ value, conflicts = [] }: SyncRow): boolean {
+    return sameJson(this.#json, value) && sameJson(this.conflicts ?? [], conflicts);
+  }
+
   get fields(): ValueObject {
     this.#fields ??= objectOf(this.#json, '_id');
     return this.#fields;

@@ -54,10 +54,9 @@ export class Store implements Version {
     return beneath.has(id) ? beneath.get(id) : this.rows(collection).get(id);
   }
 
-  /** @param isAllStale whether the scopes have changed @returns the changes of what is shown */
+  /** @param isAllStale whether the scopes have changed @returns the changes of the shown rows */
   update({ rows = [], operations }: EngineUpdate, isAllStale: boolean): Changes {
     const [shown, dirty] = [new Changes(), new Changes()];
-    if (isAllStale) shown.touchAll();
     for (const table of this.#tables.values()) table.beginUpdate();
     for (const row of rows) this.#confirm(row, shown, dirty);
     const outbox = operations ?? this.#outbox.map(({ operation }) => operation);
@@ -97,6 +96,11 @@ export class Store implements Version {
     return written.length === 0 ? undefined : this.#outbox.find((one) => one.replaced?.some(hides))?.operation;
   }
 
+  /** The confirmed rows that the outbox reads by id or writes over. */
+  rowsOfOutbox(): readonly IdRead[] {
+    return this.#outbox.flatMap(({ found }) => found.filter(({ collection, id }) => this.confirmed(collection, id)));
+  }
+
   /** Drops the views that no watch reads, once there are many. */
   sweep(watched: Iterable<Reads>): void {
     if (this.#viewCount() > this.#mostViews) this.dropIdleViews(watched);
@@ -117,6 +121,8 @@ export class Store implements Version {
   #confirm([collection, id, synced]: RowUpdate, shown: Changes, dirty: Changes): void {
     const row = synced && new ConfirmedRow(collection, id, synced);
     const before = dirty.touchesAll ? undefined : this.confirmed(collection, id);
+    // A row comes again when it enters or leaves a further scope.
+    if (synced && before instanceof ConfirmedRow && before.isOf(synced)) return;
     const beneath = this.#beneath.in(collection);
     (beneath.has(id) ? beneath : this.rows(collection)).set(id, row);
     // Beneath a queued write, a row matters only to coverage, which reads by id.

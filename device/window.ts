@@ -11,21 +11,41 @@ import { type Cursor, compileCursorOrder, decodeCursor } from '../replica/query/
 import type { Page, PageCut } from '../replica/query/pages/page-request.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { equalValues } from '../replica/values/value.ts';
+import { splitEach } from '../resolvers/sync/each.ts';
+import type { SyncRow } from '../resolvers/sync/rows.ts';
 import type { LoadedScope, RowUpdate } from './engine-types.ts';
 import { implies } from './implication.ts';
+import type { Member, Need } from './needs/needs.ts';
+import { sameJson } from './results.ts';
 import type { Slot } from './row.ts';
 
 /** Edges are the rows of a collection without a name. So a moving edge runs again only what has read it. */
 export const edges = '';
 
-const edgeId = (place: number) => `edge ${place}`;
+/** @param place of the scope among all */
+export const edgeIdOf = ({ key }: LoadedScope, place: number, member: Member = ''): string =>
+  `edge ${key ?? place} ${member}`;
+
+function edgesIn(scopes: readonly LoadedScope[], others: readonly LoadedScope[]): Map<string, SyncRow> {
+  const rows = new Map<string, SyncRow>();
+  for (const [place, scope] of scopes.entries()) {
+    if (scope === others[place]) continue;
+    const size = scope.size ?? scope.first ?? 0;
+    if (scope.edge !== undefined) rows.set(edgeIdOf(scope, place), { value: { edge: scope.edge, size } });
+    const { each } = splitEach(scope.where);
+    for (const [at, edge] of Object.entries(scope.edges ?? {}))
+      rows.set(edgeIdOf(scope, place, each?.values[Number(at)]), { value: { edge, size } });
+  }
+  return rows;
+}
 
 export function* changedEdges(former: readonly LoadedScope[], scopes: readonly LoadedScope[]): Generator<RowUpdate> {
-  for (const [place, { edge, first = 0, size = first }] of scopes.entries()) {
-    const was = former[place];
-    if (edge !== undefined && (edge !== was?.edge || size !== (was.size ?? was.first)))
-      yield [edges, edgeId(place), { value: { edge, size } }];
+  const left = edgesIn(former, scopes);
+  for (const [id, row] of edgesIn(scopes, former)) {
+    if (!sameJson(row, left.get(id))) yield [edges, id, row];
+    left.delete(id);
   }
+  for (const id of left.keys()) yield [edges, id, undefined];
 }
 
 /** L8. With the `_id` that breaks ties. */
@@ -40,13 +60,21 @@ export class Window {
   readonly filter: Filter | undefined;
   readonly order: readonly OrderField[];
   readonly edgeId: string;
+  /** Set for a member of a family. Such a window does not grow: a larger window replaces it. */
+  readonly need: Need | undefined;
 
-  /** @param place of the scope among all */
-  constructor(scope: LoadedScope, place: number, filter: Filter | undefined, order: readonly OrderField[]) {
+  constructor(
+    scope: LoadedScope,
+    edgeId: string,
+    filter: Filter | undefined,
+    order: readonly OrderField[],
+    need?: Need,
+  ) {
     this.scope = scope;
     this.filter = filter;
     this.order = order;
-    this.edgeId = edgeId(place);
+    this.edgeId = edgeId;
+    this.need = need;
   }
 
   /** The first fields of its order that another order has too, all in the same direction or all in the opposite. */

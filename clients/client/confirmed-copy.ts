@@ -39,6 +39,15 @@ interface StoredState {
 /** Only this file writes these entries. */
 const stateIn = (found: Entries) => found.get(stateKey) as StoredState | undefined;
 
+function withEdges(former: KeyedScope['edges'], changed: NonNullable<ScopeChange['edges']>): KeyedScope['edges'] {
+  const edges = { ...former };
+  for (const [place, edge] of Object.entries(changed)) {
+    if (edge === null) delete edges[Number(place)];
+    else edges[Number(place)] = edge;
+  }
+  return edges;
+}
+
 /** The copy changes in steps. Only between the tasks of its `DeviceStore` are its rows those of its token. */
 export class ConfirmedCopy {
   token: string | undefined;
@@ -64,6 +73,11 @@ export class ConfirmedCopy {
 
   sizeOf(key: string): number {
     return this.#byKey.get(key)?.rows.size ?? 0;
+  }
+
+  /** Of the JSON of a scope's rows. */
+  charactersOf(key: string): number {
+    return this.#byKey.get(key)?.rows.chunks.reduce((sum, { characters }) => sum + characters, 0) ?? 0;
   }
 
   has(key: string, id: string): boolean {
@@ -112,6 +126,14 @@ export class ConfirmedCopy {
       yield* each(rows.ids(), (id) => changed.add(id), rowsPerStep);
       this.#byKey.delete(key);
     }
+  }
+
+  /** V72. Gives the scope with this key a narrower filter. */
+  *narrow(scope: KeyedScope, isKept: (row: SyncRow) => boolean): Steps<void> {
+    const removed: string[] = [];
+    yield* each(this.rowsOf(scope.key), (row) => isKept(row) || removed.push(idOf(row)), rowsPerStep);
+    this.#byKey.set(scope.key, { scope, rows: this.#rowsOf(scope) });
+    yield* this.#change(scope, { scope: scope.key, removed });
   }
 
   /** A row of two scopes comes twice. */
@@ -213,10 +235,12 @@ export class ConfirmedCopy {
     this.syncedAt = state?.syncedAt;
   }
 
-  *#change(scope: KeyedScope, { initial, rows = [], patches = [], removed = [], edge }: ScopeChange): Steps<void> {
+  *#change(scope: KeyedScope, change: ScopeChange): Steps<void> {
+    const { initial, rows = [], patches = [], removed = [], edge, edges } = change;
     if (initial) yield* this.keepOnly(({ key }) => key !== scope.key);
     const [held, changed] = [this.#rowsOf(scope), this.#unshownIn(scope)];
     if (edge !== undefined) this.#amend(scope.key, { edge: edge ?? undefined });
+    if (edges) this.#amend(scope.key, { edges: withEdges(this.#byKey.get(scope.key)?.scope.edges, edges) });
     const remove = (id: string) => {
       changed.add(id);
       held.delete(id);
@@ -230,7 +254,7 @@ export class ConfirmedCopy {
     yield* each(rows.concat(edited), set, rowsPerStep);
   }
 
-  #amend(key: string, window: Pick<KeyedScope, 'edge' | 'size'>): void {
+  #amend(key: string, window: Pick<KeyedScope, 'edge' | 'edges' | 'size'>): void {
     const held = this.#byKey.get(key);
     if (held) held.scope = { ...held.scope, ...window };
   }

@@ -1,6 +1,5 @@
 /** The client: it passes each call to the session of the user who is signed in. */
 
-import { deviceFileLimits, syncLimits } from '../../common/limits/devices.ts';
 import { memoized } from '../../common/memoized.ts';
 import type { OptimisticFunctions } from '../../device/engine.ts';
 import { Connection } from '../connection/connection.ts';
@@ -21,9 +20,11 @@ import { adoptFormerWrites } from './former-writes.ts';
 import { HandBack } from './hand-back.ts';
 import { LostList, noLostRows } from './lost/lost-list.ts';
 import { Mutations } from './mutations.ts';
+import { evict, preload } from './offline-calls.ts';
+import { type CheckedOptions, checkedOptions } from './options.ts';
 import { runQuery, runWatch, type Watch } from './reads.ts';
 import { type ClientRequest, failure, requestOf, resultFrom } from './requests.ts';
-import { checkedName, nameOf, type ScopeName, tooManyScopes, withoutFiles } from './scopes.ts';
+import { checkedName, nameOf, withoutFiles } from './scopes.ts';
 import { patienceMilliseconds } from './server-operations.ts';
 import { Session } from './session.ts';
 import { SessionFiles } from './session-files.ts';
@@ -68,8 +69,7 @@ export class DeviceClient {
   );
   readonly #absence: Absence;
   readonly #storage: DeviceStorage;
-  readonly #fileCacheBytes: number;
-  readonly #scopes: readonly ScopeName[];
+  readonly #checked: CheckedOptions;
   readonly #optimistic: OptimisticFunctions;
   /** Loading while no session is open. */
   readonly #opening: Status;
@@ -92,15 +92,7 @@ export class DeviceClient {
 
   /** @throws {RequestError} an option is wrong */
   constructor(options: Options) {
-    this.#scopes = [...new Set((options.sync ?? []).map(checkedName))];
-    if (this.#scopes.length > syncLimits.scopes) throw tooManyScopes();
-    if (options.webSocketImpl != null && typeof options.webSocketImpl !== 'function')
-      throw badInput("webSocketImpl: pass a class, such as the WebSocket of the package 'ws'");
-    if (options.accessToken !== undefined && typeof options.accessToken !== 'function')
-      throw badInput('accessToken: pass a function that returns the token');
-    this.#fileCacheBytes = options.fileCacheBytes ?? deviceFileLimits.cacheBytes;
-    if (typeof this.#fileCacheBytes !== 'number' || !(this.#fileCacheBytes >= 0))
-      throw badInput('fileCacheBytes: pass a number of bytes');
+    this.#checked = checkedOptions(options);
     this.#storage = options.storage ?? memoryStorage();
     this.#optimistic = options.optimistic ?? {};
     this.#absence = new Absence(this.#storage, this.#optimistic);
@@ -132,7 +124,11 @@ export class DeviceClient {
       if (request.kind === 'subscription')
         throw badInput('execute runs queries and mutations: pass a subscription to watch');
       if (request.kind === 'mutation') return await this.#mutate(request, options?.basedOn);
-      const query = ({ session, mutations }: Opened) => mutations.settled().then(() => runQuery(session, request));
+      const query = ({ session, mutations }: Opened) =>
+        mutations
+          .settled()
+          .then(() => runQuery(session, request))
+          .finally(session.autoSync?.use(request));
       return await this.#read(query, ({ extensions }) => extensions.source === 'device');
     } catch (error) {
       return failure(error);
@@ -178,6 +174,14 @@ export class DeviceClient {
     return { evict: () => set(false).catch(ignore) };
   };
 
+  readonly preload = async (document: unknown, variables?: unknown, options?: OperationOptions): Promise<void> =>
+    await preload(async () => (await this.#onceKnown()).session, requestOf(document, variables, options));
+
+  readonly evict = async (collection: unknown, id: unknown): Promise<boolean> => {
+    const { session, mutations } = await this.#present();
+    return await mutations.settled().then(() => evict(session, collection, id));
+  };
+
   readonly synced = async (): Promise<void> => {
     for (;;) {
       const { session, mutations, files, lost, handBack } = await this.#onceKnown();
@@ -189,6 +193,7 @@ export class DeviceClient {
       if (!isEmpty() && (await session.until(() => isEmpty() || session.refusal !== undefined)))
         await session.catchUps.run(undefined);
       if (session.refusal) throw session.refusal;
+      await session.autoSync?.settled();
       await lost.settled();
       if (!files.userFiles.isIdle) await files.idle();
       else if (!session.signal.aborted && isEmpty()) return void (await files.userFiles.settled());
@@ -341,7 +346,8 @@ export class DeviceClient {
     const formerUser = lacksToken ? await this.#absence.begin(lastSignedIn).catch(() => lastSignedIn) : undefined;
     const device = await deviceNameOf(storage, user);
     const session = new Session({
-      ...{ connection, storage, user, device, scopes: this.#scopes, optimistic: this.#optimistic },
+      ...{ connection, storage, user, device, optimistic: this.#optimistic },
+      ...this.#checked,
       rowsChanged: (changes) => files.rowsChanged(changes),
       stored: () => this.#showStored(),
       // The next call opens an empty store.
@@ -351,7 +357,7 @@ export class DeviceClient {
         this.#emptyWatches();
       },
     });
-    const files: SessionFiles = new SessionFiles(session, storage, device, this.#fileCacheBytes);
+    const files: SessionFiles = new SessionFiles(session, storage, device, this.#checked.fileCacheBytes);
     const mutations = new Mutations(session, files, formerUser);
     const lost = new LostList(session, files.operations, device);
     await files.load();
@@ -372,6 +378,8 @@ export class DeviceClient {
     if (this.#session === undefined || !this.#watches.has(watch) || this.#watches.get(watch)) return;
     const ended = new AbortController();
     this.#watches.set(watch, ended);
+    const release = this.#session.autoSync?.use(watch.request);
+    if (release) ended.signal.addEventListener('abort', release);
     runWatch(this.#session, watch, ended.signal);
   }
 

@@ -139,6 +139,26 @@ export class DeviceStore {
     }
   }
 
+  /**
+   * V72. Changes the scopes of the copy, and has the sync begin again from it.
+   * @param change runs until it changes nothing, as another tab's commit may undo it @returns its last result
+   */
+  async reshape<Result>(change: () => Steps<Result>): Promise<Result | undefined> {
+    let result: Result | undefined;
+    await this.inTurn(async () => {
+      await this.#applyBatches();
+      for (;;) {
+        const former = this.copy.scopes;
+        result = await inSlices(change());
+        const { scopes } = this.copy;
+        if (former.every((scope, place) => scope === scopes[place])) return;
+        this.#replaced();
+        await this.#save();
+      }
+    });
+    return result;
+  }
+
   /** Reads what other tabs have stored. @param keys the operations that they have changed */
   refresh(keys: readonly string[]): void {
     const stale = this.#stale ?? new Set();

@@ -1,5 +1,6 @@
 /** Which scopes a device wants: those in the options of its open tabs, and those that the app has added. */
 import { syncLimits } from '../../common/limits/devices.ts';
+import { memoized } from '../../common/memoized.ts';
 import type { LoadedScope } from '../../device/engine-types.ts';
 import { canonicalJson } from '../../replica/values/canonical-json.ts';
 import { jsonFieldsOf } from '../connection/json.ts';
@@ -14,13 +15,16 @@ export interface KeyedScope extends LoadedScope {
   readonly key: string;
 }
 
-export const nameOf = ({ collection, where, orderBy, first }: LoadedScope): ScopeName =>
-  canonicalJson({
-    collection,
-    ...(where && Object.keys(where).length > 0 && { where }),
-    ...(orderBy && orderBy.length > 0 && { orderBy }),
-    ...(first !== undefined && { first }),
-  });
+export const nameOf = memoized(
+  ({ collection, where, orderBy, first, isDerived }: LoadedScope): ScopeName =>
+    canonicalJson({
+      collection,
+      ...(where && Object.keys(where).length > 0 && { where }),
+      ...(orderBy && orderBy.length > 0 && { orderBy }),
+      ...(first !== undefined && { first }),
+      ...(isDerived && { isDerived }),
+    }),
+);
 
 /** The name of the rows alone, which stay when `files` changes. */
 export const withoutFiles = (name: ScopeName): ScopeName => nameOf(JSON.parse(name));

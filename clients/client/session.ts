@@ -1,4 +1,6 @@
 /** One user's device in one tab: it wires the store, the queue, the sync and the other tabs together. */
+
+import { syncLimits } from '../../common/limits/devices.ts';
 import type { OptimisticFunctions } from '../../device/engine.ts';
 import type { RowUpdate } from '../../device/engine-types.ts';
 import type { Connection } from '../connection/connection.ts';
@@ -11,12 +13,15 @@ import { WriteStore } from '../outbox/write-store.ts';
 import type { DeviceStorage } from '../storage/storage.ts';
 import { StoredLoad } from '../sync/stored-load.ts';
 import { SyncReader } from '../sync/sync-reader.ts';
+import { AutoSync } from './auto-sync/auto-sync.ts';
+import type { Budget } from './auto-sync/options.ts';
 import { type CatchUpMessage, CatchUps } from './catch-ups.ts';
 import { DeviceStore } from './device-store.ts';
 import { Inclusions } from './inclusions.ts';
 import { OperationQueue } from './operation-queue.ts';
 import { type KeyedScope, nameOf, type ScopeName, WantedScopes, type WindowSizes, withoutFiles } from './scopes.ts';
 import { ShownState } from './shown-state.ts';
+import { startSyncTimers } from './sync-timers.ts';
 import { TabLead } from './tab-lead.ts';
 import { storageOf } from './user-storage.ts';
 
@@ -28,6 +33,7 @@ export interface SessionOptions {
   readonly device: string;
   readonly scopes: readonly ScopeName[];
   readonly optimistic: OptimisticFunctions;
+  readonly budget?: Budget | undefined;
   /** Another tab is deleting the user's data. */
   cleared(): void;
   /** The store may have changed. */
@@ -45,12 +51,6 @@ type TabMessage =
   | { readonly kind: 'loading'; readonly loading: SyncStatus['loading'] }
   | { readonly kind: 'cleared' };
 
-/** If the sync has not named an accepted operation by then, as at another linked site, it opens again to ask. */
-const inclusionMilliseconds = 5_000;
-
-/** So often `lastSyncedAt` moves on while nothing changes. */
-const confirmationMilliseconds = 60_000;
-
 export class Session {
   readonly connection: Connection;
   readonly user: User;
@@ -60,6 +60,7 @@ export class Session {
   readonly queue: OperationQueue;
   readonly store: DeviceStore;
   readonly catchUps: CatchUps;
+  readonly autoSync: AutoSync | undefined;
   /** Whether the first attempt to sync has brought a manifest, or has failed. */
   hasTried = false;
   readonly #options: SessionOptions;
@@ -110,7 +111,7 @@ export class Session {
           if (scope.size) this.#scopes.grow([[nameOf(scope), scope.size]]);
         this.#closeReader();
         // Another process may have changed the scopes.
-        void this.#followScopes();
+        void this.#loadScopes();
       },
       changed: () => {
         options.stored();
@@ -132,12 +133,21 @@ export class Session {
       reader: () => this.#reader,
       until: (holds, ended) => this.until(holds, ended),
     });
+    this.autoSync = options.budget && new AutoSync(this, storage, device, options.budget);
     store.subscribe((changes) => {
       for (const write of changes.values())
         this.#needsToken ||= write?.errors?.[0]?.extensions?.code === 'PRECONDITION_FAILED';
       this.#check();
     });
     storage.onEnd((end) => (end === 'deleted' ? options.cleared() : void this.store.inTurn(() => this.#restore())));
+  }
+
+  get reader(): SyncReader | undefined {
+    return this.#reader;
+  }
+
+  get declaredScopes(): readonly ScopeName[] {
+    return this.#scopes.names;
   }
 
   /** Why a scope, or the whole sync, is refused. */
@@ -157,34 +167,20 @@ export class Session {
     const { queue, signal, connection } = this;
     const { outbox } = queue;
     this.status.set({ loading: { loaded: 0 } });
-    await this.store.inTurn(() => this.store.load());
+    await Promise.all([this.store.inTurn(() => this.store.load()), this.autoSync?.open()]);
     queue.adoptStoredToken();
     outbox.add(queue.store, signal);
     outbox.attach(queue, signal);
     outbox.serve(this.user);
-    let [wasConnected, overdue]: [boolean, string?] = [false];
+    let wasConnected = false;
     const leave = connection.status.subscribe(() => {
       const { isConnected } = connection.status.get();
       if (isConnected && !wasConnected) this.#reader?.hurry();
       wasConnected = isConnected;
       this.#check();
     });
-    const timer = setInterval(() => {
-      const key = this.store.findPending(({ state }) => state === 'accepted')?.key;
-      if (key !== undefined && key === overdue && this.#reader?.isLive) this.#reader.restart();
-      overdue = key;
-    }, inclusionMilliseconds);
-    let liveAt: number | undefined;
-    const confirming = setInterval(() => {
-      // A line that was dead at the last look has been noticed since.
-      if (liveAt !== undefined && liveAt > (this.store.copy.syncedAt ?? 0)) this.#reader?.confirm(liveAt);
-      liveAt = this.#reader?.isLive ? Date.now() : undefined;
-    }, confirmationMilliseconds);
-    signal.addEventListener('abort', () => {
-      leave();
-      clearInterval(timer);
-      clearInterval(confirming);
-    });
+    signal.addEventListener('abort', leave);
+    startSyncTimers(this.store, () => this.#reader, signal);
     void this.#tabs.claim();
   }
 
@@ -193,6 +189,7 @@ export class Session {
     if (isCleared) this.#tabs.tell({ kind: 'cleared' });
     this.status.close();
     await this.store.settled();
+    if (this.autoSync && !isCleared) await this.autoSync.saved();
     const reader = this.#reader;
     this.#ended.abort();
     this.#closeReader();
@@ -228,7 +225,11 @@ export class Session {
   grow(sizes: WindowSizes): void {
     this.#scopes.grow(sizes);
     this.#tabs.tell({ kind: 'grow', sizes });
-    void this.store.inTurn(() => this.#playRole());
+    void this.followScopes();
+  }
+
+  followScopes(): Promise<void> {
+    return this.store.inTurn(() => this.#playRole());
   }
 
   /** @returns false if the session or the signal ends before the condition holds */
@@ -247,12 +248,17 @@ export class Session {
     });
   }
 
+  checkWaiters(): void {
+    for (const check of this.#waiters) check();
+  }
+
   #check(): void {
     if (this.#needsToken && !this.store.findPending()) {
       this.#needsToken = false;
       this.#reader?.restart();
     }
-    for (const check of this.#waiters) check();
+    this.autoSync?.wake();
+    this.checkWaiters();
   }
 
   async #leadChanged(): Promise<void> {
@@ -265,7 +271,7 @@ export class Session {
     await this.store.inTurn(() => this.#playRole());
   }
 
-  #followScopes(): Promise<void> {
+  #loadScopes(): Promise<void> {
     return this.store.inTurn(() => this.#scopes.load().finally(() => this.#playRole()));
   }
 
@@ -275,10 +281,14 @@ export class Session {
     if (this.#tabs.isLeader) {
       this.#following?.abort();
       this.#following = undefined;
+      if (this.#reader === undefined) this.autoSync?.lead();
       this.#reader ??= this.#newReader();
       // A failed read must not cost the device the rows of its added scopes.
-      if (!this.#scopes.isLoaded) for (const scope of this.store.copy.scopes) this.#scopes.assume(nameOf(scope));
-      this.#reader.follow(this.#scopes.names, this.#scopes.sizes);
+      for (const scope of this.#scopes.isLoaded ? [] : this.store.copy.scopes)
+        if (!scope.isDerived) this.#scopes.assume(nameOf(scope));
+      const { names, sizes } = this.#scopes;
+      const derived = this.autoSync?.names.slice(0, Math.max(0, syncLimits.scopes - names.length)) ?? [];
+      this.#reader.follow([...names, ...derived], sizes);
     } else if (this.#tabs.isDecided && this.#following === undefined) {
       this.#closeReader();
       this.#following = new AbortController();
@@ -318,14 +328,17 @@ export class Session {
         this.hasTried = true;
         this.#check();
       },
+      mostDerivedRows: this.autoSync?.mostRows,
       refused: (name, error) => {
+        if (JSON.parse(name).isDerived) return this.autoSync?.refuse(name, error);
         this.#tabs.tell({ kind: 'refused', name, errors: error.errors });
         void this.#refuse(name, error);
       },
       interrupted: () => {
+        this.autoSync?.interrupted();
         const names = this.#scopes.forgetRefusals();
         for (const changed of names) this.#tabs.tell({ kind: 'scopes', declared: [], changed });
-        if (names.length > 0) void this.#followScopes();
+        if (names.length > 0) void this.#loadScopes();
       },
     });
     reader.status.subscribe(() => {
@@ -359,7 +372,7 @@ export class Session {
       case 'scopes':
         for (const name of message.declared) this.#scopes.declared.add(name);
         this.#scopes.refused.delete(message.changed ?? '');
-        return await this.#followScopes();
+        return await this.#loadScopes();
       case 'grow':
         this.#scopes.grow(message.sizes);
         return await this.store.inTurn(() => this.#playRole());

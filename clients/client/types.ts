@@ -86,10 +86,20 @@ export interface ClientStatus extends Omit<SyncStatus, 'unsent'>, WithAdded<Adde
   readonly lastSyncedAt?: number | undefined;
 }
 
+/** What `autoSync` may keep for one user. The least recently used queries go first. */
+export interface AutoSyncBudget {
+  /** By default, 50 MiB. */
+  readonly bytes?: number | undefined;
+  /** By default, 1,000. A query counts once for each set of variables. */
+  readonly queries?: number | undefined;
+}
+
 export interface ClientOptions<Collections = AnyCollections> extends ConnectionOptions {
   /** By default, memory. */
   readonly storage?: DeviceStorage | undefined;
   readonly sync?: readonly Scope<Collections>[] | undefined;
+  /** Keeps what the app's queries read, besides the scopes of `sync`. */
+  readonly autoSync?: boolean | AutoSyncBudget | undefined;
   /** What custom mutations do on the device. Only these and the generated mutations are queued. */
   readonly optimistic?: Optimistic<Collections> | undefined;
   /** How many bytes of files a user's device keeps, unless the server lacks more. By default, 1 GiB. */
@@ -116,6 +126,17 @@ export interface Client<Collections = AnyCollections> {
   ): () => void;
   /** Adds a scope, which stays across restarts until it is evicted. */
   sync(scope: Scope<Collections>): { evict(): Promise<void> };
+  /** Resolves once the device can answer a query offline. @throws {RequestError} it never will */
+  preload<Variables = Fields>(
+    document: Document<unknown, Variables>,
+    variables?: NoInfer<Variables>,
+    options?: OperationOptions,
+  ): Promise<void>;
+  /**
+   * Forgets a document on this device, with the kept queries that read it.
+   * @returns false if a declared scope, a watch or an unsent mutation needs the document
+   */
+  evict(collection: Scope<Collections>['collection'], id: string): Promise<boolean>;
   /** Resolves when all is sent, and all scopes and files have caught up. @throws {RequestError} a scope is refused */
   synced(): Promise<void>;
   /** Names what the device shows now. A value that arrives later conflicts with a mutation that is based on it. */
@@ -129,4 +150,4 @@ export interface Client<Collections = AnyCollections> {
 }
 
 /** What the adapters of GraphQL libraries need, whatever the collections are. */
-export type OperationClient = Omit<Client, 'sync' | 'files'>;
+export type OperationClient = Omit<Client, 'sync' | 'files' | 'preload' | 'evict'>;

@@ -1,6 +1,7 @@
 /** The rows that a device has, as far as they spare it a download: as seeds of a new scope, and in summaries. */
 import { syncLimits } from '../../common/limits/devices.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
+import { splitEach } from '../../resolvers/sync/each.ts';
 import type { ScopeChange, SyncRow } from '../../resolvers/sync/rows.ts';
 import type { KeyedScope } from '../client/scopes.ts';
 import { newKey } from '../connection/random.ts';
@@ -104,7 +105,8 @@ function* seedsAmong(
 ): Steps<readonly ScopeChange[]> {
   const byId = new Map<string, SyncRow>();
   for (const rows of lists) yield* each(rows, (row) => isMatch(row) && byId.set(idOf(row), row), rowsAtOnce);
-  if (byId.size < leastSeeds || byId.size > seedsPerWindowRow * (sizeOf(scope) ?? byId.size)) return [];
+  const windows = splitEach(scope.where).each?.values.length ?? 1;
+  if (byId.size < leastSeeds || byId.size > seedsPerWindowRow * windows * (sizeOf(scope) ?? byId.size)) return [];
   const rows = [...byId.values()];
   const seeds: ScopeChange[] = [{ scope: scope.key, initial: true }];
   for (let start = 0; start < rows.length; start += rowsAtOnce)

@@ -24,14 +24,26 @@ export function scopeRefusal(name: ScopeName, { errors }: RequestError): Request
   return new RequestError(named);
 }
 
-/** Names the largest scope that is loading, or else the largest of all, if the device would hold too many rows. */
-export function excessOf(all: readonly Track[], shownRows: (key: string) => number): RequestError | undefined {
+/**
+ * Names a scope if the device would hold too many rows: the largest that is derived, or else loading, or else of all.
+ * @param mostDerivedRows of one derived scope that is loading
+ */
+export function excessOf(
+  all: readonly Track[],
+  shownRows: (key: string) => number,
+  mostDerivedRows = 0,
+): RequestError | undefined {
   const tracks = all.filter(({ lane }) => lane !== 'dormant');
   const rowsOf = ({ scope, rows, total = 0, received }: Track) =>
     rows === undefined ? shownRows(scope.key) : rows + Math.max(0, total - received);
-  if (tracks.reduce((sum, track) => sum + rowsOf(track), 0) <= syncLimits.rows) return undefined;
+  const derived = tracks.filter(({ scope }) => scope.isDerived);
+  const oversized = derived.filter((track) => !track.isShown && rowsOf(track) > mostDerivedRows);
+  const sumOf = (some: readonly Track[]) => some.reduce((sum, track) => sum + rowsOf(track), 0);
+  if (oversized.length === 0 && sumOf(tracks) <= syncLimits.rows) return undefined;
+  const yielding = sumOf(tracks) - sumOf(derived) <= syncLimits.rows ? derived : [];
   const loading = tracks.filter(({ rows }) => rows !== undefined);
-  const [largest] = (loading.length > 0 ? loading : tracks).sort((one, other) => rowsOf(other) - rowsOf(one));
+  const suspects = [oversized, yielding, loading].find(({ length }) => length > 0) ?? tracks;
+  const [largest] = suspects.sort((one, other) => rowsOf(other) - rowsOf(one));
   const problem = `a device may hold ${syncLimits.rows} rows: narrow this scope with where, or evict another`;
   const errors = finalErrors('PAYLOAD_TOO_LARGE', problem);
   return new RequestError(

@@ -103,7 +103,8 @@ export const hasAllScopes = ({ tracks }: SyncState): boolean =>
 
 export function loadingOf(state: SyncState): SyncStatus['loading'] {
   const { phase, whole } = state;
-  const tracks = state.tracks.filter(({ lane }) => lane !== 'dormant');
+  // The server answers while a derived scope loads, so the user waits for nothing.
+  const tracks = state.tracks.filter(({ lane, scope, isShown }) => lane !== 'dormant' && (isShown || !scope.isDerived));
   const isQuiet = phase.kind === 'live' || (phase.kind === 'opening' && whole.version !== undefined);
   if (phase.kind === 'refused' || (isQuiet && tracks.every(({ isShown, pieces }) => isShown && !pieces)))
     return undefined;

@@ -45,6 +45,8 @@ export interface SyncReaderOptions extends HeldRowsOptions {
   readonly inclusions: IncludedOperations;
   readonly storedLoad: StoredLoad;
   readonly mutations: readonly string[];
+  /** @see excessOf */
+  readonly mostDerivedRows?: number | undefined;
   /** What the device has. */
   readonly copy: ShownCopy & {
     readonly token: string | undefined;
@@ -267,7 +269,7 @@ export class SyncReader {
         console.warn(`optimistic.${name}: the server has no such custom mutation`);
     const changes = event.changes.map((change) => withRemovedIds(change, summaries.get(change.scope)));
     const state = transitions.received(this.#state, run, { ...event, changes });
-    const excess = excessOf(state.tracks, (key) => copy.sizeOf(key));
+    const excess = excessOf(state.tracks, (key) => copy.sizeOf(key), this.#options.mostDerivedRows);
     if (excess) throw excess;
     if (run === state.run && !event.hasMore) this.#handOver(state, event);
     else this.#change(() => transitions.advanced(state, run, event));

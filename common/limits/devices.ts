@@ -36,6 +36,24 @@ export const syncLimits = {
   summaryBytes: 512 * kibibyte,
 } as const;
 
+/** The limits of what `autoSync` keeps for one user. */
+export const autoSyncLimits = {
+  /** The default budget, in characters of stored JSON. Each tab holds the rows in memory. */
+  bytes: 50 * mebibyte,
+  queries: 1_000,
+  /** The ids and parents of all derived scopes. Each connection names them all, in some 300 kB. */
+  members: 8_000,
+  /** These two leave room below those of `syncLimits` for a scope that replaces others. */
+  windows: 1_500,
+  windowRows: 80_000,
+  /** Of one derived scope. */
+  scopeRows: 50_000,
+  /** A window doubles up to this size to reach a cursor beyond its edge. */
+  cursorRows: 1_024,
+  /** V69. So many variants of one query rank with the screens. */
+  variants: 8,
+} as const;
+
 /** The limits of the rows that a device keeps after its site has lost them. */
 export const lostRowLimits = {
   /** Of one user. Each tab holds them in memory. */

@@ -43,6 +43,8 @@ export interface Sight {
   readonly reader: { matching(collection: string, filter: Filter | undefined): Iterable<readonly StoredDocument[]> };
   /** Learns which documents the filter is read from. */
   readonly followed?: (source: ReadFrom) => void;
+  /** Learns from which condition on a top-level field a part of the filter is made. */
+  readonly translated?: (filter: Filter, condition: TypedInput) => void;
   /**
    * Gives a filter in place of the ids that would be read behind a reference.
    * @param target what must hold for the document at the keypath; undefined for a reverse field
@@ -110,7 +112,9 @@ function* fieldsFilter(
     const argument = `${place.argument}.${name}`;
     const path = [...place.path, referenceShownBy(fields, name) ?? storedKey(fields, name)];
     const ofField = fieldFilter(definition, fields, name, inputOf(member, argument), { ...place, argument, path });
-    filters.push(...filled(yield* ofField, argument));
+    const parts = filled(yield* ofField, argument);
+    if (place.path.length === 0) for (const part of parts) place.sight.translated?.(part, { [name]: member });
+    filters.push(...parts);
   }
   return filters;
 }

@@ -1,0 +1,34 @@
+/** Checks the options of `createClient`. */
+import { deviceFileLimits, syncLimits } from '../../common/limits/devices.ts';
+import { badInput } from '../connection/request-error.ts';
+import { type Budget, checkedBudget } from './auto-sync/options.ts';
+import { checkedName, type ScopeName, tooManyScopes } from './scopes.ts';
+
+export interface CheckedOptions {
+  readonly scopes: readonly ScopeName[];
+  readonly fileCacheBytes: number;
+  /** Undefined without `autoSync`. */
+  readonly budget: Budget | undefined;
+}
+
+interface GivenOptions {
+  readonly sync?: readonly unknown[] | undefined;
+  readonly webSocketImpl?: unknown;
+  readonly accessToken?: unknown;
+  readonly fileCacheBytes?: unknown;
+  readonly autoSync?: unknown;
+}
+
+/** @throws {RequestError} */
+export function checkedOptions(options: GivenOptions): CheckedOptions {
+  const scopes = [...new Set((options.sync ?? []).map(checkedName))];
+  if (scopes.length > syncLimits.scopes) throw tooManyScopes();
+  if (options.webSocketImpl != null && typeof options.webSocketImpl !== 'function')
+    throw badInput("webSocketImpl: pass a class, such as the WebSocket of the package 'ws'");
+  if (options.accessToken !== undefined && typeof options.accessToken !== 'function')
+    throw badInput('accessToken: pass a function that returns the token');
+  const fileCacheBytes = options.fileCacheBytes ?? deviceFileLimits.cacheBytes;
+  if (typeof fileCacheBytes !== 'number' || !(fileCacheBytes >= 0))
+    throw badInput('fileCacheBytes: pass a number of bytes');
+  return { scopes, fileCacheBytes, budget: checkedBudget(options.autoSync) };
+}

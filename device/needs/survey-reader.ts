@@ -1,0 +1,135 @@
+/**
+ * V65. Notes what each read needs, whether the device has it or not. A missing row reads as blank, and a missing page as
+ *      empty, so that one run finds all needs of one depth. Nobody sees the result.
+ */
+import { checkQuery } from '../../access/sight.ts';
+import { autoSyncLimits, syncLimits } from '../../common/limits/devices.ts';
+import { done, type Steps } from '../../replica/environment/turns.ts';
+import type { GroupedQuery } from '../../replica/query/aggregates/group-matches.ts';
+import type { Group } from '../../replica/query/aggregates/grouping.ts';
+import { idPath } from '../../replica/query/filters/fields.ts';
+import type { Filter } from '../../replica/query/filters/filter.ts';
+import type { OrderField } from '../../replica/query/filters/order.ts';
+import type { Page, PageCut, PageRequest } from '../../replica/query/pages/page-request.ts';
+import type { Sight } from '../../resolvers/typed/filters.ts';
+import type { Evidence } from '../coverage.ts';
+import { type Ground, hasId, LocalReader } from '../reader.ts';
+import { needsServer } from '../results.ts';
+import { ConfirmedRow, type Row } from '../row.ts';
+import { edges, shortageOf, type WindowRead } from '../window.ts';
+import { type Need, Needs, needOfIds } from './needs.ts';
+import { type NeededWindow, Speller, type TypedConditions } from './speller.ts';
+
+export class SurveyReader extends LocalReader {
+  readonly needs = new Needs();
+  readonly #conditions: TypedConditions = new WeakMap();
+  /** A row that is on the device may leave, and a generated id gets confirmed. Neither spares a need. */
+  readonly #lasting: Evidence = {
+    slot: (collection, id) => (collection === edges ? this.slot(collection, id) : undefined),
+    confirmed: (collection, id) => this.confirmed(collection, id),
+  };
+
+  constructor(ground: Ground) {
+    super(ground);
+    this.shortages = [];
+    const translated: Sight['translated'] = (filter, condition) => this.#conditions.set(filter, condition);
+    Object.assign(this.context, { translated });
+  }
+
+  override get(collection: string, id: string): Row | undefined {
+    const slot = this.slot(collection, id);
+    this.needRow(collection, id);
+    if (slot !== undefined || this.ground.coverage.covers(collection, hasId(id), this)) return slot ?? undefined;
+    return new ConfirmedRow(collection, id, { value: {} });
+  }
+
+  needRow(collection: string, id: string): void {
+    const need = needOfIds(collection, [id]);
+    if (this.needs.has(need.family, id) || this.ground.api.definitions.get(collection) === undefined) return;
+    const { coverage } = this.ground;
+    const row = this.confirmed(collection, id);
+    if (row ? coverage.declaresRow(row, this) : coverage.declares(collection, hasId(id), this.#lasting)) return;
+    this.needs.add(need);
+  }
+
+  override page(request: PageRequest): Steps<Page> {
+    const { collection, filter, order } = request;
+    const cut = this.cutOf(request);
+    const isCount = (cut.first ?? cut.last) === 0;
+    if (this.#keepsAll(collection, filter) || isCount) return super.page(request);
+    const reads = [...this.windowReads(request, cut)].filter(({ hasAllMatches }) => hasAllMatches);
+    const answering = reads.findLast((read) => shortageOf(read) === 0);
+    if (answering?.edge.window.need) this.needs.add(answering.edge.window.need);
+    if (answering) return super.page(request);
+    const isNeeded = this.#need(collection, filter, windowFor(order, cut, reads));
+    if (!isNeeded || this.ground.coverage.covers(collection, filter, this)) return super.page(request);
+    const no = () => done(false);
+    const documents = reads[0]?.page.documents ?? [];
+    return done({ documents, order, hasNextPage: no, hasPreviousPage: no, totalCount: () => done(0) });
+  }
+
+  override matching(collection: string, filter: Filter | undefined): Generator<readonly Row[], void, undefined> {
+    checkQuery(this, { collection, filter });
+    if (!this.#keepsAll(collection, filter)) this.#need(collection, filter);
+    return super.matching(collection, filter);
+  }
+
+  override groups(query: GroupedQuery): Steps<readonly Group[]> {
+    this.#keepsAll(query.collection, query.filter);
+    return super.groups(query);
+  }
+
+  /** Needs the loaded scopes that have all matches. @returns false if there are none, or if ids cost less */
+  #keepsAll(collection: string, filter: Filter | undefined): boolean {
+    const { coverage } = this.ground;
+    if (coverage.declares(collection, filter, this.#lasting)) return true;
+    if (this.#spellerOf(collection).idsIn(filter) !== undefined) return false;
+    const needs: readonly Need[] = coverage.derivedCover(collection, filter, this.#lasting) ?? [];
+    for (const need of needs) this.needs.add(need);
+    return needs.length > 0;
+  }
+
+  /** @returns false if no scope can serve the read */
+  #need(collection: string, filter: Filter | undefined, window?: NeededWindow): boolean {
+    const need = this.#spellerOf(collection).needOf(filter, window);
+    if (need !== undefined) this.needs.add(need);
+    return need !== undefined;
+  }
+
+  #spellerOf(collection: string): Speller {
+    const definition = this.ground.api.definitions.get(collection) ?? this.miss(needsServer(collection));
+    return new Speller(definition, this.#conditions);
+  }
+}
+
+/** @param reads of the windows that are too short @returns undefined if the page needs all matches */
+function windowFor(order: readonly OrderField[], cut: PageCut, reads: readonly WindowRead[]): NeededWindow | undefined {
+  const isBackward = cut.first === undefined;
+  const count = (cut.first ?? cut.last ?? 0) + cut.offset;
+  if (count > syncLimits.windowRows) return undefined;
+  const sizes = reads.map((read) => {
+    const { size } = read.edge;
+    const shortage = shortageOf(read);
+    // Nothing tells how far beyond the edge a cursor is.
+    if (shortage === undefined) return Math.max(size, Math.min(2 * size, autoSyncLimits.cursorRows));
+    return size + shortage + spareFor(count);
+  });
+  return {
+    order: isBackward ? reversed(order) : order,
+    size: roundedSize(Math.max(count + spareFor(count), ...sizes)),
+  };
+}
+
+/** A page stays full after some removals. */
+const spareFor = (count: number): number => Math.ceil(count / 5);
+
+/** One of 2, 3, 4, 6, 8, 12 and so on: windows of one size share a scope, and a long list grows in few steps. */
+function roundedSize(rows: number): number {
+  const power = 2 ** Math.ceil(Math.log2(rows));
+  return Math.min(rows <= 0.75 * power ? 0.75 * power : power, syncLimits.windowRows);
+}
+
+function reversed(order: readonly OrderField[]): readonly OrderField[] {
+  if (order.length === 0) return [{ path: idPath, direction: 'DESC' }];
+  return order.map((field) => ({ ...field, direction: field.direction === 'ASC' ? 'DESC' : 'ASC' }));
+}

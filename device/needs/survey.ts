@@ -1,0 +1,41 @@
+/** V65. A run of a query that only finds out what the query needs. */
+import type { GraphQLFormattedError } from 'graphql';
+import { LiveState } from '../events.ts';
+import { Execution } from '../execution.ts';
+import { Paused } from '../pace.ts';
+import type { Plan, PlannedField } from '../plan.ts';
+import type { Ground } from '../reader.ts';
+import type { IdRead, Reads } from '../reads.ts';
+import type { Needs } from './needs.ts';
+import { SurveyReader } from './survey-reader.ts';
+
+export interface Survey {
+  readonly needs: Needs;
+  /** The needs stay the same until a change touches these reads, or a missing scope comes. */
+  readonly reads: Reads;
+  /** Why the device cannot run the query at all. */
+  readonly errors?: readonly GraphQLFormattedError[] | undefined;
+}
+
+/** @param documents further rows that the query needs @throws {Paused} */
+export function surveyOf(ground: Ground, plan: Plan | undefined, documents: readonly IdRead[]): Survey {
+  const reader = new SurveyReader(ground);
+  for (const { collection, id } of documents) reader.needRow(collection, id);
+  for (const field of plan?.fields ?? []) {
+    const execution = new Execution(reader);
+    execution.holes = [];
+    try {
+      if (plan?.root === 'Query') execution.run([plan.planned(field)]);
+      if (plan?.root === 'Subscription') execution.run([withFirstEvent(plan.planned(field), reader)]);
+    } catch (error) {
+      // The needs up to the failure count. A blank row may have caused it.
+      if (error instanceof Paused) throw error;
+    }
+  }
+  return { needs: reader.needs, reads: reader.reads };
+}
+
+function withFirstEvent(field: PlannedField, { context }: SurveyReader): PlannedField {
+  const state = field.resolve(undefined, field.args, context, field.info);
+  return { ...field, resolve: () => (state instanceof LiveState ? state.everything() : undefined) };
+}
