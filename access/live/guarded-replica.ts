@@ -188,6 +188,12 @@ export class GuardedReplica {
     return { ...page, token: tagged(page.token), ...(page.tokenUpTo && { tokenUpTo }) };
   }
 
+  /** Runs steps over the present version, as the principal sees it. */
+  *read<Result>(steps: (reader: GuardedReader) => Steps<Result>): Steps<Result> {
+    using view = this.#replica.read();
+    return yield* steps(new GuardedReader(view, this.rights, undefined));
+  }
+
   /** How many matches the principal sees now. */
   *count({ collection, filter }: ReadFrom): Steps<number> {
     using view = this.#replica.read();

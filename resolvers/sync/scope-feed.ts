@@ -19,6 +19,7 @@ import { attachmentsCollection } from '../../replica/values/collections.ts';
 import { compareStrings } from '../../replica/values/value.ts';
 import { attachmentRecord, fieldsOf, type RecordFields } from '../../uploads/records/attachments.ts';
 import type { OpenLive } from '../live-selection.ts';
+import { EachWindows, type WindowSet } from './each-windows.ts';
 import type { Recounts } from './recounts.ts';
 import type { ScopeChange, SyncMode } from './rows.ts';
 import {
@@ -31,6 +32,7 @@ import {
   type Page,
   type PagedScope,
   type Pages,
+  windowPages,
 } from './scope-pages.ts';
 import type { Summary } from './summary.ts';
 import { partialToken, placeIn, type ScopeHashes, type SyncToken, spellHashes, wholeToken } from './sync-token.ts';
@@ -44,6 +46,8 @@ export interface CheckedScope extends ScopeHashes {
   /** Set for a window, and if the filter follows references. Only a live list can follow those, and it has no pages. */
   readonly openList: OpenLive | undefined;
   readonly window: Window | undefined;
+  /** Set in place of `window` with `$each`. `filter` or `openList` then finds the matches of all windows. */
+  readonly windows: WindowSet | undefined;
   /** Set if a window has grown since the token. */
   readonly former: (ScopeHashes & { readonly first: number }) | undefined;
 }
@@ -81,6 +85,8 @@ export class ScopeFeed implements CopyListener, Disposable {
   #note: Page['note'];
   /** Undefined unless it is unsent. */
   #edge: ScopeChange['edge'];
+  #edges: ScopeChange['edges'];
+  #windows: EachWindows | undefined;
   /** False from the first page until the device has a whole version again. */
   #isExact = true;
   /** Undefined unless the device's version is lost. */
@@ -93,6 +99,7 @@ export class ScopeFeed implements CopyListener, Disposable {
     this.scope = scope;
     this.#host = host;
     this.#recounts = recounts;
+    this.#windows = scope.windows && new EachWindows(scope.windows, false);
     this.place = after && placeIn(after, scope.former ?? scope, replica);
     const exact = after?.isWhole ? this.place : undefined;
     // Recent history knows no journaled version, but the present one needs no history.
@@ -120,17 +127,18 @@ export class ScopeFeed implements CopyListener, Disposable {
     this.#opened = copy;
     if (isCurrent) return;
     const missed = exact === undefined ? undefined : copy.editsSince(exact);
-    if (start.kind === 'summary') this.#begin(comparedPages(this.#paged, start.summary));
+    if (scope.windows && missed === undefined) this.#beginWindows(scope.windows, start);
+    else if (start.kind === 'summary') this.#begin(comparedPages(this.#paged, start.summary));
     else if (missed === undefined) this.#begin(changedPages(this.#paged, this.place, start.kind === 'nothing'));
     else if (missed.edits !== undefined) this.edited(missed.edits);
   }
 
   get isPaging(): boolean {
-    return this.#pages !== undefined || this.#page !== undefined;
+    return this.needsPage || this.#page !== undefined;
   }
 
   get needsPage(): boolean {
-    return this.#pages !== undefined && this.#page === undefined;
+    return this.#page === undefined && (this.#pages !== undefined || this.#windows?.needsRead === true);
   }
 
   get editCount(): number {
@@ -143,7 +151,7 @@ export class ScopeFeed implements CopyListener, Disposable {
 
   /** How many rows a device gets that has none. */
   *count(): Steps<number> {
-    return this.scope.openList ? this.editCount : yield* this.#host.replica.count(this.#paged);
+    return this.#isList ? this.editCount : yield* this.#host.replica.count(this.#paged);
   }
 
   /** The token of this scope alone, for a device that has all that was taken. */
@@ -156,10 +164,12 @@ export class ScopeFeed implements CopyListener, Disposable {
 
   edited(edits: Edits | undefined): void {
     if (this.differs) return;
-    for (let link = edits; link !== undefined; link = link.earlier) this.#add(link.edit);
-    if (edits === undefined || this.editCount > liveLimits.liveDocuments)
-      this.#begin(changedPages(this.#paged, this.place, false));
-    this.#host.wake();
+    const { windows } = this.scope;
+    for (let link = edits; link !== undefined; link = link.earlier) this.#addOfMatch(link.edit);
+    if (edits !== undefined && this.editCount <= liveLimits.liveDocuments) this.#addOfWindows();
+    else if (windows) this.#beginWindows(windows, undefined);
+    else this.#begin(changedPages(this.#paged, this.place, false));
+    if (this.hasUnsent) this.#host.wake();
   }
 
   ended(error: Error): void {
@@ -168,12 +178,17 @@ export class ScopeFeed implements CopyListener, Disposable {
 
   *readPage(): Steps<void> {
     const pages = this.#pages;
-    if (pages === undefined) return;
+    if (pages === undefined) {
+      if (this.#windows) yield* this.#windows.readNext();
+      return this.#addOfWindows();
+    }
     const { page, isLast } = yield* nextOf(pages);
     if (pages !== this.#pages) return;
     this.#page = page;
     this.#note = page.note;
     if (isLast) this.#pages = undefined;
+    if (page.note?.differs !== undefined) this.#windows = undefined;
+    this.#addOfWindows();
   }
 
   /** Takes the next rows of the page, or else the edits. @returns undefined if nothing is due, or nothing fits */
@@ -191,12 +206,15 @@ export class ScopeFeed implements CopyListener, Disposable {
       this.#recounts,
     );
     const edge = this.#edge;
+    const edges = page ? undefined : this.#edges;
+    if (edges) this.#edges = undefined;
     const change = {
       scope: this.scope.key,
       ...this.#note,
       ...rows,
       ...this.#recounts?.take(),
       ...(edge !== undefined && { edge }),
+      ...(edges && { edges }),
     };
     this.#note = this.#edge = undefined;
     this.place = this.#placeAfter(change, page);
@@ -233,11 +251,30 @@ export class ScopeFeed implements CopyListener, Disposable {
     addEdit(this.#edits, edit);
   }
 
+  #addOfMatch(edit: RowEdit): void {
+    if (this.#windows) this.#windows.add(edit);
+    else this.#add(edit);
+  }
+
+  #addOfWindows(): void {
+    const taken = this.#pages ? undefined : this.#windows?.take();
+    if (taken === undefined) return;
+    for (const edit of taken.rows.values()) this.#add(edit);
+    if (Object.keys(taken.edges).length === 0) return;
+    this.#edges = { ...this.#edges, ...taken.edges };
+    this.#edits ??= new Map();
+  }
+
   #addOfWindow({ edits, edge }: WindowEdits): void {
     for (const edit of edits) this.#add(edit);
     if (edge === undefined) return;
     this.#edge = edge;
     this.#edits ??= new Map();
+  }
+
+  /** Whether `changes` cannot bring the scope up to date. */
+  get #isList(): boolean {
+    return this.scope.openList !== undefined || this.scope.windows !== undefined;
   }
 
   get #paged(): PagedScope {
@@ -258,20 +295,32 @@ export class ScopeFeed implements CopyListener, Disposable {
   #placeAfter({ rows }: ScopeChange, page: Page | undefined): string | undefined {
     if (page) return page.rows.size === 0 ? page.place : page.placeAfter?.(String(rows?.at(-1)?.value._id ?? ''));
     // The source names the version once all edits are taken.
-    if (this.editCount === 0 || this.scope.openList) return undefined;
+    if (this.editCount === 0 || this.#isList) return undefined;
     return hasJournaled(this.#host.replica.token) ? undefined : this.place;
   }
 
   /** Drops all that is unsent. */
   #begin(pages: Pages | undefined): void {
     this.#pages = pages;
-    this.#page = this.#note = this.#edits = undefined;
+    this.#page = this.#note = this.#edits = this.#edges = undefined;
     this.#isExact = false;
   }
 
   /** @param start undefined if the device's rows are unknown */
+  #beginWindows(set: WindowSet, start: Start | undefined): void {
+    const summary = start?.kind === 'summary' ? start.summary : undefined;
+    const needsSummary = this.#paged.compares && !summary && start?.kind !== 'nothing';
+    this.#windows = new EachWindows(set, true);
+    this.#begin(needsSummary ? done(differingPage(0)) : windowPages(this.#paged, this.#windows, summary));
+  }
+
+  /** @param start undefined if the device's rows are unknown */
   #beginList(list: DocumentList, start: Start | undefined): void {
-    const { window } = this.scope;
+    const { window, windows } = this.scope;
+    if (windows) {
+      this.#beginWindows(windows, start);
+      return;
+    }
     const documents = [...list].slice(0, window?.first);
     this.#edge = window && edgeOf(list, window.first, window);
     if (start?.kind === 'summary') this.#begin(comparedList(this.#paged, start.summary, documents));
@@ -293,9 +342,11 @@ export class ScopeFeed implements CopyListener, Disposable {
       this.#addOfWindow(sharedWindowEdits(change, window));
       if (!this.hasUnsent) return;
     } else {
-      for (const { id } of change.removed) this.#add({ id });
-      for (const { document: is } of change.inserted) this.#add({ id: is.id, is });
-      for (const { document: is } of change.updated) this.#add({ id: is.id, was: findIn(change.before, is.id), is });
+      for (const { id } of change.removed) this.#addOfMatch({ id, was: findIn(change.before, id) });
+      for (const { document: is } of change.inserted) this.#addOfMatch({ id: is.id, is });
+      for (const { document: is } of change.updated)
+        this.#addOfMatch({ id: is.id, was: findIn(change.before, is.id), is });
+      this.#addOfWindows();
     }
     this.#host.wake();
   }

@@ -8,9 +8,10 @@ import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { completeFilter } from '../../definitions/non-null.ts';
 import type { Context } from '../context.ts';
 import { prepare, waitForAfter } from '../live.ts';
-import type { TypedInput } from '../typed/filters.ts';
+import { type TypedInput, typedOrder } from '../typed/filters.ts';
 import { liveBy } from '../typed/subscriptions.ts';
 import { checkedSummary } from './comparison.ts';
+import { anyOf, checkedWhere, checkWindowSets, windowSetOf } from './each-input.ts';
 import { scopeError } from './scope-error.ts';
 import type { Start } from './scope-feed.ts';
 import { sightOf } from './scope-sight.ts';
@@ -96,25 +97,28 @@ export async function addScope(
     }
     checkWindow(scope);
     const start = await startOf(scope, after, source);
-    const query = {
-      where: schema.typedWhere(definition, where),
-      orderBy: schema.typedOrderBy(definition, orderBy),
-      first: first && first + 1,
-    };
-    const live = await context.turns.run(liveBy(definition, query, context, false));
+    const typed = (json: unknown) => schema.typedWhere(definition, json);
+    const checked = await context.turns.run(checkedWhere(definition, where, typed, context));
+    const among = checked.conditions && anyOf(checked.conditions);
+    const order = schema.typedOrderBy(definition, orderBy);
+    const shape = first ? { order: typedOrder(definition, order), first } : undefined;
+    const windows = shape && windowSetOf(definition, checked, shape, context);
+    if (windows) checkWindowSets([windows, ...source.scopes.flatMap((other) => other.windows ?? [])]);
+    const window = windows ? undefined : shape;
+    const query = { where: checked.rest, ...(window && { orderBy: order, first: window.first + 1 }) };
+    const live = await context.turns.run(liveBy(definition, query, context, false, among));
     for (const followed of live.sources) checkTrusted(followed.collection);
-    const window = first ? { order: live.definition.order, first } : undefined;
     const isList = window !== undefined || live.sources.length > 0;
     using _ = isList ? await prepare(context, context.replica.prepareLive(live.definition), live.sources) : undefined;
     if (!isList) context.replica.keepRuleHistory(collection);
-    const sight = sightOf(context, definition, query.where);
+    const sight = sightOf(context, definition, query.where) + (among ? textOf(among) : '');
     const hasGrown = window && formerFirst && formerFirst > 0 && formerFirst < window.first;
     const former = hasGrown
       ? { ...hashesOf(scope, definition, { ...window, first: formerFirst }, sight), first: formerFirst }
       : undefined;
     const [filter, openList] = isList ? [undefined, live.open] : [live.definition.filter, undefined];
-    const hashes = hashesOf(scope, definition, window, sight);
-    await source.add({ key, ...hashes, definition, filter, openList, window, former }, start);
+    const hashes = hashesOf(scope, definition, shape, sight);
+    await source.add({ key, ...hashes, definition, filter, openList, window, windows, former }, start);
   } catch (error) {
     throw scopeError(asError(error), key);
   }

@@ -11,6 +11,7 @@ import { decodeToken } from '../../replica/names/causality-token.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { compare } from './comparison.ts';
+import type { EachWindows } from './each-windows.ts';
 import type { ScopeChange, SyncRow } from './rows.ts';
 import { rowDigester, type Summary } from './summary.ts';
 import type { UnsentRows } from './unsent-rows.ts';
@@ -44,6 +45,7 @@ const tinyBytes = 4 * 1024;
 const leastShare = 0.1;
 
 const rowsAtOnce = 16;
+const windowsPerPage = 8;
 
 export function areTiny(documents: Iterable<StoredDocument>): boolean {
   let bytes = 0;
@@ -109,6 +111,24 @@ export function* comparedList(scope: PagedScope, summary: Summary, documents: re
   if (rest === undefined) return page;
   yield page;
   return differingPage(rest);
+}
+
+/** V74. All rows of new windows, or their difference from a summary, and all their edges. */
+export function* windowPages(scope: PagedScope, windows: EachWindows, summary: Summary | undefined): Pages {
+  let all = windows.take();
+  for (let count = 1; all === undefined; count += 1) {
+    // A long search must not look like a dead line.
+    if (count % windowsPerPage === 0) yield { rows: new Map() };
+    yield* windows.readNext();
+    all = windows.take();
+  }
+  const { rows, edges } = all;
+  const documents = [...rows.values()].flatMap(({ is }) => is ?? []);
+  const initial: Page = { note: { initial: true, ...(scope.compares && { due: rows.size }) }, rows };
+  const page = summary ? yield* comparedList(scope, summary, documents) : initial;
+  if (page.note?.differs !== undefined) return page;
+  yield page;
+  return { note: { edges }, rows: new Map() };
 }
 
 function* allPages(scope: PagedScope): Pages {

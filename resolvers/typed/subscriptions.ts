@@ -2,9 +2,11 @@
 
 import type { GraphQLResolveInfo } from 'graphql';
 import { type Find, type JoinedDefinition, JoinedLiveQuery } from '../../access/live/joined-live.ts';
+import { both } from '../../access/sight.ts';
 import { liveLimits } from '../../common/limits/live-queries.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
+import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
 import type { LiveEvent } from '../../replica/replica.ts';
 import { type LiveAggregateShape, openLiveAggregate } from '../aggregates.ts';
@@ -69,6 +71,7 @@ export function typedSubscriptions(definition: CollectionDefinition) {
 
 /**
  * @param isCounted whether the events have the number of all matches
+ * @param among a further condition
  * @returns the live query as of now, and a function that opens it as of then
  */
 export function* liveBy(
@@ -76,6 +79,7 @@ export function* liveBy(
   args: TypedLiveArguments,
   context: Pick<Context, 'definitions' | 'replica' | 'reader'>,
   isCounted: boolean,
+  among?: Filter,
 ): Steps<JoinedDefinition<LiveQueryDefinition> & { readonly open: OpenLive }> {
   const rest = {
     collection: definition.name,
@@ -87,12 +91,12 @@ export function* liveBy(
   const addSearch = checkSearch(definition.name, args, context);
   const { readFilter, filter, sources } = yield* followedFilter(definition, args.where, context);
   const most = readFilter && liveLimits.liveDocuments;
-  const present = { definition: addSearch({ ...rest, filter, most }), sources };
+  const present = { definition: addSearch({ ...rest, filter: both(among, filter), most }), sources };
   const open: OpenLive = (next, ended) => {
     if (readFilter === undefined) return replica.live(present.definition, next, ended);
     const openNow = (query: LiveQueryDefinition, changed: (event: LiveEvent) => void) =>
       replica.live(query, changed, ended);
-    const read = (find: Find) => addSearch({ ...rest, filter: readFilter(find), most });
+    const read = (find: Find) => addSearch({ ...rest, filter: both(among, readFilter(find)), most });
     return new JoinedLiveQuery({ read, open: openNow, watch: openNow, next, ended });
   };
   return { ...present, open };
