@@ -6,7 +6,8 @@
 import type { ApolloCache, Cache, DocumentNode, OperationVariables } from '@apollo/client';
 import { print } from '@apollo/client/utilities';
 import { guarded } from '../connection/store.ts';
-import type { LiveQueries, LiveQuery } from '../libraries/live-queries.ts';
+import type { LiveQueries } from '../libraries/live-queries.ts';
+import type { LiveQuery } from '../libraries/live-query.ts';
 import { keyOf, type Request } from '../libraries/page.ts';
 
 export interface ApolloRequest extends Request {

@@ -3,19 +3,13 @@
  * takes later changes from its cache. So each query that is in use has a watch, whose results go into the cache.
  * All that one transaction changes reaches the library in one synchronous run.
  */
+
+import { libraryLimits } from '../../common/limits/libraries.ts';
 import type { OperationClient, Result } from '../client/types.ts';
 import { guarded } from '../connection/store.ts';
-import { cursorIn, isLocal, keyOf, Page, type Request } from './page.ts';
-
-export interface LiveQuery<Sent extends Request> {
-  readonly request: Sent;
-  pages: readonly Page<Sent>[];
-  /** What the cache is to show, page by page. Empty before the first result. */
-  shown: readonly { readonly request: Sent; readonly result: Result }[];
-  users: number;
-  /** How many pages the library is loading. It merges those itself, so the query is not written meanwhile. */
-  loading: number;
-}
+import { LiveQuery } from './live-query.ts';
+import { keyOf, Page, type Request } from './page.ts';
+import { isLocal } from './results.ts';
 
 interface LibraryCache<Sent extends Request> {
   show(changed: ReadonlySet<LiveQuery<Sent>>): void;
@@ -24,9 +18,6 @@ interface LibraryCache<Sent extends Request> {
 }
 
 type Deliver = (result: Result) => void;
-
-/** So many unused queries remember their pages, so that a list has its length when the user comes back to it. */
-const rememberedLists = 20;
 
 export class LiveQueries<Sent extends Request> {
   readonly #client: OperationClient;
@@ -80,36 +71,28 @@ export class LiveQueries<Sent extends Request> {
 
   /** Keeps a query live. @returns a function to call once, when the query is no longer used */
   retain(key: string, request: Sent): () => void {
-    const pages = [new Page(this.#client, request, this.#schedule)];
-    const query = this.get(key) ?? this.#unusedByKey.get(key) ?? { request, pages, shown: [], users: 0, loading: 0 };
+    const newPage = (request: Sent) => new Page(this.#client, request, this.#schedule);
+    const query = this.get(key) ?? this.#unusedByKey.get(key) ?? new LiveQuery(request, newPage);
     this.#unusedByKey.delete(key);
     this.#queriesByKey.set(key, query);
-    if (query.users++ === 0) for (const page of query.pages) page.start();
+    if (query.users++ === 0) query.start(request);
     else void this.lookAtUser();
     return () => {
       if (--query.users > 0) return;
-      stop(query);
+      query.stop();
       this.#queriesByKey.delete(key);
       if (query.pages.length > 1) this.#unusedByKey.set(key, query);
-      for (const old of [...this.#unusedByKey.keys()].slice(0, -rememberedLists)) this.#unusedByKey.delete(old);
+      for (const old of [...this.#unusedByKey.keys()].slice(0, -libraryLimits.rememberedLists))
+        this.#unusedByKey.delete(old);
       this.#schedule();
     };
   }
 
   /** Adds a page that the library begins to load. @returns a function to call once it has the page, or has failed */
   addPage(query: LiveQuery<Sent>, request: Sent): (isLoaded: boolean) => void {
-    const page = new Page(this.#client, request, this.#schedule, cursorIn(query.pages, request));
-    if (!query.pages.some(({ key }) => key === keyOf(request))) {
-      query.pages = [...query.pages, page];
-      page.start();
-    }
-    query.loading += 1;
+    const end = query.load(request);
     return (isLoaded) => {
-      query.loading -= 1;
-      if (!isLoaded) {
-        page.stop();
-        query.pages = query.pages.filter((other) => other !== page);
-      }
+      end(isLoaded);
       this.#schedule();
     };
   }
@@ -126,12 +109,14 @@ export class LiveQueries<Sent extends Request> {
       if (!isWanted) return;
       const page = watched();
       if (page === undefined) this.#execute(request, (result, isSameUser) => (isSameUser ? deliver(result) : answer()));
-      else if (page.isPending || page.result === undefined) this.#deliveries.push(answer);
-      else deliver(page.result);
+      else if (page.answer === undefined) this.#deliveries.push(answer);
+      else deliver(page.answer);
     };
-    // An app refetches what is not live at the server, such as a custom query.
     const page = watched();
-    if (page?.isPending === false && !isLocal(page.result)) page.start();
+    const isFresh = request.options.fresh === true;
+    // An app also refetches what is not live at the server, such as a custom query.
+    const isOld = page?.answer ? isFresh || !isLocal(page.answer) : isFresh && !page?.isFresh;
+    if (isOld) page?.refresh(isFresh);
     // Without a watch, the client looks at the token itself.
     const look = page && this.lookAtUser();
     if (look === undefined) this.#deliver(answer);
@@ -149,12 +134,16 @@ export class LiveQueries<Sent extends Request> {
     });
   }
 
-  subscribe({ document, variables, options }: Request, deliver: Deliver, end: () => void): () => void {
+  subscribe(
+    { document, variables, options, source = this.#client }: Request,
+    deliver: Deliver,
+    end: () => void,
+  ): () => void {
     const take = (result: Result) => {
       const userChanges = this.#userChanges;
       this.#deliver(() => userChanges === this.#userChanges && deliver(result));
     };
-    return this.#client.watch(document, variables, take, { ...options, onEnd: () => this.#deliver(end) });
+    return source.watch(document, variables, take, { ...options, onEnd: () => this.#deliver(end) });
   }
 
   /** Calls back once a query shows data, or is no longer used. */
@@ -163,9 +152,12 @@ export class LiveQueries<Sent extends Request> {
     else this.#deliveries.push(() => this.whenShown(query, call));
   }
 
-  #execute({ document, variables, options }: Request, deliver: (result: Result, isSameUser: boolean) => void): void {
+  #execute(
+    { document, variables, options, source = this.#client }: Request,
+    deliver: (result: Result, isSameUser: boolean) => void,
+  ): void {
     const userChanges = this.#userChanges;
-    void this.#client.execute(document, variables, options).then((result) => {
+    void source.execute(document, variables, options).then((result) => {
       this.#hasAnswered = true;
       this.#deliver(() => deliver(result, userChanges === this.#userChanges));
     });
@@ -173,11 +165,7 @@ export class LiveQueries<Sent extends Request> {
 
   #forget(): void {
     this.#unusedByKey.clear();
-    for (const query of this.all()) {
-      stop(query);
-      query.pages = query.pages.slice(0, 1);
-      query.pages[0]?.start();
-    }
+    for (const query of this.all()) query.reset();
     guarded(() => this.#cache.forget());
   }
 
@@ -194,26 +182,11 @@ export class LiveQueries<Sent extends Request> {
   #flush(): void {
     this.#isScheduled = false;
     const queries = this.all().filter(({ loading }) => loading === 0);
-    const pages = queries.flatMap(({ pages }) => pages);
-    for (const page of pages) page.follow();
-    // A page that has moved belongs to the same transaction, and the device is about to answer it.
-    if (pages.some(({ isPending, result }) => isPending && isLocal(result))) return;
-    const changed = new Set(queries.filter(advance));
+    for (const query of queries) query.follow();
+    if (queries.some(({ isMoving }) => isMoving)) return;
+    const changed = new Set(queries.filter((query) => query.advance()));
     this.#hasAnswered ||= changed.size > 0;
     if (changed.size > 0) guarded(() => this.#cache.show(changed));
     for (const delivery of this.#deliveries.splice(0)) guarded(delivery);
   }
-}
-
-function stop(query: LiveQuery<Request>): void {
-  for (const page of query.pages) page.stop();
-  query.shown = [];
-}
-
-/** Takes the results of the pages once all have one. @returns whether they differ from those shown */
-function advance(query: LiveQuery<Request>): boolean {
-  const { pages, shown } = query;
-  if (pages.some(({ isPending }) => isPending)) return false;
-  query.shown = pages.flatMap(({ request, result }) => (result === undefined ? [] : [{ request, result }]));
-  return shown.length !== query.shown.length || shown.some(({ result }, at) => result !== query.shown[at]?.result);
 }

@@ -16,8 +16,10 @@ import relay from 'relay-runtime';
 import type { OperationClient, Result } from '../client/types.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';
 import { optionsIn, typesWithoutIdentity } from '../libraries/context.ts';
-import { LiveQueries, type LiveQuery } from '../libraries/live-queries.ts';
-import { cursorIn, isLocal, keyOf, type Request } from '../libraries/page.ts';
+import { LiveQueries } from '../libraries/live-queries.ts';
+import type { LiveQuery } from '../libraries/live-query.ts';
+import { keyOf, type Request } from '../libraries/page.ts';
+import { isLocal } from '../libraries/results.ts';
 
 /** Those of `new Environment`. The device client is the network, and decides when the store is written. */
 export type RelayOptions = Omit<EnvironmentConfig, 'network' | 'scheduler'>;
@@ -83,7 +85,7 @@ class LiveEnvironment extends relay.Environment {
     if (request === undefined) return super.execute(config);
     return relay.Observable.create((sink) => {
       const others = this.#queries.get(keyOf(request)) ? [] : this.#queries.all();
-      const lists = others.filter(({ pages }) => cursorIn(pages, request) !== undefined);
+      const lists = others.filter((query) => query.isContinuedBy(request));
       const ends = lists.map((list) => this.#queries.addPage(list, request));
       let isLoaded = false;
       return super

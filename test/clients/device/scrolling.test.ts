@@ -73,20 +73,22 @@ async function relayList(client: Client, job: string): Promise<List> {
 
 const libraries = Object.entries({ Apollo: apollo, urql, Relay: relayList });
 
-it.for(libraries)('V19: transfers each row once, and leaves no gap, with %s', async ([, open]) => {
+it.for(libraries)('V19: transfers each row once, and leaves no gap, with %s', async ([name, open]) => {
   const { job, message, device, options, received } = await openChat(200, server);
   const list = await open(await device.syncedTab(options), job);
   await world.settled();
   expect(timesIn(list.data())).toEqual(latest(200, 30));
 
+  // W63. The list of urql is a single page, which has no room for the row that a new message pushes out.
+  const kept = name === 'urql' ? 0 : 1;
   for (let page = 1; page <= 4; page += 1) {
     await Promise.all([list.more(), upsert(server, 'messages', message(200 + page))]);
     await world.settled();
-    expect(timesIn(list.data())).toEqual(latest(200 + page, 30 + 30 * page));
+    expect(timesIn(list.data())).toEqual(latest(200 + page, 30 + 30 * page + kept * page));
   }
   await asAdmin(server, remove, { id: `${job}-100` });
   await world.settled();
-  expect(timesIn(list.data())).toEqual(latest(204, 151).filter((time) => time !== 100));
+  expect(timesIn(list.data())).toEqual(latest(204, kept ? 154 : 151).filter((time) => time !== 100));
 
   // The row that a new message pushes out comes again, as may a message that meets a growth. No page does.
   expect(received.length - new Set(received).size).toBeLessThan(15);

@@ -276,15 +276,15 @@ it.each([
   await tab.mount({ count: '5', pages: 'b,c,d,e' });
 
   await tab.add('a');
-  await tab.shows({ count: '6', pages: 'a,b,c,d' });
-  await tab.showedOnly({ count: '5', pages: 'b,c,d,e' }, { count: '6', pages: 'a,b,c,d' });
+  await tab.shows({ count: '6', pages: 'a,b,c,d,e' });
+  await tab.showedOnly({ count: '5', pages: 'b,c,d,e' }, { count: '6', pages: 'a,b,c,d,e' });
   await more();
   await tab.shows({ count: '6', pages: 'a,b,c,d,e,f' });
 
   await tab.mount({ count: '6' });
   await tab.watches(1);
   await tab.add('cc');
-  await tab.mount({ pages: 'a,b,c,cc,d,e' });
+  await tab.mount({ pages: 'a,b,c,cc,d,e,f' });
   await tab.page.evaluate(() =>
     app.device.execute('mutation { removeNotes(where: { text: { lt: "f" } }) { deletedIds } }'),
   );

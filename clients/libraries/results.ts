@@ -1,0 +1,18 @@
+/** What a result says about itself. */
+import type { GraphQLFormattedError } from 'graphql';
+import type { Result } from '../client/types.ts';
+import { valueAt } from './data.ts';
+
+export const isNotSynced = ({ extensions }: GraphQLFormattedError): boolean => extensions?.code === 'NOT_SYNCED';
+
+/** Whether the data are the device's, and so include the unsent writes. */
+export const isLocal = (result: Result | undefined): boolean =>
+  result?.extensions.source === 'device' && Boolean(result.data) && (result.errors ?? []).every(isNotSynced);
+
+/** Whether only the server could answer, and did not. The data of a cleared client must go instead. */
+export const isUnreachable = ({ data, errors, extensions }: Result): boolean =>
+  !data && !extensions.cleared && errors?.every(isNotSynced) === true;
+
+/** Whether the error stands for one field whose value the device lacks. */
+export const isHole = (error: GraphQLFormattedError, { data }: Result): boolean =>
+  isNotSynced(error) && error.path !== undefined && valueAt(data, error.path) === null;

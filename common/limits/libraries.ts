@@ -1,0 +1,11 @@
+/** What the adapters of GraphQL libraries keep and load by themselves. */
+export const libraryLimits = {
+  /** So many unused queries remember their pages, so that a list has its length when the user comes back to it. */
+  rememberedLists: 20,
+  /** A paged list adds at most so many pages to keep the rows that it has shown. Each page is a watch. */
+  addedPages: 50,
+  /** A row that has left a list's last page counts as removed after so many further pages without a known row. */
+  searchedPages: 10,
+  /** Of so many queries, an adapter remembers where their data came from. */
+  rememberedQueries: 1_000,
+};
