@@ -1,7 +1,10 @@
 /** V10. Runs the typed GraphQL API over the rows of a device. docs/internals/device-engine.md. */
 import type { DocumentNode, FormattedExecutionResult } from 'graphql';
 import { memoized } from '../common/memoized.ts';
+import { fieldAt } from '../definitions/values.ts';
 import { atOnce, type Steps } from '../replica/environment/turns.ts';
+import type { ConflictShape } from '../resolvers/document.ts';
+import { decodeGlobalId } from '../resolvers/global-ids.ts';
 import type { Manifest } from '../resolvers/manifest.ts';
 import type { SyncRow } from '../resolvers/sync/rows.ts';
 import { apiOf } from './api.ts';
@@ -161,6 +164,24 @@ export class Engine implements LocalEngine {
     const trial = run.trial();
     const basedOn = this.#store.hiderOf(run.replaced)?.basedOn;
     return basedOn === undefined ? trial : { ...trial, basedOn };
+  }
+
+  /** @param given a global id, or an `_id` that only one collection has */
+  conflictsOf(given: string): readonly ConflictShape[] | undefined {
+    const global = decodeGlobalId(given);
+    const found = this.#ground.api.definitions.collections.flatMap(({ name, fields }) => {
+      const row = this.#store.rows(name).get(name === global?.collection ? global.id : given);
+      return row ? [row.conflicts?.filter(({ field }) => fieldAt(fields, field))] : [];
+    });
+    return found.length === 1 ? found[0] : undefined;
+  }
+
+  hasEffect(operation: QueuedOperation): boolean {
+    let hasWrites = false;
+    this.#replay(operation, this.#store).writes.each(() => {
+      hasWrites = true;
+    });
+    return hasWrites;
   }
 
   footprintOf(operation: QueuedOperation): Footprint | undefined {

@@ -80,6 +80,9 @@ export interface Follower {
 
 export const isGenerated = (slot: Slot): boolean => slot instanceof WrittenRow && slot.isGenerated;
 
+/** V95. Whether an unconfirmed operation has written the row. */
+export const isPending = (slot: Slot): boolean => slot instanceof WrittenRow;
+
 export const showSame = (a: Slot, b: Slot): boolean =>
   a === b || (!!a && !!b && equalValues(a.fields, b.fields) && sameJson(a.conflicts, b.conflicts));
 

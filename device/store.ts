@@ -6,7 +6,7 @@ import { ByDocument, entryOf } from './keyed.ts';
 import { Layer, type Version } from './layer.ts';
 import { Pace } from './pace.ts';
 import { Changes, type IdRead, type Reads, type Scan } from './reads.ts';
-import { ConfirmedRow, isGenerated, type Slot, showSame } from './row.ts';
+import { ConfirmedRow, isGenerated, isPending, type Slot, showSame } from './row.ts';
 import { Table } from './table.ts';
 
 export interface Replaced extends IdRead {
@@ -76,7 +76,7 @@ export class Store implements Version {
     }
     layer.writes.each((collection, id, slot) => {
       const before = this.rows(collection).get(id);
-      if (areAlike(before, slot)) return;
+      if (areAlike(before, slot) && isPending(before) === isPending(slot)) return;
       this.rows(collection).set(id, slot);
       shown.add(collection, id, before, slot);
     });

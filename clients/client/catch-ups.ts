@@ -28,9 +28,15 @@ export class CatchUps {
   readonly #options: CatchUpsOptions;
   /** By id, the tokens for which this tab has asked the leader to catch up. */
   readonly #asked = new Map<string, string | undefined>();
+  readonly #openedAt = Date.now();
 
   constructor(options: CatchUpsOptions) {
     this.#options = options;
+  }
+
+  /** Whether the rows were last up to date before this session began. */
+  get isFirstDue(): boolean {
+    return (this.#options.store.copy.syncedAt ?? 0) <= this.#openedAt;
   }
 
   /**

@@ -3,10 +3,7 @@
 import { memoized } from '../../common/memoized.ts';
 import type { OptimisticFunctions } from '../../device/engine.ts';
 import { Connection } from '../connection/connection.ts';
-import { probes } from '../connection/documents.ts';
-import { post } from '../connection/http.ts';
 import { badInput, finalErrors, RequestError, temporaryErrors } from '../connection/request-error.ts';
-import { timeoutSignal } from '../connection/signals.ts';
 import { type RefusedWrite, type Status, statusOf } from '../connection/status.ts';
 import { guarded, WritableStore } from '../connection/store.ts';
 import { isSomebody, nobody, type User } from '../connection/users.ts';
@@ -16,20 +13,22 @@ import { memoryStorage } from '../storage/memory-storage.ts';
 import type { DeviceStorage } from '../storage/storage.ts';
 import { Absence, mayLackToken } from './absence.ts';
 import { ClientFiles } from './client-files.ts';
+import { conflictsIn } from './conflicts.ts';
 import { adoptFormerWrites } from './former-writes.ts';
+import { runFreshQuery, runFreshWatch } from './fresh-reads.ts';
 import { HandBack } from './hand-back.ts';
+import { likelyUser } from './likely-user.ts';
 import { LostList, noLostRows } from './lost/lost-list.ts';
 import { Mutations } from './mutations.ts';
 import { evict, preload } from './offline-calls.ts';
 import { type CheckedOptions, checkedOptions } from './options.ts';
-import { runQuery, runWatch, type Watch } from './reads.ts';
+import type { Watch } from './reads.ts';
 import { type ClientRequest, failure, requestOf, resultFrom } from './requests.ts';
 import { checkedName, nameOf, withoutFiles } from './scopes.ts';
-import { patienceMilliseconds } from './server-operations.ts';
 import { Session } from './session.ts';
 import { SessionFiles } from './session-files.ts';
 import type { ClientOptions, ClientStatus, OperationOptions, RefusedOperation, Result, WatchOptions } from './types.ts';
-import { clearUser, deviceNameOf, onlyUserOf } from './user-storage.ts';
+import { clearUser, deviceNameOf } from './user-storage.ts';
 
 interface Opened {
   readonly session: Session;
@@ -63,6 +62,7 @@ const isOperation = (write: RefusedWrite): write is RefusedOperation => 'retry' 
 export class DeviceClient {
   readonly connection: Connection;
   readonly status: WritableStore<ClientStatus>;
+  readonly conflicts = new WritableStore(conflictsIn(undefined));
   readonly files = new ClientFiles(
     async () => (await this.#present()).files.userFiles,
     (read) => this.#read(({ files }) => read(files.userFiles)),
@@ -110,6 +110,8 @@ export class DeviceClient {
       const status = connection.status.get();
       if (status.isConnected && !this.status.get().isConnected) this.files.lookAgain();
       this.status.set({ ...this.status.get(), unsent, ...status, refused: operationsIn(status.refused) });
+      // A refusal may bring a conflict back.
+      this.#showStored();
     });
     connection.onUser((user) => this.#switchTo(user));
     // W6. Writes of other sources wait for the stored operations.
@@ -123,11 +125,11 @@ export class DeviceClient {
       const request = requestOf(document, variables, options);
       if (request.kind === 'subscription')
         throw badInput('execute runs queries and mutations: pass a subscription to watch');
-      if (request.kind === 'mutation') return await this.#mutate(request, options?.basedOn);
+      if (request.kind === 'mutation') return await this.#mutate(request, options);
       const query = ({ session, mutations }: Opened) =>
         mutations
           .settled()
-          .then(() => runQuery(session, request))
+          .then(() => runFreshQuery(session, request))
           .finally(session.autoSync?.use(request));
       return await this.#read(query, ({ extensions }) => extensions.source === 'device');
     } catch (error) {
@@ -232,12 +234,12 @@ export class DeviceClient {
   }
 
   /** V26. A mutation that fails or finds nothing without a token is kept for the user who was signed in last. */
-  async #mutate(request: ClientRequest, basedOn: string | undefined): Promise<Result> {
+  async #mutate(request: ClientRequest, options: OperationOptions | undefined): Promise<Result> {
     const former = this.#lastSignedIn;
     let maker: User | undefined;
     const run = ({ session, mutations }: Opened) => {
       maker = session.user;
-      return mutations.run(request, { basedOn });
+      return mutations.run(request, options ?? {});
     };
     const result = await this.#present().then(run).catch(failure);
     const mayBeFormer = !isSomebody(maker) && former === this.#lastSignedIn && this.connection.hasUsers;
@@ -284,7 +286,7 @@ export class DeviceClient {
     const present = this.#line.then(async () => {
       const user = await look;
       if (this.#user === undefined) {
-        const likely = user ?? (await this.#likelyUser());
+        const likely = user ?? (await likelyUser(this.connection, this.#storage));
         this.#switchTo(this.#user ?? likely);
       }
       const opened = await this.#opened;
@@ -295,16 +297,6 @@ export class DeviceClient {
     });
     this.#line = present.catch(ignore);
     return present;
-  }
-
-  /** Online, a slow token may be that of a new user, who must not get the former's store. */
-  async #likelyUser(): Promise<User | undefined> {
-    const { connection } = this;
-    const url = connection.lastAddress;
-    const probe = { fetch: connection.fetch, body: JSON.stringify({ query: probes.typename }), accessToken: undefined };
-    const answer = url && (await post({ ...probe, url: new URL(url), signal: timeoutSignal(2_000) }).catch(ignore));
-    const isOnline = answer && answer.status < 500 && answer.headers.get('content-type')?.includes('json');
-    return await (isOnline ? connection.user(patienceMilliseconds) : onlyUserOf(this.#storage));
   }
 
   #onceKnown(): Promise<Opened> {
@@ -358,7 +350,7 @@ export class DeviceClient {
       },
     });
     const files: SessionFiles = new SessionFiles(session, storage, device, this.#checked.fileCacheBytes);
-    const mutations = new Mutations(session, files, formerUser);
+    const mutations = new Mutations(session, files, formerUser, this.#checked.waitFor);
     const lost = new LostList(session, files.operations, device);
     await files.load();
     await session.open();
@@ -367,6 +359,7 @@ export class DeviceClient {
   }
 
   #showStored(): void {
+    this.conflicts.set(conflictsIn(this.#closing ? undefined : this.#session?.shown));
     const lastSyncedAt = this.#session?.store.copy.syncedAt;
     const lost = this.#lost?.entries ?? noLostRows;
     const status = this.status.get();
@@ -380,7 +373,7 @@ export class DeviceClient {
     this.#watches.set(watch, ended);
     const release = this.#session.autoSync?.use(watch.request);
     if (release) ended.signal.addEventListener('abort', release);
-    runWatch(this.#session, watch, ended.signal);
+    runFreshWatch(this.#session, watch, ended.signal);
   }
 
   #emptyWatches(): void {

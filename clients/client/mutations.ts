@@ -8,6 +8,7 @@ import { newKey } from '../connection/connection.ts';
 import { badInput, finalErrors, RequestError, temporaryErrors } from '../connection/request-error.ts';
 import { timeoutSignal } from '../connection/signals.ts';
 import type { Status } from '../connection/status.ts';
+import { guarded } from '../connection/store.ts';
 import type { User } from '../connection/users.ts';
 import { isJudged, type OutboxWrite } from '../outbox/outbox-write.ts';
 import { cancellationErrors, isCancelled } from '../outbox/transitions.ts';
@@ -17,12 +18,20 @@ import { Cancellations, receiptOfCancelled } from './cancellations.ts';
 import { withoutErased } from './erased-operation.ts';
 import { fileIdsOf, operationIn } from './operation-queue.ts';
 import { overdueCode } from './overdue.ts';
-import { type ClientRequest, failure, requestOf, resultFrom } from './requests.ts';
-import { askServer, haveArrived, isOnline, patienceMilliseconds, tokenIn, whileOnline } from './server-operations.ts';
+import { type ClientRequest, checkedWaitFor, failure, requestOf, resultFrom } from './requests.ts';
+import {
+  askServer,
+  haveArrived,
+  isHeardSoon,
+  isOnline,
+  patienceMilliseconds,
+  tokenIn,
+  whileOnline,
+} from './server-operations.ts';
 import type { Session } from './session.ts';
 import type { SessionFiles } from './session-files.ts';
 import { neverSynced, withSchemaHint } from './shown-state.ts';
-import type { RefusedOperation, Result } from './types.ts';
+import type { OperationOptions, RefusedOperation, Result, WaitFor } from './types.ts';
 import { descriptionOf, UnsentOperations } from './unsent-operations.ts';
 
 /** A mutation that the server has answered waits so long for its effects to show on the device. */
@@ -42,6 +51,8 @@ const withId = (result: Result, { key }: OutboxWrite): Result => ({
   extensions: { ...result.extensions, id: key },
 });
 
+const asPending = (result: Result): Result => ({ ...result, extensions: { ...result.extensions, pending: true } });
+
 /** V40. An accepted operation that was handed back may still arrive, so an unchanged retry shares its key. */
 function keysOfRetry(replaced: OutboxWrite, body: ClientRequest['body']): Partial<OutboxWrite> | undefined {
   const { key, originalKey = key, generation = 0, acceptedAt } = replaced;
@@ -56,8 +67,17 @@ const blockageCodes: ReadonlySet<unknown> = new Set(['REQUEST_BLOCKED', overdueC
 const blockageOf = ({ lastErrors }: OutboxWrite) =>
   blockageCodes.has(lastErrors?.[0]?.extensions?.code) ? lastErrors : undefined;
 
-interface Making {
-  readonly basedOn?: string | undefined;
+/** Gives up offline, and also during a long upload. */
+async function awaitVerdict(session: Session, hasVerdict: () => boolean): Promise<void> {
+  const patience = timeoutSignal(patienceMilliseconds);
+  const wait = async () => {
+    const mayBeOnline = session.connection.status.get().isConnected || (await isHeardSoon(session));
+    if (mayBeOnline) await whileOnline(session, () => hasVerdict() || patience.aborted);
+  };
+  await Promise.race([wait(), session.until(hasVerdict, patience)]);
+}
+
+interface Making extends Pick<OperationOptions, 'basedOn' | 'onShown' | 'waitFor'> {
   /** The refused operation that this one replaces. Its seed stays, as later operations may name its new ids. */
   readonly replaced?: OutboxWrite;
 }
@@ -67,6 +87,7 @@ export class Mutations {
   readonly #files: SessionFiles;
   readonly #status: Status;
   readonly #formerUser: User | undefined;
+  readonly #waitFor: WaitFor | undefined;
   readonly #unsent: UnsentOperations;
   readonly #deferred = new Map<string, RequestError['errors']>();
   readonly #refused = new Map<string, { readonly write: OutboxWrite; readonly entry: RefusedOperation }>();
@@ -76,11 +97,12 @@ export class Mutations {
   #line: Promise<unknown> = Promise.resolve();
 
   /** @param formerUser see `OutboxWrite` */
-  constructor(session: Session, files: SessionFiles, formerUser: User | undefined) {
+  constructor(session: Session, files: SessionFiles, formerUser: User | undefined, waitFor: WaitFor | undefined) {
     const { store } = session.queue;
     this.#session = session;
     this.#files = files;
     this.#formerUser = formerUser;
+    this.#waitFor = waitFor;
     this.#status = session.status.part();
     this.#unsent = new UnsentOperations(store, session.signal);
     new Cancellations(session.queue, session.signal).follow();
@@ -102,7 +124,9 @@ export class Mutations {
   }
 
   /** @returns the result in a list, so that the next mutation does not wait for it */
-  async #begin(request: ClientRequest, { basedOn, replaced }: Making): Promise<[Result | Promise<Result>]> {
+  async #begin(request: ClientRequest, making: Making): Promise<[Result | Promise<Result>]> {
+    const { basedOn, replaced, onShown } = making;
+    const waitFor = checkedWaitFor(making.waitFor) ?? this.#waitFor;
     const session = this.#session;
     const { shown, queue, store } = session;
     if (shown.engine === undefined) await whileOnline(session, () => shown.engine !== undefined || session.hasTried);
@@ -147,10 +171,13 @@ export class Mutations {
       ...(formerUser && { formerUser }),
       ...queue.creations.useOf(made.key, trial.creates, named),
     };
+    if (onShown && shown.engine?.hasEffect(operation)) guarded(onShown);
     const stored = store.add(write, replaced?.key);
     if (replaced) await stored;
     const result = store.copy.manifest?.manifest.canUndo ? withAlias(local, write) : local;
-    const answered = stored.then(() => (isCovered ? result : this.#answerTo(write, result, replaced !== undefined)));
+    const guess = waitFor === 'server' ? asPending(result) : result;
+    const needsServer = waitFor === 'server' || !isCovered;
+    const answered = stored.then(() => (needsServer ? this.#answerTo(write, guess, replaced !== undefined) : guess));
     return [answered.then((answer) => withId(answer, write))];
   }
 
@@ -183,7 +210,7 @@ export class Mutations {
   }
 
   /**
-   * The server's result of a queued operation.
+   * V94. The server's result of a queued operation.
    * @param guess stands in offline, unless it has errors @param isRetry whether a refusal must stay listed
    */
   async #answerTo(write: OutboxWrite, guess: Result, isRetry: boolean): Promise<Result> {
@@ -191,16 +218,14 @@ export class Mutations {
     const [{ queue }, { key }] = [session, write];
     let last = write;
     const isOver = () => {
-      last = queue.store.writes.get(key) ?? { ...last, state: 'accepted' };
+      if (!isJudged(last)) last = queue.store.writes.get(key) ?? { ...last, state: 'accepted' };
       return isJudged(last);
     };
     queue.answers.set(key, undefined);
     if (!isRetry) this.#unlisted.add(key);
     try {
-      // The guess also stands in during a long upload.
-      const patience = timeoutSignal(patienceMilliseconds);
-      await (guess.errors ? session.until(isOver) : whileOnline(session, () => isOver() || patience.aborted));
-      const hasVerdict = isJudged(last);
+      await (guess.errors ? session.until(isOver) : awaitVerdict(session, isOver));
+      const hasVerdict = isOver();
       // W55. Another tab may have cancelled and deleted the operation, which must not be repeated below.
       const isGone = hasVerdict && !queue.store.writes.has(key) && !session.signal.aborted;
       if (isCancelled(last) || (isGone && (await queue.store.hasReceipt(receiptOfCancelled(key)))))
@@ -223,6 +248,8 @@ export class Mutations {
     } finally {
       queue.answers.delete(key);
       this.#unlisted.delete(key);
+      const left = queue.store.writes.get(key);
+      if (left?.state === 'refused') this.#report(new Map([[key, left]]));
     }
   }
 

@@ -2,13 +2,16 @@
 import { deviceFileLimits, syncLimits } from '../../common/limits/devices.ts';
 import { badInput } from '../connection/request-error.ts';
 import { type Budget, checkedBudget } from './auto-sync/options.ts';
+import { checkedWaitFor } from './requests.ts';
 import { checkedName, type ScopeName, tooManyScopes } from './scopes.ts';
+import type { WaitFor } from './types.ts';
 
 export interface CheckedOptions {
   readonly scopes: readonly ScopeName[];
   readonly fileCacheBytes: number;
   /** Undefined without `autoSync`. */
   readonly budget: Budget | undefined;
+  readonly waitFor: WaitFor | undefined;
 }
 
 interface GivenOptions {
@@ -17,6 +20,7 @@ interface GivenOptions {
   readonly accessToken?: unknown;
   readonly fileCacheBytes?: unknown;
   readonly autoSync?: unknown;
+  readonly waitFor?: unknown;
 }
 
 /** @throws {RequestError} */
@@ -30,5 +34,5 @@ export function checkedOptions(options: GivenOptions): CheckedOptions {
   const fileCacheBytes = options.fileCacheBytes ?? deviceFileLimits.cacheBytes;
   if (typeof fileCacheBytes !== 'number' || !(fileCacheBytes >= 0))
     throw badInput('fileCacheBytes: pass a number of bytes');
-  return { scopes, fileCacheBytes, budget: checkedBudget(options.autoSync) };
+  return { scopes, fileCacheBytes, budget: checkedBudget(options.autoSync), waitFor: checkedWaitFor(options.waitFor) };
 }

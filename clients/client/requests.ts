@@ -4,7 +4,7 @@ import { memoized } from '../../common/memoized.ts';
 import type { LocalRequest, Variables } from '../../device/engine-types.ts';
 import { jsonFieldsOf } from '../connection/json.ts';
 import { badInput, finalErrors, RequestError } from '../connection/request-error.ts';
-import type { OperationOptions, Result } from './types.ts';
+import type { OperationOptions, Result, WaitFor } from './types.ts';
 
 export interface RequestBody {
   readonly query: string;
@@ -16,6 +16,7 @@ export interface RequestBody {
 export interface ClientRequest extends LocalRequest {
   readonly kind: `${OperationTypeNode}`;
   readonly body: RequestBody;
+  readonly isFresh: boolean;
 }
 
 /** Apps have fewer documents, unless they put values into the text. */
@@ -50,7 +51,14 @@ export function requestOf(given: unknown, values: unknown, options: OperationOpt
     operationName,
     variables,
     body: { query, operationName, variables, extensions: { trusted } },
+    isFresh: options.fresh === true,
   };
+}
+
+/** @throws {RequestError} */
+export function checkedWaitFor(given: unknown): WaitFor | undefined {
+  if (given == null || given === 'device' || given === 'server') return given ?? undefined;
+  throw badInput("waitFor: pass 'device' or 'server'");
 }
 
 export const resultFrom = (source: Result['extensions']['source'], result: unknown): Result => ({

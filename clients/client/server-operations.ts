@@ -35,6 +35,15 @@ export async function isOnline({ connection, user }: Session): Promise<boolean> 
 const hasHeard = ({ connection }: Session, milliseconds: number): boolean =>
   connection.status.get().isConnected && performance.now() - connection.watchdog.heardAt < milliseconds;
 
+/** For a caller that has the device's answer at hand. `isOnline` takes longer to give up on a silent line. */
+export async function isHeardSoon(session: Session): Promise<boolean> {
+  const { quietMilliseconds } = lineLimits;
+  const ended = new AbortController();
+  const quiet = sleep(performance.now() + quietMilliseconds, ended.signal);
+  const hasHeardOthers = quiet.then(() => hasHeard(session, quietMilliseconds));
+  return await Promise.race([isOnline(session), hasHeardOthers]).finally(() => ended.abort());
+}
+
 /**
  * Waits for a condition as long as the server answers. The time of a long upload does not count against the patience.
  * @returns whether it holds

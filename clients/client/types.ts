@@ -2,7 +2,7 @@
 import type { DocumentNode, GraphQLFormattedError } from 'graphql';
 import type { WithAdded } from '../../common/added-members.ts';
 import type { Connection, ConnectionOptions } from '../connection/connection.ts';
-import type { RefusedWrite, SyncStatus, UnsentOperation } from '../connection/status.ts';
+import type { ConflictsById, RefusedWrite, SyncStatus, UnsentOperation } from '../connection/status.ts';
 import type { Store } from '../connection/store.ts';
 import type { Files } from '../files/file-types.ts';
 import type { DeviceStorage } from '../storage/storage.ts';
@@ -24,9 +24,14 @@ export interface Result<Data = Fields> {
     readonly source: 'device' | 'server';
     /** Of a queued mutation, as in `status.unsent` and `status.refused`. */
     readonly id?: string;
+    /** With `waitFor: 'server'`: the server's result did not come, so this is the device's. */
+    readonly pending?: boolean;
     readonly [name: string]: unknown;
   };
 }
+
+/** Whose result a mutation resolves with. Offline, or after 15 seconds, the device's stands in for the server's. */
+export type WaitFor = 'device' | 'server';
 
 export interface OperationOptions {
   readonly operationName?: string | undefined;
@@ -34,6 +39,14 @@ export interface OperationOptions {
   readonly documentId?: string | undefined;
   /** For a mutation: what `client.basedOn()` gave when the user began the edit. */
   readonly basedOn?: string | undefined;
+  /** For a mutation. By default, that of the client. */
+  readonly waitFor?: WaitFor | undefined;
+  /** For a mutation: is called just before its effect first shows, and never if it has no effect on the device. */
+  readonly onShown?: (() => void) | undefined;
+  /** For a query: online, its first answer is no older than the server's at the call. */
+  readonly fresh?: boolean | undefined;
+  /** For a query: offline, it answers from the rows that are there. By default, that of the client. */
+  readonly partial?: boolean | undefined;
 }
 
 export interface WatchOptions extends OperationOptions {
@@ -102,11 +115,18 @@ export interface ClientOptions<Collections = AnyCollections> extends ConnectionO
   readonly autoSync?: boolean | AutoSyncBudget | undefined;
   /** What custom mutations do on the device. Only these and the generated mutations are queued. */
   readonly optimistic?: Optimistic<Collections> | undefined;
+  /** By default, `'device'`. */
+  readonly waitFor?: WaitFor | undefined;
   /** How many bytes of files a user's device keeps, unless the server lacks more. By default, 1 GiB. */
   readonly fileCacheBytes?: number | undefined;
 }
 
-export interface Client<Collections = AnyCollections> {
+interface AddedStores {
+  /** For `useConflicts`. A row is named by its global `id`, or by an `_id` that no other collection has. */
+  readonly conflicts: Store<ConflictsById>;
+}
+
+export interface Client<Collections = AnyCollections> extends WithAdded<AddedStores, 'conflicts'> {
   /** For presence and Yjs. */
   readonly connection: Connection;
   readonly status: Store<ClientStatus>;

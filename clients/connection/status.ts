@@ -65,6 +65,8 @@ export interface Conflict {
   readonly retained: readonly Variant[];
 }
 
+export type ConflictsById = Pick<ReadonlyMap<string, readonly Conflict[]>, 'get'>;
+
 /** What both adapters give an app for a collection. */
 export interface Synced<Row = unknown> {
   readonly status: Store<SyncStatus<Row>>;

@@ -6,6 +6,9 @@ const text = (value: unknown): string | undefined => (typeof value === 'string' 
 export const optionsIn = (context: Readonly<Record<string, unknown>> | null | undefined): OperationOptions => ({
   basedOn: text(context?.basedOn),
   documentId: text(context?.documentId),
+  // The client checks these values, and answers a wrong value with an error.
+  waitFor: context?.waitFor as OperationOptions['waitFor'],
+  partial: context?.partial as OperationOptions['partial'],
 });
 
 /** The `id` of these types names a document. A cache that took it for their own would merge different objects. */

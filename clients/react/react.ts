@@ -1,9 +1,10 @@
-/** The entry `tideline/react`: hooks for the state of synchronization, for conflicts, presence and files. */
+/** The entry `tideline/react`: hooks for the state of synchronization, for drafts, conflicts, presence and files. */
 import { useEffect, useMemo, useRef, useSyncExternalStore } from 'react';
+import type { Client } from '../client/types.ts';
 import type { Connection } from '../connection/connection.ts';
 import { jsonFieldsOf } from '../connection/json.ts';
 import type { RequestError } from '../connection/request-error.ts';
-import type { Conflict, Synced, SyncStatus } from '../connection/status.ts';
+import type { Conflict, SyncStatus } from '../connection/status.ts';
 import { type Store, WritableStore } from '../connection/store.ts';
 import { joinRoom, type Room, type RoomAddress } from '../presence/room.ts';
 import { type Member, noMembers } from '../presence/seat.ts';
@@ -11,6 +12,7 @@ import { type Member, noMembers } from '../presence/seat.ts';
 export type { Conflict, RefusedWrite, Synced, SyncStatus, Variant } from '../connection/status.ts';
 export type { RoomAddress } from '../presence/room.ts';
 export type { Member } from '../presence/seat.ts';
+export { type Draft, type DraftOptions, useDraft } from './use-draft.ts';
 export { type ShownFile, useFile } from './use-file.ts';
 
 export interface Presence<Value> {
@@ -40,7 +42,7 @@ export function useSyncStatus<Row>({ status }: { readonly status: Store<SyncStat
 }
 
 /** The conflicts of one row. Those of other rows cause no render. */
-export function useConflicts({ conflicts }: Pick<Synced, 'conflicts'>, id: string | undefined): readonly Conflict[] {
+export function useConflicts({ conflicts }: Pick<Client, 'conflicts'>, id: string | undefined): readonly Conflict[] {
   const get = useMemo(() => {
     let [seen, shown] = [noConflicts, noConflicts];
     return () => {

@@ -1,0 +1,167 @@
+/** Mutations that wait for the server's verdict. */
+import { describe, expect, it } from 'vitest';
+import type { OperationOptions } from '../../../../clients/client/types.ts';
+import { optionsIn } from '../../../../clients/libraries/context.ts';
+import { openWorld } from '../../../world/present.ts';
+import { World } from '../../../world/world.ts';
+import { addPhoto, app, crewSite, imagesAt, newCrew, photoOf } from '../files/crew.ts';
+import { codeOf } from '../shop.ts';
+import { openField, shownBy, write } from './field.ts';
+
+const forbidden = 'mutation { createNote(note: { _id: "f", job: "cellar" }) { note { _id } } }';
+const waiting = { waitFor: 'server' } as const;
+const pending = { source: 'device', pending: true };
+
+describe.each(['sends', 'follows'])("V94: in the tab that %s, a mutation with waitFor: 'server'", (role) => {
+  async function openTabs() {
+    const field = await openField(waiting);
+    const leader = field.openTab().client;
+    await leader.synced();
+    await field.world.settled();
+    return role === 'sends' ? { ...field, client: leader, other: field.client } : { ...field, other: leader };
+  }
+
+  it("shows at once, and resolves with the server's result", async () => {
+    const { world, line, client, stored } = await openTabs();
+    line.delay(200);
+    const result = write(client, 'a');
+    await world.pass(50);
+    const id = client.status.get().unsent[0]?.id;
+
+    expect(await shownBy(client)).toEqual({ notes: ['a'], visits: 1 });
+    const { data, extensions } = await world.within(3_000, result);
+    expect(data).toMatchObject({ createNote: { note: { _id: 'a' } } });
+    expect(extensions).toMatchObject({ source: 'server', id });
+    expect(extensions.pending).toBeUndefined();
+    expect(await stored()).toEqual({ notes: ['a'], visits: 1 });
+  });
+
+  it('resolves with a refusal, which stays in no list, while its neighbours count', async () => {
+    const { world, client, other } = await openTabs();
+    const results = await Promise.all([write(client, 'a'), client.execute(forbidden), write(client, 'b')]);
+
+    expect(results.map(codeOf)).toEqual([undefined, 'FORBIDDEN', undefined]);
+    expect(results[1]).toMatchObject({ data: null, errors: [{ path: ['createNote'] }] });
+    expect(await shownBy(client)).toEqual({ notes: ['a', 'b'], visits: 2 });
+    await world.settled();
+    expect([...client.status.get().refused, ...other.status.get().refused]).toEqual([]);
+  });
+
+  it('gets its refusal although another tab dismisses all refusals', async () => {
+    const { client, other } = await openTabs();
+    other.status.subscribe(() => void other.status.get().refused[0]?.dismiss());
+
+    expect(codeOf(await client.execute(forbidden))).toBe('FORBIDDEN');
+  });
+
+  it('is pending at once offline, and its later refusal is listed', async () => {
+    const { world, device, client } = await openTabs();
+    device.goOffline();
+    const result = await world.within(500, client.execute(forbidden));
+    device.goOnline();
+    await client.synced();
+
+    expect(result).toMatchObject({ data: { createNote: { note: { _id: 'f' } } }, extensions: pending });
+    const [refused] = client.status.get().refused;
+    expect(refused).toMatchObject({ id: result.extensions.id, error: { code: 'FORBIDDEN' } });
+    expect((await refused?.retry())?.errors).toMatchObject([{ extensions: { code: 'FORBIDDEN' } }]);
+    expect(client.status.get().refused).toHaveLength(1);
+  });
+
+  it.each(['cut', 'freeze'] as const)('is pending after a %s of the line, and counts once', async (fault) => {
+    const { world, line, client, stored } = await openTabs();
+    line.delay(200);
+    const result = write(client, 'a');
+    await world.pass(300);
+    line[fault]();
+
+    expect((await world.within(8_000, result)).extensions).toMatchObject(pending);
+    await world.pass(60_000);
+    expect((await world.within(2_100, write(client, 'b'))).extensions).toMatchObject(pending);
+    line.heal();
+    expect((await write(client, 'c')).extensions.source).toBe('server');
+    expect(await stored()).toEqual({ notes: ['a', 'b', 'c'], visits: 3 });
+  });
+
+  it('is pending after 15 seconds without a verdict', async () => {
+    const { world, proxy, client } = await openTabs();
+    proxy.behaviour = { firewall: { blocks: (body) => body.includes('createNote'), answer: 503 } };
+
+    expect((await world.within(15_100, write(client, 'a'))).extensions).toMatchObject(pending);
+  });
+
+  it('is pending if its client closes, and another tab lists the refusal', async () => {
+    const { world, line, client, other } = await openTabs();
+    line.delay(200);
+    const result = client.execute(forbidden);
+    await world.pass(50);
+    await client.close();
+
+    expect((await world.within(10, result)).extensions).toMatchObject(pending);
+    await other.synced();
+    expect(other.status.get().refused).toMatchObject([{ error: { code: 'FORBIDDEN' } }]);
+  });
+});
+
+it.each([
+  ['device', 'server', 'FORBIDDEN'],
+  ['server', 'device', undefined],
+] as const)('V94: under a client that waits for the %s, a mutation waits for the %s', async (usual, waitFor, code) => {
+  const { client } = await openField({ waitFor: usual });
+  const result = await client.execute(forbidden, {}, optionsIn({ waitFor }));
+
+  expect(codeOf(result)).toBe(code);
+  expect(result.extensions.pending).toBeUndefined();
+});
+
+it('refuses another value of waitFor', async () => {
+  const { device, client } = await openField();
+  const wrong = optionsIn({ waitFor: 'sever' });
+
+  expect(codeOf(await client.execute(forbidden, {}, wrong))).toBe('BAD_USER_INPUT');
+  expect(client.status.get().waiting).toBe(0);
+  expect(() => device.openTab(wrong)).toThrow("waitFor: pass 'device' or 'server'");
+});
+
+it('calls onShown just before an effect shows, and never without an effect', async () => {
+  const { world, client } = await openField();
+  const calls: string[] = [];
+  const options: OperationOptions = { onShown: () => calls.push('onShown') };
+  client.watch('{ notes { totalCount } }', {}, () => calls.push('watch'));
+  await world.settled();
+  await client.execute('mutation { upsertReport(report: { _id: "r", job: "roof" }) { __typename } }', {}, options);
+  await client.execute('mutation { updateNote(id: "none", set: { text: "" }) { __typename } }', {}, options);
+  await client.execute('mutation { createNote(note: { job: "roof" }) { __typename } }', {}, options);
+
+  expect(calls).toEqual(['watch', 'onShown', 'watch']);
+});
+
+describe('V94: a waiting mutation with a file', () => {
+  async function openCrew() {
+    await openWorld();
+    const world = World.present;
+    const site = await world.openSite({ settings: crewSite });
+    const { ann, job } = await newCrew(site);
+    const client = await ann.syncedTab({ ...app, ...waiting });
+    const { id: image } = await client.files.add(photoOf(200_000), { filename: 'valve.jpg' });
+    return { world, site, ann, job, client, image };
+  }
+
+  it('can be corrected after its refusal, with the same file', async () => {
+    const { world, site, job, client, image } = await openCrew();
+
+    expect(codeOf(await client.execute(addPhoto, { job: 'other', image }))).toBe('FORBIDDEN');
+    await world.pass(60_000);
+    expect(await client.execute(addPhoto, { job, image })).toMatchObject({ extensions: { source: 'server' } });
+    expect(await imagesAt(site.at(0), job)).toMatchObject([{ id: image }]);
+  });
+
+  it('is pending during a long upload', async () => {
+    const { world, site, ann, job, client, image } = await openCrew();
+    ann.http.links[0]?.limit(4_000);
+
+    expect((await world.within(15_100, client.execute(addPhoto, { job, image }))).extensions).toMatchObject(pending);
+    await client.synced();
+    expect(await imagesAt(site.at(0), job)).toMatchObject([{ id: image }]);
+  });
+});
