@@ -8,4 +8,6 @@ export const libraryLimits = {
   searchedPages: 10,
   /** Of so many queries, an adapter remembers where their data came from. */
   rememberedQueries: 1_000,
+  /** So long, a live result waits for the result of a mutation whose optimistic response it might double. */
+  heldMilliseconds: 1_000,
 };

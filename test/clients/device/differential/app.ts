@@ -1,8 +1,9 @@
-/** What the apps of all libraries share. It runs in a page of the world, under StrictMode, and records each commit. */
+/** What the apps of all libraries share. It runs in a page of the world, and records each commit. */
 import {
   Component,
   type ComponentType,
   createElement,
+  Fragment,
   type ReactNode,
   StrictMode,
   Suspense,
@@ -51,6 +52,8 @@ export interface Mutation extends Write {
 }
 
 interface Library {
+  /** Whether the app runs under StrictMode, as it does by default. */
+  readonly isStrict?: boolean;
   readonly views: Readonly<Record<string, ComponentType<ViewProps>>>;
   provide(children: ReactNode): ReactNode;
   /** Rejects with the library's error. */
@@ -103,10 +106,11 @@ function container(): Element {
   return { nodeType: 1, tagName: 'MAIN', ownerDocument, addEventListener() {} } as unknown as Element;
 }
 
-export function startApp({ views, provide, mutate }: Library) {
+export function startApp({ views, provide, mutate, isStrict = true }: Library) {
   const root = createRoot(container(), { onCaughtError() {} });
   const elementsByView = new Map<string, ReactNode>();
-  const render = () => root.render(createElement(StrictMode, null, provide([...elementsByView.values()])));
+  const render = () =>
+    root.render(createElement(isStrict ? StrictMode : Fragment, null, provide([...elementsByView.values()])));
   return {
     mount(props: ViewProps): void {
       const { name } = props;

@@ -25,6 +25,7 @@ export interface Driver extends Repertoire {
 const clients: Readonly<Record<string, Partial<ClientOptions>>> = {
   'a scope': { sync: [{ collection: 'chats' }, { collection: 'messages' }] },
   'no scope': {},
+  autoSync: { autoSync: true },
 };
 
 export function describeDifferences(title: string, driver: Driver): void {
