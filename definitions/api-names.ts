@@ -11,8 +11,11 @@ import {
   derivedNames,
   enumerationsIn,
   enumerationTypes,
+  idField,
+  idsField,
   type Root,
   rootFields,
+  shownNames,
   typeNames,
 } from './names.ts';
 
@@ -41,15 +44,35 @@ export const fieldKey = (type: string, name: string): string => `${type}.${name}
 export class ApiNames {
   readonly #taken: Set<string>;
   readonly #derived = new Map<string, DerivedNames>();
+  /** V81. By `ChatEdge`, `Query.chats` or `Chat.messages`: the names of collections that a custom resolver has taken. */
+  readonly #yielded = new Map<string, { readonly collection: string; readonly name: string }>();
 
   /** @param ofCustomResolvers the keys of the types and fields that custom resolvers add */
   constructor(collections: readonly CollectionDefinition[], ofCustomResolvers: Iterable<string>) {
-    this.#taken = new Set([...ofCustomResolvers, ...collections.flatMap(keysOf)]);
+    const custom = new Set(ofCustomResolvers);
+    this.#taken = new Set([...custom, ...collections.flatMap(keysOf)]);
     // By name, so that the order in the file does not matter.
     for (const definition of collections.toSorted((one, other) => (one.name < other.name ? -1 : 1))) {
       const names = derivedNames(definition, (name, ...roots) => this.#take(name, roots));
       this.#derived.set(definition.name, names);
+      this.#yield(definition, custom);
     }
+  }
+
+  /** The name in the schema of a type of a collection, or with `type` of a field that a collection generates there. */
+  generated(name: string, type?: string): string {
+    return this.#yielded.get(type === undefined ? name : fieldKey(type, name))?.name ?? name;
+  }
+
+  /** The names in the schema of a collection's own types. */
+  typesOf(definition: CollectionDefinition): readonly string[] {
+    return Array.from(typeNames(definition), ([name]) => this.generated(name));
+  }
+
+  /** @see Manifest.renamed */
+  renamedOf(collections: ReadonlySet<string>): Readonly<Record<string, string>> | undefined {
+    const entries = [...this.#yielded].filter(([, { collection }]) => collections.has(collection));
+    return entries.length === 0 ? undefined : Object.fromEntries(entries.map(([key, { name }]) => [key, name]));
   }
 
   /** The name in the schema of a built-in type, or with `root` of a built-in root field. Other names stay. */
@@ -77,6 +100,18 @@ export class ApiNames {
     return this.#take(wanted, []);
   }
 
+  #yield(definition: CollectionDefinition, custom: ReadonlySet<string>): void {
+    const { name: collection, type } = definition;
+    const rename = (key: string, name: string) => this.#yielded.set(key, { collection, name });
+    for (const [name] of typeNames(definition))
+      if (name !== type && custom.has(name)) rename(name, this.takeType(name));
+    for (const [name, ...roots] of rootFields(definition))
+      for (const root of roots)
+        if (custom.has(nameKey(name, root))) rename(fieldKey(capitalised(root), name), this.#take(name, [root]));
+    for (const name of yieldingFields(definition))
+      if (custom.has(fieldKey(type, name))) rename(fieldKey(type, name), otherName('derived', name));
+  }
+
   #take(wanted: string, roots: readonly Root[]): string {
     const keys = roots.length === 0 ? [wanted] : roots.map((root) => nameKey(wanted, root));
     if (keys.some((key) => this.#taken.has(key) || olderThanDerived.has(key)))
@@ -90,4 +125,15 @@ const keysOf = (definition: CollectionDefinition): readonly string[] => [
   ...Array.from(typeNames(definition), ([name]) => name),
   ...[...enumerationsIn(definition.fields)].flatMap(([enumeration]) => enumerationTypes(enumeration)),
   ...rootFields(definition).flatMap(([name, ...roots]) => roots.map((root) => nameKey(name, root))),
+];
+
+/** The fields that the type of a collection may have, but for `_id`, by which devices know a document. */
+const yieldingFields = ({ fields, referencedBy = [] }: CollectionDefinition): readonly string[] => [
+  'id',
+  'conflicts',
+  'document',
+  ...referencedBy.map(({ name }) => name),
+  ...Object.entries(fields)
+    .flatMap(([key, field]) => shownNames(key, field))
+    .flatMap(({ name }) => [name, idField(name), idsField(name)]),
 ];

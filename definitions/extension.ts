@@ -4,6 +4,7 @@ import type { Json } from '../replica/values/json.ts';
 import type { ValueObject } from '../replica/values/value.ts';
 import type { FieldDefinition } from './definitions.ts';
 import type { FieldConditions, ValuesByKind } from './rule-language.ts';
+import type { BuiltInScalars, CustomScalars } from './scalar-types.ts';
 
 declare module 'graphql' {
   interface GraphQLFieldExtensions<_TSource, _TContext, _TArgs> {
@@ -266,6 +267,14 @@ interface LiveEvent<Document> {
   readonly token: string;
 }
 
+interface Events<Document> {
+  readonly created: Document;
+  /** Also if the document comes into the caller's sight. */
+  readonly updated: Document;
+  /** Also if the document leaves the caller's sight. `id` is its global id. */
+  readonly removed: { readonly _id: string; readonly id: string };
+}
+
 /** Signs a token that this site accepts. It needs `JWT_SECRET`. The token is valid for a day by default. */
 export type IssueToken = (
   claims: { readonly sub: string; readonly [claim: string]: Json },
@@ -277,7 +286,35 @@ export interface EraseOptions {
   readonly subject?: string | undefined;
 }
 
+/** What a shared resolver reads with, under the caller's rules. */
+export interface ResolverTools<Collections extends Sources> extends Pick<Writer<Collections>, 'find' | 'count'> {
+  /** Its claims lack `iat`, `exp`, `nbf` and `jti`. */
+  readonly principal: OperationContext['principal'];
+  /** Undefined if there is no id, or the caller sees no such document. @param id `_id` or global id */
+  get<Name extends keyof Collections>(collection: Name, id: Maybe<string>): DocumentOf<Collections[Name]> | undefined;
+  /** What the field `id` shows for the document with this `_id`. */
+  globalId(collection: keyof Collections, id: string): string;
+}
+
+export interface MutationTools<Collections extends Sources>
+  extends ResolverTools<Collections>,
+    Pick<Writer<Collections>, 'upsert' | 'update' | 'remove'> {
+  /** The time of the write, such as `2026-02-28T12:00:00.000Z`. Unlike the clock, it is the same in each replay. */
+  readonly now: string;
+}
+
+type Maybe<Value> = Value | null | undefined;
+
+/** A parameter of a shared resolver that declares no type takes anything. */
+type Declared<Type> = [Type] extends [never] ? unknown : Type;
+
 export interface ExtensionTools<Collections extends Sources> {
+  /** Makes a Pothos resolver of a function that devices run too. A mutation runs in the operation's transaction. */
+  shared<Parent, Args, Result>(
+    resolver: (parent: Parent, args: Args, tools: MutationTools<Collections>) => Result,
+  ): (parent: Declared<Parent>, args: Declared<Args>, context: OperationContext, info: object) => Result;
+  /** Lets the type of a collection implement an interface of yours. */
+  implement(type: Collections[keyof Collections]['type'], implemented: { readonly kind: 'Interface' }): void;
   reader(context: OperationContext): Reader<Collections>;
   /**
    * Writes in the transaction of the operation, which is committed once all its fields have succeeded.
@@ -297,6 +334,13 @@ export interface ExtensionTools<Collections extends Sources> {
     collection: Name,
     query?: Query<Collections[Name]> & { readonly after?: string | null | undefined },
   ): Promise<AsyncIterable<LiveEvent<DocumentOf<Collections[Name]>>>>;
+  /** Subscribes to a collection: one event for each document that the caller sees, and none at the start. */
+  events<Name extends keyof Collections, Kind extends keyof Events<unknown>>(
+    context: OperationContext,
+    collection: Name,
+    kind: Kind,
+    isWanted?: (event: Events<DocumentOf<Collections[Name]>>[Kind]) => boolean,
+  ): AsyncIterable<Events<DocumentOf<Collections[Name]>>[Kind]>;
   /** The same operation, without the limits that rules set to its sender. */
   asAdmin(context: OperationContext): OperationContext;
   /**
@@ -318,14 +362,7 @@ export interface ResolverTypes {
 
 /** What the builder knows by name: the types of the definitions, their inputs and filters, and the scalars. */
 interface SchemaTypes<Collections extends Sources> extends ResolverTypes {
-  Scalars: {
-    ID: { Input: string; Output: string };
-    JSON: { Input: NonNullable<unknown>; Output: Json };
-    Date: { Input: string; Output: string };
-    DateTime: { Input: string; Output: number | string };
-    Decimal: { Input: string; Output: string };
-    CausalToken: { Input: string; Output: string };
-  };
+  Scalars: Omit<BuiltInScalars, keyof CustomScalars> & Pick<CustomScalars, keyof CustomScalars>;
   Objects: {
     [Name in keyof Collections as Collections[Name]['type']]: DocumentOf<Collections[Name]>;
   };

@@ -13,7 +13,7 @@ import { siteOptions } from './site-options.ts';
 // Compilers name these types where a project that exports its definitions writes declaration files.
 export type { FieldDefinition, SingleValue } from './definitions.ts';
 // A definitions file adds to these what its plugins add.
-export type { OperationContext, ResolverTypes } from './extension.ts';
+export type { DocumentOf, MutationTools, OperationContext, ResolverTools, ResolverTypes } from './extension.ts';
 export {
   attachment,
   boolean,
@@ -43,7 +43,9 @@ export {
 } from './field-language.ts';
 export type { RowOf, RowTraits } from './rows.ts';
 export { and, anyone, claim, not, or, path, role, signedIn } from './rule-language.ts';
+export type { CustomScalars } from './scalar-types.ts';
 export { type ScheduleSource, type ScheduleTools, schedule } from './schedule-language.ts';
+export type { Resolvers } from './shared-resolvers.ts';
 export { feed, type SinkChange, type SinkEvent, type SinkSource, sink, webhook } from './sink-language.ts';
 
 /** One collection: the name of its GraphQL type (`Person`) and the known fields of its documents. */

@@ -10,7 +10,7 @@ import { isValueObject } from '../replica/values/value.ts';
 import type { Manifest, ManifestCollection, ManifestField } from '../resolvers/manifest.ts';
 import type { SharedDefinitions } from '../resolvers/shared-context.ts';
 import { storedValue } from './row.ts';
-import { mapMembers, schemaOf } from './schema.ts';
+import { mapMembers, type PageResolvers, schemaOf } from './schema.ts';
 
 export type LocalDefinition = CollectionDefinition & Pick<ManifestCollection, 'names' | 'hidden' | 'decidesRights'>;
 
@@ -24,17 +24,26 @@ export interface Api {
   readonly schema: GraphQLSchema;
   readonly definitions: LocalDefinitions;
   readonly principal: Principal;
+  /** Undefined for a client with neither `resolvers` nor `autoSync`. */
+  readonly resolvers: PageResolvers | undefined;
 }
 
-export function apiOf(manifest: Manifest): Api {
+export function apiOf(manifest: Manifest, resolvers?: PageResolvers): Api {
   const collections = manifest.collections.map((one) => ({ ...one, fields: mapMembers(one.fields, fieldOf) }));
   const byName = new Map(collections.map((definition) => [definition.name, definition]));
-  const { subject, isAdmin } = manifest;
+  const { subject, isAdmin, roles = [] } = manifest;
   const claims = storedValue(manifest.claims);
   return {
     manifest,
-    schema: schemaOf(manifest),
-    principal: { ...anonymous, subject: subject ?? undefined, isAdmin, claims: isValueObject(claims) ? claims : {} },
+    resolvers,
+    schema: schemaOf(manifest, resolvers),
+    principal: {
+      ...anonymous,
+      subject: subject ?? undefined,
+      isAdmin,
+      roles,
+      claims: isValueObject(claims) ? claims : {},
+    },
     definitions: {
       collections,
       otherRules: noRules,

@@ -97,15 +97,18 @@ export function bindResolvers(api: Api): void {
     [names.node]: (_, { id }: { id: string }, context) => nodeOf(id, context),
     [names.nodes]: (_, { ids }: { ids: string[] }, context) => ids.map((id) => nodeOf(id, context)),
   });
+  const bindGenerated = (type: string, bindings: Bindings) => {
+    for (const [name, binding] of Object.entries(bindings))
+      bind(schema.getType(type), { [manifest.renamed?.[`${type}.${name}`] ?? name]: binding });
+  };
   for (const definition of definitions.collections) {
-    bind(schema.getType(definition.type), documentBindings(definition, api));
-    bind(schema.getQueryType(), queries(definition));
-    bind(schema.getMutationType(), mutations(definition));
-    bind(schema.getSubscriptionType(), subscriptions(definition));
+    bindGenerated(definition.type, documentBindings(definition, api));
+    bindGenerated('Query', queries(definition));
+    bindGenerated('Mutation', mutations(definition));
+    bindGenerated('Subscription', subscriptions(definition));
   }
   for (const [name, type] of Object.entries(manifest.types))
-    if ('is' in type && (type.is === 'custom' || type.is === 'attachment'))
-      bind(schema.getType(name), members(...Object.keys(type.fields)));
+    if ('is' in type && type.is === 'attachment') bind(schema.getType(name), members(...Object.keys(type.fields)));
 }
 
 function nodeOf(globalId: string, { definitions, reader }: SharedContext): TypedDocument | undefined {

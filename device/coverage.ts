@@ -204,7 +204,8 @@ export class Coverage {
   /** @throws if the manifest cannot read the filter */
   #filterOf(definition: CollectionDefinition, where: Variables | undefined): Filter | undefined {
     const { definitions, schema } = this.#api;
-    const type = schema.getType(`${definition.type}Filter`);
+    const name = `${definition.type}Filter`;
+    const type = schema.getType(this.#api.manifest.renamed?.[name] ?? name);
     const input = isInputType(type) && coerceInputValue(withOwnMembers(where ?? {}, schema), type);
     if (!isTypedInput(input)) throw needsServer('this filter');
     const join = (path: Path, target?: ReadFrom): Filter => {

@@ -96,6 +96,8 @@ export interface Trial {
    */
   readonly kind: 'answered' | 'uncovered' | 'direct';
   readonly result: FormattedExecutionResult;
+  /** V82. Offline, these errors come with `result`: each names a null whose value only the server knows. */
+  readonly holes?: FormattedExecutionResult['errors'];
   /** W9. That of a queued operation whose value it replaces: what has arrived beneath that value was never shown. */
   readonly basedOn?: string;
   readonly matched?: Matched | undefined;
@@ -107,7 +109,7 @@ export interface Trial {
 /** Runs steps to their end, now or later. */
 export type StepRunner = (steps: Steps<void>) => unknown;
 
-/** Implemented by `new Engine(manifest, optimistic)` in engine.ts. No method throws. */
+/** Implemented by `new Engine(manifest, optimistic, resolvers)` in engine.ts. No method throws. */
 export interface LocalEngine {
   /** Shows the confirmed rows with the operations replayed, in one step, and then calls the watches that changed. */
   update(update: EngineUpdate): void;

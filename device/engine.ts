@@ -7,9 +7,11 @@ import type { ConflictShape } from '../resolvers/document.ts';
 import { decodeGlobalId } from '../resolvers/global-ids.ts';
 import type { Manifest } from '../resolvers/manifest.ts';
 import type { SyncRow } from '../resolvers/sync/rows.ts';
-import { apiOf } from './api.ts';
+import { type Api, apiOf } from './api.ts';
 import { bindResolvers } from './bindings.ts';
 import { Coverage, type Evidence } from './coverage.ts';
+import { bindCustomFields } from './custom-fields.ts';
+import type { OptimisticFunctions as Functions } from './custom-mutations.ts';
 import type {
   EngineUpdate,
   Footprint,
@@ -24,7 +26,7 @@ import type {
 import { footprintOf, namedIn } from './footprint.ts';
 import { ByDocument } from './keyed.ts';
 import type { Version } from './layer.ts';
-import { type OptimisticFunctions as Functions, MutationRun } from './mutation.ts';
+import { MutationRun } from './mutation.ts';
 import type { Need } from './needs/needs.ts';
 import { type Survey, surveyOf } from './needs/survey.ts';
 import { Paused } from './pace.ts';
@@ -33,6 +35,7 @@ import type { Ground } from './reader.ts';
 import { Changes, type IdRead, Reads } from './reads.ts';
 import { needsServer, notSynced, sameJson } from './results.ts';
 import { ConfirmedRow } from './row.ts';
+import type { PageResolvers } from './schema.ts';
 import { type Effect, Store } from './store.ts';
 import { errorsIn } from './validation.ts';
 import { Watch } from './watch.ts';
@@ -45,11 +48,17 @@ export type OptimisticFunctions = Functions;
 const manyChanges = 100;
 
 /** Engines of one manifest share it, so that their watches keep their plans. */
-const boundApiOf = memoized((manifest: Manifest) => {
-  const api = apiOf(manifest);
+const boundApis = new WeakMap<Manifest, Api>();
+
+function boundApiOf(manifest: Manifest, resolvers: PageResolvers | undefined): Api {
+  const known = boundApis.get(manifest);
+  if (known && known.resolvers === resolvers) return known;
+  const api = apiOf(manifest, resolvers);
   bindResolvers(api);
+  bindCustomFields(api);
+  boundApis.set(manifest, api);
   return api;
-});
+}
 
 /** All that coverage depends on, but for the place of an edge. */
 const outlineOf = ({ key, collection, where, orderBy, first, edge }: LoadedScope) => [
@@ -85,8 +94,8 @@ export class Engine implements LocalEngine {
     slot: (collection, id) => this.#store.confirmed(collection, id),
   };
 
-  constructor(manifest: Manifest, optimistic: OptimisticFunctions = {}) {
-    const api = boundApiOf(manifest);
+  constructor(manifest: Manifest, optimistic: OptimisticFunctions = {}, resolvers?: PageResolvers) {
+    const api = boundApiOf(manifest, resolvers);
     this.#optimistic = optimistic;
     this.#ground = { api, coverage: new Coverage(api, []), version: this.#store };
     this.#changes.touchAll();
@@ -200,7 +209,12 @@ export class Engine implements LocalEngine {
     const plan = this.#planOf(request);
     if (!(plan instanceof Plan)) return [];
     const { collections } = this.#ground.api.definitions;
-    const lenient = collections.flatMap(({ type, names }) => [`remove${type}`, names.removeMany, names.updateMany]);
+    const { renamed } = this.#ground.api.manifest;
+    const lenient = collections.flatMap(({ type, names }) => [
+      renamed?.[`Mutation.remove${type}`] ?? `remove${type}`,
+      names.removeMany,
+      names.updateMany,
+    ]);
     return plan.fields.filter(({ name }) => lenient.includes(name)).map(({ key }) => key);
   }
 

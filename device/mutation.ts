@@ -1,7 +1,5 @@
 /** One run of a mutation, as a trial or as a replay. */
-import type { FormattedExecutionResult } from 'graphql';
-import { asError } from '../common/as-error.ts';
-import { handled } from '../common/handled.ts';
+import type { FormattedExecutionResult, GraphQLFormattedError } from 'graphql';
 import type { Steps } from '../replica/environment/turns.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { checkDocumentCount, type FilterOfMany, type RequestOfMany } from '../replica/transaction.ts';
@@ -9,35 +7,37 @@ import { attachmentsCollection } from '../replica/values/collections.ts';
 import { withDoubles } from '../replica/values/long-number.ts';
 import { DeviceOperation, type NewId } from '../resolvers/device-operation.ts';
 import type { SharedContext, SharedReader, SharedTransaction, SharedWriter } from '../resolvers/shared-context.ts';
-import { writerIn } from '../resolvers/typed/resolver-writer.ts';
+import { writeTools } from '../resolvers/typed/shared-tools.ts';
+import type { Api } from './api.ts';
+import { AppCall, ResolverFailedError } from './app-code.ts';
 import type { Payload } from './bindings.ts';
-import type { QueuedOperation, Trial, Variables } from './engine-types.ts';
+import { guessing } from './custom-fields.ts';
+import { type CustomMutation, customMutation, type OptimisticFunctions } from './custom-mutations.ts';
+import type { QueuedOperation, Trial } from './engine-types.ts';
 import { Execution, errorAt, isRefusal } from './execution.ts';
 import { keyOf } from './footprint.ts';
 import { ByDocument } from './keyed.ts';
 import type { Plan, SelectedField } from './plan.ts';
 import type { Ground } from './reader.ts';
-import { needsServer, notSynced, plainError } from './results.ts';
+import { NotSyncedError, needsServer, notSynced, plainError } from './results.ts';
 import { ConfirmedRow, type Slot } from './row.ts';
 import type { Effect, Replaced } from './store.ts';
 import { LocalWriter } from './writer.ts';
-
-/** As a method it takes functions that know the types of their arguments and collections. */
-type OptimisticFunction = { run(args: Variables, helpers: ReturnType<typeof writerIn>): unknown }['run'];
-
-/** By the name of a custom mutation: what it does on the device. */
-export type OptimisticFunctions = Readonly<Record<string, OptimisticFunction | undefined>>;
 
 /** The writer of a device finds no seeded id taken. */
 const noOtherId: NewId = () => '';
 
 export class MutationRun implements SharedTransaction {
   readonly #plan: Plan;
-  readonly #optimistic: OptimisticFunctions;
+  readonly #api: Api;
+  /** By the root fields that the app's own code runs. */
+  readonly #custom = new Map<SelectedField, CustomMutation>();
   readonly #writer: LocalWriter;
   readonly #device: DeviceOperation;
   readonly #context: SharedContext;
   readonly #matched = new Map<string, readonly string[]>();
+  /** The nulls in the result whose values only the server knows. */
+  readonly #holes: GraphQLFormattedError[] = [];
 
   constructor(
     ground: Ground,
@@ -46,7 +46,11 @@ export class MutationRun implements SharedTransaction {
     optimistic: OptimisticFunctions,
   ) {
     this.#plan = plan;
-    this.#optimistic = optimistic;
+    this.#api = ground.api;
+    for (const field of plan.fields) {
+      const custom = field.resolve ? undefined : customMutation(ground.api, optimistic, field.name);
+      if (custom) this.#custom.set(field, custom);
+    }
     this.#writer = new LocalWriter(ground, writtenAt);
     for (const [id, value] of Object.entries(files))
       this.#writer.writes.in(attachmentsCollection).set(id, new ConfirmedRow(attachmentsCollection, id, { value }));
@@ -63,7 +67,7 @@ export class MutationRun implements SharedTransaction {
   }
 
   trial(): Trial {
-    const direct = this.#plan.fields.find(({ name, resolve }) => !resolve && !Object.hasOwn(this.#optimistic, name));
+    const direct = this.#plan.fields.find((field) => !field.resolve && !this.#custom.has(field));
     if (direct) return { kind: 'direct', result: notSynced(needsServer(`the field ${direct.name}`)) };
     const outcome = this.#outcome();
     const creates = this.#writer.created.map(keyOf);
@@ -82,7 +86,7 @@ export class MutationRun implements SharedTransaction {
       for (const field of this.#plan.fields) this.#write(field);
       this.#writer.commit();
       this.#writer.dropGuesses();
-      // A copy, as an optimistic function may keep its helpers.
+      // A copy, as a resolver may keep its tools.
       this.#writer.writes.each((collection, id, slot) => writes.in(collection).set(id, slot));
     } catch {
       // The operation has no effect here. The server decides about it.
@@ -124,13 +128,12 @@ export class MutationRun implements SharedTransaction {
     const data = {};
     let unanswered: FormattedExecutionResult | undefined;
     let running: SelectedField | undefined;
-    const decided = (result: FormattedExecutionResult): Trial => ({
-      kind:
-        unanswered || (this.#writer.dropGuesses() && this.#plan.fields.some(({ resolve }) => resolve))
-          ? 'uncovered'
-          : 'answered',
-      result,
-    });
+    const decided = (result: FormattedExecutionResult): Trial => {
+      const isExact = this.#plan.fields.some((field) => !this.#custom.get(field)?.isGuess);
+      const isUncovered = unanswered || (this.#writer.dropGuesses() && isExact) || this.#holes.length > 0;
+      const tellsHoles = this.#api.resolvers && this.#holes.length > 0 && !result.errors;
+      return { kind: isUncovered ? 'uncovered' : 'answered', result, ...(tellsHoles && { holes: this.#holes }) };
+    };
     try {
       for (running of this.#plan.fields) {
         const shown = this.#shown(running, this.#write(running));
@@ -142,51 +145,62 @@ export class MutationRun implements SharedTransaction {
       this.#writer.commit();
       return decided(unanswered ?? { data });
     } catch (error) {
-      const isOwn = running !== undefined && running.resolve === undefined;
-      if (!isOwn && !isRefusal(error)) return { kind: 'uncovered', result: notSynced(error) };
-      return decided({
-        data: null,
-        errors: [running ? errorAt(asError(error), running, [running.key]) : plainError(asError(error))],
-      });
+      if (!(error instanceof ResolverFailedError || isRefusal(error)))
+        return { kind: 'uncovered', result: notSynced(error) };
+      return decided({ data: null, errors: [running ? errorAt(error, running, [running.key]) : plainError(error)] });
     }
   }
 
-  /** The result of one root field; without `data` if only the server knows it. */
+  /** V82. The result of one root field; without `data` if the mutation must not be queued offline. */
   #shown(field: SelectedField, value: unknown): FormattedExecutionResult {
-    let result: FormattedExecutionResult;
+    const custom = this.#custom.get(field);
+    const nothing = { data: { [field.key]: null } };
+    if (custom?.isGuess && value == null) return nothing;
+    if (custom?.isGuess) guessing.add(this.#writer.context);
     try {
-      result = new Execution(this.#writer).run([this.#plan.planned({ ...field, resolve: () => value })]);
+      if (value instanceof NotSyncedError) throw value;
+      const result = this.#executed(field, value);
+      if (result.errors && custom?.isGuess) throw needsServer(`the result of ${field.name}`);
+      return result;
     } catch (error) {
-      result = notSynced(error);
+      const { errors = [] } = notSynced(error);
+      if (!custom && !this.#api.resolvers) return { errors };
+      this.#holes.push(...errors.map((one) => ({ ...one, path: [field.key] })));
+      return nothing;
+    } finally {
+      guessing.delete(this.#writer.context);
     }
-    return result.errors && !field.resolve ? { data: { [field.key]: null } } : result;
   }
 
-  #write({ key, name, args, info, resolve }: SelectedField): unknown {
+  #executed(field: SelectedField, value: unknown): FormattedExecutionResult {
+    const execution = new Execution(this.#writer);
+    if (this.#api.resolvers) execution.holes = [];
+    const result = execution.run([this.#plan.planned({ ...field, resolve: () => value })]);
+    for (const { reason, path } of execution.holes ?? []) this.#holes.push({ ...plainError(reason), path });
+    return result;
+  }
+
+  #write(field: SelectedField): unknown {
+    const { key, name, args, info, resolve } = field;
     this.#device.enter(key);
-    if (resolve === undefined) return this.#writeOptimistically(name, args);
+    if (resolve === undefined) return this.#writeCustom(field);
     const written = resolve(undefined, args, this.#context, info);
     return name === '__typename' ? written : ({ written, clientMutationId: args.clientMutationId } satisfies Payload);
   }
 
-  /** Has no effect, and returns nothing, if the function needs what the device lacks. */
-  #writeOptimistically(name: string, args: Variables): unknown {
+  /** Has no effect, and returns a NotSyncedError, if the resolver needs what the device lacks. */
+  #writeCustom(field: SelectedField): unknown {
     const writer = this.#writer;
-    const { misses } = writer;
-    const { definitions } = this.#context;
-    const get = (collection: string) => definitions.get(collection) ?? writer.miss(needsServer(collection));
-    const context = { ...this.#context, definitions: { ...definitions, get } };
-    const run = this.#device.seeding((_: SharedWriter, newId) => {
-      const value = this.#optimistic[name]?.(Object(withDoubles(args)), writerIn(context, writer, newId));
-      if (value instanceof Promise) void handled(value);
-      if (writer.misses > misses) throw needsServer(name);
-      return value instanceof Promise ? undefined : value;
-    });
+    const resolve = (tools: object) => this.#custom.get(field)?.resolve(undefined, withDoubles(field.args), tools);
+    const run = this.#device.seeding((_: SharedWriter, newId) =>
+      new AppCall(this.#api).run(`Mutation.${field.name}`, writeTools(this.#context, writer, newId), resolve),
+    );
     try {
       return writer.atomically(() => run(writer, noOtherId));
     } catch (error) {
-      if (writer.misses === misses) throw error;
-      return undefined;
+      if (!(error instanceof NotSyncedError) || error instanceof ResolverFailedError) throw error;
+      writer.misses += 1;
+      return error;
     }
   }
 }

@@ -70,7 +70,7 @@ export function planOf(
   const { variableDefinitions = [] } = operation;
   const known = variableDefinitions.filter(({ type }) => typeFromAST(schema, type));
   const foreign = variableDefinitions.filter((one) => !known.includes(one)).map(({ variable }) => variable.name.value);
-  if (foreign.length > 0 && root.name !== 'Query') throw needsServer(`the type of $${foreign[0]}`);
+  if (foreign.length > 0 && root.name === 'Subscription') throw needsServer(`the type of $${foreign[0]}`);
   const values = getVariableValues(schema, known, withOwnMembers(variables, schema));
   if (values.errors) return { errors: values.errors.map((error) => plainError(error)) };
   const fragments = document.definitions.flatMap((one) =>
@@ -83,8 +83,8 @@ export function planOf(
 }
 
 /**
- * In a query, a field that only the server can answer gets a resolver that throws NotSyncedError. In other operations,
- * the methods throw that error.
+ * A field that only the server can answer gets a resolver that throws NotSyncedError. In a subscription, and at the root
+ * of a mutation, the methods throw that error.
  */
 export class Plan {
   readonly root: string;
@@ -122,7 +122,7 @@ export class Plan {
   }
 
   #leftToServer(key: string, name: string, info: Info, error: unknown): PlannedField {
-    if (this.root !== 'Query' || !(error instanceof NotSyncedError)) throw error;
+    if (this.root === 'Subscription' || !(error instanceof NotSyncedError)) throw error;
     this.serverOnly.push(error);
     const resolve = () => {
       throw error;
@@ -174,6 +174,7 @@ export class Plan {
       try {
         return { key, name, info, ...this.#bound(type, node) };
       } catch (error) {
+        if (type.name === 'Mutation') throw error;
         return this.#leftToServer(key, name, info, error);
       }
     });

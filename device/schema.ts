@@ -41,7 +41,21 @@ const serverOnly = new GraphQLScalarType({
   },
 });
 
-export function schemaOf(manifest: Manifest): GraphQLSchema {
+/** The option `resolvers`, by the name of a type: the resolvers of its fields, or the functions of a scalar. */
+export type PageResolvers = Readonly<Record<string, object | undefined>>;
+
+export const isScalar = (
+  given: unknown,
+): given is Pick<GraphQLScalarType, 'serialize' | 'parseValue' | 'parseLiteral'> =>
+  typeof given === 'object' && given !== null && 'serialize' in given;
+
+function customScalar(name: string, given: unknown): GraphQLScalarType {
+  if (!isScalar(given)) return new GraphQLScalarType({ name, extensions: { isForeign: true } });
+  const { serialize, parseValue, parseLiteral } = given;
+  return new GraphQLScalarType({ name, serialize, parseValue, parseLiteral, extensions: { isOfPage: true } });
+}
+
+export function schemaOf(manifest: Manifest, resolvers?: PageResolvers): GraphQLSchema {
   const types = new Map<string, GraphQLNamedType>(specifiedScalarTypes.map((type) => [type.name, type]));
   const objectType = (name: string) => assertObjectType(types.get(name));
 
@@ -61,10 +75,21 @@ export function schemaOf(manifest: Manifest): GraphQLSchema {
   }
 
   function namedType(name: string, type: ManifestType): GraphQLNamedType {
-    if ('opaque' in type) return new GraphQLScalarType({ name, extensions: { isOpaque: true } });
+    if ('opaque' in type) {
+      const { interfaceFields } = type;
+      if (interfaceFields)
+        return new GraphQLInterfaceType({ name, fields: () => mapMembers(interfaceFields, outputOf) });
+      return new GraphQLScalarType({ name, extensions: { isOpaque: true, isForeign: true } });
+    }
+    if ('scalar' in type && type.scalar === '') return customScalar(name, resolvers?.[name]);
     if ('scalar' in type)
       return new GraphQLScalarType<unknown>({ name, ...new Map(Object.entries(scalars)).get(type.scalar) });
-    if ('values' in type) return new GraphQLEnumType({ name, values: mapMembers(type.values, (value) => ({ value })) });
+    if ('values' in type)
+      return new GraphQLEnumType({
+        name,
+        values: mapMembers(type.values, (value) => ({ value })),
+        extensions: { isForeign: type.isForeign },
+      });
     if ('members' in type) return new GraphQLUnionType({ name, types: () => type.members.map(objectType) });
     if ('inputs' in type)
       return new GraphQLInputObjectType({
@@ -72,10 +97,11 @@ export function schemaOf(manifest: Manifest): GraphQLSchema {
         isOneOf: type.isOneOf,
         fields: () => mapMembers(type.inputs, inputOf),
       });
-    const fields = () => mapMembers(type.fields, outputOf);
+    const shared = mapMembers(type.shared ?? {}, ({ output }) => output);
+    const fields = () => mapMembers({ ...type.fields, ...shared }, outputOf);
     if (type.is === 'interface') return new GraphQLInterfaceType({ name, fields });
-    const interfaces = () =>
-      type.is === 'node' || type.is === 'attachment' ? [assertInterfaceType(types.get(manifest.names.Node))] : [];
+    const implied = type.is === 'node' || type.is === 'attachment' ? [manifest.names.Node] : [];
+    const interfaces = () => implied.concat(type.interfaces ?? []).map((one) => assertInterfaceType(types.get(one)));
     return new GraphQLObjectType({ name, fields, interfaces, extensions: { is: type.is } });
   }
 

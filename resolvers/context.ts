@@ -42,6 +42,8 @@ export interface Context {
   readonly ignoresCollations?: boolean | undefined;
   /** Set in a mutation that a device has queued. */
   readonly device?: DeviceOperation | undefined;
+  /** V80. The idempotency key of a mutation, of which the server stores only a digest. */
+  readonly resultSecret?: string | undefined;
   /** A27. Whether the mutation is only tried, and will not be committed. */
   readonly isDryRun: boolean;
   /** Not guarded: use `inspectionFor`. Undefined in jobs. */

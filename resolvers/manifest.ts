@@ -17,16 +17,23 @@ export const serverOnlyType = '_ServerOnly';
 export type ManifestType =
   /** The name that the scalar has unless a definition takes it; empty for a custom one. */
   | { readonly scalar: string }
-  /** A type of a custom mutation whose members the device does not learn. */
-  | { readonly opaque: true }
-  | { readonly values: ByName<unknown> }
+  /** A type whose members the device does not learn. Released clients take the app's interfaces for such types. */
+  | { readonly opaque: true; readonly interfaceFields?: ByName<ManifestOutput> }
+  /** `isForeign`: the resolvers of the server get values that JSON cannot hold. */
+  | { readonly values: ByName<unknown>; readonly isForeign?: true }
   | { readonly members: readonly string[] }
   | { readonly inputs: ByName<ManifestInput>; readonly isOneOf?: true }
-  | {
-      readonly fields: ByName<ManifestOutput>;
-      readonly serverOnly?: readonly string[];
-      readonly is?: 'interface' | 'node' | 'attachment' | 'custom';
-    };
+  | ManifestObject;
+
+export interface ManifestObject {
+  readonly fields: ByName<ManifestOutput>;
+  readonly serverOnly?: readonly string[];
+  readonly is?: 'interface' | 'node' | 'attachment' | 'custom';
+  /** V77. The custom fields that have a shared resolver, or show a property. Released clients pass over them. */
+  readonly shared?: ByName<{ readonly output: ManifestOutput; readonly property?: string | undefined }>;
+  /** Besides the one that `is` implies. */
+  readonly interfaces?: readonly string[];
+}
 
 /** A field's definition. The members that JSON cannot hold stand apart. */
 export interface ManifestField {
@@ -75,6 +82,10 @@ export interface Manifest {
   readonly isUnlimited: boolean;
   /** V31. Whether the site keeps a history, and `undo` takes an alias. */
   readonly canUndo?: true;
-  /** Only those that `onCreate` and `onWrite` take. */
+  /** With `roles`, all that outlast a token. Otherwise only those that `onCreate` and `onWrite` take. */
   readonly claims: Json;
+  /** Given if the schema has shared resolvers. */
+  readonly roles?: readonly string[];
+  /** V81. The generated names that have yielded to the app's, by `ChatFilter`, `Query.chats` or `Chat.messages`. */
+  readonly renamed?: ByName<string> | undefined;
 }

@@ -29,6 +29,8 @@ export const many = (_: unknown, { ids }: { readonly ids: readonly string[] }, c
 
 /** The GraphQL type of a node. */
 export function typeOf(node: Node, names: ApiNames): string {
+  // A type of the app may implement the interface too.
+  if ('__typename' in node) return String(node.__typename);
   if ('definition' in node) return node.definition.type;
   return names.builtIn('state' in node ? 'Document' : 'Attachment');
 }

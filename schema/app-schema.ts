@@ -5,7 +5,7 @@ import { memoized } from '../common/memoized.ts';
 import { ApiNames } from '../definitions/api-names.ts';
 import type { Definitions } from '../definitions/definitions.ts';
 import { genericRootFields, genericTypes } from '../definitions/generic-names.ts';
-import { enumerationsIn, enumerationTypes, type Root, typeNames } from '../definitions/names.ts';
+import { enumerationsIn, enumerationTypes, type Root } from '../definitions/names.ts';
 import { definedFields } from '../definitions/values.ts';
 import { isCustomField } from './extension.ts';
 import { type Described, type Fields, mapValues, narrowedSchema } from './narrowed-schema.ts';
@@ -100,7 +100,7 @@ const repeatedTypes = ({ collections }: Definitions, names: ApiNames): ReadonlyS
   new Set([
     ...genericTypes.filter((name) => /.Filter$|^Sync/.test(name)).map((name) => names.builtIn(name)),
     ...collections.flatMap((definition) => [
-      ...Array.from(typeNames(definition), ([name]) => name),
+      ...names.typesOf(definition),
       ...[...enumerationsIn(definition.fields)].flatMap(([enumeration]) => enumerationTypes(enumeration)),
       ...Object.values(names.derived(definition.name)),
     ]),

@@ -1,19 +1,20 @@
 /** The fields of custom resolvers. They get documents with their defined fields as properties, and limited time. */
 import {
   defaultFieldResolver,
+  type GraphQLAbstractType,
   type GraphQLField,
   type GraphQLFieldResolver,
   type GraphQLResolveInfo,
   type GraphQLSchema,
   type GraphQLType,
-  type GraphQLUnionType,
   getNullableType,
+  isAbstractType,
   isListType,
   isNonNullType,
   isObjectType,
-  isUnionType,
 } from 'graphql';
 import { operationLimits } from '../common/limits/operations.ts';
+import { memoized } from '../common/memoized.ts';
 import { withDoubles } from '../replica/values/long-number.ts';
 import { isComplete } from '../resolvers/complete.ts';
 import type { Context } from '../resolvers/context.ts';
@@ -21,9 +22,11 @@ import type { TypedDocument } from '../resolvers/nodes.ts';
 import { contextAt, readsOthers } from '../resolvers/recording.ts';
 import type { LiveResult } from '../resolvers/streams.ts';
 import { Source } from '../resolvers/streams.ts';
+import { DocumentEvent } from '../resolvers/typed/document-events.ts';
 import { resolverEvent } from '../resolvers/typed/extension-tools.ts';
 import { splitLongArguments } from '../resolvers/typed/long-arguments.ts';
 import { ResolverDocument, resolverDocument } from '../resolvers/typed/resolver-documents.ts';
+import { isSharedResolver } from '../resolvers/typed/shared-resolver.ts';
 import { customContext } from './plugin-context.ts';
 
 const customMark = 'isCustom';
@@ -31,7 +34,7 @@ const customMark = 'isCustom';
 /** @param generated the schema without custom resolvers */
 export function prepareCustomFields(schema: GraphQLSchema, generated: GraphQLSchema): void {
   for (const type of Object.values(schema.getTypeMap())) {
-    if (isUnionType(type)) prepareUnion(type);
+    if (isAbstractType(type) && !generated.getType(type.name)) prepareAbstract(type, schema);
     if (!isObjectType(type) || type.name.startsWith('__')) continue;
     const former = generated.getType(type.name);
     const known = isObjectType(former) ? former.getFields() : {};
@@ -72,19 +75,42 @@ function prepare(field: GraphQLField<unknown, Context>, name: string): void {
         Promise.resolve(subscribe(source, withDoubles(args), customContext(context), info)),
         name,
       );
-      if (!(events instanceof Source)) throw new Error(`${name} must subscribe with live(context, …)`);
+      if (!(events instanceof Source))
+        throw new Error(`${name} must subscribe with live(context, …) or events(context, …)`);
       return events;
     };
-  field.extensions = { ...field.extensions, ...readsOthers, [customMark]: true };
+  const isShared = hasSharedResolver(field) && !field.extensions.pothosResolveWrapped;
+  field.extensions = { ...(isShared && { shared: true }), ...field.extensions, ...readsOthers, [customMark]: true };
+}
+
+const hasSharedResolver = ({ extensions }: GraphQLField<unknown, Context>): boolean =>
+  isSharedResolver(extensions.pothosOriginalResolve);
+
+export const hasSharedResolvers = memoized((schema: GraphQLSchema): boolean =>
+  Object.values(schema.getTypeMap()).some(
+    (type) => isObjectType(type) && Object.values(type.getFields()).some(hasSharedResolver),
+  ),
+);
+
+/**
+ * V77. How a device resolves a custom field: by a property of the parent, or else by the shared resolver. Undefined if
+ * the server has code for the field that a device lacks, such as the guard of a Pothos plugin.
+ */
+export function sharingOf(field: GraphQLField<unknown, Context>): { readonly property?: string } | undefined {
+  const { pothosResolveWrapped, pothosExposedField, pothosOriginalResolve } = field.extensions;
+  if (!isCustomField(field) || pothosResolveWrapped) return undefined;
+  if (hasSharedResolver(field)) return {};
+  if (typeof pothosExposedField === 'string') return { property: pothosExposedField };
+  return pothosOriginalResolve === undefined ? { property: field.name } : undefined;
 }
 
 /** Documents know their type. */
-function prepareUnion(type: GraphQLUnionType): void {
+function prepareAbstract(type: GraphQLAbstractType, schema: GraphQLSchema): void {
   const { resolveType } = type;
-  type.resolveType = (value, context, info, union) =>
-    isTypedDocument(value, context) && type.getTypes().some(({ name }) => name === value.definition.type)
+  type.resolveType = (value, context, info, abstract) =>
+    isTypedDocument(value, context) && schema.getPossibleTypes(type).some(({ name }) => name === value.definition.type)
       ? value.definition.type
-      : resolveType?.(value, context, info, union);
+      : resolveType?.(value, context, info, abstract);
 }
 
 export const isCustomField = ({
@@ -100,6 +126,7 @@ export const isPersonalField = (field: GraphQLField<unknown, unknown>): boolean 
 /** What a custom resolver gets for a document, or for an event of a live query. */
 function own(source: unknown, context: Context, info: GraphQLResolveInfo): unknown {
   if (isTypedDocument(source, context)) return resolverDocument(source);
+  if (source instanceof DocumentEvent) return source.value;
   return isEvent(source, info) ? resolverEvent(source, context) : source;
 }
 

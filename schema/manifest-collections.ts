@@ -10,6 +10,7 @@ import { serverFieldsOf } from '../definitions/server-fields.ts';
 import { jsonFromValue } from '../replica/values/json.ts';
 import { isWithin, overlaps, type Path } from '../replica/values/keypath.ts';
 import type { ManifestCollection, ManifestField } from '../resolvers/manifest.ts';
+import { passingClaims } from '../resolvers/typed/shared-tools.ts';
 
 export interface SeenCollection {
   readonly definition: CollectionDefinition;
@@ -20,9 +21,6 @@ export interface SeenCollection {
 
 const isConcealed = ({ hidden, masked }: SeenCollection, path: Path): boolean =>
   [...hidden, ...masked].some((other) => isWithin(path, other));
-
-/** These change whenever a token is renewed, and the manifest must not. */
-const passingClaims: ReadonlySet<string | undefined> = new Set(['iat', 'exp', 'nbf', 'jti']);
 
 /** Whether a device can give a provisional value to a field that the server sets. */
 const isForeseen = (seen: SeenCollection, path: Path, { source }: ServerValue): boolean =>

@@ -18,16 +18,17 @@ import {
 } from 'graphql';
 import type { ApiNames } from '../definitions/api-names.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
-import { rootFields, typeNames } from '../definitions/names.ts';
+import { capitalised, rootFields } from '../definitions/names.ts';
 import {
   type Manifest,
   type ManifestInput,
+  type ManifestObject,
   type ManifestOutput,
   type ManifestType,
   serverOnlyType,
 } from '../resolvers/manifest.ts';
 import { scalars } from '../resolvers/scalars.ts';
-import { isCustomField } from './extension.ts';
+import { hasSharedResolvers, isCustomField, sharingOf } from './extension.ts';
 import { defaultOf } from './graphql-versions.ts';
 
 type Field = GraphQLField<unknown, unknown>;
@@ -39,15 +40,20 @@ export function manifestTypes(
   api: Pick<Manifest, 'names' | 'collections' | 'mutations'>,
   omitted: readonly CollectionDefinition[],
 ): Manifest['types'] {
-  const list = new TypeList(names, omitted);
+  const list = new TypeList(schema, names, omitted);
   const generated = api.collections.flatMap((collection) => {
     const { aggregateField, ...ofMany } = collection.names;
     const mutations = Object.values(ofMany).map((name) => [name, 'mutation']);
     return [...rootFields(collection), [aggregateField, 'query', 'subscription'], ...mutations];
   });
   const rootType = (root: string, type: GraphQLObjectType | null | undefined, others: readonly string[]) => {
-    const wanted = [...others, ...generated.flatMap(([name, ...roots]) => (roots.includes(root) ? [name] : []))];
-    return { fields: list.outputs(Object.values(type?.getFields() ?? {}).filter(({ name }) => wanted.includes(name))) };
+    const usual = generated.flatMap(([name = '', ...roots]) => (roots.includes(root) ? [name] : []));
+    const wanted = [...others, ...usual.map((name) => names.generated(name, capitalised(root)))];
+    const all = Object.values(type?.getFields() ?? {});
+    return {
+      fields: list.outputs(all.filter(({ name }) => wanted.includes(name))),
+      ...(root !== 'subscription' && list.shared(all)),
+    };
   };
   return {
     Query: rootType('query', schema.getQueryType(), [api.names.node, api.names.nodes, api.names.viewer]),
@@ -62,25 +68,26 @@ const byName = <Member extends { readonly name: string }, Shown>(
   show: (member: Member) => Shown,
 ) => Object.fromEntries(members.map((member) => [member.name, show(member)]));
 
+const isPlain = ({ value }: { readonly value: unknown }) => ['string', 'number', 'boolean'].includes(typeof value);
+
 const rootTypes = ['Query', 'Mutation', 'Subscription'];
 
 /** Those of an attachment that sync with its row. */
 const recordFields = ['id', 'size', 'sha256', 'filename', 'contentType', 'metadata'];
 
 class TypeList {
+  readonly #schema: GraphQLSchema;
   readonly #names: ApiNames;
   readonly #closed: ReadonlySet<string>;
   readonly #reached = new Set<GraphQLNamedType>();
 
-  constructor(names: ApiNames, omitted: readonly CollectionDefinition[]) {
+  constructor(schema: GraphQLSchema, names: ApiNames, omitted: readonly CollectionDefinition[]) {
+    this.#schema = schema;
     this.#names = names;
     this.#closed = new Set([
       ...rootTypes,
       names.builtIn('Document'),
-      ...omitted.flatMap((one) => [
-        ...Array.from(typeNames(one), ([name]) => name),
-        ...Object.values(names.derived(one.name)),
-      ]),
+      ...omitted.flatMap((one) => [...names.typesOf(one), ...Object.values(names.derived(one.name))]),
     ]);
   }
 
@@ -91,11 +98,22 @@ class TypeList {
   }
 
   outputs(fields: readonly Field[]): Record<string, ManifestOutput> {
-    return byName(fields, ({ type, args, extensions }): ManifestOutput => {
-      // D12. A row with a waiting write may lack what the server will fill, and must not fail its list.
-      const spelt = this.#spelt(extensions.isRequired ? getNullableType(type) : type);
-      return args.length === 0 ? spelt : [spelt, byName(args, (one) => this.#input(one))];
-    });
+    return byName(fields, (field) => this.#output(field));
+  }
+
+  /** V77. They are listed whether or not the page has them, so that a stored manifest serves the app's next release. */
+  shared(fields: readonly Field[]): Pick<ManifestObject, 'shared'> {
+    const shared = hasSharedResolvers(this.#schema)
+      ? fields.filter((field) => sharingOf(field) && ![field, ...field.args].some(({ type }) => this.#isClosed(type)))
+      : [];
+    if (shared.length === 0) return {};
+    return { shared: byName(shared, (field) => ({ output: this.#output(field), ...sharingOf(field) })) };
+  }
+
+  #output({ type, args, extensions }: Field): ManifestOutput {
+    // D12. A row with a waiting write may lack what the server will fill, and must not fail its list.
+    const spelt = this.#spelt(extensions.isRequired ? getNullableType(type) : type);
+    return args.length === 0 ? spelt : [spelt, byName(args, (one) => this.#input(one))];
   }
 
   #described(type: GraphQLNamedType): ManifestType {
@@ -104,9 +122,8 @@ class TypeList {
     if (isScalarType(type)) return { scalar: Object.keys(scalars).find((name) => builtIn(name) === type.name) ?? '' };
     if (isEnumType(type))
       return {
-        values: byName(type.getValues(), ({ name, value }) =>
-          ['string', 'number'].includes(typeof value) ? value : name,
-        ),
+        values: byName(type.getValues(), (one) => (isPlain(one) ? one.value : one.name)),
+        ...(!type.getValues().every(isPlain) && { isForeign: true }),
       };
     if (isUnionType(type))
       return { members: type.getTypes().flatMap((one) => (this.#isClosed(one) ? [] : this.#spelt(one))) };
@@ -118,7 +135,9 @@ class TypeList {
       return { inputs, ...(type.isOneOf && { isOneOf: true }) };
     }
     if (!isInterfaceType(type)) return this.#object(type);
-    return type.name === builtIn('Node') ? { fields: { id: 'ID!' }, is: 'interface' } : { opaque: true };
+    if (type.name === builtIn('Node')) return { fields: { id: 'ID!' }, is: 'interface' };
+    for (const one of this.#schema.getPossibleTypes(type)) if (!this.#isClosed(one)) this.#reached.add(one);
+    return { opaque: true, interfaceFields: this.outputs(Object.values(type.getFields())) };
   }
 
   #object(type: GraphQLObjectType): ManifestType {
@@ -133,11 +152,14 @@ class TypeList {
     }
     const isCustom = all.every(isCustomField);
     const isNode = type.getInterfaces().some(({ name }) => name === this.#names.builtIn('Node'));
+    const interfaces = type.getInterfaces().filter(({ name }) => isCustom || name !== this.#names.builtIn('Node'));
     const serverOnly = all.filter((field) => this.#isClosed(field.type) || (!isCustom && isCustomField(field)));
     return {
       fields: this.outputs(all.filter((field) => !serverOnly.includes(field))),
       ...(serverOnly.length > 0 && { serverOnly: serverOnly.map(({ name }) => name) }),
       ...(isCustom ? { is: 'custom' } : isNode && { is: 'node' }),
+      ...(interfaces.length > 0 && { interfaces: interfaces.map((one) => this.#spelt(one)) }),
+      ...((isCustom || isNode) && this.shared(all)),
     };
   }
 

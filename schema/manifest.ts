@@ -15,7 +15,8 @@ import { type Json, jsonFromValue } from '../replica/values/json.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { Value } from '../replica/values/value.ts';
 import type { Manifest } from '../resolvers/manifest.ts';
-import { isCustomField } from './extension.ts';
+import { lastingClaims } from '../resolvers/typed/shared-tools.ts';
+import { hasSharedResolvers, isCustomField } from './extension.ts';
 import { claimsUsedBy, manifestCollection, type SeenCollection } from './manifest-collections.ts';
 import { manifestTypes } from './manifest-types.ts';
 
@@ -26,13 +27,13 @@ export interface ManifestOptions {
   readonly rights: Rights;
   /** Those of the device's scopes. */
   readonly collections: Iterable<string>;
-  /** The names in the device's `optimistic`. */
+  /** The custom mutations that the device would queue. */
   readonly mutations: Iterable<string>;
 }
 
 /** What users with the same roles have in common. */
 interface SharedPart {
-  readonly members: Pick<Manifest, 'types' | 'names' | 'collections' | 'mutations'>;
+  readonly members: Pick<Manifest, 'types' | 'names' | 'collections' | 'mutations' | 'renamed'>;
   readonly claims: readonly Path[];
   readonly hash: string;
 }
@@ -47,7 +48,9 @@ export function manifestOf(options: ManifestOptions): { readonly manifest: Manif
     subject: principal.subject ?? null,
     isAdmin: principal.isAdmin,
     isUnlimited: rights.isUnlimited,
-    claims: claimsAt(principal.claims, claims),
+    ...(hasSharedResolvers(options.schema)
+      ? { claims: jsonFromValue(lastingClaims(principal.claims)), roles: principal.roles }
+      : { claims: claimsAt(principal.claims, claims) }),
     ...(options.definitions.history && { canUndo: true as const }),
   };
   return { manifest: { ...members, ...own }, hash: sha256Hex(hash + JSON.stringify(own)).slice(0, 32) };
@@ -110,6 +113,7 @@ function newPart(
       decidesRights: deciding.has(one.definition.name) || undefined,
     })),
     mutations,
+    renamed: names.renamedOf(known),
   };
   const omitted = definitions.collections.filter(({ name }) => !known.has(name));
   const members: SharedPart['members'] = { ...api, types: manifestTypes(schema, names, api, omitted) };

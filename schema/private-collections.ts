@@ -12,7 +12,7 @@ import {
 } from 'graphql';
 import type { ApiNames } from '../definitions/api-names.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
-import { enumerationsIn, enumerationTypes, typeNames } from '../definitions/names.ts';
+import { enumerationsIn, enumerationTypes } from '../definitions/names.ts';
 import { isCustomField } from './extension.ts';
 
 export function withoutPrivateCollections(
@@ -36,13 +36,13 @@ export function withoutPrivateCollections(
 /** The types through which references show, or ask about, the documents of a collection. */
 function waysInto({ name, type }: CollectionDefinition, names: ApiNames): readonly string[] {
   const { referenceFilter, referencesFilter } = names.derived(name);
-  return [type, `${type}Connection`, referenceFilter, referencesFilter];
+  return [type, names.generated(`${type}Connection`), referenceFilter, referencesFilter];
 }
 
 function typesOf(definition: CollectionDefinition, names: ApiNames): readonly string[] {
   const { conflict, referenceFilter, referencesFilter } = names.derived(definition.name);
   return [
-    ...Array.from(typeNames(definition), ([name]) => name),
+    ...names.typesOf(definition),
     ...[...enumerationsIn(definition.fields)].flatMap(([enumeration]) => enumerationTypes(enumeration)),
     conflict,
     referenceFilter,

@@ -8,7 +8,7 @@ import type { IssueToken } from '../definitions/extension.ts';
 import { extensionTools } from '../resolvers/typed/extension-tools.ts';
 import { prepareForApps } from './app-schema.ts';
 import { type Builder, checkRegistered, createBuilder } from './builder/builder.ts';
-import { builtInView, collectionsView, runExtension } from './builder/views.ts';
+import { addInterface, builtInView, collectionsView, runExtension } from './builder/views.ts';
 import { addClientMutationIds } from './client-mutation-ids.ts';
 import { addCollection } from './collections/collection.ts';
 import { SharedTypes } from './collections/shared-types.ts';
@@ -76,9 +76,11 @@ function extendedBy(extend: Extension, definitions: Definitions, issueToken: Iss
     const builder = createBuilder(definitions.pothos);
     const tools = {
       ...extensionTools,
+      implement: addInterface.bind(undefined, builder),
       issueToken: (...asked: Parameters<IssueToken>) => handled(issueToken(...asked)),
     };
-    const own = runExtension(builder, (view) => extend(view, tools));
+    const documentTypes = definitions.collections.map(({ type }) => type);
+    const own = runExtension(builder, documentTypes, (view) => extend(view, tools));
     const names = new ApiNames(definitions.collections, own.keys);
     addGenerated(builder, definitions, names);
     own.addHeldFields();

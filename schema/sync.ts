@@ -6,6 +6,7 @@ import { selectedFields } from '../resolvers/selection.ts';
 import type { ScopeInput } from '../resolvers/sync/scope-input.ts';
 import { openSync, type SentOperationInput } from '../resolvers/sync/sync.ts';
 import type { SyncEvent } from '../resolvers/sync/sync-source.ts';
+import { namesOf } from './app-schema.ts';
 import type { Builder } from './builder/builder.ts';
 import { manifestOf } from './manifest.ts';
 
@@ -98,8 +99,10 @@ export function addSync(builder: Builder): void {
       },
       subscribe: (_, args, context, info) =>
         openSync(args, context, {
-          typedWhere: ({ type }, where) => typedValue('where', `${type}Filter`, where, info),
-          typedOrderBy: ({ type }, orderBy) => typedValue('orderBy', `[${type}Order!]`, orderBy, info),
+          typedWhere: ({ type }, where) =>
+            typedValue('where', namesOf(info.schema).generated(`${type}Filter`), where, info),
+          typedOrderBy: ({ type }, orderBy) =>
+            typedValue('orderBy', `[${namesOf(info.schema).generated(`${type}Order`)}!]`, orderBy, info),
           asksForManifest: selectedFields(info, []).has('manifest'),
           manifest(collections) {
             const { definitions, principal, replica } = context;

@@ -48,6 +48,9 @@ function changesOf(was: ShownCollection, is: ShownCollection): readonly Change[]
   const { plural } = is;
   const changes: Change[] = [];
   if (was.plural !== plural) changes.push({ effect: 'breaking', plural, what: `was called ${was.plural}` });
+  for (const name of is.taken ?? [])
+    if (!was.taken?.includes(name))
+      changes.push({ effect: 'breaking', plural, what: `yields ${name} to a custom resolver` });
   if (was.type !== is.type)
     changes.push({ effect: 'breaking', plural, what: `has the type ${is.type}, which was ${was.type}` });
   const [gone, come] = [missingIn(is.fields, was.fields), missingIn(was.fields, is.fields)];

@@ -11,6 +11,7 @@ import {
   isListType,
   isNonNullType,
   isObjectType,
+  type OperationTypeNode,
 } from 'graphql';
 import { otherName } from '../../definitions/api-names.ts';
 import { genericRootFields } from '../../definitions/generic-names.ts';
@@ -19,6 +20,8 @@ import { derivedNames, idField, idsField, nestedType, rootFields } from '../../d
 export interface ShownCollection {
   /** The root field that reads many documents. */
   readonly plural: string;
+  /** V81. Its root fields whose names custom resolvers have taken. */
+  readonly taken?: readonly string[];
   readonly type: string;
   /** By keypath: `size.width`. */
   readonly fields: ReadonlyMap<string, ShownField>;
@@ -45,13 +48,13 @@ export function collectionsIn(schema: GraphQLSchema): readonly ShownCollection[]
   const generated = new Set([
     ...genericRootFields.flatMap((name) => [name, otherName('builtIn', name)]),
     ...derived.flatMap((name) => [name, otherName('derived', name)]),
-    ...collections.flatMap(rootFields).map(([name]) => name),
+    ...collections.flatMap(rootFields).flatMap(([name]) => [name, otherName('derived', name)]),
   ]);
   const roots = [schema.getQueryType(), schema.getMutationType(), schema.getSubscriptionType()];
   const own = roots.flatMap((type): readonly ShownCollection[] => {
     if (type == null) return [];
     const fields = Object.values(type.getFields()).filter(
-      (field) => !generated.has(field.name) || isOwnCreation(field, type),
+      (field) => !generated.has(field.name) || isTaken(field.name, type) || isOwnCreation(field, type),
     );
     const shown = new Map(fields.map((field) => [field.name, shownField(schema, type, field)]));
     return [{ plural: type.name, type: type.name, fields: shown }];
@@ -61,18 +64,25 @@ export function collectionsIn(schema: GraphQLSchema): readonly ShownCollection[]
 
 /** Many apps have a `createJob` of their own. The generated one then has another name, unless the server is older. */
 const isOwnCreation = ({ name, args }: GraphQLField<unknown, unknown>, root: GraphQLObjectType): boolean =>
-  name.startsWith('create') &&
-  root.name === 'Mutation' &&
-  (otherName('derived', name) in root.getFields() || !String(args[0]?.type).endsWith('CreateInput!'));
+  name.startsWith('create') && root.name === 'Mutation' && !String(args[0]?.type).endsWith('CreateInput!');
+
+/** Whether a generated field has yielded this name. */
+const isTaken = (name: string, type: GraphQLObjectType | null | undefined): boolean =>
+  otherName('derived', name) in (type?.getFields() ?? {});
 
 function definedIn(schema: GraphQLSchema): readonly ShownCollection[] {
   const roots = Object.values(schema.getQueryType()?.getFields() ?? {});
-  return roots.flatMap(({ name: plural, type }): readonly ShownCollection[] => {
+  return roots.flatMap(({ name, type }): readonly ShownCollection[] => {
     const connection = getNamedType(type);
     const nodes = isObjectType(connection) ? connection.getFields().nodes : undefined;
     const document = nodes && getNamedType(nodes.type);
     if (!isObjectType(document) || !isNode(document) || !isTyped(document)) return [];
-    return [{ plural, type: document.name, fields: new Map(fieldsOf(schema, document, '')) }];
+    if (isTaken(name, schema.getQueryType())) return [];
+    const plural = roots.find((own) => otherName('derived', own.name) === name)?.name ?? name;
+    const taken = rootFields({ plural, type: document.name }).flatMap(([field, ...kinds]) =>
+      kinds.some((kind) => isTaken(field, schema.getRootType(kind as OperationTypeNode))) ? field : [],
+    );
+    return [{ plural, taken, type: document.name, fields: new Map(fieldsOf(schema, document, '')) }];
   });
 }
 
@@ -113,7 +123,8 @@ function shownField(
   const types = new Map<string, string>();
   let values: readonly string[] = [];
   for (const ending of endings) {
-    const generated = schema.getType(`${type.name}${ending}`);
+    const generated =
+      (ending && schema.getType(otherName('derived', type.name + ending))) || schema.getType(type.name + ending);
     const isGenerated = isObjectType(generated) || isInputObjectType(generated);
     const found = isGenerated ? generated.getFields()[name]?.type : undefined;
     if (found === undefined) continue;

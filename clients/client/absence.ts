@@ -3,11 +3,11 @@
  * An app gives no token after a sign-out, but may also give none while its token endpoint fails.
  */
 import { syncLimits } from '../../common/limits/devices.ts';
-import { Engine, type OptimisticFunctions } from '../../device/engine.ts';
 import { newKey } from '../connection/random.ts';
 import { finalErrors, type GraphQLAnswerError } from '../connection/request-error.ts';
 import { isSomebody, type User } from '../connection/users.ts';
 import type { DeviceStorage, Entries } from '../storage/storage.ts';
+import type { AppResolvers } from './app-resolvers.ts';
 import { storedManifest } from './confirmed-copy.ts';
 import type { OperationBody } from './operation-queue.ts';
 import type { ClientRequest } from './requests.ts';
@@ -45,11 +45,11 @@ export const mayLackToken = ({ body }: ClientRequest, { errors }: Result): boole
 /** Each method throws StorageError. */
 export class Absence {
   readonly #storage: DeviceStorage;
-  readonly #optimistic: OptimisticFunctions;
+  readonly #resolvers: AppResolvers;
 
-  constructor(storage: DeviceStorage, optimistic: OptimisticFunctions) {
+  constructor(storage: DeviceStorage, resolvers: AppResolvers) {
     this.#storage = storage;
-    this.#optimistic = optimistic;
+    this.#resolvers = resolvers;
   }
 
   /** @param known who was signed in last in this tab @returns the absent user, if there is one */
@@ -71,7 +71,7 @@ export class Absence {
     if (hashed === undefined) return;
     const seed = newKey();
     const writtenAt = Date.now();
-    const engine = new Engine(hashed.manifest, this.#optimistic);
+    const engine = this.#resolvers.engineOf(hashed.manifest);
     if (engine.attempt({ ...request, seed, writtenAt }).kind === 'direct') return;
     if (!result.errors && !engine.lenientKeysOf(request).some((key) => listsNothing(result.data?.[key]))) return;
     const errors = result.errors ?? finalErrors('UNAUTHENTICATED', foundNothing);

@@ -1,7 +1,8 @@
 /** The types of scopes and optimistic functions follow from the definitions, which an app imports only as a type. */
 import type { testsByType, typesByKind } from '../../definitions/comparisons.ts';
-import type { Sources, Writer } from '../../definitions/extension.ts';
+import type { MutationTools, Sources, Writer } from '../../definitions/extension.ts';
 import type { ValuesByKind } from '../../definitions/rule-language.ts';
+import type { Resolvers as TypedResolvers } from '../../definitions/shared-resolvers.ts';
 
 type AnyFields = Readonly<Record<string, unknown>>;
 
@@ -149,3 +150,22 @@ type WriterOf<Collections> = string extends keyof Collections
 export type Optimistic<Collections = AnyCollections> = Readonly<
   Record<string, (args: never, helpers: WriterOf<Collections>) => unknown>
 >;
+
+interface AnyTools extends AnyWriter, Pick<MutationTools<Sources>, 'principal' | 'globalId' | 'now'> {
+  get(collection: string, id: string | null | undefined): AnyDocument | undefined;
+}
+
+/** With `object`, it also takes scalars, and resolvers that know their collections. */
+type AnyResolvers = Readonly<
+  Record<
+    string,
+    Readonly<Record<string, (parent: AnyDocument, args: never, tools: AnyTools) => unknown>> | object | undefined
+  >
+>;
+
+/** By type and field: functions that run at the server and on the device. */
+export type Resolvers<Collections = AnyCollections> = string extends keyof Collections
+  ? AnyResolvers
+  : Collections extends Sources
+    ? TypedResolvers<Collections>
+    : never;

@@ -1,7 +1,6 @@
 /** The client: it passes each call to the session of the user who is signed in. */
 
 import { memoized } from '../../common/memoized.ts';
-import type { OptimisticFunctions } from '../../device/engine.ts';
 import { Connection } from '../connection/connection.ts';
 import { badInput, finalErrors, RequestError, temporaryErrors } from '../connection/request-error.ts';
 import { type RefusedWrite, type Status, statusOf } from '../connection/status.ts';
@@ -12,6 +11,7 @@ import { nothingSeen } from '../outbox/outbox-write.ts';
 import { memoryStorage } from '../storage/memory-storage.ts';
 import type { DeviceStorage } from '../storage/storage.ts';
 import { Absence, mayLackToken } from './absence.ts';
+import { AppResolvers, type ResolverOptions } from './app-resolvers.ts';
 import { ClientFiles } from './client-files.ts';
 import { conflictsIn } from './conflicts.ts';
 import { adoptFormerWrites } from './former-writes.ts';
@@ -39,10 +39,8 @@ interface Opened {
   readonly handBack: HandBack | undefined;
 }
 
-type Options = Omit<ClientOptions, 'sync' | 'optimistic'> & {
-  readonly sync?: readonly unknown[] | undefined;
-  readonly optimistic?: OptimisticFunctions | undefined;
-};
+type Options = Omit<ClientOptions, 'sync' | keyof ResolverOptions> &
+  ResolverOptions & { readonly sync?: readonly unknown[] | undefined };
 
 const closed = () => new RequestError(finalErrors('BAD_USER_INPUT', 'the client is closed: create another'));
 
@@ -70,7 +68,7 @@ export class DeviceClient {
   readonly #absence: Absence;
   readonly #storage: DeviceStorage;
   readonly #checked: CheckedOptions;
-  readonly #optimistic: OptimisticFunctions;
+  readonly #resolvers: AppResolvers;
   /** Loading while no session is open. */
   readonly #opening: Status;
   /** Each with what ends it in the present session. */
@@ -94,8 +92,8 @@ export class DeviceClient {
   constructor(options: Options) {
     this.#checked = checkedOptions(options);
     this.#storage = options.storage ?? memoryStorage();
-    this.#optimistic = options.optimistic ?? {};
-    this.#absence = new Absence(this.#storage, this.#optimistic);
+    this.#resolvers = new AppResolvers(options);
+    this.#absence = new Absence(this.#storage, this.#resolvers);
     const connection = new Connection(options);
     if (!connection.lastAddress?.startsWith('http'))
       throw badInput('url: give the GraphQL endpoint, such as http://127.0.0.1:4000/graphql');
@@ -338,7 +336,7 @@ export class DeviceClient {
     const formerUser = lacksToken ? await this.#absence.begin(lastSignedIn).catch(() => lastSignedIn) : undefined;
     const device = await deviceNameOf(storage, user);
     const session = new Session({
-      ...{ connection, storage, user, device, optimistic: this.#optimistic },
+      ...{ connection, storage, user, device, resolvers: this.#resolvers },
       ...this.#checked,
       rowsChanged: (changes) => files.rowsChanged(changes),
       stored: () => this.#showStored(),

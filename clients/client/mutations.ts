@@ -178,7 +178,9 @@ export class Mutations {
     const guess = waitFor === 'server' ? asPending(result) : result;
     const needsServer = waitFor === 'server' || !isCovered;
     const answered = stored.then(() => (needsServer ? this.#answerTo(write, guess, replaced !== undefined) : guess));
-    return [answered.then((answer) => withId(answer, write))];
+    const withHoles = (answer: Result) =>
+      answer === guess && trial.holes ? { ...asPending(guess), errors: trial.holes } : answer;
+    return [answered.then((answer) => withId(withHoles(answer), write))];
   }
 
   async #direct(

@@ -1,7 +1,6 @@
 /** One user's device in one tab: it wires the store, the queue, the sync and the other tabs together. */
 
 import { syncLimits } from '../../common/limits/devices.ts';
-import type { OptimisticFunctions } from '../../device/engine.ts';
 import type { RowUpdate } from '../../device/engine-types.ts';
 import type { Connection } from '../connection/connection.ts';
 import { type GraphQLAnswerError, RequestError } from '../connection/request-error.ts';
@@ -13,6 +12,7 @@ import { WriteStore } from '../outbox/write-store.ts';
 import type { DeviceStorage } from '../storage/storage.ts';
 import { StoredLoad } from '../sync/stored-load.ts';
 import { SyncReader } from '../sync/sync-reader.ts';
+import type { AppResolvers } from './app-resolvers.ts';
 import { AutoSync } from './auto-sync/auto-sync.ts';
 import type { Budget } from './auto-sync/options.ts';
 import { type CatchUpMessage, CatchUps } from './catch-ups.ts';
@@ -32,7 +32,7 @@ export interface SessionOptions {
   /** @see deviceNameOf */
   readonly device: string;
   readonly scopes: readonly ScopeName[];
-  readonly optimistic: OptimisticFunctions;
+  readonly resolvers: AppResolvers;
   readonly budget?: Budget | undefined;
   /** Another tab is deleting the user's data. */
   cleared(): void;
@@ -91,13 +91,13 @@ export class Session {
     const storage = storageOf(options.storage, user, device, signal);
     const store = new WriteStore(storage, (keys) => this.#tabs.tell({ kind: 'stored', keys }, { mustArrive: true }));
     this.#storage = storage;
-    this.shown = new ShownState(options.optimistic);
+    this.shown = new ShownState(options.resolvers);
     this.queue = new OperationQueue({
       outbox,
       store,
       user,
       status,
-      customMutations: new Set(Object.keys(options.optimistic)),
+      customMutations: new Set(options.resolvers.mutations),
       answered: () => this.#check(),
       shownVersion: () => this.shown.basedOn,
       isLeader: () => this.#tabs.isLeader,
@@ -321,10 +321,11 @@ export class Session {
       inTurn: (task) => store.inTurn(task),
       matcherOf: (scope) => this.shown.engine?.matcherOf(scope),
       changed: () => this.#check(),
-      mutations: Object.keys(this.#options.optimistic),
+      mutations: this.#options.resolvers.mutations,
       next: (batch) => store.take(batch),
       answered: async (manifest) => {
         if (manifest !== undefined) await store.takeFirstManifest(manifest);
+        if (manifest !== undefined) this.#options.resolvers.check(manifest.manifest);
         this.hasTried = true;
         this.#check();
       },

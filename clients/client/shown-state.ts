@@ -1,6 +1,6 @@
 /** V4. What a tab shows: the confirmed rows, with the operations that these do not include replayed on top. */
 import type { FormattedExecutionResult, GraphQLFormattedError } from 'graphql';
-import { Engine, type OptimisticFunctions } from '../../device/engine.ts';
+import type { Engine } from '../../device/engine.ts';
 import type { LocalAnswer, LocalRequest, QueuedOperation, RowUpdate, Uncovered } from '../../device/engine-types.ts';
 import { rowsPerStep } from '../../device/pace.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
@@ -9,6 +9,7 @@ import { nothingSeen, type OutboxWrite } from '../outbox/outbox-write.ts';
 import { inOrder } from '../outbox/write-queue.ts';
 import type { HashedManifest } from '../sync/batch.ts';
 import { inSlices } from '../sync/slices.ts';
+import type { AppResolvers } from './app-resolvers.ts';
 import type { ConfirmedCopy } from './confirmed-copy.ts';
 import { type OperationWrite, operationIn } from './operation-queue.ts';
 import { documentOf } from './requests.ts';
@@ -82,7 +83,7 @@ export class ShownState {
   /** W9. The token of the rows that are shown. */
   basedOn: string = nothingSeen;
   scopes: readonly KeyedScope[] = [];
-  readonly #optimistic: OptimisticFunctions;
+  readonly #resolvers: AppResolvers;
   readonly #attachments = new RowAttachments();
   readonly #watches = new Set<LocalWatch>();
   /** The work of the watches that have no answer yet. */
@@ -92,8 +93,8 @@ export class ShownState {
   /** Those of the version that `show` is preparing, or else the same. */
   #nextOperations = this.#operations;
 
-  constructor(optimistic: OptimisticFunctions) {
-    this.#optimistic = optimistic;
+  constructor(resolvers: AppResolvers) {
+    this.#resolvers = resolvers;
   }
 
   get operationCount(): number {
@@ -180,7 +181,7 @@ export class ShownState {
   }
 
   *#engineFor(copy: ConfirmedCopy, { manifest }: HashedManifest): Steps<Engine> {
-    const engine = new Engine(manifest, this.#optimistic);
+    const engine = this.#resolvers.engineOf(manifest);
     engine.update({ scopes: copy.scopes });
     yield* fill(engine, copy.allRows());
     yield* fill(engine, this.#attachments.all());

@@ -6,7 +6,7 @@ import type { ConflictsById, RefusedWrite, SyncStatus, UnsentOperation } from '.
 import type { Store } from '../connection/store.ts';
 import type { Files } from '../files/file-types.ts';
 import type { DeviceStorage } from '../storage/storage.ts';
-import type { AnyCollections, Optimistic, Scope } from './collection-types.ts';
+import type { AnyCollections, Optimistic, Resolvers, Scope } from './collection-types.ts';
 
 export type { UnsentOperation };
 
@@ -113,7 +113,9 @@ export interface ClientOptions<Collections = AnyCollections> extends ConnectionO
   readonly sync?: readonly Scope<Collections>[] | undefined;
   /** Keeps what the app's queries read, besides the scopes of `sync`. */
   readonly autoSync?: boolean | AutoSyncBudget | undefined;
-  /** What custom mutations do on the device. Only these and the generated mutations are queued. */
+  /** By type and field: the custom fields, queries and mutations that the device runs as the server does. */
+  readonly resolvers?: NoInfer<Resolvers<Collections>> | undefined;
+  /** A short form of `resolvers.Mutation`, for mutations whose resolver stays at the server. */
   readonly optimistic?: Optimistic<Collections> | undefined;
   /** By default, `'device'`. */
   readonly waitFor?: WaitFor | undefined;

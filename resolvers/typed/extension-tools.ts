@@ -15,6 +15,7 @@ import { withSelection } from '../live-selection.ts';
 import { RequestMemory } from '../request-memory.ts';
 import type { LiveResult, Source } from '../streams.ts';
 import { endSessionsOf } from '../viewer.ts';
+import { events } from './document-events.ts';
 import type { TypedLiveArguments, TypedQueryArguments } from './documents.ts';
 import { ResolverDocument } from './resolver-documents.ts';
 import {
@@ -26,6 +27,7 @@ import {
   shown,
   writerIn,
 } from './resolver-writer.ts';
+import { shared } from './shared-resolver.ts';
 import { liveBy } from './subscriptions.ts';
 
 /** An event of a live query, as a custom resolver sees it. */
@@ -99,4 +101,4 @@ function endSessions(context: Context, subject: string): void {
   endSessionsOf(context.asAdmin(), subject);
 }
 
-export const extensionTools = { reader, transaction, live, asAdmin, erase, endSessions };
+export const extensionTools = { shared, reader, transaction, live, events, asAdmin, erase, endSessions };

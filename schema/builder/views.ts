@@ -2,7 +2,15 @@
  * Views of one Pothos builder. All add to the same schema, and each reads names in its own way: so the code of the API
  * always says `'Order'` for the built-in type, while a custom resolver says `'Order'` for the type of its definitions.
  */
-import { type FieldMap, MutationRef, QueryRef, SubscriptionRef } from '@pothos/core';
+import {
+  BaseTypeRef,
+  type FieldMap,
+  type InterfaceParam,
+  MutationRef,
+  ObjectRef,
+  QueryRef,
+  SubscriptionRef,
+} from '@pothos/core';
 import { type ApiNames, fieldKey, nameKey } from '../../definitions/api-names.ts';
 import { genericTypes } from '../../definitions/generic-names.ts';
 import type { Root } from '../../definitions/names.ts';
@@ -26,8 +34,8 @@ const isGeneric = (type: unknown): type is string => typeof type === 'string' &&
 
 const translated = <Type>(type: Type, names: ApiNames) => (typeof type === 'string' ? names.builtIn(type) : type);
 
-/** For the types of collections: a type that is given as a string is the built-in one. */
-export function collectionsView(builder: Builder, names: ApiNames): Builder {
+/** A type that is given as a string is the built-in one. */
+function referringView(builder: Builder, names: ApiNames): Builder {
   const store = builder.configStore;
   return viewOf(builder, {
     getInputTypeRef: (type) => store.getInputTypeRef(translated(type, names)),
@@ -47,9 +55,29 @@ export function collectionsView(builder: Builder, names: ApiNames): Builder {
   });
 }
 
+const renamed = (fields: () => FieldMap, nameOf: (name: string) => string) => (): FieldMap =>
+  Object.fromEntries(Object.entries(fields()).map(([name, field]) => [nameOf(name), field]));
+
+/** V81. For collections: besides, the types and fields that they generate yield to those of custom resolvers. */
+export function collectionsView(builder: Builder, names: ApiNames): Builder {
+  const referring = referringView(builder, names);
+  const store = referring.configStore;
+  return viewOf(referring, {
+    addTypeRef(ref) {
+      ref.name = names.generated(ref.name);
+      ref.updateConfig((config) => ({ ...config, name: ref.name }));
+      store.addTypeRef(ref);
+    },
+    addFields(type, fields) {
+      const nameOf = (name: string) => (type instanceof BaseTypeRef ? names.generated(name, type.name) : name);
+      store.addFields(type, renamed(fields, nameOf));
+    },
+  });
+}
+
 /** For the generic API: besides, the types and fields that it adds yield to those of the user. */
 export function builtInView(builder: Builder, names: ApiNames): Builder {
-  const referring = collectionsView(builder, names);
+  const referring = referringView(builder, names);
   const store = referring.configStore;
   return viewOf(referring, {
     addTypeRef(ref) {
@@ -60,34 +88,48 @@ export function builtInView(builder: Builder, names: ApiNames): Builder {
     addFields(type, fields) {
       const root = rootOf(type);
       const nameOf = (name: string) => (isGeneric(type) ? names.builtInField(type, name) : names.builtIn(name, root));
-      const renamed = (): FieldMap =>
-        Object.fromEntries(Object.entries(fields()).map(([name, field]) => [nameOf(name), field]));
-      store.addFields(type, root || isGeneric(type) ? renamed : fields);
+      store.addFields(type, root || isGeneric(type) ? renamed(fields, nameOf) : fields);
     },
   });
 }
 
 /**
  * Runs the definitions' `extend` before anything else has a name.
- * @returns the keys of its types, and of its fields of root and generic types; and a function that adds these fields
+ * @param documentTypes the names of the collections' types
+ * @returns the keys of its types, and of its fields of root, generic and document types; and a function that adds the
+ * fields of the first two
  */
-export function runExtension(builder: Builder, extend: (builder: Builder) => void) {
+export function runExtension(builder: Builder, documentTypes: readonly unknown[], extend: (builder: Builder) => void) {
   const store = builder.configStore;
   const held: Parameters<Store['addFields']>[] = [];
+  const isHeld = (type: unknown) => rootOf(type) || isGeneric(type) || documentTypes.includes(type);
   extend(
     viewOf(builder, {
-      addFields: (type, fields) =>
-        rootOf(type) || isGeneric(type) ? held.push([type, fields]) : store.addFields(type, fields),
+      addFields: (type, fields) => (isHeld(type) ? held.push([type, fields]) : store.addFields(type, fields)),
     }),
   );
   const made = held.map(([type, fields]) => ({ type, fields: fields() }));
   const fieldKeys = made.flatMap(({ type, fields }) =>
-    Object.keys(fields).map((name) => (isGeneric(type) ? fieldKey(type, name) : nameKey(name, rootOf(type)))),
+    Object.keys(fields).map((name) => (typeof type === 'string' ? fieldKey(type, name) : nameKey(name, rootOf(type)))),
   );
+  const late = made.filter(({ type }) => rootOf(type) || isGeneric(type));
+  for (const one of made) if (!late.includes(one)) store.addFields(one.type, () => one.fields);
   return {
     keys: [...store.typeConfigs.keys(), ...fieldKeys],
     addHeldFields() {
-      for (const { type, fields } of made) store.addFields(type, () => fields);
+      for (const { type, fields } of late) store.addFields(type, () => fields);
     },
   };
+}
+
+/** Pothos takes the interfaces of a type where the type is made, which for a collection is not in `extend`. */
+export function addInterface(
+  builder: Builder,
+  type: string,
+  implemented: InterfaceParam<Builder['$inferSchemaTypes']>,
+) {
+  builder.configStore.onTypeConfig(type as 'Document', (_, ref) => {
+    if (!(ref instanceof ObjectRef)) throw new Error(`implement: ${type} is not an object type`);
+    ref.addInterfaces([implemented]);
+  });
 }

@@ -23,26 +23,28 @@ export function addTypedDocument(
   const { name, type, fields } = definition;
   const conflict = addConflict(builder, types.of(name).names.conflict, fieldEnum);
   const own = outputFields(builder, type, fields, types, (field) => definition.nonNull === true && hasNonNull(field));
-  types.of(name).document.implement({
+  const { document: ref } = types.of(name);
+  ref.implement({
     interfaces: ['Node'],
     description: definition.description ?? `A document of the collection \`${name}\`.`,
-    fields: (t) => ({
-      id: t.id({ description: globalIdDescription, resolve: globalId }),
-      _id: t.id({ description: 'The id in the collection; it never changes.', resolve: ({ document }) => document.id }),
-      // A collection may have a field of this name.
-      conflicts: t.field({
-        type: [conflict],
-        description: 'The fields that were written concurrently. They keep what is not shown.',
-        resolve: typedConflicts,
-      }),
-      ...exposeFields(t, own, documentField),
-      ...reverseFields(t, definition, definitions, types),
-      document: t.expose('document', {
-        type: 'Document',
-        description: 'The same document, through the generic API: conflicts, keypaths, the time of its newest value.',
-      }),
-    }),
   });
+  // V81. Only fields that are added this way yield their names.
+  builder.objectFields(ref, (t) => ({
+    id: t.id({ description: globalIdDescription, resolve: globalId }),
+    _id: t.id({ description: 'The id in the collection; it never changes.', resolve: ({ document }) => document.id }),
+    // A collection may have a field of this name.
+    conflicts: t.field({
+      type: [conflict],
+      description: 'The fields that were written concurrently. They keep what is not shown.',
+      resolve: typedConflicts,
+    }),
+    ...exposeFields(t, own, documentField),
+    ...reverseFields(t, definition, definitions, types),
+    document: t.expose('document', {
+      type: 'Document',
+      description: 'The same document, through the generic API: conflicts, keypaths, the time of its newest value.',
+    }),
+  }));
 }
 
 const addConflict = (builder: Builder, type: string, fieldEnum: FieldEnum) =>

@@ -23,6 +23,7 @@ import { Asker } from '../deciders/asker.ts';
 import { isOfAdapter } from '../operation/adapter-documents.ts';
 import { deviceOperationOf } from '../operation/device.ts';
 import { publicError } from '../operation/graphql-errors.ts';
+import { resultSecretOf } from '../operation/idempotency.ts';
 import type { Operation } from '../operation/operation-cache.ts';
 import { actsAsAdmin, isDryRun, type OperationRequest } from '../operation/request.ts';
 import type { Result } from '../operation/result.ts';
@@ -60,6 +61,7 @@ type RunRequest = Pick<
   | 'profile'
   | 'trace'
   | 'mustRemove'
+  | 'idempotencyKey'
   | 'ofPlugins'
 > & { readonly query?: string };
 
@@ -110,6 +112,7 @@ export class Runner {
         transaction &&
         new GuardedTransaction(this.#constrained(transaction), rights, principal.subject, touched, trace),
       device,
+      resultSecret: transaction && resultSecretOf(request),
       mustRemove: request.mustRemove || device !== undefined,
       ignoresCollations: request.query !== undefined && isOfAdapter(request.query),
       isDryRun: isDryRun(request),

@@ -162,7 +162,10 @@ const call = (kind: Call['kind'], field: string, args: Inputs, selection: string
 
 function typed(schema: GraphQLSchema, { name, plural, type }: CollectionDefinition, parts: Parts) {
   const { id, document, fields, filtered, sorted, changed, counted } = parts;
-  const [singular, shown] = [singularField(type), ['_id', ...selectionOf(fields)].join(' ')];
+  const names = namesOf(schema);
+  const singular = singularField(type);
+  const selected = selectionOf(fields).map((one) => one.replace(/^\w+/, (field) => names.generated(field, type)));
+  const shown = ['_id', ...selected].join(' ');
   const where = filtered
     ? { [filtered.name]: { eq: typedInput(filtered.field, filtered.value) } }
     : { _id: { eq: id } };
@@ -175,13 +178,15 @@ function typed(schema: GraphQLSchema, { name, plural, type }: CollectionDefiniti
     ...(counted && { increment: { [counted.name]: 1 } }),
   };
   const written = `${singular} { ${shown} }`;
+  const generated: typeof call = (kind, field, ...rest) =>
+    call(kind, names.generated(field, capitalised(kind)), ...rest);
   return {
-    list: call('query', plural, { where, orderBy, first: 10 }, `totalCount nodes { ${shown} }`),
-    get: call('query', singular, { id }, shown),
-    watch: call('subscription', plural, { orderBy, first: 10 }, `initial totalCount nodes { ${shown} }`),
-    create: call('mutation', namesOf(schema).derived(name).create, { [singular]: document }, written),
-    update: call('mutation', `update${type}`, { id: ownId, ...changes }, written),
-    remove: call('mutation', `remove${type}`, { id: ownId }, 'ids'),
+    list: generated('query', plural, { where, orderBy, first: 10 }, `totalCount nodes { ${shown} }`),
+    get: generated('query', singular, { id }, shown),
+    watch: generated('subscription', plural, { orderBy, first: 10 }, `initial totalCount nodes { ${shown} }`),
+    create: call('mutation', names.derived(name).create, { [singular]: document }, written),
+    update: generated('mutation', `update${type}`, { id: ownId, ...changes }, written),
+    remove: generated('mutation', `remove${type}`, { id: ownId }, 'ids'),
   };
 }
 

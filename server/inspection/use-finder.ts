@@ -13,6 +13,7 @@ import {
 } from 'graphql';
 import { isRecord } from '../../definitions/check-conditions.ts';
 import type { UseKind } from '../../resolvers/inspection.ts';
+import { namesOf } from '../../schema/app-schema.ts';
 import { fragmentsOf } from '../operation/fragments.ts';
 import type { Operation } from '../operation/operation-cache.ts';
 import type { OperationRequest } from '../operation/request.ts';
@@ -101,8 +102,9 @@ export class UseFinder {
   #inScope({ collection, where, orderBy }: Readonly<Record<string, unknown>>, found: (use: Use) => void): void {
     // The filter of any collection may follow a reference.
     const type = this.#names.typesByCollection.get(collection);
-    this.#inTyped(this.#schema.getType(`${type}Filter`), where, found);
-    this.#inTyped(this.#schema.getType(`${type}Order`), orderBy, found);
+    const names = namesOf(this.#schema);
+    this.#inTyped(this.#schema.getType(names.generated(`${type}Filter`)), where, found);
+    this.#inTyped(this.#schema.getType(names.generated(`${type}Order`)), orderBy, found);
   }
 
   #inTyped(type: GraphQLNamedType | null | undefined, value: unknown, found: (use: Use) => void, depth = 0): void {

@@ -30,6 +30,12 @@ export function idempotencyKeyOf(request: OperationRequest): IdempotencyKey | un
   };
 }
 
+/** V80. The same for each spelling of a key. @see Context.resultSecret */
+export function resultSecretOf(request: Pick<OperationRequest, 'extensions' | 'idempotencyKey'>): string | undefined {
+  const text = request.extensions?.idempotencyKey ?? request.idempotencyKey?.text;
+  return typeof text === 'string' ? (unquoted(text) ?? text) : undefined;
+}
+
 /** W30. @throws {BadUserInputError} */
 function stampOf({ extensions, idempotencySince: inHeader }: OperationRequest): number | undefined {
   const inBody = extensions?.idempotencySince ?? undefined;

@@ -119,12 +119,12 @@ describe('a trial', () => {
 });
 
 describe('an optimistic function', () => {
-  it.each<[string, OptimisticFunctions[string], number]>([
-    ['returns nothing', () => {}, 1],
-    ['returns a document of another type', (_, { get }) => [get('jobs', 'a')], 1],
-    ['reads an uncovered row', (_, { get }) => get('jobs', 'z'), 0],
-    ['writes to a closed collection', (_, { upsert }) => upsert('classifiedKeys', {}), 0],
-  ])('that %s gives null', (_, rest, hours) => {
+  it.each<[string, OptimisticFunctions[string], number, string]>([
+    ['returns nothing', () => {}, 1, 'answered'],
+    ['returns a document of another type', (_, { get }) => [get('jobs', 'a')], 1, 'uncovered'],
+    ['reads an uncovered row', (_, { get }) => get('jobs', 'z'), 0, 'uncovered'],
+    ['writes to a closed collection', (_, { upsert }) => upsert('classifiedKeys', {}), 0, 'uncovered'],
+  ])('that %s gives null offline', (_, rest, hours, kind) => {
     const engine = engineWith([red], {
       annotate(args, helpers) {
         helpers.update('jobs', 'a', { increment: { hours: 1 } });
@@ -136,7 +136,7 @@ describe('an optimistic function', () => {
     const trial = engine.attempt(mutation);
     engine.update({ operations: [mutation] });
 
-    expect(trial).toEqual({ kind: 'answered', result: { data: { annotate: null } } });
+    expect(trial).toEqual({ kind, result: { data: { annotate: null } } });
     expect(dataOf(engine, '{ job(id: "a") { hours } }')).toEqual({ job: { hours } });
   });
 

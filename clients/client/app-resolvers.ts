@@ -1,0 +1,56 @@
+/** The options `resolvers` and `optimistic`: the app's own code, which each engine of a client runs. */
+import { Engine, type OptimisticFunctions } from '../../device/engine.ts';
+import { isScalar, type PageResolvers } from '../../device/schema.ts';
+import type { Manifest } from '../../resolvers/manifest.ts';
+import { badInput } from '../connection/request-error.ts';
+
+export interface ResolverOptions {
+  readonly resolvers?: PageResolvers | undefined;
+  readonly optimistic?: OptimisticFunctions | undefined;
+}
+
+function entriesOf(value: unknown, name: string): [string, unknown][] {
+  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return Object.entries(value);
+  throw badInput(`${name}: pass an object, as in { Query: { me: (parent, args, tools) => … } }`);
+}
+
+export class AppResolvers {
+  /** The names of the custom mutations that the device queues. */
+  readonly mutations: readonly string[];
+  readonly #resolvers: PageResolvers | undefined;
+  readonly #optimistic: OptimisticFunctions;
+  /** The fields about which no warning was given. */
+  readonly #fields = new Set<readonly [type: string, field: string]>();
+
+  /** @throws {RequestError} an option is wrong */
+  constructor({ resolvers, optimistic, autoSync }: ResolverOptions & { readonly autoSync?: unknown }) {
+    for (const [type, fields = {}] of entriesOf(resolvers ?? {}, 'resolvers')) {
+      const entries = entriesOf(fields, `resolvers.${type}`);
+      for (const [field, resolver] of isScalar(fields) || type === 'Subscription' ? [] : entries) {
+        if (typeof resolver !== 'function') throw badInput(`resolvers.${type}.${field}: pass a function`);
+        this.#fields.add([type, field]);
+      }
+    }
+    this.#resolvers = resolvers ?? (autoSync ? {} : undefined);
+    this.#optimistic = optimistic ?? {};
+    this.mutations = Object.keys({ ...optimistic, ...resolvers?.Mutation });
+  }
+
+  engineOf(manifest: Manifest): Engine {
+    return new Engine(manifest, this.#optimistic, this.#resolvers);
+  }
+
+  /** Warns of each resolver that the device will not run. The user may have no right to a type that the manifest lacks. */
+  check({ types, mutations }: Manifest): void {
+    for (const entry of this.#fields) {
+      const [type, field] = entry;
+      const described = types[type];
+      if (!described || !('fields' in described) || described.shared?.[field]) continue;
+      if (type === 'Mutation' && mutations.includes(field)) continue;
+      this.#fields.delete(entry);
+      console.warn(
+        `resolvers.${type}.${field}: the server does not share this field: resolve it with shared(…) in extend`,
+      );
+    }
+  }
+}

@@ -1,0 +1,28 @@
+/** The types of shared resolvers, which follow from the definitions. docs/clients/resolvers.md */
+import type { DocumentOf, MutationTools, ResolverTools, Sources } from './extension.ts';
+
+/** As a method it also takes a function that declares narrower types. */
+type Resolver<Parent, Tools> = { resolve(parent: Parent, args: never, tools: Tools): unknown }['resolve'];
+
+type Fields<Parent, Tools> = Readonly<Record<string, Resolver<Parent, Tools>>>;
+
+/** A custom scalar, such as a `GraphQLScalarType`. */
+interface Scalar {
+  readonly serialize: (value: never) => unknown;
+  readonly parseValue?: (json: never) => unknown;
+}
+
+/**
+ * By type and field: functions that run at the server and on devices. Use it with `satisfies`, and declare the types of
+ * arguments, and of parents that are not documents.
+ */
+export type Resolvers<Collections extends Sources> = {
+  readonly [Name in keyof Collections as Collections[Name]['type']]?: Fields<
+    DocumentOf<Collections[Name]>,
+    ResolverTools<Collections>
+  >;
+} & {
+  readonly Query?: Fields<unknown, ResolverTools<Collections>>;
+  readonly Mutation?: Fields<unknown, MutationTools<Collections>>;
+  readonly [type: string]: Fields<never, ResolverTools<Collections>> | Scalar | undefined;
+};

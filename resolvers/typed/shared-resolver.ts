@@ -1,0 +1,55 @@
+/** The helper `shared`, which runs a shared resolver at the server. */
+import type { GraphQLFieldResolver } from 'graphql';
+import type { GuardedWriter } from '../../access/guarded-writer.ts';
+import { invariant } from '../../common/invariant.ts';
+import type { Context } from '../context.ts';
+import { type NewId, seeded } from '../device-operation.ts';
+import { RequestMemory } from '../request-memory.ts';
+import { shown } from './resolver-writer.ts';
+import { outlineOf, valueFrom } from './result-outline.ts';
+import { readTools, type SharedResolver, settledValue, writeTools } from './shared-tools.ts';
+
+const sharedResolvers = new WeakSet<object>();
+
+export const isSharedResolver = (resolve: unknown): boolean =>
+  typeof resolve === 'function' && sharedResolvers.has(resolve);
+
+export function shared(resolver: SharedResolver): GraphQLFieldResolver<unknown, Context> {
+  if (typeof resolver !== 'function')
+    throw new TypeError(`shared got ${typeof resolver}: pass a function, such as resolvers.Query.me`);
+  const resolve: GraphQLFieldResolver<unknown, Context> = (source, args, context, info) => {
+    const { parentType, fieldName, schema } = info;
+    const isMutation = parentType === schema.getMutationType();
+    const parent = isMutation || parentType === schema.getQueryType() ? undefined : source;
+    const run = (tools: object) => settledValue(resolver(parent, args, tools), `${parentType.name}.${fieldName}`);
+    return isMutation ? inTransaction(context, run) : run(readTools(context));
+  };
+  sharedResolvers.add(resolve);
+  return resolve;
+}
+
+/** What each run has returned, by the result of its request. An execution after the commit finds the value here. */
+const valuesByResult = new WeakMap<object, unknown>();
+
+/** V80. A request may return only documents or texts, so one request gives the documents, and a second the rest. */
+function inTransaction(context: Context, run: (tools: object) => unknown): unknown {
+  const { transaction, device, resultSecret } = context;
+  invariant(transaction !== undefined, 'a mutation has a transaction');
+  let latestText = '';
+  const write = (writer: GuardedWriter, newId: NewId) => {
+    const tools = writeTools({ ...context, reader: writer, memory: new RequestMemory() }, writer, newId);
+    const value = writer.atomically(() => run(tools));
+    const { documents, text } = outlineOf(value, resultSecret);
+    latestText = text;
+    valuesByResult.set(documents, value);
+    return documents;
+  };
+  const documents = transaction.request(seeded(device, write));
+  const [text] = transaction.request(() => [latestText] as const);
+  if (valuesByResult.has(documents)) return valuesByResult.get(documents);
+  return valueFrom(
+    text,
+    documents.map((document) => shown(document, context)),
+    resultSecret,
+  );
+}

@@ -1,0 +1,59 @@
+/** V77. What a shared resolver gets, and how it is called. The server and the device both use this file. */
+import type { Principal } from '../../access/principal.ts';
+import { handled } from '../../common/handled.ts';
+import { memoized } from '../../common/memoized.ts';
+import { millisecondsOf } from '../../replica/crdt/clock.ts';
+import { atOnce } from '../../replica/environment/turns.ts';
+import type { ValueObject } from '../../replica/values/value.ts';
+import type { NewId } from '../device-operation.ts';
+import { encodeGlobalId } from '../global-ids.ts';
+import type { SharedContext, SharedWriter } from '../shared-context.ts';
+import { countDocuments, findDocuments, getDocument, type ResolverQuery, writerIn } from './resolver-writer.ts';
+
+/** As a method it takes functions that know the types of their parents, arguments and collections. */
+export type SharedResolver = { resolve(parent: unknown, args: unknown, tools: object): unknown }['resolve'];
+
+/** These change whenever a token is renewed, and a manifest must not. */
+export const passingClaims: ReadonlySet<string | undefined> = new Set(['iat', 'exp', 'nbf', 'jti']);
+
+export const lastingClaims = memoized(
+  (claims: ValueObject): ValueObject =>
+    Object.fromEntries(Object.entries(claims).filter(([name]) => !passingClaims.has(name))),
+);
+
+/** A36. The members are getters, as a result is personal once the resolver has read one of them. */
+const sharedPrincipal = memoized((principal: Principal) => ({
+  isAdmin: principal.isAdmin,
+  get subject() {
+    return principal.subject;
+  },
+  get roles() {
+    return principal.roles;
+  },
+  get claims() {
+    return lastingClaims(principal.claims);
+  },
+}));
+
+export const readTools = (context: SharedContext) => ({
+  principal: sharedPrincipal(context.principal),
+  get: (collection: string, id?: string | null) => (id == null ? undefined : getDocument(context, collection, id)),
+  find: (collection: string, query?: ResolverQuery) => atOnce(findDocuments(context, collection, query)),
+  count: (collection: string, query?: ResolverQuery) => atOnce(countDocuments(context, collection, query)),
+  globalId: (collection: string, id: string) => encodeGlobalId({ view: 'typed', collection, id }),
+});
+
+/** @param context reads through the writer */
+export const writeTools = (context: SharedContext, writer: SharedWriter, newId: NewId) => ({
+  ...writerIn(context, writer, newId),
+  ...readTools(context),
+  now: new Date(millisecondsOf(writer.time)).toISOString(),
+});
+
+/** Checks what a resolver has returned. As in graphql-js, a returned error counts as thrown. */
+export function settledValue(value: unknown, field: string): unknown {
+  if (value instanceof Error) throw value;
+  if (!(value instanceof Promise)) return value;
+  void handled(value);
+  throw new TypeError(`the shared resolver of ${field} returned a promise: make it synchronous, as its tools are`);
+}
