@@ -10,7 +10,7 @@ import { canonicalJson } from '../../replica/values/canonical-json.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import { decodeGlobalId } from '../../resolvers/global-ids.ts';
 import { isTypedInput, type TypedInput } from '../../resolvers/typed/filters.ts';
-import { isMemberTest } from './loaded-family.ts';
+import { isMemberTest, type MemberTest } from './loaded-family.ts';
 import { familyName, type Member, type Need, needOfIds } from './needs.ts';
 
 /** The typed conditions from which the parts of filters were made. */
@@ -21,11 +21,15 @@ export interface NeededWindow {
   readonly size: number;
 }
 
+const mostWays = 3;
+
 export class Speller {
   readonly #definition: CollectionDefinition;
   readonly #conditions: TypedConditions;
+  readonly #subject: string | undefined;
 
-  constructor(definition: CollectionDefinition, conditions: TypedConditions) {
+  constructor(definition: CollectionDefinition, conditions: TypedConditions, subject: string | undefined) {
+    this.#subject = subject;
     this.#definition = definition;
     this.#conditions = conditions;
   }
@@ -41,14 +45,23 @@ export class Speller {
     return undefined;
   }
 
-  /** Undefined if no scope can have the filter, as with a search. */
-  needOf(filter: Filter | undefined, window?: NeededWindow): Need | undefined {
-    const collection = this.#definition.name;
+  /**
+   * The ways to spell a read, one for each value that could be its member, the likeliest first.
+   * @returns none if no scope can have the filter, as with a search
+   */
+  needsOf(filter: Filter | undefined, window?: NeededWindow): readonly Need[] {
     const ids = this.idsIn(filter);
-    if (ids !== undefined) return needOfIds(collection, ids);
+    if (ids !== undefined) return [needOfIds(this.#definition.name, ids)];
     const parts = this.#partsOf(filter);
-    const tests = parts.filter(isMemberTest).filter((test) => this.#memberIn(test));
-    const varied = tests.find(({ path }) => this.#targetOf(path)) ?? tests.find(({ kind }) => kind === 'eq');
+    const isVariable = (test: MemberTest) => (test.kind === 'eq' || this.#targetOf(test.path)) && this.#memberIn(test);
+    const rankOf = ({ path, value }: MemberTest) => (value === this.#subject ? 2 : Number(!this.#targetOf(path)));
+    const tests = parts.filter(isMemberTest).filter(isVariable);
+    const likeliest = tests.sort((a, b) => rankOf(a) - rankOf(b)).slice(0, mostWays);
+    return (tests.length > 0 ? likeliest : [undefined]).flatMap((test) => this.#needOf(parts, test, window) ?? []);
+  }
+
+  #needOf(parts: readonly Filter[], varied: MemberTest | undefined, window?: NeededWindow): Need | undefined {
+    const collection = this.#definition.name;
     const others = parts.filter((part) => part !== varied).map((part) => this.#typed(part));
     if (others.includes(undefined)) return undefined;
     const texts = [...new Set(others.map((other) => canonicalJson(asJson(other))))].sort();

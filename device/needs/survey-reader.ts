@@ -21,7 +21,9 @@ import { type Need, Needs, needOfIds } from './needs.ts';
 import { type NeededWindow, Speller, type TypedConditions } from './speller.ts';
 
 export class SurveyReader extends LocalReader {
-  readonly needs = new Needs();
+  readonly #needs = new Needs();
+  /** For each further read, the ways to spell its need. */
+  readonly #choices: (readonly Need[])[] = [];
   readonly #conditions: TypedConditions = new WeakMap();
   /** A row that is on the device may leave, and a generated id gets confirmed. Neither spares a need. */
   readonly #lasting: Evidence = {
@@ -36,6 +38,19 @@ export class SurveyReader extends LocalReader {
     Object.assign(this.context, { translated });
   }
 
+  /** Call it after the run. A read by two values, such as a post and a user, joins the family with more members. */
+  needs(): Needs {
+    const possible = new Needs();
+    possible.addAll(this.#needs);
+    for (const need of this.#choices.flat()) possible.add(need);
+    const countOf = ({ family }: Need) => possible.families.get(family)?.size ?? 0;
+    for (const ways of this.#choices) {
+      const [best] = [...ways].sort((a, b) => countOf(b) - countOf(a));
+      if (best !== undefined) this.#needs.add(best);
+    }
+    return this.#needs;
+  }
+
   override get(collection: string, id: string): Row | undefined {
     const slot = this.slot(collection, id);
     this.needRow(collection, id);
@@ -45,11 +60,11 @@ export class SurveyReader extends LocalReader {
 
   needRow(collection: string, id: string): void {
     const need = needOfIds(collection, [id]);
-    if (this.needs.has(need.family, id) || this.ground.api.definitions.get(collection) === undefined) return;
+    if (this.#needs.has(need.family, id) || this.ground.api.definitions.get(collection) === undefined) return;
     const { coverage } = this.ground;
     const row = this.confirmed(collection, id);
     if (row ? coverage.declaresRow(row, this) : coverage.declares(collection, hasId(id), this.#lasting)) return;
-    this.needs.add(need);
+    this.#needs.add(need);
   }
 
   override page(request: PageRequest): Steps<Page> {
@@ -59,7 +74,7 @@ export class SurveyReader extends LocalReader {
     if (this.#keepsAll(collection, filter) || isCount) return super.page(request);
     const reads = [...this.windowReads(request, cut)].filter(({ hasAllMatches }) => hasAllMatches);
     const answering = reads.findLast((read) => shortageOf(read) === 0);
-    if (answering?.edge.window.need) this.needs.add(answering.edge.window.need);
+    if (answering?.edge.window.need) this.#needs.add(answering.edge.window.need);
     if (answering) return super.page(request);
     const isNeeded = this.#need(collection, filter, windowFor(order, cut, reads));
     if (!isNeeded || this.ground.coverage.covers(collection, filter, this)) return super.page(request);
@@ -85,20 +100,20 @@ export class SurveyReader extends LocalReader {
     if (coverage.declares(collection, filter, this.#lasting)) return true;
     if (this.#spellerOf(collection).idsIn(filter) !== undefined) return false;
     const needs: readonly Need[] = coverage.derivedCover(collection, filter, this.#lasting) ?? [];
-    for (const need of needs) this.needs.add(need);
+    for (const need of needs) this.#needs.add(need);
     return needs.length > 0;
   }
 
   /** @returns false if no scope can serve the read */
   #need(collection: string, filter: Filter | undefined, window?: NeededWindow): boolean {
-    const need = this.#spellerOf(collection).needOf(filter, window);
-    if (need !== undefined) this.needs.add(need);
-    return need !== undefined;
+    const ways = this.#spellerOf(collection).needsOf(filter, window);
+    this.#choices.push(ways);
+    return ways.length > 0;
   }
 
   #spellerOf(collection: string): Speller {
     const definition = this.ground.api.definitions.get(collection) ?? this.miss(needsServer(collection));
-    return new Speller(definition, this.#conditions);
+    return new Speller(definition, this.#conditions, this.context.principal.subject);
   }
 }
 

@@ -32,7 +32,7 @@ export function surveyOf(ground: Ground, plan: Plan | undefined, documents: read
       if (error instanceof Paused) throw error;
     }
   }
-  return { needs: reader.needs, reads: reader.reads };
+  return { needs: reader.needs(), reads: reader.reads };
 }
 
 function withFirstEvent(field: PlannedField, { context }: SurveyReader): PlannedField {

@@ -89,7 +89,7 @@ export async function openChats(chatCount: number, length: number, more: Record<
   const openTab = (options: Partial<ClientOptions> = {}) => device.openTab({ autoSync: true, ...options });
   const atServer = async (text: string, variables: Variables = {}) => {
     const { data, errors } = await site.at(0).ask(text, variables, bearer(device.token ?? ''));
-    expect(errors).toBeUndefined();
+    expect(errors).toEqual([]);
     return data;
   };
   return {

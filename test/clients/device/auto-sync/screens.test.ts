@@ -62,6 +62,18 @@ it('V66: keeps the latest message of each of 500 chats in a few scopes', async (
   await expectOnDevice(restartOffline(tab).client, chatList);
 });
 
+it('V64: puts reads by two references into one scope, whichever of them varies', async () => {
+  const { openTab, expectOnDevice, stored } = await openChats(2, 5);
+  const by = (sender: number) =>
+    `p${sender}: messages(where: { chatId: { eq: "c0" }, senderId: { eq: "p${sender}" } }) { nodes { text } }`;
+  const text = `{ ${range(20).map(by).join(' ')} }`;
+  const { client } = openTab();
+  await client.preload(text);
+
+  expect((await stored()).match(/isDerived/g)).toHaveLength(1);
+  await expectOnDevice(client, text);
+});
+
 it('V65: follows what an unmounted screen comes to need, also after a restart', async () => {
   const { world, send, openTab, visit, restartOffline, expectOnDevice } = await openChats(2, 30);
   const first = openTab();
