@@ -98,8 +98,13 @@ export class Coverage {
     });
   }
 
+  /** V66. A proof takes the declared scopes, and the members of one family. */
   covers(collection: string, filter: Filter | undefined, evidence: Evidence): boolean {
-    return this.declares(collection, filter, evidence) || this.derivedCover(collection, filter, evidence) !== undefined;
+    const isEnough = (family: LoadedFamily) => {
+      const whole = family.namedIn(filter).filter((member) => !hasEdge(member, evidence));
+      return whole.length > 0 && this.declares(collection, filter, evidence, family.filterOf(whole) ?? always);
+    };
+    return this.declares(collection, filter, evidence) || this.#familiesOf(collection).some(isEnough);
   }
 
   /** Whether the declared scopes cover a read. @param besides counts as a further scope */
@@ -112,16 +117,6 @@ export class Coverage {
         passes: (test, value) => this.#passes(test, value, evidence),
       })
     );
-  }
-
-  /** V66. The members of one family that cover a read, with the declared scopes. */
-  derivedCover(collection: string, filter: Filter | undefined, evidence: Evidence): readonly Need[] | undefined {
-    for (const family of this.#familiesOf(collection)) {
-      const whole = family.namedIn(filter).filter((member) => !hasEdge(member, evidence));
-      if (whole.length > 0 && this.declares(collection, filter, evidence, family.filterOf(whole) ?? always))
-        return whole.map(({ need }) => need);
-    }
-    return undefined;
   }
 
   /** The edges before which the device has all matches of a read. Those of declared windows come first. */

@@ -5,8 +5,6 @@
 import { checkQuery } from '../../access/sight.ts';
 import { autoSyncLimits, syncLimits } from '../../common/limits/devices.ts';
 import { done, type Steps } from '../../replica/environment/turns.ts';
-import type { GroupedQuery } from '../../replica/query/aggregates/group-matches.ts';
-import type { Group } from '../../replica/query/aggregates/grouping.ts';
 import { idPath } from '../../replica/query/filters/fields.ts';
 import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { OrderField } from '../../replica/query/filters/order.ts';
@@ -63,7 +61,7 @@ export class SurveyReader extends LocalReader {
     if (this.#needs.has(need.family, id) || this.ground.api.definitions.get(collection) === undefined) return;
     const { coverage } = this.ground;
     const row = this.confirmed(collection, id);
-    if (row ? coverage.declaresRow(row, this) : coverage.declares(collection, hasId(id), this.#lasting)) return;
+    if (row ? coverage.declaresRow(row, this) : this.#isDeclared(collection, hasId(id))) return;
     this.#needs.add(need);
   }
 
@@ -71,7 +69,7 @@ export class SurveyReader extends LocalReader {
     const { collection, filter, order } = request;
     const cut = this.cutOf(request);
     const isCount = (cut.first ?? cut.last) === 0;
-    if (this.#keepsAll(collection, filter) || isCount) return super.page(request);
+    if (this.#isDeclared(collection, filter) || isCount) return super.page(request);
     const reads = [...this.windowReads(request, cut)].filter(({ hasAllMatches }) => hasAllMatches);
     const answering = reads.findLast((read) => shortageOf(read) === 0);
     if (answering?.edge.window.need) this.#needs.add(answering.edge.window.need);
@@ -85,23 +83,12 @@ export class SurveyReader extends LocalReader {
 
   override matching(collection: string, filter: Filter | undefined): Generator<readonly Row[], void, undefined> {
     checkQuery(this, { collection, filter });
-    if (!this.#keepsAll(collection, filter)) this.#need(collection, filter);
+    if (!this.#isDeclared(collection, filter)) this.#need(collection, filter);
     return super.matching(collection, filter);
   }
 
-  override groups(query: GroupedQuery): Steps<readonly Group[]> {
-    this.#keepsAll(query.collection, query.filter);
-    return super.groups(query);
-  }
-
-  /** Needs the loaded scopes that have all matches. @returns false if there are none, or if ids cost less */
-  #keepsAll(collection: string, filter: Filter | undefined): boolean {
-    const { coverage } = this.ground;
-    if (coverage.declares(collection, filter, this.#lasting)) return true;
-    if (this.#spellerOf(collection).idsIn(filter) !== undefined) return false;
-    const needs: readonly Need[] = coverage.derivedCover(collection, filter, this.#lasting) ?? [];
-    for (const need of needs) this.#needs.add(need);
-    return needs.length > 0;
+  #isDeclared(collection: string, filter: Filter | undefined): boolean {
+    return this.ground.coverage.declares(collection, filter, this.#lasting);
   }
 
   /** @returns false if no scope can serve the read */

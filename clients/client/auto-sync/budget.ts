@@ -2,7 +2,7 @@
 import { autoSyncLimits } from '../../../common/limits/devices.ts';
 import { entryOf } from '../../../device/keyed.ts';
 import { type FamilyName, type Member, type Need, Needs } from '../../../device/needs/needs.ts';
-import { groupOf, type HeldScope } from './arrangement.ts';
+import { groupOf, type HeldScope, needsMetBy } from './arrangement.ts';
 import type { Budget } from './options.ts';
 
 export interface Candidate {
@@ -64,6 +64,7 @@ export function exceedsBudget(
 /** A query that does not fit is passed over, so it pushes out no other. @param room for so many scopes */
 export function admit(all: readonly Candidate[], held: readonly HeldScope[], budget: Budget, room: number): Admission {
   const bytes = bytesOfMembers(held);
+  const met = needsMetBy(held);
   const admitted: Candidate[] = [];
   const needs = new Needs();
   const groups = new Set<string>();
@@ -72,11 +73,14 @@ export function admit(all: readonly Candidate[], held: readonly HeldScope[], bud
     const cost = Object.assign(new Cost(), total);
     const added = new Set<string>();
     cost.bytes += candidate.bytes;
-    candidate.needs.each((family, member, size) => {
+    candidate.needs.each((family, member, least) => {
+      // A window keeps the size that it has grown to.
+      const grown = (needed: number) => Math.max(needed, met.sizeOf(family, member) ?? 0);
+      const size = grown(least);
       const former = needs.sizeOf(family, member);
-      if (former !== undefined && former >= size) return;
+      if (former !== undefined && grown(former) >= size) return;
       if (former === undefined) cost.bytes += bytes.get(family)?.get(member) ?? 0;
-      else cost.addMembers(-1, former);
+      else cost.addMembers(-1, grown(former));
       cost.addMembers(1, size);
       if (!groups.has(groupOf({ family, size }))) added.add(groupOf({ family, size }));
     });
