@@ -47,8 +47,8 @@ import type { Api, LocalDefinition } from './api.ts';
 import { liveStates } from './events.ts';
 import { LocalReader } from './reader.ts';
 import { needsServer } from './results.ts';
-import { rowOf } from './row.ts';
-import { mapMembers } from './schema.ts';
+import { isPending, rowOf } from './row.ts';
+import { mapMembers, marksPending } from './schema.ts';
 
 /** As a method it takes functions of any parent and arguments: the schema says which they get. */
 export type Resolver = {
@@ -148,7 +148,10 @@ const fieldBindings = <Parent extends { readonly document: StoredDocument }>(
       : { [name]: shownAs(field), [idField(name)]: (parent: Parent) => shownText(read(parent, key)) };
   });
 
-function documentBindings({ fields, referencedBy = [] }: LocalDefinition, { definitions }: Api): Bindings {
+function documentBindings(
+  { type, fields, referencedBy = [] }: LocalDefinition,
+  { definitions, manifest }: Api,
+): Bindings {
   const variant = members('type', 'value', 'replica', 'writtenAt');
   const reverse = referencedBy.flatMap(({ name, collection, path }): [string, Resolver][] => {
     const other = definitions.get(collection);
@@ -161,6 +164,9 @@ function documentBindings({ fields, referencedBy = [] }: LocalDefinition, { defi
   return {
     id: globalId,
     _id: ({ document }: TypedDocument) => document.id,
+    ...(marksPending(manifest.types[type]) && {
+      _pending: ({ document }: TypedDocument) => isPending(rowOf(document)),
+    }),
     conflicts: [
       ({ document }: TypedDocument) => rowOf(document).conflicts?.filter(({ field }) => fieldAt(fields, field)) ?? [],
       { ...members('field', 'path'), ...objects({ shown: variant, retained: variant }) },

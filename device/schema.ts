@@ -55,6 +55,12 @@ function customScalar(name: string, given: unknown): GraphQLScalarType {
   return new GraphQLScalarType({ name, serialize, parseValue, parseLiteral, extensions: { isOfPage: true } });
 }
 
+/** V95. Whether the device gives a type the field `_pending`. A manifest names only an app's own field of that name. */
+export function marksPending(type: ManifestType | undefined): boolean {
+  if (type === undefined || !('fields' in type) || type.is !== 'node') return false;
+  return type.fields._pending === undefined && !type.serverOnly?.includes('_pending');
+}
+
 export function schemaOf(manifest: Manifest, resolvers?: PageResolvers): GraphQLSchema {
   const types = new Map<string, GraphQLNamedType>(specifiedScalarTypes.map((type) => [type.name, type]));
   const objectType = (name: string) => assertObjectType(types.get(name));
@@ -98,7 +104,8 @@ export function schemaOf(manifest: Manifest, resolvers?: PageResolvers): GraphQL
         fields: () => mapMembers(type.inputs, inputOf),
       });
     const shared = mapMembers(type.shared ?? {}, ({ output }) => output);
-    const fields = () => mapMembers({ ...type.fields, ...shared }, outputOf);
+    const mark = marksPending(type) && { _pending: 'Boolean!' };
+    const fields = () => mapMembers({ ...type.fields, ...shared, ...mark }, outputOf);
     if (type.is === 'interface') return new GraphQLInterfaceType({ name, fields });
     const implied = type.is === 'node' || type.is === 'attachment' ? [manifest.names.Node] : [];
     const interfaces = () => implied.concat(type.interfaces ?? []).map((one) => assertInterfaceType(types.get(one)));

@@ -1,23 +1,19 @@
 /** Gives each generated mutation with a payload the argument `clientMutationId`, which the payload repeats. */
 import {
   type GraphQLField,
-  type GraphQLFieldConfigMap,
-  GraphQLObjectType,
+  type GraphQLObjectType,
   type GraphQLSchema,
   GraphQLString,
   getNullableType,
   isObjectType,
 } from 'graphql';
 import { isCustomField } from './extension.ts';
+import { fieldsOf } from './graphql-versions.ts';
 
 const name = 'clientMutationId';
 
 /** Each call of a resolver makes a payload of its own. */
 const idsByPayload = new WeakMap<object, string>();
-
-/** In graphql-js 17, fields and arguments are instances of classes that only a type constructs. */
-const fieldsOf = (typeName: string, fields: GraphQLFieldConfigMap<object, unknown>) =>
-  Object.values(new GraphQLObjectType({ name: typeName, fields }).getFields());
 
 /** A collection or a custom resolver that has taken the name keeps it. */
 export function addClientMutationIds(schema: GraphQLSchema): void {

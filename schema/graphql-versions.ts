@@ -33,6 +33,10 @@ export function defaultOf({ type, defaultValue, default: given }: InputMember): 
   return given.literal ? constantValue(given.literal, type) : graphql.coerceInputValue(given.value, type);
 }
 
+/** In 17, fields and arguments are instances of classes that only a type constructs. */
+export const fieldsOf = (typeName: string, fields: graphql.GraphQLFieldConfigMap<object, unknown>) =>
+  Object.values(new graphql.GraphQLObjectType({ name: typeName, fields }).getFields());
+
 const place = String.raw`((?:\.\w+|\[\d+\])+)`;
 
 /** @returns the place of an invalid value that a message names, such as `[0].increment.by`; empty for the variable */

@@ -28,6 +28,7 @@ import {
   serverOnlyType,
 } from '../resolvers/manifest.ts';
 import { scalars } from '../resolvers/scalars.ts';
+import { isPendingField } from './collections/pending.ts';
 import { hasSharedResolvers, isCustomField, sharingOf } from './extension.ts';
 import { defaultOf } from './graphql-versions.ts';
 
@@ -141,7 +142,8 @@ class TypeList {
   }
 
   #object(type: GraphQLObjectType): ManifestType {
-    const all = Object.values(type.getFields());
+    // V95. The device adds that field itself.
+    const all = Object.values(type.getFields()).filter((field) => !isPendingField(field));
     if (type.name === this.#names.builtIn('Attachment')) {
       const serverOnly = all.map(({ name }) => name).filter((name) => !recordFields.includes(name));
       return {

@@ -11,6 +11,7 @@ import { type Builder, checkRegistered, createBuilder } from './builder/builder.
 import { addInterface, builtInView, collectionsView, runExtension } from './builder/views.ts';
 import { addClientMutationIds } from './client-mutation-ids.ts';
 import { addCollection } from './collections/collection.ts';
+import { addPendingFields } from './collections/pending.ts';
 import { SharedTypes } from './collections/shared-types.ts';
 import { addDeviceOperations } from './device-operations.ts';
 import { prepareCustomFields } from './extension.ts';
@@ -58,6 +59,7 @@ export function buildSchema(definitions: Definitions, issueToken = withoutServer
   const schema = extend === undefined ? withoutExtension(definitions) : extendedBy(extend, definitions, issueToken);
   schema.description = description;
   addClientMutationIds(schema);
+  addPendingFields(schema, definitions);
   addDeviceOperations(schema);
   profileFields(schema);
   paceLists(schema);

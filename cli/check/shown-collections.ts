@@ -107,12 +107,18 @@ function* fieldsOf(
     const { name } = field;
     const named = getNamedType(field.type);
     const isConflicts = name === 'conflicts' && isObjectType(named) && 'retained' in named.getFields();
-    const isGeneral = above === '' && (['id', '_id', 'document'].includes(name) || isConflicts);
+    const isMark = name === '_pending' && !isStored(schema, type, name);
+    const isGeneral = above === '' && (['id', '_id', 'document'].includes(name) || isConflicts || isMark);
     if (isGeneral || idsOfReferences.has(name)) continue;
     yield [`${above}${name}`, shownField(schema, type, field)];
     if (isObjectType(named) && named.name === nestedType(type.name, name) && !isNode(named))
       yield* fieldsOf(schema, named, `${above}${name}.`);
   }
+}
+
+function isStored(schema: GraphQLSchema, type: GraphQLObjectType, name: string): boolean {
+  const stored = schema.getType(`${type.name}Field`);
+  return isEnumType(stored) && stored.getValue(name) != null;
 }
 
 function shownField(

@@ -100,7 +100,7 @@ class Boundary extends Component<{ readonly name: string; readonly children?: Re
 }
 
 /** The views render no elements, so React needs only this much of a document. */
-function container(): Element {
+export function container(): Element {
   Object.assign(globalThis, { HTMLIFrameElement: class {} });
   const ownerDocument = { addEventListener() {} };
   return { nodeType: 1, tagName: 'MAIN', ownerDocument, addEventListener() {} } as unknown as Element;

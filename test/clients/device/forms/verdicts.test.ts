@@ -5,8 +5,8 @@ import { optionsIn } from '../../../../clients/libraries/context.ts';
 import { openWorld } from '../../../world/present.ts';
 import { World } from '../../../world/world.ts';
 import { addPhoto, app, crewSite, imagesAt, newCrew, photoOf } from '../files/crew.ts';
+import { openField, shownBy, write } from '../lines/field.ts';
 import { codeOf } from '../shop.ts';
-import { openField, shownBy, write } from './field.ts';
 
 const forbidden = 'mutation { createNote(note: { _id: "f", job: "cellar" }) { note { _id } } }';
 const waiting = { waitFor: 'server' } as const;
