@@ -1,7 +1,7 @@
 /** Online, the device client shows the same or newer data and the same errors. Offline, it shows at least as much. */
 import type { Frame, Row } from './app.ts';
 import type { Scene } from './run.ts';
-import { pinnedRank, type Repertoire, type Shape, type Write } from './story.ts';
+import { pageRows, pinnedRank, type Repertoire, type Shape, type Write } from './story.ts';
 
 const textOf = (rows: readonly Row[]) => rows.map(({ rank, votes }) => `${rank}:${votes}`).join(' ');
 const framesOf = ({ early, late }: Scene, view: string) => [...(early.get(view) ?? []), ...(late.get(view) ?? [])];
@@ -25,12 +25,19 @@ function shows({ rows }: Frame, { action, rank }: Write, { known }: Scene): bool
 function* faultsOnTheWay(view: string, plain: Scene, ours: Scene): Iterable<string> {
   const { step, known } = ours;
   const frames = framesOf(ours, view);
+  // A vote that fails may show until it has failed.
+  const failedRank = step.kind === 'own' && ours.refusal !== undefined ? step.rank : undefined;
   for (const { rows = [] } of frames) {
     if (new Set(rows.map(({ rank }) => rank)).size < rows.length) yield 'shows a row twice';
-    if (rows.some(({ rank, votes }) => votes > (known.get(rank) ?? votes))) yield 'counts a vote twice';
+    if (rows.some(({ rank, votes }) => votes > (known.get(rank) ?? votes) + Number(rank === failedRank)))
+      yield 'counts a vote twice';
   }
   const plainFrames = framesOf(plain, view);
   if (plainFrames.every(({ rows }) => rows) && frames.some(({ rows }) => !rows)) yield 'is blank for a moment';
+  const texts = new Set(frames.flatMap(({ rows }) => (rows ? textOf(rows.slice(0, pageRows)) : [])));
+  const plainTexts = new Set(plainFrames.flatMap(({ rows }) => (rows ? textOf(rows.slice(0, pageRows)) : [])));
+  const isFresh = ours.isOnline && step.kind === 'mount' && step.view === view && step.policy === 'network-only';
+  if (isFresh && texts.size > plainTexts.size) yield 'begins with old data';
   if (step.kind !== 'own') return;
   const showsEarly = (scene: Scene) => shows(scene.early.get(view)?.at(-1) ?? {}, step, ours);
   const isInSight = step.action === 'spam' || shows(lastOf(ours, view), step, ours);
@@ -52,7 +59,8 @@ function* faultsAtRest(view: string, shape: Shape | undefined, plain: Scene, our
     return;
   }
   const remaining = theirs.rows?.filter(({ rank }) => ours.known.has(rank)) ?? [];
-  if (rows.length < remaining.length) yield 'has fewer rows';
+  const displaced = shape === 'pages' ? (ours.displacedByView.get(view) ?? 0) : 0;
+  if (rows.length + displaced < remaining.length) yield 'has fewer rows';
   for (const { rank, votes, loud } of remaining) {
     const row = rows.find((row) => row.rank === rank);
     if (row && (row.votes < votes || (loud && !row.loud))) yield `has less of the row ${rank}`;

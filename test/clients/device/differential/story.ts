@@ -21,6 +21,8 @@ export interface Repertoire {
   readonly policies: readonly string[];
 }
 
+export const pageRows = 3;
+
 export const firstRanks = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
 
 /** No story removes this message. */
@@ -93,4 +95,27 @@ export function drawStory(seed: number, { shapesByView, policies }: Repertoire, 
   return isOnline ? steps : [...steps, { kind: 'heal' }];
 }
 
-export const describeStep = (step: Step): string => Object.values(step).join(' ');
+export const describeStep = (step: Step): string => Object.values(step).join(' ').trim();
+
+/** Reads steps as a failed test prints them. */
+export function storyOf(text: string): Step[] {
+  return text.split(/,\s+/).map((step) => {
+    const [kind, subject, detail] = step.split(' ');
+    const isWrite = kind === 'own' || kind === 'other';
+    return (
+      isWrite ? { kind, action: subject, rank: Number(detail) } : { kind, view: subject, policy: detail }
+    ) as Step;
+  });
+}
+
+/** Rows come and go in and between the pages of a view. */
+export const pagingStory = (view: string, policy: string): Step[] =>
+  storyOf(`mount ${view} ${policy}, more ${view}, other add 11, own add 12, other remove 8, own vote 9, more ${view},
+    other add 13, other add 14, own remove 7, own spam 15, unmount ${view}, other vote 9, mount ${view} ${policy},
+    more ${view}, other add 16, cut, own add 17, more ${view}, heal, refetch ${view}, more ${view}, other add 18`);
+
+/** Views come back from the library's cache, online and offline. */
+export const returningStory = (policy: string): Step[] =>
+  storyOf(`mount list ${policy}, mount loud ${policy}, unmount list, other add 11, mount list ${policy}, other vote 9,
+    own add 12, own cheer 9, own spam 13, unmount list, other vote 12, mount list network-only, unmount loud, cut,
+    mount loud ${policy}, mount one ${policy}, own vote 9, own add 14, other remove 8, heal, other vote 9`);
