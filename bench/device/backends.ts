@@ -7,9 +7,8 @@ import { SignJWT } from 'jose';
 import { freePort } from '../../test/servers/free-port.ts';
 import type { Tideline } from '../app/tideline.ts';
 import type { Programs, Servers } from '../crowd/zero/servers.ts';
-import type { rowsOf } from './rows.ts';
 
-type Rows = ReturnType<typeof rowsOf>;
+type Rows = Readonly<Record<string, () => readonly Readonly<Record<string, string>>[]>>;
 
 export interface Backend {
   readonly port: number;
@@ -38,7 +37,14 @@ export async function tidelineBackend(server: Tideline, rows: Rows): Promise<Bac
   };
 }
 
-export async function zeroBackend(servers: Servers, { node, postgres }: Programs, rows: Rows): Promise<Backend> {
+const listsApp = { server: 'app/device/server.ts', indexes: ['issues (workspace, _id)'] };
+
+export async function zeroBackend(
+  servers: Servers,
+  { node, postgres }: Programs,
+  rows: Rows,
+  app = listsApp,
+): Promise<Backend> {
   const [databasePort, port] = [await freePort(), await freePort()];
   const databaseUrl = `postgres://postgres@127.0.0.1:${databasePort}/postgres`;
   const sql = (text: string, signal?: AbortSignal) => {
@@ -55,10 +61,9 @@ export async function zeroBackend(servers: Servers, { node, postgres }: Programs
     const lines = all.map((row) => `${Object.values(row).join('\t')}\n`);
     await sql(`create table ${name} (${columns}, primary key (_id)); copy ${name} from stdin;\n${lines.join('')}`);
   }
-  await sql(
-    'create unique index on memberships (workspace, "user"); create index on issues (workspace, _id); vacuum analyze',
-  );
-  await servers.startZero(node, port, databaseUrl, 'app/device/server.ts');
+  for (const index of app.indexes) await sql(`create index on ${index}`);
+  await sql('create unique index on memberships (workspace, "user"); vacuum analyze');
+  await servers.startZero(node, port, databaseUrl, app.server);
   const secret = Buffer.from('only for measurements, 32 characters');
   return {
     port,

@@ -5,6 +5,8 @@
  * field-app.ts, with `--photos N` and `--documents N`.
  * The parts `load`, `lines`, `returns` and `tasks` measure the sync beside the former release, whose name is `release`.
  * They run once, at the largest size of `--rows`; `lines` always has 3,000 rows.
+ * The part `screens` measures `autoSync` with `--documents N` issues and `--navigations N`. Its names are `client`, `server`
+ * and `zero`. `--data FOLDER` keeps the imported issues for the next run.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -22,6 +24,7 @@ import { serveBundle } from './bundle.ts';
 import { measureFieldApp } from './field-app.ts';
 import { memberOf, rowsOf } from './rows.ts';
 import { edits, type Figures, figureNames, measure, queueSeconds } from './run.ts';
+import { measureScreens } from './screens/screens.ts';
 import { load } from './sync/load.ts';
 import { runPart } from './sync/part.ts';
 import { returns } from './sync/returns.ts';
@@ -37,13 +40,15 @@ const { values: options } = parseArgs({
     part: { type: 'string' },
     photos: { type: 'string', default: '200' },
     documents: { type: 'string', default: '1000000' },
+    navigations: { type: 'string', default: '500' },
+    data: { type: 'string' },
   },
 });
 const isChosen = (name: string) => options.only?.split(',').includes(name) ?? true;
 const [sizes, runs, limitSeconds] = [options.rows.split(',').map(Number), Number(options.runs), Number(options.limit)];
 if (!sizes.every((size) => size >= 8_000)) throw new RangeError('--rows must be at least 8000, to fill all lists');
 const syncParts = { load, lines, returns, tasks };
-const parts = ['lists', 'field', ...Object.keys(syncParts)];
+const parts = ['lists', 'field', 'screens', ...Object.keys(syncParts)];
 if (![undefined, ...parts].includes(options.part)) throw new RangeError(`--part must be one of ${parts.join(', ')}`);
 const defaultParts = options.only === undefined ? parts : ['lists'];
 const chosenParts = options.part === undefined ? defaultParts : [options.part];
@@ -136,6 +141,13 @@ try {
   }
   if (chosenParts.includes('field'))
     publish('A field app', await measureFieldApp(folder, Number(options.photos), Number(options.documents)));
+  if (chosenParts.includes('screens')) {
+    const counts = { issues: Number(options.documents), navigations: Number(options.navigations), runs };
+    publish(
+      'Screens that sync themselves',
+      await measureScreens({ ...counts, folder: options.data ?? folder, isChosen }),
+    );
+  }
   for (const [name, part] of Object.entries(syncParts))
     if (chosenParts.includes(name)) await runPart(part, name === 'lines' ? 3_000 : Math.max(...sizes), isChosen);
 } finally {
