@@ -40,6 +40,7 @@ export class ClientFiles implements Files {
 
   /** @param files those of the user who is signed in now; undefined while nobody's are open */
   follow(files: UserFiles | undefined): void {
+    if (files === this.#files) return;
     this.#leave();
     this.#files = files;
     this.#leave = files?.subscribe((id) => this.#changed([id])) ?? (() => {});

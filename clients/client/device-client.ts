@@ -16,28 +16,19 @@ import { ClientFiles } from './client-files.ts';
 import { conflictsIn } from './conflicts.ts';
 import { adoptFormerWrites } from './former-writes.ts';
 import { runFreshQuery, runFreshWatch } from './fresh-reads.ts';
-import { HandBack } from './hand-back.ts';
+import { LaterParts } from './later-parts.ts';
 import { likelyUser } from './likely-user.ts';
-import { LostList, noLostRows } from './lost/lost-list.ts';
+import { noLostRows } from './lost/lost-store.ts';
 import { Mutations } from './mutations.ts';
 import { evict, preload } from './offline-calls.ts';
+import { closeSession, type Opened, syncOnce } from './opened-session.ts';
 import { type CheckedOptions, checkedOptions } from './options.ts';
 import type { Watch } from './reads.ts';
 import { type ClientRequest, failure, requestOf, resultFrom } from './requests.ts';
 import { checkedName, nameOf, withoutFiles } from './scopes.ts';
 import { Session } from './session.ts';
-import { SessionFiles } from './session-files.ts';
 import type { ClientOptions, ClientStatus, OperationOptions, RefusedOperation, Result, WatchOptions } from './types.ts';
 import { clearUser, deviceNameOf } from './user-storage.ts';
-
-interface Opened {
-  readonly session: Session;
-  readonly mutations: Mutations;
-  readonly files: SessionFiles;
-  readonly lost: LostList;
-  /** Undefined in a session without a token. */
-  readonly handBack: HandBack | undefined;
-}
 
 type Options = Omit<ClientOptions, 'sync' | keyof ResolverOptions> &
   ResolverOptions & { readonly sync?: readonly unknown[] | undefined };
@@ -57,13 +48,15 @@ const mostReads = 3;
 
 const isOperation = (write: RefusedWrite): write is RefusedOperation => 'retry' in write;
 
+const userFilesOf = async ({ later }: Opened) => (await later.get()).files.userFiles;
+
 export class DeviceClient {
   readonly connection: Connection;
   readonly status: WritableStore<ClientStatus>;
   readonly conflicts = new WritableStore(conflictsIn(undefined));
   readonly files = new ClientFiles(
-    async () => (await this.#present()).files.userFiles,
-    (read) => this.#read(({ files }) => read(files.userFiles)),
+    async () => await userFilesOf(await this.#present()),
+    (read) => this.#read((opened) => userFilesOf(opened).then(read)),
   );
   readonly #absence: Absence;
   readonly #storage: DeviceStorage;
@@ -79,7 +72,7 @@ export class DeviceClient {
   #opened: Promise<Opened | undefined> = Promise.resolve(undefined);
   /** Undefined while the user's session opens. */
   #session: Session | undefined;
-  #lost: LostList | undefined;
+  #later: LaterParts | undefined;
   /** Keeps calls in their order while they learn who is signed in. */
   #line: Promise<unknown> = Promise.resolve();
   #userKnown = () => {};
@@ -183,21 +176,7 @@ export class DeviceClient {
   };
 
   readonly synced = async (): Promise<void> => {
-    for (;;) {
-      const { session, mutations, files, lost, handBack } = await this.#onceKnown();
-      const isEmpty = () => !session.store.findPending();
-      files.userFiles.hurry();
-      await mutations.settled();
-      await handBack?.settled();
-      await session.catchUps.run(undefined);
-      if (!isEmpty() && (await session.until(() => isEmpty() || session.refusal !== undefined)))
-        await session.catchUps.run(undefined);
-      if (session.refusal) throw session.refusal;
-      await session.autoSync?.settled();
-      await lost.settled();
-      if (!files.userFiles.isIdle) await files.idle();
-      else if (!session.signal.aborted && isEmpty()) return void (await files.userFiles.settled());
-    }
+    while (!(await syncOnce(await this.#onceKnown())));
   };
 
   readonly basedOn = (): string => this.#session?.shown.basedOn ?? nothingSeen;
@@ -221,7 +200,7 @@ export class DeviceClient {
     this.#stopWatches();
     if (isCleared) this.#emptyWatches();
     if (isCleared) this.files.follow(undefined);
-    this.#lost = undefined;
+    this.#later = undefined;
     this.#showStored();
     this.#watches.clear();
     this.#userKnown();
@@ -247,7 +226,7 @@ export class DeviceClient {
     this.#line = this.#line.then(() => kept);
     await kept;
     // The user may be back already.
-    (await this.#opened)?.handBack?.takeFailed();
+    (await this.#opened)?.later.present?.handBack?.takeFailed();
     return result;
   }
 
@@ -310,7 +289,7 @@ export class DeviceClient {
     this.#stopWatches();
     this.#opening.set({ loading: { loaded: 0 } });
     this.#session?.status.close();
-    this.#session = this.#lost = undefined;
+    this.#session = this.#later = undefined;
     this.#showStored();
     this.files.follow(undefined);
     const opened: Promise<Opened | undefined> = this.#opened.then(async (former) => {
@@ -319,9 +298,8 @@ export class DeviceClient {
       const next = await this.#open(user, lastSignedIn);
       if (this.#opened !== opened) return next;
       this.#session = next.session;
-      this.#lost = next.lost;
+      this.#later = next.later;
       this.#showStored();
-      this.files.follow(next.files.userFiles);
       this.#opening.set({ loading: undefined, error: undefined });
       for (const watch of [...this.#watches.keys()]) this.#start(watch);
       return next;
@@ -338,7 +316,7 @@ export class DeviceClient {
     const session = new Session({
       ...{ connection, storage, user, device, resolvers: this.#resolvers },
       ...this.#checked,
-      rowsChanged: (changes) => files.rowsChanged(changes),
+      rowsChanged: (changes) => later.present?.files.rowsChanged(changes),
       stored: () => this.#showStored(),
       // The next call opens an empty store.
       cleared: () => {
@@ -347,19 +325,19 @@ export class DeviceClient {
         this.#emptyWatches();
       },
     });
-    const files: SessionFiles = new SessionFiles(session, storage, device, this.#checked.fileCacheBytes);
-    const mutations = new Mutations(session, files, formerUser, this.#checked.waitFor);
-    const lost = new LostList(session, files.operations, device);
-    await files.load();
-    await session.open();
-    const handBack = user === nobody ? undefined : new HandBack(session, files.userFiles.store, storage, this.#absence);
-    return { session, mutations, files, lost, handBack };
+    const { fileCacheBytes } = this.#checked;
+    const later: LaterParts = new LaterParts(session, { storage, device, fileCacheBytes, absence: this.#absence });
+    const mutations = new Mutations(session, later, formerUser, this.#checked.waitFor);
+    await session.open(() => later.open());
+    return { session, mutations, later };
   }
 
   #showStored(): void {
     this.conflicts.set(conflictsIn(this.#closing ? undefined : this.#session?.shown));
     const lastSyncedAt = this.#session?.store.copy.syncedAt;
-    const lost = this.#lost?.entries ?? noLostRows;
+    const parts = this.#later?.present;
+    if (parts) this.files.follow(parts.files.userFiles);
+    const lost = parts?.lost.entries ?? noLostRows;
     const status = this.status.get();
     if (lastSyncedAt !== status.lastSyncedAt || lost !== status.lost)
       this.status.set({ ...status, lastSyncedAt, lost });
@@ -387,10 +365,3 @@ export class DeviceClient {
 }
 
 const ignore = (): void => {};
-
-async function closeSession(opened: Opened | undefined, isCleared: boolean): Promise<void> {
-  await opened?.mutations.settled();
-  await opened?.session.close(isCleared);
-  await opened?.handBack?.settled();
-  await opened?.files.userFiles.closed();
-}

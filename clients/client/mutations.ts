@@ -16,6 +16,7 @@ import { inOrder } from '../outbox/write-queue.ts';
 import type { WriteChanges } from '../outbox/write-store.ts';
 import { Cancellations, receiptOfCancelled } from './cancellations.ts';
 import { withoutErased } from './erased-operation.ts';
+import type { LaterParts } from './later-parts.ts';
 import { fileIdsOf, operationIn } from './operation-queue.ts';
 import { overdueCode } from './overdue.ts';
 import { type ClientRequest, checkedWaitFor, failure, requestOf, resultFrom } from './requests.ts';
@@ -29,7 +30,6 @@ import {
   whileOnline,
 } from './server-operations.ts';
 import type { Session } from './session.ts';
-import type { SessionFiles } from './session-files.ts';
 import { neverSynced, withSchemaHint } from './shown-state.ts';
 import type { OperationOptions, RefusedOperation, Result, WaitFor } from './types.ts';
 import { descriptionOf, UnsentOperations } from './unsent-operations.ts';
@@ -84,7 +84,7 @@ interface Making extends Pick<OperationOptions, 'basedOn' | 'onShown' | 'waitFor
 
 export class Mutations {
   readonly #session: Session;
-  readonly #files: SessionFiles;
+  readonly #later: LaterParts;
   readonly #status: Status;
   readonly #formerUser: User | undefined;
   readonly #waitFor: WaitFor | undefined;
@@ -97,10 +97,10 @@ export class Mutations {
   #line: Promise<unknown> = Promise.resolve();
 
   /** @param formerUser see `OutboxWrite` */
-  constructor(session: Session, files: SessionFiles, formerUser: User | undefined, waitFor: WaitFor | undefined) {
+  constructor(session: Session, later: LaterParts, formerUser: User | undefined, waitFor: WaitFor | undefined) {
     const { store } = session.queue;
     this.#session = session;
-    this.#files = files;
+    this.#later = later;
     this.#formerUser = formerUser;
     this.#waitFor = waitFor;
     this.#status = session.status.part();
@@ -130,8 +130,8 @@ export class Mutations {
     const session = this.#session;
     const { shown, queue, store } = session;
     if (shown.engine === undefined) await whileOnline(session, () => shown.engine !== undefined || session.hasTried);
-    const { operations } = this.#files;
-    const files = await operations.recordsFor(request.body);
+    const sessionFiles = await this.#later.filesFor(request.body);
+    const files = await sessionFiles?.operations.recordsFor(request.body);
     if (replaced && !this.#refused.has(replaced.key))
       throw badInput('retry: this entry is retried or dismissed already');
     const seed = replaced ? operationIn(replaced).extensions.device.seed : newKey();
@@ -142,9 +142,9 @@ export class Mutations {
     if (trial === undefined || trial.kind === 'direct') {
       // Only the tab that sends can hold later mutations back.
       await session.lead();
-      const added = this.#files.ownAmong(Object.keys(files ?? {}));
+      const added = sessionFiles?.ownAmong(Object.keys(files ?? {})) ?? [];
       const direct = () => this.#direct(request, trial, added, replaced);
-      return [added.length > 0 ? this.#files.uploaded(added).then(direct) : direct()];
+      return [sessionFiles && added.length > 0 ? sessionFiles.uploaded(added).then(direct) : direct()];
     }
     const [local, isCovered] = [resultFrom('device', trial.result), trial.kind === 'answered'];
     // Of rows outside the scopes, the user has seen what the server showed up to now.
@@ -161,7 +161,7 @@ export class Mutations {
       { ...body, extensions: { ...body.extensions, device: { seed, matched: trial.matched, rows } } },
       seen,
       order,
-      files || operations.hasAny ? { files, footprint: shown.engine?.footprintOf(operation) } : {},
+      files || this.#later.hasUnsentFiles ? { files, footprint: shown.engine?.footprintOf(operation) } : {},
     );
     const named = () => shown.engine?.namedBy(operation) ?? [];
     const formerUser = this.#formerUser;
@@ -205,7 +205,7 @@ export class Mutations {
       return resultFrom('device', { errors: errors.map((error) => ({ ...error, message: error.message + doubt })) });
     }
     if (token === undefined) return result;
-    if (!result.errors) for (const id of added) this.#files.operations.attached(id);
+    if (!result.errors) for (const id of added) this.#later.present?.files.operations.attached(id);
     if (replaced) await queue.outbox.dismiss(replaced.key);
     await this.#shown(token);
     return result;

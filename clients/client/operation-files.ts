@@ -44,11 +44,6 @@ export class OperationFiles implements Uploads {
     files.subscribe((id) => files.cache.named.has(id) && this.#fileChanged(id));
   }
 
-  /** Whether a new operation may have to tell what it touches. */
-  get hasAny(): boolean {
-    return this.#writes.size > 0;
-  }
-
   /** The records of the files that a request names, as far as the device knows them. Refused uploads begin anew. */
   async recordsFor(body: object): Promise<Readonly<Record<string, RecordFields>> | undefined> {
     const [{ store, cache }, records] = [this.#files, new Map<string, RecordFields>()];

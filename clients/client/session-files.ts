@@ -17,6 +17,8 @@ export class SessionFiles {
   readonly operations: OperationFiles;
   readonly #session: Session;
   #scopeKeys = '';
+  /** Until then, a sweep would take the files of rows for unused. */
+  #isOpen = false;
 
   constructor(session: Session, storage: DeviceStorage, name: string, cacheBytes: number) {
     const { connection, user, status, queue, shown } = session;
@@ -26,15 +28,16 @@ export class SessionFiles {
     this.userFiles = new UserFiles({
       ...{ connection, user, signal, status, name, cacheBytes },
       storage: storageOf(storage, user, name, signal),
-      isLeader: queue.isReady,
+      isLeader: () => this.#isOpen && queue.isReady(),
       token: () => shown.basedOn || undefined,
     });
     this.operations = new OperationFiles(queue, this.userFiles);
   }
 
-  /** Call it before the session opens, so that no operation leaves without its files. */
-  async load(): Promise<void> {
+  async open(): Promise<void> {
     await this.userFiles.store.load().catch(() => undefined);
+    this.rowsChanged(this.#session.shown.attachments);
+    this.#isOpen = true;
     void this.#follow();
   }
 

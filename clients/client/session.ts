@@ -10,18 +10,16 @@ import type { User } from '../connection/users.ts';
 import { Outbox } from '../outbox/outbox.ts';
 import { WriteStore } from '../outbox/write-store.ts';
 import type { DeviceStorage } from '../storage/storage.ts';
-import { StoredLoad } from '../sync/stored-load.ts';
-import { SyncReader } from '../sync/sync-reader.ts';
+import type { SyncReader } from '../sync/sync-reader.ts';
 import type { AppResolvers } from './app-resolvers.ts';
 import { AutoSync } from './auto-sync/auto-sync.ts';
 import type { Budget } from './auto-sync/options.ts';
 import { type CatchUpMessage, CatchUps } from './catch-ups.ts';
 import { DeviceStore } from './device-store.ts';
-import { Inclusions } from './inclusions.ts';
+import type { OpenReader } from './open-reader.ts';
 import { OperationQueue } from './operation-queue.ts';
 import { type KeyedScope, nameOf, type ScopeName, WantedScopes, type WindowSizes, withoutFiles } from './scopes.ts';
 import { ShownState } from './shown-state.ts';
-import { startSyncTimers } from './sync-timers.ts';
 import { TabLead } from './tab-lead.ts';
 import { storageOf } from './user-storage.ts';
 
@@ -69,6 +67,8 @@ export class Session {
   readonly #tabs: TabLead<TabMessage>;
   readonly #waiters = new Set<() => void>();
   readonly #storage: DeviceStorage;
+  #openReader: OpenReader | undefined;
+  #chunkError: RequestError | undefined;
   /** Undefined in a tab that follows. */
   #reader: SyncReader | undefined;
   /** Ends the subscription by which a tab that follows knows whether it is connected. */
@@ -153,7 +153,7 @@ export class Session {
   /** Why a scope, or the whole sync, is refused. */
   get refusal(): RequestError | undefined {
     const [error] = this.#scopes.refused.values();
-    return error ?? this.#reader?.error;
+    return error ?? this.#chunkError ?? this.#reader?.error;
   }
 
   /** The loaded scopes whose attachments are wanted. */
@@ -163,7 +163,7 @@ export class Session {
   }
 
   /** Resolves once the stored state is shown. */
-  async open(): Promise<void> {
+  async open(beforeLead: () => Promise<void>): Promise<void> {
     const { queue, signal, connection } = this;
     const { outbox } = queue;
     this.status.set({ loading: { loaded: 0 } });
@@ -180,7 +180,7 @@ export class Session {
       this.#check();
     });
     signal.addEventListener('abort', leave);
-    startSyncTimers(this.store, () => this.#reader, signal);
+    await beforeLead();
     void this.#tabs.claim();
   }
 
@@ -196,6 +196,18 @@ export class Session {
     this.#following?.abort();
     this.#check();
     await Promise.all([this.store.settled(), this.queue.store.saved(), reader?.settled()]);
+  }
+
+  startSync(openReader: OpenReader): void {
+    this.#openReader = openReader;
+    this.#chunkError = undefined;
+    this.#playRole();
+  }
+
+  cannotSync(error: RequestError): void {
+    this.#chunkError ??= error;
+    this.hasTried = true;
+    void this.followScopes();
   }
 
   async lead(): Promise<void> {
@@ -278,11 +290,11 @@ export class Session {
   /** Call it in a task. */
   #playRole(): void {
     if (this.signal.aborted) return;
-    if (this.#tabs.isLeader) {
+    if (this.#tabs.isLeader && this.#openReader) {
       this.#following?.abort();
       this.#following = undefined;
       if (this.#reader === undefined) this.autoSync?.lead();
-      this.#reader ??= this.#newReader();
+      this.#reader ??= this.#newReader(this.#openReader);
       // A failed read must not cost the device the rows of its added scopes.
       for (const scope of this.#scopes.isLoaded ? [] : this.store.copy.scopes)
         if (!scope.isDerived) this.#scopes.assume(nameOf(scope));
@@ -294,9 +306,9 @@ export class Session {
       this.#following = new AbortController();
       void this.catchUps.probe(undefined, () => undefined, this.#following.signal);
     }
-    const isLoading = !this.#tabs.isDecided || (!this.#tabs.isLeader && this.store.copy.token === undefined);
+    const isLoading = !this.#tabs.isDecided || (!this.#reader && this.store.copy.token === undefined);
     const told = this.#tabs.isLeader ? undefined : this.#loading;
-    const [error] = this.#scopes.refused.values();
+    const [error = this.#chunkError] = this.#scopes.refused.values();
     this.status.set({ error, loading: told ?? (isLoading ? { loaded: 0 } : undefined) });
     this.queue.outbox.wake();
     this.#tellRows([]);
@@ -309,27 +321,16 @@ export class Session {
     guarded(() => this.#options.rowsChanged?.(changes));
   }
 
-  #newReader(): SyncReader {
-    const { connection, user, status, store, queue } = this;
-    const reader = new SyncReader({
-      connection,
-      user,
-      status,
-      copy: store.copy,
-      inclusions: new Inclusions(queue),
-      storedLoad: new StoredLoad(this.#storage, this.#tabs.entry),
-      inTurn: (task) => store.inTurn(task),
-      matcherOf: (scope) => this.shown.engine?.matcherOf(scope),
+  #newReader(open: OpenReader): SyncReader {
+    const reader = open(this.#storage, this.#tabs.entry, {
       changed: () => this.#check(),
       mutations: this.#options.resolvers.mutations,
-      next: (batch) => store.take(batch),
       answered: async (manifest) => {
-        if (manifest !== undefined) await store.takeFirstManifest(manifest);
+        if (manifest !== undefined) await this.store.takeFirstManifest(manifest);
         if (manifest !== undefined) this.#options.resolvers.check(manifest.manifest);
         this.hasTried = true;
         this.#check();
       },
-      mostDerivedRows: this.autoSync?.mostRows,
       refused: (name, error) => {
         if (JSON.parse(name).isDerived) return this.autoSync?.refuse(name, error);
         this.#tabs.tell({ kind: 'refused', name, errors: error.errors });

@@ -97,6 +97,11 @@ export class ShownState {
     this.#resolvers = resolvers;
   }
 
+  /** The records of all attachments that confirmed rows name. */
+  get attachments(): readonly RowUpdate[] {
+    return [...this.#attachments.all()];
+  }
+
   get operationCount(): number {
     return this.#operations.size;
   }

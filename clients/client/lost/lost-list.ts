@@ -13,7 +13,7 @@ import { idOf } from '../../sync/row-changes.ts';
 import type { OperationFiles } from '../operation-files.ts';
 import type { Session } from '../session.ts';
 import type { LostRows } from '../types.ts';
-import type { LostStore } from './lost-store.ts';
+import { type LostStore, noLostRows } from './lost-store.ts';
 import { type FormerRow, judgedPages, type Page, sampleOf } from './pages.ts';
 
 /** A firewall, a proxy or the server may refuse a request for what its rows contain. */
@@ -21,11 +21,9 @@ const isAboutContent = (error: unknown): boolean =>
   error instanceof BlockedError ||
   (error instanceof RequestError && ['PAYLOAD_TOO_LARGE', 'BAD_USER_INPUT'].includes(error.code));
 
-export const noLostRows: readonly LostRows[] = [];
-
 export class LostList {
   /** Changes only in a task of the session's store. */
-  entries = noLostRows;
+  entries: readonly LostRows[] = noLostRows;
   readonly #session: Session;
   readonly #store: LostStore;
   readonly #files: OperationFiles;
@@ -34,7 +32,7 @@ export class LostList {
   /** Undefined unless the server is being asked. */
   #judging: Promise<void> | undefined;
 
-  /** Call it before the session opens, so that no lost file is swept. @param name the same in all tabs of the store */
+  /** Call it before the files open, so that no lost file is swept. @param name the same in all tabs of the store */
   constructor(session: Session, files: OperationFiles, name: string) {
     const { store, connection } = session;
     // Node warns of more than ten listeners on one signal.
@@ -47,6 +45,7 @@ export class LostList {
       this.#show();
       if (session.queue.isReady()) void this.#judge();
     });
+    this.#show();
     inRounds(connection, (round) => this.#checkAgain(round), signal);
   }
 

@@ -23,6 +23,8 @@ const rowsAtOnce = 256;
 /** By collection, the rows of a lost history. */
 type Formers = ReadonlyMap<string, { readonly token: string; readonly rowsById: Map<string, SyncRow> }>;
 
+export const noLostRows: readonly never[] = [];
+
 export class LostStore {
   /** By their keys in the storage. */
   readonly pages = new WritableStore<ReadonlyMap<string, Page>>(new Map());

@@ -1,0 +1,62 @@
+/**
+ * V98. The code that a device does not need to read and write its stored documents. Bundlers put it into a chunk of its
+ *      own. The sync is part of it, so a page that has synced has all its code.
+ */
+import { nobody } from '../connection/users.ts';
+import type { DeviceStorage } from '../storage/storage.ts';
+import { StoredLoad } from '../sync/stored-load.ts';
+import { SyncReader } from '../sync/sync-reader.ts';
+import type { Absence } from './absence.ts';
+import { HandBack } from './hand-back.ts';
+import { Inclusions } from './inclusions.ts';
+import { LostList } from './lost/lost-list.ts';
+import type { OpenReader } from './open-reader.ts';
+import type { Session } from './session.ts';
+import { SessionFiles } from './session-files.ts';
+import { startSyncTimers } from './sync-timers.ts';
+
+export { adoptReleased } from '../tanstack-db/released-writes.ts';
+
+export interface PartsOptions {
+  readonly storage: DeviceStorage;
+  readonly absence: Absence;
+  /** @see deviceNameOf */
+  readonly device: string;
+  readonly fileCacheBytes: number;
+}
+
+export interface Parts {
+  readonly files: SessionFiles;
+  readonly lost: LostList;
+  /** Undefined in a session without a token. */
+  readonly handBack: HandBack | undefined;
+}
+
+/** Call it in a task of the session's store, so that no row changes meanwhile. */
+export async function openParts(session: Session, options: PartsOptions): Promise<Parts> {
+  const { storage, absence, device, fileCacheBytes } = options;
+  const files = new SessionFiles(session, storage, device, fileCacheBytes);
+  const lost = new LostList(session, files.operations, device);
+  await files.open();
+  const handBack = session.user === nobody ? undefined : new HandBack(session, files.userFiles.store, storage, absence);
+  startSyncTimers(session.store, () => session.reader, session.signal);
+  session.startSync(readerFor(session));
+  return { files, lost, handBack };
+}
+
+function readerFor({ connection, user, status, store, queue, shown, autoSync }: Session): OpenReader {
+  return (storage, leader, options) =>
+    new SyncReader({
+      connection,
+      user,
+      status,
+      copy: store.copy,
+      inclusions: new Inclusions(queue),
+      storedLoad: new StoredLoad(storage, leader),
+      inTurn: (task) => store.inTurn(task),
+      matcherOf: (scope) => shown.engine?.matcherOf(scope),
+      next: (batch) => store.take(batch),
+      mostDerivedRows: autoSync?.mostRows,
+      ...options,
+    });
+}
