@@ -5,6 +5,7 @@ import type { Steps } from '../replica/environment/turns.ts';
 import type { NamedRows } from '../resolvers/device-operation.ts';
 import type { SyncRow } from '../resolvers/sync/rows.ts';
 import type { RecordFields } from '../uploads/records/attachments.ts';
+import type { KeptValue, ServerValues } from './values/server-values.ts';
 
 export type Variables = Readonly<Record<string, unknown>>;
 
@@ -13,6 +14,12 @@ export interface LocalRequest {
   readonly document: DocumentNode;
   readonly operationName?: string | undefined;
   readonly variables: Variables;
+  /** V83. For the holes of a query. */
+  readonly values?: ServerValues | undefined;
+  /** V88. Whether the rows on the device fill the other holes. */
+  readonly partial?: boolean | undefined;
+  /** Whether the answer lists the values that it has used. */
+  readonly keepsValues?: boolean;
 }
 
 /** A scope of which the device has all rows. */
@@ -77,12 +84,24 @@ export interface EngineUpdate {
   readonly operations?: readonly QueuedOperation[];
 }
 
+/** V83. What the device can make of a query with holes. */
+export interface Merged {
+  /** Its `extensions` have the marks `stale` and `partial`. It has no `data` if each root field is an error. */
+  readonly result: FormattedExecutionResult;
+  /** Names the holes that are errors. */
+  readonly unfilled: readonly string[];
+  readonly kept: readonly KeptValue[];
+}
+
 /** The device cannot answer. `offline` stands in if the server cannot either: `NOT_SYNCED`, or a short page (V17). */
 export interface Uncovered {
   readonly kind: 'uncovered';
   readonly offline: FormattedExecutionResult;
   /** Given if only rows beyond the edges of windows were missed. */
   readonly growths?: readonly Growth[];
+  /** This member and the next are given for a query that has run to its end. */
+  readonly merged?: Merged | undefined;
+  readonly reasons?: readonly string[];
 }
 
 export type LocalAnswer = { readonly kind: 'answered'; readonly result: FormattedExecutionResult } | Uncovered;

@@ -140,6 +140,10 @@ export class Engine implements LocalEngine {
     }
   }
 
+  hasConfirmed({ collection, id }: IdRead): boolean {
+    return Boolean(this.#store.confirmed(collection, id));
+  }
+
   /** V71. */
   rowsOfOutbox(): readonly IdRead[] {
     return this.#store.rowsOfOutbox();
@@ -164,7 +168,7 @@ export class Engine implements LocalEngine {
 
   query(request: LocalRequest): LocalAnswer {
     this.#store.sweep(this.#watches.reads());
-    return new Watch(this.#planOf(request)).answer(this.#ground);
+    return new Watch(this.#planOf(request), request).answer(this.#ground);
   }
 
   attempt(operation: QueuedOperation): Trial {

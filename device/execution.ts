@@ -55,10 +55,10 @@ export class Execution {
   onDocument: ((id: string, data: unknown) => void) | undefined;
   /** If set, a field that throws NotSyncedError is noted here, and the run goes on. */
   holes: Hole[] | undefined;
+  protected readonly errors: GraphQLFormattedError[] = [];
+  protected readonly path: (string | number)[] = [];
   readonly #reader: LocalReader;
   readonly #memory: Memory | undefined;
-  readonly #errors: GraphQLFormattedError[] = [];
-  readonly #path: (string | number)[] = [];
   #within: TypedDocument | undefined;
 
   constructor(reader: LocalReader, memory?: Memory) {
@@ -68,17 +68,17 @@ export class Execution {
 
   /** @throws {NotSyncedError} and other errors, if a value does not fit its type */
   run(fields: Fields): FormattedExecutionResult {
-    const data = this.#object(fields, undefined);
-    return this.#errors.length === 0 ? { data } : { data, errors: this.#errors };
+    const data = this.object(fields, undefined);
+    return this.errors.length === 0 ? { data } : { data, errors: this.errors };
   }
 
   /** Null if a required field has failed. */
-  #object(fields: Fields, parent: unknown): Data | null {
+  protected object(fields: Fields, parent: unknown): Data | null {
     const data: Data = {};
     for (const field of fields) {
-      this.#path.push(field.key);
-      const value = this.#field(field, parent);
-      this.#path.pop();
+      this.path.push(field.key);
+      const value = this.field(field, parent);
+      this.path.pop();
       if (value === null && field.shape.isRequired) return null;
       data[field.key] = value ?? null;
     }
@@ -86,18 +86,21 @@ export class Execution {
   }
 
   /** Undefined for a hole. */
-  #field(field: PlannedField, parent: unknown): unknown {
+  protected field(field: PlannedField, parent: unknown): unknown {
     try {
       return this.#complete(field.shape, field.resolve(parent, field.args, this.#reader.context, field.info));
     } catch (error) {
-      if (this.holes && error instanceof NotSyncedError) {
-        this.holes.push({ path: [...this.#path], within: this.#within, reason: error });
-        return undefined;
-      }
+      if (this.holes && error instanceof NotSyncedError) return this.missed(field, parent, error);
       if (!isRefusal(error)) throw error;
-      this.#errors.push(errorAt(error, field, [...this.#path]));
+      this.errors.push(errorAt(error, field, [...this.path]));
       return null;
     }
+  }
+
+  /** @returns what stands in for a field that the device cannot answer */
+  protected missed(_field: PlannedField, _parent: unknown, reason: NotSyncedError): unknown {
+    this.holes?.push({ path: [...this.path], within: this.#within, reason });
+    return undefined;
   }
 
   #complete(shape: Shape | undefined, value: unknown): unknown {
@@ -115,13 +118,13 @@ export class Execution {
         return this.#complete(shape.types.get(typedOf(value)?.definition.type ?? Object(value).__typename), value);
       case 'object':
         invariant(typeof value === 'object', 'a value fits its type');
-        return this.#object(shape.fields, value);
+        return this.object(shape.fields, value);
       case 'document': {
         const typed = typedOf(value);
         invariant(typed?.definition.type === shape.name, 'a value fits its type');
         const outer = this.#within;
         this.#within = typed;
-        const data = this.#document(shape.fields, typed);
+        const data = this.document(shape.fields, typed);
         this.#within = outer;
         if (outer === undefined) this.onDocument?.(typed.document.id, data);
         return data;
@@ -133,30 +136,30 @@ export class Execution {
     invariant(Array.isArray(values), 'a value fits its type');
     const items: unknown[] = [];
     for (const value of values) {
-      this.#path.push(items.length);
+      this.path.push(items.length);
       const item = this.#complete(shape, value);
-      this.#path.pop();
+      this.path.pop();
       if (item === null && shape.isRequired) return null;
       items.push(item);
     }
     return items;
   }
 
-  #document(fields: Fields, typed: TypedDocument): Data | null {
-    if (this.#memory === undefined) return this.#object(fields, typed);
+  protected document(fields: Fields, typed: TypedDocument): Data | null {
+    if (this.#memory === undefined) return this.object(fields, typed);
     const made = entryOf(this.#memory, fields, () => new WeakMap());
     const [known, outer] = [made.get(typed.document), this.#reader.reads];
     if (known && (known.reads ?? outer).round === outer.round) {
       if (known.reads) outer.parts.push(known.reads);
       return known.data;
     }
-    const [reads, { length }] = [new Reads(outer.round), this.#errors];
+    const [reads, { length }] = [new Reads(outer.round), this.errors];
     const shortages = this.#reader.shortages?.length;
     this.#reader.reads = reads;
     const holes = this.holes?.length;
     try {
-      const data = this.#object(fields, typed);
-      const isWhole = this.#errors.length === length && this.#reader.shortages?.length === shortages;
+      const data = this.object(fields, typed);
+      const isWhole = this.errors.length === length && this.#reader.shortages?.length === shortages;
       if (isWhole && this.holes?.length === holes)
         made.set(typed.document, { data, reads: reads.isEmpty ? undefined : reads });
       return data;

@@ -1,5 +1,6 @@
 /** An operation with its variables, as a tree of the fields to resolve. */
 import {
+  assertObjectType,
   type FieldNode,
   type FormattedExecutionResult,
   type GraphQLError,
@@ -25,6 +26,7 @@ import { withOwnMembers } from '../resolvers/inherited-names.ts';
 import { type Info, isSkipped } from '../resolvers/selection.ts';
 import { type Resolver, resolvers } from './bindings.ts';
 import type { LocalRequest, Variables } from './engine-types.ts';
+import { entryOf } from './keyed.ts';
 import { NotSyncedError, needsServer, plainError } from './results.ts';
 
 export interface SelectedField {
@@ -95,6 +97,7 @@ export class Plan {
   readonly #scope: Omit<Info, 'fieldNodes'>;
   /** The variables of types that only the server knows. */
   readonly #foreignVariables: readonly string[];
+  readonly #withinValues = new Map<object, Map<string, readonly PlannedField[] | undefined>>();
 
   constructor(
     schema: GraphQLSchema,
@@ -119,6 +122,18 @@ export class Plan {
     } catch (error) {
       return this.#leftToServer(key, name, info, error);
     }
+  }
+
+  /** V85. What some nodes select of a document in a server's value; undefined if the device cannot tell. */
+  fieldsOf(typeName: string, nodes: readonly FieldNode[]): readonly PlannedField[] | undefined {
+    const byType = entryOf(this.#withinValues, nodes, () => new Map());
+    if (!byType.has(typeName)) {
+      const type = assertObjectType(this.#schema.getType(typeName));
+      const info = { ...this.#scope, fieldNodes: nodes };
+      const { shape } = this.planned({ key: typeName, name: typeName, type, args: {}, info, resolve: () => undefined });
+      byType.set(typeName, 'fields' in shape ? shape.fields : undefined);
+    }
+    return byType.get(typeName);
   }
 
   #leftToServer(key: string, name: string, info: Info, error: unknown): PlannedField {

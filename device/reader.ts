@@ -51,6 +51,8 @@ export interface Shortage {
   readonly error: NotSyncedError;
   /** Whether the result serves offline, as a page does that begins right and tells that more follows. */
   isTold?: boolean;
+  /** Whether it is a page that begins right. */
+  isShort?: boolean;
 }
 
 export class LocalReader implements SharedReader, Evidence {
@@ -98,7 +100,7 @@ export class LocalReader implements SharedReader, Evidence {
     const { collection, filter, order } = request;
     const cut = this.cutOf(request);
     if (!this.ground.coverage.covers(collection, filter, this)) return done(this.#pageInWindow(request, cut));
-    return done(this.#view(collection, SortedView, filter, order).page(cut));
+    return done(this.view(collection, SortedView, filter, order).page(cut));
   }
 
   *matching(collection: string, filter: Filter | undefined): Generator<readonly Row[], void, undefined> {
@@ -111,7 +113,7 @@ export class LocalReader implements SharedReader, Evidence {
     checkRead(this, collection, readPaths(grouping));
     checkQuery(this, { collection, filter });
     this.cover(collection, filter);
-    return done(this.#view(collection, GroupedView, filter, grouping).groups());
+    return done(this.view(collection, GroupedView, filter, grouping).groups());
   }
 
   /** The server has applied the read rules to the rows. */
@@ -142,7 +144,7 @@ export class LocalReader implements SharedReader, Evidence {
 
   /** The matches that the device has, by id. */
   present(collection: string, filter: Filter | undefined): readonly Row[] {
-    return this.#view(collection, SortedView, filter, []).all();
+    return this.view(collection, SortedView, filter, []).all();
   }
 
   cover(collection: string, filter: Filter | undefined): void {
@@ -170,7 +172,7 @@ export class LocalReader implements SharedReader, Evidence {
     const { collection, filter, order } = request;
     let page: Page | undefined;
     for (const edge of this.ground.coverage.edgesFor(request, this)) {
-      page ??= this.#view(collection, SortedView, filter, order).page(cut);
+      page ??= this.view(collection, SortedView, filter, order).page(cut);
       const hasEdge = this.slot(collection, edge.id) !== undefined;
       yield { edge, cut, page, hasEdge, hasAllMatches: edge.window.isWithin(filter) };
     }
@@ -202,14 +204,15 @@ export class LocalReader implements SharedReader, Evidence {
     const short = shortPage(least.read, miss, () => {
       shortage.isTold = true;
     });
+    shortage.isShort = short !== undefined;
     if (short) return short;
     // Any row shows whether the selection needs the server anyway.
     const { documents } =
-      page.documents.length > 0 ? page : this.#view(collection, SortedView, filter, order).page(firstRow);
+      page.documents.length > 0 ? page : this.view(collection, SortedView, filter, order).page(firstRow);
     return { ...page, documents, totalCount: () => miss() };
   }
 
-  #view<Kind extends View, Detail>(
+  protected view<Kind extends View, Detail>(
     collection: string,
     kind: ViewClass<Kind, Detail>,
     filter: Filter | undefined,

@@ -1,19 +1,31 @@
 /** V13. A query or a subscription that runs again when what it has read changes. */
 import type { FormattedExecutionResult } from 'graphql';
 import { selectedFields } from '../resolvers/selection.ts';
-import type { LocalAnswer } from './engine-types.ts';
+import type { LocalAnswer, LocalRequest, Uncovered } from './engine-types.ts';
 import { editLists, type LiveEvent, LiveState } from './events.ts';
 import { Execution, errorAt, isRefusal, type Memory } from './execution.ts';
 import { entryOf } from './keyed.ts';
 import { Paused } from './pace.ts';
 import { Plan, type PlannedField } from './plan.ts';
-import { type Ground, LocalReader } from './reader.ts';
+import type { Ground, LocalReader, Shortage } from './reader.ts';
 import { type Changes, Reads } from './reads.ts';
 import { needsServer, notSynced, sameJson, uncovered } from './results.ts';
+import { QueryExecution } from './values/query-execution.ts';
+import { QueryReader } from './values/query-reader.ts';
+import { Selection } from './values/selection.ts';
+
+/** V17, V19. The answer of a run that has lacked only rows beyond the edges of windows. */
+function shortAnswer(result: FormattedExecutionResult, shortages: readonly Shortage[]): Uncovered {
+  const growths = shortages.flatMap(({ growth }) => growth ?? []);
+  const isTold = shortages.every((one) => one.isTold);
+  return { ...uncovered(isTold ? result : notSynced(shortages[0]?.error)), ...(growths.length > 0 && { growths }) };
+}
 
 export class Watch {
   reads = new Reads();
   readonly #plan: Plan | FormattedExecutionResult;
+  readonly #request: LocalRequest;
+  readonly #selection: Selection;
   readonly #memory: Memory = new Map();
   #fields: readonly PlannedField[] | undefined;
   #round = 0;
@@ -22,7 +34,9 @@ export class Watch {
   /** What the next event of a subscription is the difference from, and by id what that shows of each document. */
   #former: { readonly state: LiveState; readonly shown: ReadonlyMap<string, unknown> } | undefined;
 
-  constructor(plan: Plan | FormattedExecutionResult) {
+  constructor(plan: Plan | FormattedExecutionResult, request: LocalRequest) {
+    this.#request = request;
+    this.#selection = Selection.of(request.document, request.operationName);
     this.#plan = plan;
   }
 
@@ -44,27 +58,22 @@ export class Watch {
   answer(ground: Ground): LocalAnswer {
     const plan = this.#plan;
     if (!(plan instanceof Plan)) return uncovered(plan);
-    const reader = new LocalReader(ground);
+    const reader = new QueryReader(ground);
     this.reads = new Reads(this.#round);
     reader.reads = this.reads;
-    reader.shortages = [];
     const answer = this.#run(plan, reader);
-    const [shortage] = reader.shortages;
-    if (shortage === undefined || answer.kind === 'uncovered') return answer;
+    if (reader.shortages.length === 0 || answer.kind === 'uncovered') return answer;
     this.#former = undefined;
-    const growths = reader.shortages.flatMap(({ growth }) => growth ?? []);
-    const isTold = reader.shortages.every((one) => one.isTold);
-    return { ...uncovered(isTold ? answer.result : notSynced(shortage.error)), ...(growths.length > 0 && { growths }) };
+    return shortAnswer(answer.result, reader.shortages);
   }
 
-  #run(plan: Plan, reader: LocalReader): LocalAnswer {
+  #run(plan: Plan, reader: QueryReader): LocalAnswer {
     try {
       if (plan.root === 'Mutation') throw needsServer('a watched mutation');
       this.#fields ??= plan.fields.map((field) => plan.planned(field));
-      if (plan.serverOnly[0]) throw plan.serverOnly[0];
       const [field] = this.#fields;
       if (plan.root === 'Subscription' && field) return this.#event(field, reader);
-      return { kind: 'answered', result: new Execution(reader, this.#memory).run(this.#fields) };
+      return this.#query(plan, this.#fields, reader);
     } catch (error) {
       const field = this.#fields?.[0];
       this.#former = undefined;
@@ -73,6 +82,21 @@ export class Watch {
         return { kind: 'answered', result: { errors: [errorAt(error, field, [field.key])] } };
       return uncovered(notSynced(error));
     }
+  }
+
+  #query(plan: Plan, fields: readonly PlannedField[], reader: QueryReader): LocalAnswer {
+    const selection = this.#selection;
+    const execution = new QueryExecution(reader, { request: this.#request, plan, selection, memory: this.#memory });
+    const result = execution.run(fields);
+    const { holes, shortages } = execution;
+    if (holes.length + plan.serverOnly.length === 0) return { kind: 'answered', result };
+    const short = new Set(shortages.map(({ error }) => error));
+    const miss = plan.serverOnly[0] ?? holes.find(({ reason }) => !short.has(reason))?.reason;
+    // The holes at one place differ only in their ids.
+    const reasonsByPlace = new Map(holes.map(({ path, reason }) => [selection.at(path), reason]));
+    const reasons = new Set([...plan.serverOnly, ...reasonsByPlace.values()].map(({ message }) => message));
+    const answer = miss ? uncovered(notSynced(miss)) : shortAnswer(result, shortages);
+    return { ...answer, merged: execution.merged(result, fields), reasons: [...reasons] };
   }
 
   #event(field: PlannedField, reader: LocalReader): LocalAnswer {

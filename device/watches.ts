@@ -69,7 +69,7 @@ export class Watches {
   /** Under another manifest, each watch begins anew. */
   moveTo(source: WatchSource): void {
     if (source.ground().api !== this.#source.ground().api)
-      for (const entry of this.#entries) entry.watch = new Watch(source.planOf(entry.request));
+      for (const entry of this.#entries) entry.watch = new Watch(source.planOf(entry.request), entry.request);
     this.#source = source;
     const changes = new Changes();
     changes.touchAll();
@@ -77,7 +77,7 @@ export class Watches {
   }
 
   #add(request: LocalRequest, listener: Entry['listener']): Entry {
-    const entry = { request, listener, watch: new Watch(this.#source.planOf(request)), hasAnswered: false };
+    const entry = { request, listener, watch: new Watch(this.#source.planOf(request), request), hasAnswered: false };
     this.#entries.add(entry);
     return entry;
   }

@@ -82,6 +82,8 @@ export interface Manifest {
   readonly isUnlimited: boolean;
   /** V31. Whether the site keeps a history, and `undo` takes an alias. */
   readonly canUndo?: true;
+  /** The collections of which no rule lets the user read a document. Left out if there are none. */
+  readonly unreadable?: readonly string[];
   /** With `roles`, all that outlast a token. Otherwise only those that `onCreate` and `onWrite` take. */
   readonly claims: Json;
   /** Given if the schema has shared resolvers. */

@@ -1,6 +1,7 @@
 /** V14. The manifest of a user's device: the part of the schema and of the definitions that the user may know. */
 import type { GraphQLSchema } from 'graphql';
 import { LRUCache } from 'lru-cache';
+import { nothing } from '../access/judgement.ts';
 import type { Principal } from '../access/principal.ts';
 import type { Rights } from '../access/rights.ts';
 import { isGranted } from '../access/rule-list.ts';
@@ -44,6 +45,7 @@ const partsOf = memoized((_: GraphQLSchema) => new LRUCache<string, SharedPart>(
 export function manifestOf(options: ManifestOptions): { readonly manifest: Manifest; readonly hash: string } {
   const { principal, rights } = options;
   const { members, claims, hash } = sharedPart(options);
+  const unreadable = members.collections.map(({ name }) => name).filter((name) => rights.visible(name) === nothing);
   const own = {
     subject: principal.subject ?? null,
     isAdmin: principal.isAdmin,
@@ -52,6 +54,7 @@ export function manifestOf(options: ManifestOptions): { readonly manifest: Manif
       ? { claims: jsonFromValue(lastingClaims(principal.claims)), roles: principal.roles }
       : { claims: claimsAt(principal.claims, claims) }),
     ...(options.definitions.history && { canUndo: true as const }),
+    ...(unreadable.length > 0 && { unreadable }),
   };
   return { manifest: { ...members, ...own }, hash: sha256Hex(hash + JSON.stringify(own)).slice(0, 32) };
 }

@@ -15,7 +15,6 @@ import { AppResolvers, type ResolverOptions } from './app-resolvers.ts';
 import { ClientFiles } from './client-files.ts';
 import { conflictsIn } from './conflicts.ts';
 import { adoptFormerWrites } from './former-writes.ts';
-import { runFreshQuery, runFreshWatch } from './fresh-reads.ts';
 import { LaterParts } from './later-parts.ts';
 import { likelyUser } from './likely-user.ts';
 import { noLostRows } from './lost/lost-store.ts';
@@ -23,6 +22,8 @@ import { Mutations } from './mutations.ts';
 import { evict, preload } from './offline-calls.ts';
 import { closeSession, type Opened, syncOnce } from './opened-session.ts';
 import { type CheckedOptions, checkedOptions } from './options.ts';
+import type { Inspection } from './queries/inspection.ts';
+import { Queries } from './queries/queries.ts';
 import type { Watch } from './reads.ts';
 import { type ClientRequest, failure, requestOf, resultFrom } from './requests.ts';
 import { checkedName, nameOf, withoutFiles } from './scopes.ts';
@@ -72,6 +73,7 @@ export class DeviceClient {
   #opened: Promise<Opened | undefined> = Promise.resolve(undefined);
   /** Undefined while the user's session opens. */
   #session: Session | undefined;
+  #queries: Queries | undefined;
   #later: LaterParts | undefined;
   /** Keeps calls in their order while they learn who is signed in. */
   #line: Promise<unknown> = Promise.resolve();
@@ -117,11 +119,7 @@ export class DeviceClient {
       if (request.kind === 'subscription')
         throw badInput('execute runs queries and mutations: pass a subscription to watch');
       if (request.kind === 'mutation') return await this.#mutate(request, options);
-      const query = ({ session, mutations }: Opened) =>
-        mutations
-          .settled()
-          .then(() => runFreshQuery(session, request))
-          .finally(session.autoSync?.use(request));
+      const query = ({ queries, mutations }: Opened) => mutations.settled().then(() => queries.run(request));
       return await this.#read(query, ({ extensions }) => extensions.source === 'device');
     } catch (error) {
       return failure(error);
@@ -171,9 +169,14 @@ export class DeviceClient {
     await preload(async () => (await this.#onceKnown()).session, requestOf(document, variables, options));
 
   readonly evict = async (collection: unknown, id: unknown): Promise<boolean> => {
-    const { session, mutations } = await this.#present();
-    return await mutations.settled().then(() => evict(session, collection, id));
+    const { session, mutations, queries } = await this.#present();
+    return await mutations
+      .settled()
+      .then(() => evict(session, collection, id))
+      .finally(() => queries.saved());
   };
+
+  readonly inspect = async (): Promise<Inspection> => await (await this.#present('latest')).queries.inspect();
 
   readonly synced = async (): Promise<void> => {
     while (!(await syncOnce(await this.#onceKnown())));
@@ -289,7 +292,7 @@ export class DeviceClient {
     this.#stopWatches();
     this.#opening.set({ loading: { loaded: 0 } });
     this.#session?.status.close();
-    this.#session = this.#later = undefined;
+    this.#session = this.#queries = this.#later = undefined;
     this.#showStored();
     this.files.follow(undefined);
     const opened: Promise<Opened | undefined> = this.#opened.then(async (former) => {
@@ -298,6 +301,7 @@ export class DeviceClient {
       const next = await this.#open(user, lastSignedIn);
       if (this.#opened !== opened) return next;
       this.#session = next.session;
+      this.#queries = next.queries;
       this.#later = next.later;
       this.#showStored();
       this.#opening.set({ loading: undefined, error: undefined });
@@ -316,8 +320,14 @@ export class DeviceClient {
     const session = new Session({
       ...{ connection, storage, user, device, resolvers: this.#resolvers },
       ...this.#checked,
-      rowsChanged: (changes) => later.present?.files.rowsChanged(changes),
-      stored: () => this.#showStored(),
+      rowsChanged: (changes) => {
+        queries.kept?.rowsChanged(changes);
+        later.present?.files.rowsChanged(changes);
+      },
+      stored: () => {
+        queries.wake();
+        this.#showStored();
+      },
       // The next call opens an empty store.
       cleared: () => {
         if (this.#user !== user) return;
@@ -328,8 +338,9 @@ export class DeviceClient {
     const { fileCacheBytes } = this.#checked;
     const later: LaterParts = new LaterParts(session, { storage, device, fileCacheBytes, absence: this.#absence });
     const mutations = new Mutations(session, later, formerUser, this.#checked.waitFor);
-    await session.open(() => later.open());
-    return { session, mutations, later };
+    const queries: Queries = new Queries(session, storage, device, this.#checked.allowsPartial);
+    await queries.open(session.open(() => later.open()));
+    return { session, mutations, queries, later };
   }
 
   #showStored(): void {
@@ -344,16 +355,14 @@ export class DeviceClient {
   }
 
   #start(watch: Watch): void {
-    if (this.#session === undefined || !this.#watches.has(watch) || this.#watches.get(watch)) return;
+    if (this.#queries === undefined || !this.#watches.has(watch) || this.#watches.get(watch)) return;
     const ended = new AbortController();
     this.#watches.set(watch, ended);
-    const release = this.#session.autoSync?.use(watch.request);
-    if (release) ended.signal.addEventListener('abort', release);
-    runFreshWatch(this.#session, watch, ended.signal);
+    this.#queries.watch(watch, ended.signal);
   }
 
   #emptyWatches(): void {
-    for (const { next } of [...this.#watches.keys()]) next(resultFrom('device', { errors: cleared }));
+    for (const { next } of [...this.#watches.keys()]) next(resultFrom('device', { errors: cleared, extensions: { cleared: true } }));
   }
 
   #stopWatches(): void {

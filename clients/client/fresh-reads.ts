@@ -5,7 +5,7 @@
 import { memoized } from '../../common/memoized.ts';
 import { sleep } from '../connection/retry-after.ts';
 import { anySignal, timeoutSignal } from '../connection/signals.ts';
-import { runQuery, runWatch, type Watch } from './reads.ts';
+import { type ReadContext, runQuery, runWatch, type Watch } from './reads.ts';
 import type { ClientRequest } from './requests.ts';
 import { isHeardSoon, patienceMilliseconds } from './server-operations.ts';
 import type { Session } from './session.ts';
@@ -38,14 +38,16 @@ function mustWait(session: Session, request: ClientRequest, { data, extensions }
 
 const waitOf = (session: Session, { isFresh }: ClientRequest) => (isFresh ? catchUp(session) : firstCatchUp(session));
 
-export async function runFreshQuery(session: Session, request: ClientRequest): Promise<Result> {
-  const result = await runQuery(session, request);
+export async function runFreshQuery(context: ReadContext, request: ClientRequest): Promise<Result> {
+  const { session } = context;
+  const result = await runQuery(context, request);
   if (!mustWait(session, request, result)) return result;
   await waitOf(session, request);
-  return session.signal.aborted ? result : await runQuery(session, request);
+  return session.signal.aborted ? result : await runQuery(context, request);
 }
 
-export function runFreshWatch(session: Session, watch: Watch, signal: AbortSignal): void {
+export function runFreshWatch(context: ReadContext, watch: Watch, signal: AbortSignal): void {
+  const { session } = context;
   const { request } = watch;
   let hasAnswered = false;
   let held: Result | undefined;
@@ -65,5 +67,5 @@ export function runFreshWatch(session: Session, watch: Watch, signal: AbortSigna
     if (held === undefined) void passLater();
     held = result;
   };
-  runWatch(session, { ...watch, next }, signal);
+  runWatch(context, { ...watch, next }, signal);
 }

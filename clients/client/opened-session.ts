@@ -2,11 +2,13 @@
 import { raise } from '../connection/request-error.ts';
 import type { LaterParts } from './later-parts.ts';
 import type { Mutations } from './mutations.ts';
+import type { Queries } from './queries/queries.ts';
 import type { Session } from './session.ts';
 
 export interface Opened {
   readonly session: Session;
   readonly mutations: Mutations;
+  readonly queries: Queries;
   readonly later: LaterParts;
 }
 
@@ -36,6 +38,7 @@ export async function syncOnce({ session, mutations, later }: Opened): Promise<b
 
 export async function closeSession(opened: Opened | undefined, isCleared: boolean): Promise<void> {
   await opened?.mutations.settled();
+  if (!isCleared) await opened?.queries.saved();
   await opened?.session.close(isCleared);
   await opened?.later.present?.handBack?.settled();
   await opened?.later.present?.files.userFiles.closed();

@@ -2,7 +2,7 @@
 import { deviceFileLimits, syncLimits } from '../../common/limits/devices.ts';
 import { badInput } from '../connection/request-error.ts';
 import { type Budget, checkedBudget } from './auto-sync/options.ts';
-import { checkedWaitFor } from './requests.ts';
+import { checkedPartial, checkedWaitFor } from './requests.ts';
 import { checkedName, type ScopeName, tooManyScopes } from './scopes.ts';
 import type { WaitFor } from './types.ts';
 
@@ -11,6 +11,7 @@ export interface CheckedOptions {
   readonly fileCacheBytes: number;
   /** Undefined without `autoSync`. */
   readonly budget: Budget | undefined;
+  readonly allowsPartial: boolean;
   readonly waitFor: WaitFor | undefined;
 }
 
@@ -20,6 +21,7 @@ interface GivenOptions {
   readonly accessToken?: unknown;
   readonly fileCacheBytes?: unknown;
   readonly autoSync?: unknown;
+  readonly partial?: unknown;
   readonly waitFor?: unknown;
 }
 
@@ -34,5 +36,11 @@ export function checkedOptions(options: GivenOptions): CheckedOptions {
   const fileCacheBytes = options.fileCacheBytes ?? deviceFileLimits.cacheBytes;
   if (typeof fileCacheBytes !== 'number' || !(fileCacheBytes >= 0))
     throw badInput('fileCacheBytes: pass a number of bytes');
-  return { scopes, fileCacheBytes, budget: checkedBudget(options.autoSync), waitFor: checkedWaitFor(options.waitFor) };
+  return {
+    scopes,
+    fileCacheBytes,
+    budget: checkedBudget(options.autoSync),
+    allowsPartial: checkedPartial(options.partial) ?? false,
+    waitFor: checkedWaitFor(options.waitFor),
+  };
 }

@@ -1,22 +1,48 @@
 /** V8. The device answers a read that its scopes cover. The server answers any other, or nobody does. */
 import { syncLimits } from '../../common/limits/devices.ts';
 import type { Growth, LocalAnswer, Uncovered } from '../../device/engine-types.ts';
-import { type ClientRequest, resultFrom } from './requests.ts';
+import { ServerAnswer } from '../../device/values/server-answer.ts';
+import { timeoutSignal } from '../connection/signals.ts';
+import { copier } from './queries/copies.ts';
+import type { KeptValues } from './queries/kept-values.ts';
+import { offlineResult } from './queries/offline-result.ts';
+import { QueryView } from './queries/query-view.ts';
+import { subscriptionView, type View } from './queries/view.ts';
+import type { Warnings } from './queries/warnings.ts';
+import { type ClientRequest, identifying, resultFrom } from './requests.ts';
 import { type KeyedScope, nameOf, type WindowSizes } from './scopes.ts';
 import { askServer, haveArrived, whileOnline } from './server-operations.ts';
 import { type ServerListener, ServerWatch } from './server-watch.ts';
 import type { Session } from './session.ts';
-import { withSchemaHint } from './shown-state.ts';
 import type { Result } from './types.ts';
 
-export async function runQuery(session: Session, request: ClientRequest): Promise<Result> {
+export interface ReadContext {
+  readonly session: Session;
+  /** Undefined without `autoSync`. */
+  readonly kept: KeptValues | undefined;
+  readonly warnings: Warnings;
+}
+
+export async function runQuery(context: ReadContext, request: ClientRequest): Promise<Result> {
+  const { session, kept, warnings } = context;
   const answer = await session.shown.query(request);
   if (answer.kind === 'answered') return resultFrom('device', answer.result);
+  warnings.serverAsked(request);
   const hasWrites = await whileOnline(session, haveArrived(session));
-  return (
-    (hasWrites ? await askServer(session, request.body) : undefined) ??
-    resultFrom('device', withSchemaHint(answer.offline))
-  );
+  const result = hasWrites ? await askServer(session, (kept ? identifying(request) : request).body) : undefined;
+  if (result === undefined) return await runOffline(context, request);
+  if (kept === undefined) return result;
+  const served = new ServerAnswer(result, request);
+  kept.take(request, served);
+  return copier()(resultFrom('server', served.result));
+}
+
+async function runOffline({ session, kept }: ReadContext, request: ClientRequest): Promise<Result> {
+  const values = kept?.of(request);
+  const partial = request.allowsPartial;
+  const answer = await session.shown.query({ ...request, values, partial });
+  if (answer.kind === 'answered') return resultFrom('device', answer.result);
+  return copier()(offlineResult(answer, values, partial || kept !== undefined));
 }
 
 export interface Watch {
@@ -31,42 +57,51 @@ const spareRows = 10;
 /** Ties at the edge, or a distant cursor, may need any number of further rows. The server then answers sooner. */
 const mostGrowths = 4;
 
+/** V87. For so long, a watch that the device has answered waits for the rows that `autoSync` loads. */
+const loadMilliseconds = 1_500;
+
 /** Moves between the device and the server as scopes and rows come and go. */
-export function runWatch(session: Session, { request, next, ended }: Watch, signal: AbortSignal): void {
+export function runWatch({ session, kept, warnings }: ReadContext, watch: Watch, signal: AbortSignal): void {
+  const { request } = watch;
   let atServer: ServerWatch | undefined;
   /** Undefined while the device answers. */
   let uncovered: Uncovered | undefined;
-  let isGrowing = false;
+  let hasAnswered = false;
+  let isSeeking = false;
   const isOver = () => uncovered === undefined || signal.aborted;
-  const offline = () =>
-    uncovered && !uncovered.offline.data && next(resultFrom('device', withSchemaHint(uncovered.offline)));
+  const expectsRows = () =>
+    !isOver() && session.connection.status.get().isConnected && session.autoSync?.verdictOn(request) === 'loading';
   const seek = async () => {
-    isGrowing = true;
+    isSeeking = true;
     for (let round = 0; round < mostGrowths && uncovered?.growths && !signal.aborted; round += 1)
       if (!(await grow(session, uncovered.growths, isOver))) break;
-    isGrowing = false;
-    if (!isOver())
-      atServer ??= new ServerWatch(session, request, forPresentUser(session, { next, offline, ended }, isOver));
+    if (kept && hasAnswered && !atServer) {
+      // The engine must finish its update before it can survey the query.
+      await undefined;
+      await session.until(() => !expectsRows(), timeoutSignal(loadMilliseconds));
+    }
+    isSeeking = false;
+    if (isOver() || atServer) return;
+    warnings.serverAsked(request);
+    atServer = new ServerWatch(session, identifying(request), forPresentUser(session, view, watch.ended, isOver));
   };
-  const take = (answer: LocalAnswer) => {
+  const answered = (answer: LocalAnswer) => {
     uncovered = answer.kind === 'uncovered' ? answer : undefined;
     if (answer.kind === 'answered') {
+      hasAnswered = true;
       atServer?.stop();
       atServer = undefined;
-      next(resultFrom('device', answer.result));
-      return;
-    }
-    // V17. A short page shows the user's own writes at once, unless the server is answering.
-    const isServed = atServer !== undefined && session.connection.status.get().isConnected;
-    if (answer.offline.data && !isServed) next(resultFrom('device', answer.offline));
-    if (!isGrowing) void seek();
+    } else if (!isSeeking) void seek();
   };
+  const copyOf = copier();
+  const options = { session, request, signal, answered, next: (result: Result) => watch.next(copyOf(result)) };
+  const view = request.kind === 'query' ? new QueryView(options, kept) : subscriptionView(options);
   signal.addEventListener('abort', () => atServer?.stop());
-  session.shown.watch(request, take, signal);
+  view.open();
 }
 
 /** V25. Holds the server's first result back until the token is seen to be still that of the session's user. */
-function forPresentUser({ connection }: Session, listener: ServerListener, isOver: () => boolean): ServerListener {
+function forPresentUser({ connection }: Session, view: View, ended: () => void, isOver: () => boolean): ServerListener {
   let isFirst = true;
   let held: (() => void)[] | undefined;
   const pass = (call: () => void) => (held ? void held.push(call) : call());
@@ -80,10 +115,11 @@ function forPresentUser({ connection }: Session, listener: ServerListener, isOve
     next(result) {
       if (isFirst && connection.glance() !== 'same') void hold();
       isFirst = false;
-      pass(() => listener.next(result));
+      pass(() => view.next(result));
     },
-    offline: listener.offline,
-    ended: () => pass(listener.ended),
+    offline: (refusal) => view.offline(refusal),
+    interrupted: () => pass(() => view.interrupted?.()),
+    ended: () => pass(ended),
   };
 }
 

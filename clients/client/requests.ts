@@ -10,13 +10,15 @@ export interface RequestBody {
   readonly query: string;
   readonly operationName?: string | undefined;
   readonly variables: Variables;
-  readonly extensions: { readonly trusted: string | true };
+  readonly extensions: { readonly trusted: string | true; readonly identify?: true };
 }
 
 export interface ClientRequest extends LocalRequest {
   readonly kind: `${OperationTypeNode}`;
   readonly body: RequestBody;
   readonly isFresh: boolean;
+  /** The option `partial`. */
+  readonly allowsPartial?: boolean | undefined;
 }
 
 /** Apps have fewer documents, unless they put values into the text. */
@@ -52,7 +54,21 @@ export function requestOf(given: unknown, values: unknown, options: OperationOpt
     variables,
     body: { query, operationName, variables, extensions: { trusted } },
     isFresh: options.fresh === true,
+    allowsPartial: checkedPartial(options.partial),
   };
+}
+
+/** V84. Asks the server to name each document in the result of a query. */
+export function identifying(request: ClientRequest): ClientRequest {
+  const { kind, body } = request;
+  if (kind !== 'query') return request;
+  return { ...request, body: { ...body, extensions: { ...body.extensions, identify: true } } };
+}
+
+/** @throws {RequestError} */
+export function checkedPartial(given: unknown): boolean | undefined {
+  if (given == null || typeof given === 'boolean') return given ?? undefined;
+  throw badInput('partial: pass true or false');
 }
 
 /** @throws {RequestError} */

@@ -16,6 +16,7 @@ import { SessionFiles } from './session-files.ts';
 import { startSyncTimers } from './sync-timers.ts';
 
 export { adoptReleased } from '../tanstack-db/released-writes.ts';
+export * as diagnostics from './queries/diagnostics.ts';
 
 export interface PartsOptions {
   readonly storage: DeviceStorage;

@@ -8,9 +8,12 @@ import type { Session } from './session.ts';
 import type { Result } from './types.ts';
 
 export interface ServerListener {
+  /** The first result after an interruption may equal the one before. */
   next(result: Result): void;
   /** The server cannot answer now, and has given no result yet. */
-  offline(): void;
+  offline(refusal?: RequestError): void;
+  /** The last result is no longer kept up to date. */
+  interrupted?(): void;
   /** The server has ended a subscription. */
   ended(): void;
 }
@@ -60,6 +63,7 @@ export class ServerWatch {
         waiting: (error) => this.#tellOnce(error),
         lost: (refusal) => {
           if (refusal?.code === 'REPLICA_BEHIND' && ++this.#timesBehind === mostTimesBehind) this.#giveUpToken();
+          this.#listener.interrupted?.();
           this.#tellOnce(refusal);
         },
       })
@@ -68,6 +72,7 @@ export class ServerWatch {
 
   async #variablesAfterWrites(): Promise<object> {
     const { kind, variables } = this.#request;
+    this.#listener.interrupted?.();
     const hasAll = haveArrived(this.#session);
     if (!(await whileOnline(this.#session, hasAll))) this.#tellOnce();
     await this.#session.until(hasAll, this.#stopped.signal);
@@ -91,7 +96,6 @@ export class ServerWatch {
   }
 
   #change(patch: Patch, extensions: object): void {
-    if (patch.length === 0) return;
     this.#last = patched(this.#last, patch);
     this.#listener.next(resultFrom('server', { ...this.#last, extensions }));
   }
@@ -99,8 +103,7 @@ export class ServerWatch {
   #tellOnce(error?: RequestError): void {
     if (this.#isTold || this.#stopped.signal.aborted) return;
     this.#isTold = true;
-    if (error) this.#listener.next(resultFrom('server', { errors: error.errors }));
-    else this.#listener.offline();
+    this.#listener.offline(error);
   }
 
   #failed({ code, errors }: RequestError): void {

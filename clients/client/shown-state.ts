@@ -83,6 +83,8 @@ export class ShownState {
   /** W9. The token of the rows that are shown. */
   basedOn: string = nothingSeen;
   scopes: readonly KeyedScope[] = [];
+  /** V87. True while the watches hear of a new operation. */
+  isShowingWrite = false;
   readonly #resolvers: AppResolvers;
   readonly #attachments = new RowAttachments();
   readonly #watches = new Set<LocalWatch>();
@@ -126,8 +128,10 @@ export class ShownState {
     this.#operations = this.#nextOperations;
     this.basedOn = copy.basedOn ?? nothingSeen;
     this.scopes = scopes;
+    this.isShowingWrite = sorted.some(({ key }) => !known.has(key));
     if (next) this.#switchTo(next);
     else this.engine?.update({ rows, operations: [...this.#operations.values()], ...(!areSame && { scopes }) });
+    this.isShowingWrite = false;
     return rows;
   }
 
@@ -135,7 +139,9 @@ export class ShownState {
     const operation = operationOf(write);
     this.#nextOperations.set(write.key, operation);
     this.#operations.set(write.key, operation);
+    this.isShowingWrite = true;
     this.engine?.update({ operations: [...this.#operations.values()] });
+    this.isShowingWrite = false;
   }
 
   /** For operations that will never count. */

@@ -7,7 +7,9 @@ import type { Store } from '../connection/store.ts';
 import type { Files } from '../files/file-types.ts';
 import type { DeviceStorage } from '../storage/storage.ts';
 import type { AnyCollections, Optimistic, Resolvers, Scope } from './collection-types.ts';
+import type { Inspection } from './queries/inspection.ts';
 
+export type * from './queries/inspection.ts';
 export type { UnsentOperation };
 
 type Fields = Record<string, unknown>;
@@ -26,6 +28,10 @@ export interface Result<Data = Fields> {
     readonly id?: string;
     /** With `waitFor: 'server'`: the server's result did not come, so this is the device's. */
     readonly pending?: boolean;
+    /** The result has a value from the server that may be outdated. */
+    readonly stale?: boolean;
+    /** The result may lack rows. */
+    readonly partial?: boolean;
     readonly [name: string]: unknown;
   };
 }
@@ -119,6 +125,8 @@ export interface ClientOptions<Collections = AnyCollections> extends ConnectionO
   readonly optimistic?: Optimistic<Collections> | undefined;
   /** By default, `'device'`. */
   readonly waitFor?: WaitFor | undefined;
+  /** Offline, a query that the scopes do not cover answers from the rows that are there. */
+  readonly partial?: boolean | undefined;
   /** How many bytes of files a user's device keeps, unless the server lacks more. By default, 1 GiB. */
   readonly fileCacheBytes?: number | undefined;
 }
@@ -159,6 +167,8 @@ export interface Client<Collections = AnyCollections> extends WithAdded<AddedSto
    * @returns false if a declared scope, a watch or an unsent mutation needs the document
    */
   evict(collection: Scope<Collections>['collection'], id: string): Promise<boolean>;
+  /** Tells what the device holds, and why the server answers a watch. */
+  inspect(): Promise<Inspection>;
   /** Resolves when all is sent, and all scopes and files have caught up. @throws {RequestError} a scope is refused */
   synced(): Promise<void>;
   /** Names what the device shows now. A value that arrives later conflicts with a mutation that is based on it. */
@@ -172,4 +182,4 @@ export interface Client<Collections = AnyCollections> extends WithAdded<AddedSto
 }
 
 /** What the adapters of GraphQL libraries need, whatever the collections are. */
-export type OperationClient = Omit<Client, 'sync' | 'files' | 'preload' | 'evict'>;
+export type OperationClient = Omit<Client, 'sync' | 'files' | 'preload' | 'evict' | 'inspect'>;

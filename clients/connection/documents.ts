@@ -11,6 +11,7 @@ export const probes = {
   typename: 'query TidelineTypename { __typename }',
   viewer: 'query TidelineViewer { viewer { subject } }',
   stamp: 'query TidelineStamp { viewer { idempotencyStamp } }',
+  grants: 'query TidelineGrants { viewer { grants } }',
   /** A live query that costs little: its document need not exist. */
   token: `subscription TidelineToken($after: CausalToken) {
   document(collection: "any", id: "any", after: $after) { token }

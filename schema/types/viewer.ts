@@ -1,6 +1,7 @@
 /** Adds to the schema who sends a request, and how an admin ends the sessions of a subject. */
 
 import type { Json } from '../../replica/values/json.ts';
+import { grants } from '../../resolvers/sync/grants.ts';
 import { lossVerdicts } from '../../resolvers/sync/loss-verdicts.ts';
 import * as viewer from '../../resolvers/viewer.ts';
 import type { Builder } from '../builder/builder.ts';
@@ -21,6 +22,10 @@ export function addViewer(builder: Builder): void {
         description:
           'Ask for it before the first attempt of a write, and send it as `Idempotency-Since` with each: the write is then refused, and not applied twice, if its key has expired.',
         resolve: viewer.idempotencyStamp,
+      }),
+      grants: t.stringList({
+        description: 'For `tideline/client`: hashes of what your rights rest on. If one goes, it drops stored values.',
+        resolve: grants,
       }),
       lossVerdicts: t.field({
         type: 'JSON',

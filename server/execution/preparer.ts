@@ -5,7 +5,7 @@ import { withExactVariables } from '../operation/exact-variables.ts';
 import { checkLargeVariables } from '../operation/large-variables.ts';
 import { Operations } from '../operation/operation-cache.ts';
 import type { PersistedDocuments } from '../operation/persisted-documents.ts';
-import { type OperationRequest, Prepared } from '../operation/request.ts';
+import { asksForIdentities, type OperationRequest, Prepared } from '../operation/request.ts';
 import { needsWholeSchema } from '../operation/whole-schema.ts';
 import type { RunnerOptions } from './runner.ts';
 import { asTried, type TrialOptions } from './trials.ts';
@@ -47,7 +47,9 @@ export class Preparer {
       const exact = withExactVariables(tried, operation.definition, schema);
       // A retry is known by the text that its client sends, and equal subscriptions by the text that runs.
       const query = operation.definition.operation === 'mutation' ? sent : run;
-      return new Prepared(operation, query === request.query ? exact : { ...exact, query });
+      const isIdentified = asksForIdentities(request) && operation.definition.operation === 'query';
+      const executed = isIdentified ? operations.identified(operation, run.length) : operation;
+      return new Prepared(executed, query === request.query ? exact : { ...exact, query });
     } catch (error) {
       return [error];
     }

@@ -11,6 +11,7 @@ export const adapterProbes: ReadonlySet<string> = new Set([
   'query TidelineTypename { __typename }',
   'query TidelineViewer { viewer { subject } }',
   'query TidelineStamp { viewer { idempotencyStamp } }',
+  'query TidelineGrants { viewer { grants } }',
   `subscription TidelineToken($after: CausalToken) {
   document(collection: "any", id: "any", after: $after) { token }
 }`,

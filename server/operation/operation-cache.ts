@@ -29,6 +29,7 @@ import { isCustomField, isPersonalField } from '../../schema/extension.ts';
 import { isWrappedField } from '../../schema/plugin-context.ts';
 import { fragmentsOf } from './fragments.ts';
 import { clientError, requestError } from './graphql-errors.ts';
+import { withIdentities } from './identities.ts';
 import { OperationCost } from './operation-cost.ts';
 import { Repetition } from './plans/repetition.ts';
 import { depthOf, nestingOf } from './query-limits.ts';
@@ -72,6 +73,7 @@ export class Operations {
     maxSize: operationLimits.cachedQueryCharacters,
     sizeCalculation: (_, query) => query.length,
   });
+  readonly #identified = new WeakMap<Operation, Operation>();
   /** The operation requested last, which is the most likely next one: found without hashing the text. */
   #last: { readonly query: string; readonly name: string | undefined; readonly operation: Operation } | undefined;
 
@@ -101,9 +103,20 @@ export class Operations {
     return operation;
   }
 
+  /** V84. A query that also selects the id of each document, at the same cost. @param characters of its text */
+  identified(operation: Operation, characters: number): Operation {
+    const known = this.#identified.get(operation);
+    if (known) return known;
+    const document = withIdentities(this.#schema, operation.document);
+    const definition = getOperationAST(document, operation.definition.name?.value) ?? operation.definition;
+    const made = { ...this.#operation(definition, { ...operation, document }, characters), cost: operation.cost };
+    this.#identified.set(operation, made);
+    return made;
+  }
+
   #operation(
     definition: OperationDefinitionNode,
-    { document, readsSchema, runsCustomResolvers, runsForEachToken }: KnownDocument,
+    { document, readsSchema, runsCustomResolvers, runsForEachToken }: Omit<KnownDocument, 'operations'>,
     characters: number,
   ): Operation {
     // Where a plan fails, the operation starts over: what a custom resolver does elsewhere would happen twice.

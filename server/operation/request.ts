@@ -61,6 +61,10 @@ export interface OperationRequest {
 export const actsAsAdmin = ({ extensions }: Pick<OperationRequest, 'extensions'>, rights: Rights): boolean =>
   rights.isUnlimited && extensions?.asAdmin === true;
 
+/** V84. */
+export const asksForIdentities = ({ extensions }: Pick<OperationRequest, 'extensions'>): boolean =>
+  extensions?.identify === true;
+
 /** A27. Only the admin's requests get here with it. */
 export const isDryRun = ({ extensions }: Pick<OperationRequest, 'extensions'>): boolean => extensions?.dryRun === true;
 

@@ -16,7 +16,7 @@ import { decodeToken } from '../../replica/names/causality-token.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { tokensOf } from '../operation/causality.ts';
 import { type Operation, selects } from '../operation/operation-cache.ts';
-import { actsAsAdmin, type OperationRequest } from '../operation/request.ts';
+import { actsAsAdmin, asksForIdentities, type OperationRequest } from '../operation/request.ts';
 import { hasEntityTag } from './entity-tags.ts';
 
 /** Members of `extensions` that no client gets. Replicas of different releases may share a cache. */
@@ -77,7 +77,9 @@ export class ResultMarks {
     this.#replica = replica;
     this.#request = request;
     this.#rights = rights;
-    this.#caller = shortHash(JSON.stringify([principal.subject, rights.key, extensions?.viewAs, extensions?.asAdmin]));
+    const caller = [principal.subject, rights.key, extensions?.viewAs, extensions?.asAdmin];
+    // V84. A result with identities has members that another request has not asked for.
+    this.#caller = shortHash(JSON.stringify(asksForIdentities(request) ? [...caller, 'identify'] : caller));
     this.#roles = JSON.stringify(principal.roles);
     this.#isAdmin = principal.isAdmin || actsAsAdmin(request, rights);
   }

@@ -14,7 +14,7 @@ import { canonicalJson } from '../../replica/values/canonical-json.ts';
 import { isTokenAsked } from '../operation/causality.ts';
 import { fragmentsOf } from '../operation/fragments.ts';
 import type { Operation } from '../operation/operation-cache.ts';
-import { actsAsAdmin, type OperationRequest } from '../operation/request.ts';
+import { actsAsAdmin, asksForIdentities, type OperationRequest } from '../operation/request.ts';
 
 /**
  * Matches queries that may ask for the URL of an attachment, which is signed for one principal. If the word has another
@@ -68,6 +68,7 @@ function keyOf(readers: unknown, operation: Operation, request: OperationRequest
     // H11. A watched query may read the history, of which a visitor gets less than a user with the same rights.
     operation.definition.operation === 'query' && principal.subject === undefined,
     isTokenAsked(request),
+    asksForIdentities(request),
     operationName ?? null,
     shared,
     query,

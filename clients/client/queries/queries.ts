@@ -1,0 +1,79 @@
+/** The queries and watches of a session: it wires their reads to `autoSync`, the kept values and the warnings. */
+import type { DeviceStorage } from '../../storage/storage.ts';
+import { runFreshQuery, runFreshWatch } from '../fresh-reads.ts';
+import type { ReadContext, Watch } from '../reads.ts';
+import type { ClientRequest } from '../requests.ts';
+import type { Session } from '../session.ts';
+import type { Result } from '../types.ts';
+import { partOf } from '../user-storage.ts';
+import type { Inspection } from './inspection.ts';
+import { KeptValues } from './kept-values.ts';
+import { StoredValues } from './stored-values.ts';
+import { loadDiagnostics, Warnings } from './warnings.ts';
+
+export class Queries implements ReadContext {
+  readonly session: Session;
+  readonly kept: KeptValues | undefined;
+  readonly warnings: Warnings;
+  readonly #stored: StoredValues;
+  readonly #allowsPartial: boolean;
+  readonly #watched = new Set<ClientRequest>();
+
+  /** @param allowsPartial for the queries that do not say */
+  constructor(session: Session, storage: DeviceStorage, device: string, allowsPartial: boolean) {
+    const { autoSync, user, signal } = session;
+    const heard = () => (this.kept ? this.kept.checkRows() : this.wake());
+    this.session = session;
+    this.warnings = new Warnings(session);
+    this.#allowsPartial = allowsPartial;
+    this.#stored = new StoredValues(partOf(storage, user), device, signal, heard);
+    this.kept = autoSync && new KeptValues(session, autoSync, this.#stored, (one) => this.warnings.unstorable(one));
+  }
+
+  /** @param opening of the session, which loads the kept queries */
+  async open(opening: Promise<void>): Promise<void> {
+    await Promise.all([this.#stored.load(), opening]);
+    this.kept?.open();
+    this.wake();
+  }
+
+  /** Call it before the session closes, and after an eviction. */
+  async saved(): Promise<void> {
+    await this.kept?.save().catch(() => undefined);
+  }
+
+  /** The store or the lead may have changed. */
+  wake(): void {
+    this.warnings.checkScopes();
+    this.kept?.wake();
+    if (this.kept || !this.session.reader) return;
+    // V90. Without `autoSync`, nothing would drop the values that another client has stored.
+    this.#stored.clear();
+    void this.#stored.save().catch(() => undefined);
+  }
+
+  run(request: ClientRequest): Promise<Result> {
+    const release = this.session.autoSync?.use(request);
+    return runFreshQuery(this, this.#withDefaults(request)).finally(release);
+  }
+
+  watch(watch: Watch, signal: AbortSignal): void {
+    const request = this.#withDefaults(watch.request);
+    const release = this.session.autoSync?.use(watch.request);
+    this.#watched.add(request);
+    signal.addEventListener('abort', () => {
+      this.#watched.delete(request);
+      release?.();
+    });
+    runFreshWatch(this, { ...watch, request }, signal);
+  }
+
+  async inspect(): Promise<Inspection> {
+    const { inspect } = await loadDiagnostics();
+    return await inspect(this.session, [...this.#watched]);
+  }
+
+  #withDefaults(request: ClientRequest): ClientRequest {
+    return { ...request, allowsPartial: request.allowsPartial ?? this.#allowsPartial };
+  }
+}

@@ -1,0 +1,186 @@
+/**
+ * Chooses what a watched query shows while the device cannot answer all of it.
+ * V86. The server's live answer shows as it is, unless it may lack the user's own writes. Otherwise the device answers,
+ *      with the server's last values.
+ * V87. Online, a result with a new hole waits for the server, unless the user's own write has caused the hole.
+ */
+import { patchBetween, patched } from '../../../common/json-patch.ts';
+import type { LocalAnswer, Uncovered } from '../../../device/engine-types.ts';
+import { sameJson } from '../../../device/results.ts';
+import { ServerAnswer } from '../../../device/values/server-answer.ts';
+import type { ServerValues } from '../../../device/values/server-values.ts';
+import type { RequestError } from '../../connection/request-error.ts';
+import { type ClientRequest, resultFrom } from '../requests.ts';
+import type { Session } from '../session.ts';
+import type { Result } from '../types.ts';
+import type { KeptValues } from './kept-values.ts';
+import { offlineResult } from './offline-result.ts';
+import { OwnWrites } from './own-writes.ts';
+import type { View, ViewOptions } from './view.ts';
+
+/** A result with a new hole shows after this time, if the server is gone or has yet to get the user's writes. */
+const holdMilliseconds = 3_000;
+
+const showSame = (one: Result, other: Result | undefined): boolean =>
+  sameJson(one.data, other?.data) && sameJson(one.errors, other?.errors);
+
+export class QueryView implements View {
+  readonly #options: ViewOptions;
+  readonly #session: Session;
+  readonly #request: ClientRequest;
+  readonly #kept: KeptValues | undefined;
+  readonly #writes: OwnWrites;
+  /** `unreached`: the server has failed to give a first answer. */
+  #server: 'awaited' | 'unreached' | 'live' = 'awaited';
+  #answer: ServerAnswer | undefined;
+  #refusal: RequestError | undefined;
+  /** The engine's watch, with what it was opened. */
+  #local: Readonly<{ ended: AbortController; values: ServerValues | undefined; partial: boolean }> | undefined;
+  /** Undefined while the device answers, and until the engine's watch has run. */
+  #uncovered: Uncovered | undefined;
+  #last: Result | undefined;
+  #shownHoles: ReadonlySet<string> = new Set();
+  #hold: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(options: ViewOptions, kept: KeptValues | undefined) {
+    const { session, request, signal } = options;
+    this.#options = options;
+    this.#session = session;
+    this.#request = request;
+    this.#kept = kept;
+    this.#writes = new OwnWrites(session, signal, () => this.#choose());
+    signal.addEventListener('abort', () => {
+      this.#local?.ended.abort();
+      clearTimeout(this.#hold);
+    });
+  }
+
+  /** Runs the query on the device, with the newest values. */
+  open(showsHoles = false): void {
+    if (this.#options.signal.aborted) return;
+    const values = this.#values();
+    const ended = new AbortController();
+    const partial = this.#isPartial();
+    let isFirst = true;
+    const take = (answer: LocalAnswer) => {
+      const mayShowHoles = isFirst ? showsHoles : this.#session.shown.isShowingWrite;
+      isFirst = false;
+      this.#take(answer, mayShowHoles);
+    };
+    this.#local?.ended.abort();
+    this.#local = { ended, values, partial };
+    this.#uncovered = undefined;
+    this.#session.shown.watch({ ...this.#request, values, partial }, take, ended.signal);
+  }
+
+  next(result: Result): void {
+    this.#server = 'live';
+    this.#refusal = undefined;
+    this.#answer = new ServerAnswer(result, this.#request);
+    this.open();
+    // A long scan on the device must not delay the server's answer.
+    if (this.#uncovered === undefined && this.#session.shown.operationCount === 0) this.#choose();
+  }
+
+  offline(refusal?: RequestError): void {
+    this.#server = 'unreached';
+    this.#refusal = refusal;
+    this.open(true);
+  }
+
+  interrupted(): void {
+    if (this.#server === 'live') this.#server = 'awaited';
+    this.#writes.interrupt();
+  }
+
+  #values(): ServerValues | undefined {
+    return this.#answer ?? this.#kept?.of(this.#request);
+  }
+
+  #isPartial(): boolean {
+    return this.#request.allowsPartial === true && this.#server === 'unreached';
+  }
+
+  #take(answer: LocalAnswer, showsHoles: boolean): void {
+    const isOutdated = () => this.#local?.values !== this.#values() || this.#local?.partial !== this.#isPartial();
+    if (answer.kind === 'uncovered' && isOutdated()) {
+      this.open(showsHoles);
+      return;
+    }
+    this.#uncovered = answer.kind === 'uncovered' ? answer : undefined;
+    this.#options.answered(answer);
+    if (answer.kind === 'answered') {
+      this.#server = 'awaited';
+      this.#answer = undefined;
+      this.#writes.interrupt();
+      this.#endHold([]);
+      this.#tell(resultFrom('device', answer.result));
+      return;
+    }
+    if (this.#answer && this.#server === 'live') this.#kept?.take(this.#request, this.#answer);
+    this.#choose(showsHoles);
+  }
+
+  #choose(showsHoles = false): void {
+    const { shown, autoSync } = this.#session;
+    const mayBeShort = this.#request.allowsPartial || autoSync !== undefined || Boolean(this.#last?.data);
+    const local = this.#uncovered && offlineResult(this.#uncovered, this.#local?.values, mayBeShort);
+    const served = this.#answer && resultFrom('server', this.#answer.result);
+    const differs = local === undefined || (Boolean(local.data) && !sameJson(local.data, served?.data));
+    if (local && differs && shown.operationCount > 0) this.#writes.note();
+    if (served && this.#server === 'live') {
+      void this.#writes.awaitServer();
+      if (!this.#writes.areAhead || !differs || !served.data) {
+        this.#show(served, []);
+        return;
+      }
+    }
+    if (local) this.#offer(local, showsHoles);
+  }
+
+  #offer(local: Result, showsHoles: boolean): void {
+    const { shown, autoSync, connection } = this.#session;
+    const isUnreached = this.#server === 'unreached';
+    const holes = this.#uncovered?.merged?.unfilled ?? [];
+    if (!local.data) {
+      const isCausedByWrite = this.#last?.data && shown.operationCount > 0;
+      const failed = this.#refusal ? resultFrom('server', { errors: this.#refusal.errors }) : local;
+      const isNews = showsHoles || this.#last?.data;
+      if (isUnreached && isNews && !isCausedByWrite) this.#show(failed, holes);
+    } else if (this.#last === undefined && this.#server === 'awaited') {
+      const isPrompt = (autoSync !== undefined && !this.#request.isFresh) || this.#uncovered?.offline.data;
+      if (isPrompt && holes.length === 0) this.#show(local, holes);
+    } else if (showsHoles || this.#last === undefined || holes.every((hole) => this.#shownHoles.has(hole))) {
+      this.#show(local, holes);
+    } else {
+      this.#hold ??= setTimeout(() => {
+        this.#hold = undefined;
+        this.#choose(!connection.status.get().isConnected || shown.operationCount > 0);
+      }, holdMilliseconds);
+    }
+  }
+
+  /** Equal data shows again only to lose a mark, or to gain that of a partial result. */
+  #show(result: Result, holes: readonly string[]): void {
+    const last = this.#last;
+    const { stale, partial, source } = result.extensions;
+    this.#endHold(holes);
+    const isSourceNew = source === 'server' && last?.extensions.source !== source;
+    const hasNewMarks = partial !== last?.extensions.partial || (last?.extensions.stale && !stale);
+    if (!isSourceNew && !hasNewMarks && showSame(result, last)) return;
+    // The objects of unchanged documents stay the same, whoever answers.
+    const data = last?.data && result.data && patched(last.data, patchBetween(last.data, result.data));
+    this.#tell(data ? { ...result, data } : result);
+  }
+
+  #endHold(shownHoles: readonly string[]): void {
+    clearTimeout(this.#hold);
+    this.#hold = undefined;
+    this.#shownHoles = new Set(shownHoles);
+  }
+
+  #tell(result: Result): void {
+    this.#last = result;
+    this.#options.next(result);
+  }
+}

@@ -1,0 +1,11 @@
+import { mebibyte } from './units.ts';
+
+/** The limits of the server's values that a device keeps. */
+export const serverValueLimits = {
+  /** Of the stored values of one query, as JSON. Each change stores them all again. */
+  characters: mebibyte,
+  /** The whole answers that a tab has in memory, because it cannot store them or has not yet. */
+  answers: 50,
+  /** A user's memberships of one kind that `viewer.grants` lists. Beyond that, it has only their number. */
+  grants: 1_000,
+} as const;

@@ -1,0 +1,54 @@
+/** Chats of members, with fields and queries that only the server answers. */
+import type * as Language from '../../../../definitions/language.ts';
+
+/** @param language of this release, or of an earlier one */
+export function chatCollections(language: typeof Language) {
+  const { claim, collection, defineCollections, int, reference, role, signedIn, string } = language;
+  const member = { memberships: { some: { user: { eq: claim('sub') } } } };
+  const ofMyChat = signedIn({ chat: { is: member } });
+
+  return defineCollections(
+    {
+      chats: collection('Chat', { name: string() }, { access: { read: signedIn(member) } }),
+      memberships: collection('Membership', {
+        chat: reference('chats', { reverse: 'memberships' }),
+        user: string({ index: true }),
+      }),
+      people: collection('Person', { name: string() }, { access: { read: signedIn } }),
+      messages: collection(
+        'Message',
+        {
+          chat: reference('chats', { reverse: 'messages' }),
+          author: reference('people'),
+          n: int({ index: true }),
+          text: string(),
+          flag: string({ read: role('moderator') }),
+        },
+        { access: { read: ofMyChat, create: ofMyChat, update: ofMyChat, remove: ofMyChat } },
+      ),
+    },
+    {
+      extend(builder, { reader, asAdmin }) {
+        builder.objectField('Message', 'loud', (t) => t.string({ resolve: ({ text }) => String(text).toUpperCase() }));
+        builder.objectField('Message', 'broken', (t) =>
+          t.string({
+            nullable: true,
+            resolve: ({ n }, _, context) =>
+              n === 2 ? reader(context).find('chats', { first: -1 }).then(String) : 'fine',
+          }),
+        );
+        builder.queryFields((t) => ({
+          picks: t.field({ type: ['Message'], resolve: (_, __, context) => reader(context).find('messages') }),
+          everything: t.field({
+            type: ['Message'],
+            resolve: (_, __, context) => reader(asAdmin(context)).find('messages'),
+          }),
+          digest: t.string({
+            resolve: async (_, __, context) =>
+              (await reader(context).find('messages')).map(({ text }) => text).join('+'),
+          }),
+        }));
+      },
+    },
+  );
+}

@@ -1,0 +1,156 @@
+import { beforeEach, describe, expect, it } from 'vitest';
+import { tokenOf } from '../../../server/identity/tokens.ts';
+import { openWorld, pass, settled } from '../../../world/present.ts';
+import { edit, lineOf, list, openChat, remove, watch } from './chat.ts';
+
+beforeEach(openWorld);
+
+const options = { autoSync: true };
+const digest = '{ digest }';
+const picks = '{ picks { text loud author { name } } }';
+
+/** A device that has shown the queries, and has left them. */
+async function visit(...queries: string[]) {
+  const chat = await openChat();
+  const tab = await chat.openTab(options);
+  for (const query of queries) (await watch(tab.client, query)).stop();
+  return { ...chat, tab, client: tab.client };
+}
+
+describe("V89: with autoSync, the server's values", () => {
+  it.each(['watch', 'execute', 'preload', 'preload in a second tab'])('of a %s outlast a restart', async (how) => {
+    const { tab, client, device, openTab } = await visit();
+    const leader = how.endsWith('tab') ? await openTab(options) : tab;
+    if (how === 'watch') await watch(client, picks);
+    else if (how === 'execute') await client.execute(picks).then(client.synced);
+    else await client.preload(picks);
+    device.goOffline();
+    tab.kill();
+    leader.kill();
+
+    const next = (await openTab(options)).client;
+    await next.execute(edit('m1', 'text: "new"'));
+    await next.execute(remove('m3'));
+
+    expect((await watch(next, picks)).lines).toEqual(['new ONE Ann two TWO Bob (stale)']);
+    expect(lineOf(await next.execute(picks))).toBe('new ONE Ann two TWO Bob (stale)');
+  });
+
+  it('show at once on a revisit, in each tab', async () => {
+    const { client, openTab } = await visit();
+    (await watch((await openTab(options)).client, list)).stop();
+
+    const { lines } = await watch(client, list);
+
+    expect(lines).toEqual(['one ONE two TWO three THREE (stale)', 'one ONE two TWO three THREE']);
+  });
+
+  it('include the count beside a window', async () => {
+    const page = '{ messages(orderBy: { n: ASC }, first: 2) { totalCount nodes { text } } }';
+    const { client, put, device } = await visit();
+    for (let n = 10; n < 70; n += 1) await put('messages', { chat: 'ours', n });
+    await client.preload(page);
+    device.goOffline();
+
+    await client.execute(edit('m1', 'text: "new"'));
+
+    expect(lineOf(await client.execute(page))).toBe('63 new two (stale)');
+  });
+
+  it('stay in memory if the line is cut before the rows have come', async () => {
+    const { client, device, stored } = await visit();
+
+    await client.execute(list);
+    device.goOffline();
+
+    expect((await watch(client, list)).lines).toEqual(['one ONE two TWO three THREE (stale)']);
+    expect(await stored()).not.toContain('THREE');
+  });
+
+  it('are not stored with a document that the user cannot read', async () => {
+    const { stored } = await visit('{ digest everything { text loud } }');
+
+    expect(await stored()).toContain('one+two');
+    expect(await stored()).not.toMatch(/foreign|m9/i);
+  });
+
+  it('V91: are refreshed at each connection', async () => {
+    const { device, put, stored } = await visit(digest);
+    device.goOffline();
+    await put('messages', { _id: 'm1', text: 'uno' });
+
+    device.goOnline();
+
+    await pass(10_000);
+    expect(await stored()).toContain('uno+two');
+  });
+
+  it('are not asked for while a new row waits for its reference', async () => {
+    const { client, put } = await visit();
+    const { results, lines } = await watch(client, '{ messages(orderBy: { n: ASC }) { nodes { author { name } } } }');
+    const { length } = results;
+
+    await put('messages', { chat: 'ours', n: 4, author: 'Cy' });
+
+    await settled();
+    expect(lines.slice(length)).toEqual(['Ann Bob Ann Cy']);
+    expect(results.at(-1)?.extensions.source).toBe('device');
+  });
+});
+
+describe('V90: a stored value of an unmounted query goes', () => {
+  it.each([
+    ['its row', [list, picks], remove('m3')],
+    ['a membership', [list, picks], 'mutation { removeMembership(id: "ann") { ids } }'],
+    ['a membership, although the device has no rows', [digest], 'mutation { removeMembership(id: "ann") { ids } }'],
+    ['an erasure', [digest], 'mutation { erase(collection: "messages", id: "m3") { __typename } }'],
+  ])('with %s', async (_, queries, mutation) => {
+    const { admin, stored, client, device } = await visit(...queries);
+    expect(await stored()).toMatch(/three/i);
+
+    await admin(mutation);
+
+    await pass(900);
+    expect(await stored()).not.toMatch(/three/i);
+    await pass(30_000);
+    device.goOffline();
+    for (const query of queries) expect(lineOf(await client.execute(query))).not.toMatch(/three|NOT_SYNCED/i);
+  });
+
+  it('not with a new membership, nor with that of another user', async () => {
+    const { admin, put, stored } = await visit(digest);
+
+    await admin('mutation { removeMembership(id: "bob") { ids } }');
+    await put('memberships', { chat: 'theirs', user: 'ann' });
+
+    await pass(900);
+    expect(await stored()).toContain('one+two');
+  });
+
+  it('with the roles that the user had before a restart', async () => {
+    const { device, tab, stored } = await visit(digest);
+    await tab.close();
+    device.token = await tokenOf({ sub: 'ann', roles: ['moderator'] });
+
+    device.openTab(options);
+
+    await pass(900);
+    expect(await stored()).not.toContain('one+two');
+  });
+
+  it('with its query', async () => {
+    const { client, stored } = await visit(picks);
+
+    expect(await client.evict('messages', 'm1')).toBe(true);
+
+    expect(await stored()).not.toMatch(/ONE|THREE/);
+  });
+
+  it('when a client without autoSync leads', async () => {
+    const { openTab, stored } = await visit(digest);
+
+    await openTab();
+
+    expect(await stored()).not.toContain('one+two');
+  });
+});
