@@ -13,6 +13,7 @@ import {
   enumerationTypes,
   idField,
   idsField,
+  otherName,
   type Root,
   rootFields,
   shownNames,
@@ -30,11 +31,6 @@ const olderThanDerived: ReadonlySet<string> = new Set([
   'mutation.removeMany',
 ]);
 
-/** `BuiltInOrder` for `Order`, `builtInChanges` for `changes`. */
-export function otherName(prefix: 'builtIn' | 'derived', name: string): string {
-  return `${name === capitalised(name) ? capitalised(prefix) : prefix}${capitalised(name)}`;
-}
-
 /** A type is known by its name, a root field as `query.people`. */
 export const nameKey = (name: string, root?: Root): string => (root === undefined ? name : `${root}.${name}`);
 
@@ -44,7 +40,7 @@ export const fieldKey = (type: string, name: string): string => `${type}.${name}
 export class ApiNames {
   readonly #taken: Set<string>;
   readonly #derived = new Map<string, DerivedNames>();
-  /** V81. By `ChatEdge`, `Query.chats` or `Chat.messages`: the names of collections that a custom resolver has taken. */
+  /** V81. By `ChatEdge`, `Query.chats` or `Chat.messages`: what replaces a name that a custom resolver has taken. */
   readonly #yielded = new Map<string, { readonly collection: string; readonly name: string }>();
 
   /** @param ofCustomResolvers the keys of the types and fields that custom resolvers add */

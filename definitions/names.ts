@@ -6,6 +6,11 @@ import { hasItems } from './values.ts';
 
 export const capitalised = (name: string): string => name.charAt(0).toUpperCase() + name.slice(1);
 
+/** `BuiltInOrder` for `Order`, `builtInChanges` for `changes`. */
+export function otherName(prefix: 'builtIn' | 'derived', name: string): string {
+  return `${name === capitalised(name) ? capitalised(prefix) : prefix}${capitalised(name)}`;
+}
+
 /** `person` for `Person`: the field that reads one document. */
 export const singularField = (type: string): string => type.charAt(0).toLowerCase() + type.slice(1);
 

@@ -19,6 +19,13 @@ export interface SubscriptionRoom {
   readonly refusal: Error | undefined;
 }
 
+/** V80. Makes a text readable only for a request with the same idempotency key. Equal texts stay equal. */
+export interface ResultSeal {
+  seal(text: string): string;
+  /** Undefined if this key has not sealed the text. */
+  open(sealed: string): string | undefined;
+}
+
 export interface Context {
   readonly principal: Principal;
   readonly replica: GuardedReplica;
@@ -42,8 +49,8 @@ export interface Context {
   readonly ignoresCollations?: boolean | undefined;
   /** Set in a mutation that a device has queued. */
   readonly device?: DeviceOperation | undefined;
-  /** V80. The idempotency key of a mutation, of which the server stores only a digest. */
-  readonly resultSecret?: string | undefined;
+  /** Set in a mutation with an idempotency key. */
+  readonly resultSeal?: ResultSeal | undefined;
   /** A27. Whether the mutation is only tried, and will not be committed. */
   readonly isDryRun: boolean;
   /** Not guarded: use `inspectionFor`. Undefined in jobs. */

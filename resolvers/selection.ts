@@ -19,7 +19,7 @@ import {
 import type { Recorder } from '../access/live/recording-reader.ts';
 import { memoized } from '../common/memoized.ts';
 import type { Definitions, FieldDefinition } from '../definitions/definitions.ts';
-import { idField, idsField, shownNames } from '../definitions/names.ts';
+import { idField, idsField, otherName, shownNames } from '../definitions/names.ts';
 import { fieldAt } from '../definitions/values.ts';
 
 export type Info = Pick<GraphQLResolveInfo, 'fieldNodes' | 'fragments' | 'variableValues'>;
@@ -98,7 +98,9 @@ export function shownKeys(info: GraphQLResolveInfo, definitions: Definitions): R
     const selected = byType.get(definition?.type);
     const field = definition && fieldAt(definition.fields, key);
     const names = field ? shownNames(key, field).flatMap(({ name }) => [name, idField(name), idsField(name)]) : [];
-    return [...names, 'document', 'conflicts'].some((name) => selected?.has(name));
+    return [...names, 'document', 'conflicts'].some(
+      (name) => selected?.has(name) || selected?.has(otherName('derived', name)),
+    );
   };
 }
 

@@ -4,17 +4,20 @@ import {
   type GraphQLAbstractType,
   type GraphQLField,
   type GraphQLFieldResolver,
+  type GraphQLInterfaceType,
   type GraphQLResolveInfo,
   type GraphQLSchema,
   type GraphQLType,
   getNullableType,
   isAbstractType,
+  isInterfaceType,
   isListType,
   isNonNullType,
   isObjectType,
 } from 'graphql';
 import { operationLimits } from '../common/limits/operations.ts';
 import { memoized } from '../common/memoized.ts';
+import type { ApiNames } from '../definitions/api-names.ts';
 import { withDoubles } from '../replica/values/long-number.ts';
 import { isComplete } from '../resolvers/complete.ts';
 import type { Context } from '../resolvers/context.ts';
@@ -32,15 +35,29 @@ import { customContext } from './plugin-context.ts';
 const customMark = 'isCustom';
 
 /** @param generated the schema without custom resolvers */
-export function prepareCustomFields(schema: GraphQLSchema, generated: GraphQLSchema): void {
+export function prepareCustomFields(schema: GraphQLSchema, generated: GraphQLSchema, names: ApiNames): void {
   for (const type of Object.values(schema.getTypeMap())) {
     if (isAbstractType(type) && !generated.getType(type.name)) prepareAbstract(type, schema);
     if (!isObjectType(type) || type.name.startsWith('__')) continue;
     const former = generated.getType(type.name);
     const known = isObjectType(former) ? former.getFields() : {};
+    // V81. A type that has yielded `id` still inherits a field of that name from Node.
+    const isGenerated = (name: string) => Object.hasOwn(known, name) && names.generated(name, type.name) === name;
     for (const field of Object.values(type.getFields()))
-      if (Object.hasOwn(known, field.name)) unwrap(field);
+      if (isGenerated(field.name)) unwrap(field);
       else prepare(field, `${type.name}.${field.name}`);
+  }
+  for (const type of Object.values(schema.getTypeMap()).filter(isInterfaceType))
+    markInterface(type, schema, !generated.getType(type.name));
+}
+
+/** A36, L64. An operation is judged by the fields that it names, and those of interfaces may stand for custom ones. */
+function markInterface(type: GraphQLInterfaceType, schema: GraphQLSchema, isOfApp: boolean): void {
+  for (const field of Object.values(type.getFields())) {
+    const implemented = schema.getPossibleTypes(type).flatMap((one) => one.getFields()[field.name] ?? []);
+    if (!isOfApp && !implemented.some(isCustomField)) continue;
+    const shared = !implemented.some(isPersonalField);
+    field.extensions = { ...field.extensions, ...readsOthers, [customMark]: true, shared };
   }
 }
 

@@ -87,7 +87,7 @@ function extendedBy(extend: Extension, definitions: Definitions, issueToken: Iss
     addGenerated(builder, definitions, names);
     own.addHeldFields();
     const schema = schemaOf(builder, names);
-    prepareCustomFields(schema, generatedSchema(definitions, names));
+    prepareCustomFields(schema, generatedSchema(definitions, names), names);
     return withoutPrivateCollections(schema, definitions.collections, names);
   } catch (cause) {
     throw new DefinitionError(`extend: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });

@@ -3,7 +3,7 @@ import { type GraphQLSchema, isObjectType } from 'graphql';
 import { z } from 'zod';
 import type { ExposedRule, Exposure } from '../../access/exposure.ts';
 import { type Formula, fact, grantedTo, nobody, or } from '../../access/formulas.ts';
-import { otherName } from '../../definitions/api-names.ts';
+import { otherName } from '../../definitions/names.ts';
 import { isRecord, RefusedError, type Server, UnusableServerError } from '../client/server.ts';
 
 const ruleType = z.object({

@@ -13,9 +13,8 @@ import {
   isObjectType,
   type OperationTypeNode,
 } from 'graphql';
-import { otherName } from '../../definitions/api-names.ts';
 import { genericRootFields } from '../../definitions/generic-names.ts';
-import { derivedNames, idField, idsField, nestedType, rootFields } from '../../definitions/names.ts';
+import { derivedNames, idField, idsField, nestedType, otherName, rootFields } from '../../definitions/names.ts';
 
 export interface ShownCollection {
   /** The root field that reads many documents. */

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { otherName } from '../../definitions/api-names.ts';
+import { otherName } from '../../definitions/names.ts';
 import type { Server } from './server.ts';
 
 const root = z.object({ fields: z.array(z.object({ name: z.string() })) });

@@ -19,8 +19,8 @@ export class AppResolvers {
   readonly mutations: readonly string[];
   readonly #resolvers: PageResolvers | undefined;
   readonly #optimistic: OptimisticFunctions;
-  /** The fields about which no warning was given. */
-  readonly #fields = new Set<readonly [type: string, field: string]>();
+  readonly #fields: (readonly [type: string, field: string])[] = [];
+  readonly #warnings = new Set<string>();
 
   /** @throws {RequestError} an option is wrong */
   constructor({ resolvers, optimistic, autoSync }: ResolverOptions & { readonly autoSync?: unknown }) {
@@ -28,7 +28,7 @@ export class AppResolvers {
       const entries = entriesOf(fields, `resolvers.${type}`);
       for (const [field, resolver] of isScalar(fields) || type === 'Subscription' ? [] : entries) {
         if (typeof resolver !== 'function') throw badInput(`resolvers.${type}.${field}: pass a function`);
-        this.#fields.add([type, field]);
+        this.#fields.push([type, field]);
       }
     }
     this.#resolvers = resolvers ?? (autoSync ? {} : undefined);
@@ -40,17 +40,22 @@ export class AppResolvers {
     return new Engine(manifest, this.#optimistic, this.#resolvers);
   }
 
-  /** Warns of each resolver that the device will not run. The user may have no right to a type that the manifest lacks. */
+  /** Warns of each resolver that the device will not run. A missing type may only be closed to this user. */
   check({ types, mutations }: Manifest): void {
-    for (const entry of this.#fields) {
-      const [type, field] = entry;
+    for (const name of Object.keys(this.#optimistic))
+      if (!mutations.includes(name)) this.#warn(`optimistic.${name}: the server has no such custom mutation`);
+    for (const [type, field] of this.#fields) {
       const described = types[type];
       if (!described || !('fields' in described) || described.shared?.[field]) continue;
       if (type === 'Mutation' && mutations.includes(field)) continue;
-      this.#fields.delete(entry);
-      console.warn(
-        `resolvers.${type}.${field}: the server does not share this field: resolve it with shared(…) in extend`,
+      this.#warn(
+        `resolvers.${type}.${field}: the server does not share this field with this user: use shared(…) in extend`,
       );
     }
+  }
+
+  #warn(text: string): void {
+    if (!this.#warnings.has(text)) console.warn(text);
+    this.#warnings.add(text);
   }
 }

@@ -258,15 +258,12 @@ export class SyncReader {
 
   /** @param opens whether it is the first event of the main subscription @throws {RequestError} */
   #take({ run, summaries }: Attempt, event: SyncEvent, opens: boolean): void {
-    const { inclusions, mutations, copy, answered } = this.#options;
+    const { inclusions, copy, answered } = this.#options;
     if (opens && !inclusions.opened(event)) {
       this.#change(transitions.reopened);
       return;
     }
     if (opens && isVersionLost(this.#state)) inclusions.startedOver(event.version);
-    for (const name of mutations)
-      if (event.manifest?.manifest.mutations.includes(name) === false)
-        console.warn(`optimistic.${name}: the server has no such custom mutation`);
     const changes = event.changes.map((change) => withRemovedIds(change, summaries.get(change.scope)));
     const state = transitions.received(this.#state, run, { ...event, changes });
     const excess = excessOf(state.tracks, (key) => copy.sizeOf(key), this.#options.mostDerivedRows);

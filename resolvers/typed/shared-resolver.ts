@@ -33,23 +33,23 @@ const valuesByResult = new WeakMap<object, unknown>();
 
 /** V80. A request may return only documents or texts, so one request gives the documents, and a second the rest. */
 function inTransaction(context: Context, run: (tools: object) => unknown): unknown {
-  const { transaction, device, resultSecret } = context;
+  const { transaction, device, resultSeal } = context;
   invariant(transaction !== undefined, 'a mutation has a transaction');
   let latestText = '';
+  let runs = 0;
   const write = (writer: GuardedWriter, newId: NewId) => {
     const tools = writeTools({ ...context, reader: writer, memory: new RequestMemory() }, writer, newId);
     const value = writer.atomically(() => run(tools));
-    const { documents, text } = outlineOf(value, resultSecret);
-    latestText = text;
+    const { documents, json } = outlineOf(value);
+    runs += 1;
+    // The commit compares the texts of two runs, so a value without JSON must count as changed.
+    latestText = json === undefined ? `run ${runs}` : (resultSeal?.seal(json) ?? json);
     valuesByResult.set(documents, value);
     return documents;
   };
   const documents = transaction.request(seeded(device, write));
   const [text] = transaction.request(() => [latestText] as const);
   if (valuesByResult.has(documents)) return valuesByResult.get(documents);
-  return valueFrom(
-    text,
-    documents.map((document) => shown(document, context)),
-    resultSecret,
-  );
+  const stillSeen = documents.map((document) => shown(document, context));
+  return valueFrom(resultSeal?.open(text), stillSeen);
 }

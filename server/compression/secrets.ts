@@ -3,7 +3,9 @@
  *      the size can so guess the other (BREACH). Any message may hold others' text, so secrets are sent plain.
  * The tests go by names alone, and so err on the side of sending a message plain.
  */
+
 import type { Definitions } from '../../definitions/definitions.ts';
+import { otherName } from '../../definitions/names.ts';
 import { type DefinedField, definedFields } from '../../definitions/values.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
 import { signatureParameter } from '../../uploads/signing/signed-urls.ts';
@@ -49,7 +51,8 @@ export class Secrets implements SecretFinder {
     this.guarded = guardedAmong(collections.flatMap((one) => definedFields(one)));
     this.#guardedByCollection = new Map(collections.map((one) => [one.name, guardedAmong(definedFields(one))]));
     const names = [...this.guarded.names].map(escaped);
-    this.#inRequest = names.length > 0 ? new RegExp(`(?<!\\w)(?:${names.join('|')})(?:Ids?)?(?!\\w)`) : undefined;
+    const inRequest = names.flatMap((name) => [name, otherName('derived', name)]);
+    this.#inRequest = names.length > 0 ? new RegExp(`(?<!\\w)(?:${inRequest.join('|')})(?:Ids?)?(?!\\w)`) : undefined;
     this.#inJson = new RegExp([...credentials.map(escaped), ...names.map((name) => `["./]${name}["./]`)].join('|'));
   }
 

@@ -23,7 +23,7 @@ import { Asker } from '../deciders/asker.ts';
 import { isOfAdapter } from '../operation/adapter-documents.ts';
 import { deviceOperationOf } from '../operation/device.ts';
 import { publicError } from '../operation/graphql-errors.ts';
-import { resultSecretOf } from '../operation/idempotency.ts';
+import { resultSealOf } from '../operation/idempotency.ts';
 import type { Operation } from '../operation/operation-cache.ts';
 import { actsAsAdmin, isDryRun, type OperationRequest } from '../operation/request.ts';
 import type { Result } from '../operation/result.ts';
@@ -112,7 +112,7 @@ export class Runner {
         transaction &&
         new GuardedTransaction(this.#constrained(transaction), rights, principal.subject, touched, trace),
       device,
-      resultSecret: transaction && resultSecretOf(request),
+      resultSeal: transaction && resultSealOf(request),
       mustRemove: request.mustRemove || device !== undefined,
       ignoresCollations: request.query !== undefined && isOfAdapter(request.query),
       isDryRun: isDryRun(request),

@@ -3,6 +3,7 @@ import { fingerprintOf, storedKeyOf } from '../../access/operation-keys.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import type { IdempotencyKey } from '../../replica/replica.ts';
 import type { OperationRequest } from './request.ts';
+import { KeySeal } from './result-seal.ts';
 
 const allowed = /^[ -~]{1,128}$/;
 
@@ -30,10 +31,10 @@ export function idempotencyKeyOf(request: OperationRequest): IdempotencyKey | un
   };
 }
 
-/** V80. The same for each spelling of a key. @see Context.resultSecret */
-export function resultSecretOf(request: Pick<OperationRequest, 'extensions' | 'idempotencyKey'>): string | undefined {
+/** V80. The same for each spelling of a key. @see Context.resultSeal */
+export function resultSealOf(request: Pick<OperationRequest, 'extensions' | 'idempotencyKey'>): KeySeal | undefined {
   const text = request.extensions?.idempotencyKey ?? request.idempotencyKey?.text;
-  return typeof text === 'string' ? (unquoted(text) ?? text) : undefined;
+  return typeof text === 'string' ? new KeySeal(unquoted(text) ?? text) : undefined;
 }
 
 /** W30. @throws {BadUserInputError} */

@@ -7,6 +7,7 @@ import { Engine } from '../../device/engine.ts';
 import type { RowUpdate } from '../../device/engine-types.ts';
 import { outlineOf, valueFrom } from '../../resolvers/typed/result-outline.ts';
 import { buildSchema } from '../../schema/schema.ts';
+import { KeySeal } from '../../server/operation/result-seal.ts';
 import { collections } from './chat/model.ts';
 import { resolvers } from './chat/resolvers.ts';
 import { chatApp } from './chat/schema.ts';
@@ -65,14 +66,14 @@ it('V80: concurrent mutations each return the value of their run at the commit',
 
 it('V80: only the key reads a recorded result, and a value that JSON would change is not kept', () => {
   const value = { name: 'Ann Smith', at: new Date(0), list: [1, null] };
-  const { text } = outlineOf(value, 'key');
+  const text = new KeySeal('key').seal(outlineOf(value).json ?? '');
   const notKept = expect.objectContaining({ code: 'RESULT_NOT_KEPT' });
 
   expect(text + Buffer.from(text, 'base64url')).not.toContain('Smith');
-  expect(valueFrom(text, [], 'key')).toEqual(value);
-  expect(() => valueFrom(text, [], 'other')).toThrow(notKept);
+  expect(valueFrom(new KeySeal('key').open(text), [])).toEqual(value);
+  expect(() => valueFrom(new KeySeal('other').open(text), [])).toThrow(notKept);
   for (const odd of [new Set([1]), 1n, Number.NaN, { $: 0 }])
-    expect(() => valueFrom(outlineOf({ odd }, 'key').text, [], 'key')).toThrow(notKept);
+    expect(() => valueFrom(outlineOf({ odd }).json, [])).toThrow(notKept);
 });
 
 it('V81: the check of a deploy tells when the app takes a generated name, and still knows the collection', () => {

@@ -136,6 +136,25 @@ describe('a device', () => {
     expect((await other.execute('{ message(id: "hi") { editedAt isMine } }')).data).toEqual(data);
   });
 
+  it('V77: keeps with autoSync what its resolvers read, across an offline restart', async () => {
+    await using world = await World.open();
+    const options = { sync: [], resolvers, autoSync: true };
+    const { tab, phone, ask } = await openChat(world, options);
+    const screen = `{ me { username } chats { name messages(limit: 2) { edges { node { ${message} } } } } }`;
+    await tab.client.preload(screen);
+    await tab.close();
+    phone.goOffline();
+
+    const { client } = phone.openTab(options);
+    await client.execute(say('ours', 'a'));
+    const offline = await client.execute(screen);
+    phone.goOnline();
+    await client.synced();
+    await world.settled();
+
+    expect(shown(offline)).toEqual(await ask(screen));
+  });
+
   it('V81: syncs a window although the app has taken the names of its filter and order', async () => {
     await using world = await World.open();
     const window = { collection: 'messages', where: { chatId: { eq: 'ours' } }, orderBy: { rank: 'DESC' }, first: 5 };
