@@ -85,8 +85,8 @@ export function planOf(
 }
 
 /**
- * A field that only the server can answer gets a resolver that throws NotSyncedError. In a subscription, and at the root
- * of a mutation, the methods throw that error.
+ * A field that only the server can answer gets a resolver that throws NotSyncedError. In a subscription, and at the
+ * root of a mutation, the methods throw that error.
  */
 export class Plan {
   readonly root: string;
