@@ -1,13 +1,14 @@
 /** V84. A device cannot add fields to a trusted document, so the server adds the ids that the device needs. */
 import {
   type DocumentNode,
-  doTypesOverlap,
   type FieldNode,
+  type GraphQLObjectType,
   type GraphQLSchema,
   getNamedType,
   type InlineFragmentNode,
-  isCompositeType,
+  isAbstractType,
   isInterfaceType,
+  isObjectType,
   Kind,
   type NameNode,
   type OperationDefinitionNode,
@@ -17,31 +18,38 @@ import {
   visitWithTypeInfo,
 } from 'graphql';
 import { identityKey } from '../../common/identity-key.ts';
+import { invariant } from '../../common/invariant.ts';
+import { memoized } from '../../common/memoized.ts';
 import { ApiNames } from '../../definitions/api-names.ts';
 
 const named = (value: string): NameNode => ({ kind: Kind.NAME, value });
 
 const identityBy = (field: string): FieldNode => ({ kind: Kind.FIELD, alias: named(identityKey), name: named(field) });
 
-function withSelection(node: FieldNode | OperationDefinitionNode, added: SelectionNode) {
-  const selections = [...(node.selectionSet?.selections ?? []), added];
+function withSelection(node: FieldNode | OperationDefinitionNode, ...added: readonly SelectionNode[]) {
+  const selections = [...(node.selectionSet?.selections ?? []), ...added];
   return { ...node, selectionSet: { kind: Kind.SELECTION_SET, selections } };
 }
 
 /** Selects the global id of each node. The root gets the key too, which tells a device that no id is left out. */
 export function withIdentities(schema: GraphQLSchema, document: DocumentNode): DocumentNode {
   const { names } = schema.extensions;
-  const nodeType = names instanceof ApiNames && schema.getType(names.builtIn('Node'));
-  if (!isInterfaceType(nodeType)) return document;
-  const ofNode: InlineFragmentNode = {
-    kind: Kind.INLINE_FRAGMENT,
-    typeCondition: { kind: Kind.NAMED_TYPE, name: named(nodeType.name) },
-    selectionSet: { kind: Kind.SELECTION_SET, selections: [identityBy('id')] },
-  };
+  invariant(names instanceof ApiNames, 'a schema has its names');
+  const nodeType = schema.getType(names.builtIn('Node'));
+  // V81. The app may have taken the name `id`.
+  const identityIn = memoized(
+    ({ name }: GraphQLObjectType): InlineFragmentNode => ({
+      kind: Kind.INLINE_FRAGMENT,
+      typeCondition: { kind: Kind.NAMED_TYPE, name: named(name) },
+      selectionSet: { kind: Kind.SELECTION_SET, selections: [identityBy(names.generated('id', name))] },
+    }),
+  );
   const types = new TypeInfo(schema);
   const identified = (field: FieldNode) => {
     const type = getNamedType(types.getType());
-    return isCompositeType(type) && doTypesOverlap(schema, type, nodeType) ? withSelection(field, ofNode) : undefined;
+    const possible = isAbstractType(type) ? schema.getPossibleTypes(type) : [type].filter(isObjectType);
+    const nodes = possible.filter((one) => isInterfaceType(nodeType) && schema.isSubType(nodeType, one));
+    return nodes.length > 0 ? withSelection(field, ...nodes.map(identityIn)) : undefined;
   };
   const visitor = visitWithTypeInfo(types, {
     Field: { leave: identified },

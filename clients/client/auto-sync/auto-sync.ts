@@ -98,6 +98,11 @@ export class AutoSync {
     this.#kept.follow(key, documents);
   }
 
+  /** @param listener hears of each kept query whose result may have changed */
+  onChange(listener: (key: string) => void): void {
+    this.#surveys.onRepeat = listener;
+  }
+
   onDrop(listener: (keys: readonly string[]) => void): void {
     this.#dropListeners.push(listener);
   }

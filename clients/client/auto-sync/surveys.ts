@@ -16,6 +16,8 @@ export interface KnownSurvey extends Survey {
 export class Surveys {
   /** By key, the last survey. */
   readonly known = new Map<string, KnownSurvey>();
+  /** Hears of each query whose result may have changed. */
+  onRepeat: (key: string) => void = () => {};
   readonly #shown: ShownState;
   readonly #changed: () => void;
   /** The keys whose surveys still hold. */
@@ -42,6 +44,7 @@ export class Surveys {
       const isMet = this.#met.hasAll(needs);
       this.known.set(key, { ...survey, documents, isMet });
       this.#current.add(key);
+      if (former) this.onRepeat(key);
       if (former?.isMet !== isMet || !former.needs.hasAll(needs) || !needs.hasAll(former.needs)) this.#changed();
     }
     return this.known.get(key);

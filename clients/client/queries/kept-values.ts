@@ -52,9 +52,7 @@ export class KeptValues {
     this.#autoSync = autoSync;
     this.#stored = stored;
     this.#unstorable = unstorable;
-    this.#refresh = new ValueRefresh(session, autoSync, (request, result) =>
-      this.take(request, new ServerAnswer(result, request)),
-    );
+    this.#refresh = new ValueRefresh(session, autoSync, this);
     autoSync.bytesOf = (key) => stored.all.get(key)?.json.length ?? 0;
     autoSync.onDrop((keys) => this.#drop(keys));
     autoSync.addWork((key) => this.#complete(key));
@@ -81,6 +79,13 @@ export class KeptValues {
   of(request: ClientRequest): ServerValues | undefined {
     const key = this.#autoSync.keyOf(request);
     return this.#answers.get(key) ?? this.#stored.all.get(key);
+  }
+
+  /** Whether a query has all its scopes, and yet would have errors offline. */
+  async lacksValues(request: ClientRequest): Promise<boolean> {
+    if (request.kind !== 'query' || this.#autoSync.verdictOn(request) !== 'synced') return false;
+    const local = await this.#session.shown.query({ ...request, values: this.of(request) });
+    return local.kind === 'uncovered' && local.merged?.unfilled.length !== 0;
   }
 
   /** An answer without `data` says nothing about the values. */
@@ -196,11 +201,8 @@ export class KeptValues {
       await this.#refresh.hurry();
       return await this.save().catch(ignore);
     }
-    if (request.kind !== 'query' || this.#autoSync.verdictOn(request) !== 'synced') return;
-    const values = this.of(request);
-    const local = await this.#session.shown.query({ ...request, values });
-    const lacksValues = local.kind === 'uncovered' && local.merged?.unfilled.length !== 0;
-    if (lacksValues && !(values instanceof ServerAnswer)) await this.#refresh.fetch(request);
+    if (!(this.of(request) instanceof ServerAnswer) && (await this.lacksValues(request)))
+      await this.#refresh.fetch(request);
     await this.save().catch((error: unknown) => Promise.reject(storageErrorOf(error)));
   }
 

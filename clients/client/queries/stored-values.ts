@@ -40,6 +40,9 @@ export class StoredValues {
     this.#storage = storage;
     this.#ended = signal;
     this.#tell = joinTabs(`tideline values ${device}`, hear, signal);
+    storage.onEnd((end) => {
+      if (end === 'lost') for (const key of this.all.keys()) this.#unsaved.add(key);
+    });
   }
 
   get isSaved(): boolean {

@@ -1,11 +1,11 @@
 /** V91. Asks the server again for the values of kept queries, one query at a time, in the tab that syncs. */
+import { ServerAnswer } from '../../../device/values/server-answer.ts';
 import { RequestError } from '../../connection/request-error.ts';
 import { timeoutSignal } from '../../connection/signals.ts';
 import type { AutoSync } from '../auto-sync/auto-sync.ts';
 import { type ClientRequest, identifying } from '../requests.ts';
 import { askServer } from '../server-operations.ts';
 import type { Session } from '../session.ts';
-import type { Result } from '../types.ts';
 
 /** Mounted queries get their values first, and the devices that return after an outage do not all ask at once. */
 const delayMilliseconds = 1_000;
@@ -15,21 +15,34 @@ const pauseMilliseconds = 200;
 
 const retryMilliseconds = 5_000;
 
-type Take = (request: ClientRequest, result: Result) => void;
+/** A busy list that nobody looks at must not cost its whole result for each new row. */
+const restMilliseconds = 10_000;
+
+interface Keeper {
+  lacksValues(request: ClientRequest): Promise<boolean>;
+  take(request: ClientRequest, answer: ServerAnswer): void;
+}
 
 export class ValueRefresh {
   /** The keys of queries, in the order in which they are due. */
   readonly outdated = new Set<string>();
+  /** The keys of queries that may have new holes. */
+  readonly #changed = new Set<string>();
   readonly #session: Session;
   readonly #autoSync: AutoSync;
-  readonly #take: Take;
+  readonly #keeper: Keeper;
   #running: Promise<void> | undefined;
   #isAwaited = false;
+  #restsUntil = 0;
 
-  constructor(session: Session, autoSync: AutoSync, take: Take) {
+  constructor(session: Session, autoSync: AutoSync, keeper: Keeper) {
     this.#session = session;
     this.#autoSync = autoSync;
-    this.#take = take;
+    this.#keeper = keeper;
+    autoSync.onChange((key) => {
+      this.#changed.add(key);
+      this.wake();
+    });
   }
 
   outdateAll(): void {
@@ -39,10 +52,12 @@ export class ValueRefresh {
   }
 
   wake(): void {
-    if (this.outdated.size === 0 || !this.#session.reader?.isLive) return;
+    if (this.outdated.size + this.#changed.size === 0 || this.#session.signal.aborted || !this.#session.reader?.isLive)
+      return;
     this.#running ??= this.#run().finally(() => {
       this.#running = undefined;
       this.#isAwaited = false;
+      this.wake();
     });
   }
 
@@ -60,7 +75,7 @@ export class ValueRefresh {
     while (await session.until(() => session.connection.status.get().isConnected)) {
       const result = await askServer(session, identifying(request).body);
       if (result && !result.data) throw new RequestError(result.errors ?? []);
-      if (result) return this.#take(request, result);
+      if (result) return this.#keeper.take(request, new ServerAnswer(result, request));
       await this.#pause(retryMilliseconds, false);
     }
   }
@@ -68,6 +83,7 @@ export class ValueRefresh {
   async #run(): Promise<void> {
     const session = this.#session;
     await this.#pause(delayMilliseconds * (1 + Math.random()));
+    if (this.#isAwaited || performance.now() >= this.#restsUntil) await this.#findNewHoles();
     for (const key of this.outdated) {
       const request = this.#autoSync.queries.get(key)?.request;
       if (request)
@@ -81,10 +97,22 @@ export class ValueRefresh {
     }
   }
 
+  async #findNewHoles(): Promise<void> {
+    for (const key of [...this.#changed]) {
+      this.#changed.delete(key);
+      const request = this.#autoSync.queries.get(key)?.request;
+      if (request && (await this.#keeper.lacksValues(request))) {
+        this.outdated.add(key);
+        this.#restsUntil = performance.now() + restMilliseconds;
+      }
+      await this.#pause(1);
+    }
+  }
+
   async #refresh(key: string, request: ClientRequest): Promise<void> {
     const result = await askServer(this.#session, identifying(request).body);
     // If the user has lost rights meanwhile, the query is outdated again.
-    if (result && !this.outdated.has(key)) this.#take(request, result);
+    if (result && !this.outdated.has(key)) this.#keeper.take(request, new ServerAnswer(result, request));
   }
 
   async #pause(milliseconds: number, mayHurry = true): Promise<void> {

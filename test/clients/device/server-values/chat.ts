@@ -10,7 +10,7 @@ import { chatCollections } from './collections.ts';
 export const sync = [{ collection: 'messages' }];
 export const list = '{ messages(orderBy: { n: ASC }) { nodes { text loud } } }';
 export const say =
-  'mutation { upsertMessage(message: { _id: "m0", chatId: "ours", n: 0, text: "typed" }) { __typename } }';
+  'mutation { upsertMessage(message: { _id: "m0", chat: "ours", n: 0, text: "typed" }) { __typename } }';
 export const edit = (id: string, set: string) =>
   `mutation { updateMessage(id: "${id}", set: { ${set} }) { __typename } }`;
 export const remove = (id: string) => `mutation { removeMessage(id: "${id}") { __typename } }`;
@@ -41,7 +41,7 @@ export async function watch(client: Client, document: string, options?: WatchOpt
 export async function openChat(release?: Release) {
   const world = World.present;
   const settings = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
-  const collections = chatCollections(release?.language ?? language);
+  const collections = chatCollections(release?.language ?? language, release === undefined);
   const site = await world.openSite({
     collections,
     settings,

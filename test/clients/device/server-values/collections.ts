@@ -2,7 +2,7 @@
 import type * as Language from '../../../../definitions/language.ts';
 
 /** @param language of this release, or of an earlier one */
-export function chatCollections(language: typeof Language) {
+export function chatCollections(language: typeof Language, hasOwnIds: boolean) {
   const { claim, collection, defineCollections, int, reference, role, signedIn, string } = language;
   const member = { memberships: { some: { user: { eq: claim('sub') } } } };
   const ofMyChat = signedIn({ chat: { is: member } });
@@ -37,6 +37,7 @@ export function chatCollections(language: typeof Language) {
               n === 2 ? reader(context).find('chats', { first: -1 }).then(String) : 'fine',
           }),
         );
+        if (hasOwnIds) builder.objectField('Person', 'id', (t) => t.id({ resolve: ({ _id }) => _id }));
         builder.queryFields((t) => ({
           picks: t.field({ type: ['Message'], resolve: (_, __, context) => reader(context).find('messages') }),
           everything: t.field({

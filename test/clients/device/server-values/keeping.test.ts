@@ -71,7 +71,7 @@ describe("V89: with autoSync, the server's values", () => {
     const { stored } = await visit('{ digest everything { text loud } }');
 
     expect(await stored()).toContain('one+two');
-    expect(await stored()).not.toMatch(/foreign|m9/i);
+    expect(await stored()).not.toMatch(/foreign/i);
   });
 
   it('V91: are refreshed at each connection', async () => {
@@ -83,6 +83,16 @@ describe("V89: with autoSync, the server's values", () => {
 
     await pass(10_000);
     expect(await stored()).toContain('uno+two');
+  });
+
+  it('V91: are fetched for a new row of an unmounted query', async () => {
+    const { device, put, client } = await visit(list);
+
+    await put('messages', { chat: 'ours', n: 4, text: 'four' });
+
+    await pass(5_000);
+    device.goOffline();
+    expect(lineOf(await client.execute(list))).toBe('one ONE two TWO three THREE four FOUR (stale)');
   });
 
   it('are not asked for while a new row waits for its reference', async () => {

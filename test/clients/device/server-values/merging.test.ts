@@ -95,8 +95,8 @@ describe('V83: a field that needs the server', () => {
     const { lines } = await watch(client, authors);
     device.goOffline();
 
-    await client.execute(edit('m1', 'authorId: "Bob"'));
-    await client.execute(edit('m3', 'authorId: "Cy"'));
+    await client.execute(edit('m1', 'author: "Bob"'));
+    await client.execute(edit('m3', 'author: "Cy"'));
 
     await settled();
     expect(lines.slice(1)).toEqual(['Bob Bob Ann (stale)', 'Bob Bob null NOT_SYNCED@messages.nodes.2.author (stale)']);
