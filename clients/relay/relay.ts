@@ -1,7 +1,6 @@
 /** The entry `tideline/relay`: the device client beneath Relay. */
 import type {
   CacheConfig,
-  ConcreteRequest,
   Disposable,
   Environment,
   EnvironmentConfig,
@@ -14,50 +13,68 @@ import type {
 // Node finds no named exports in this CommonJS package.
 import relay from 'relay-runtime';
 import type { OperationClient, Result } from '../client/types.ts';
-import { finalErrors, RequestError } from '../connection/request-error.ts';
-import { optionsIn, typesWithoutIdentity } from '../libraries/context.ts';
+import { typesWithoutIdentity } from '../libraries/context.ts';
+import { asSuccess } from '../libraries/holes.ts';
 import { LiveQueries } from '../libraries/live-queries.ts';
-import type { LiveQuery } from '../libraries/live-query.ts';
 import { keyOf, type Request } from '../libraries/page.ts';
-import { isLocal } from '../libraries/results.ts';
+import { isLocal, isUnreachable } from '../libraries/results.ts';
+import { UnsupportedVersionError } from '../libraries/versions.ts';
+import type { Layer } from './guesses.ts';
+import { queryOf, type RelayRequest, requestOf, responseOf, withoutText } from './requests.ts';
+import { StoreWriter } from './store-writer.ts';
 
 /** Those of `new Environment`. The device client is the network, and decides when the store is written. */
-export type RelayOptions = Omit<EnvironmentConfig, 'network' | 'scheduler'>;
+export type RelayOptions = Partial<Omit<EnvironmentConfig, 'network' | 'scheduler'>>;
 
-/** A Relay environment whose queries are live while they are retained, and whose operations work offline. */
+/**
+ * A Relay environment whose queries are live while they are retained, and whose operations work offline.
+ * @throws {UnsupportedVersionError}
+ */
 export function createRelayEnvironment(client: OperationClient, options: RelayOptions = {}): Environment {
+  // A version with neither export is older than the hooks, and its `fetchQuery` gives no observable.
+  if (!['fetchQuery_DEPRECATED', 'readFragment'].some((name) => name in relay))
+    throw new UnsupportedVersionError('relay-runtime');
   const idOf = options.getDataID ?? usualId;
   const getDataID: typeof idOf = (value, type) => (typesWithoutIdentity.includes(type) ? undefined : idOf(value, type));
-  return new LiveEnvironment(client, { ...options, getDataID });
+  // Relay 21 makes this store by itself, but earlier versions do not.
+  const storeOptions = { ...options, getDataID };
+  const store = options.store ?? new relay.Store(new relay.RecordSource(), storeOptions);
+  return new LiveEnvironment(client, { ...options, getDataID, store });
 }
 
 /** Relay's default, which it does not export. */
 const usualId: NonNullable<RelayOptions['getDataID']> = ({ id }, type) =>
   id ?? (type === 'Viewer' ? 'client:root:viewer' : undefined);
 
-interface RelayRequest extends Request {
-  readonly node: ConcreteRequest;
-}
-
-/** Each write of a connection leaves its former edges in the store, which Relay collects only when a query ends. */
-const writesPerCollection = 100;
+type Sink = Parameters<Parameters<typeof relay.Observable.create<GraphQLResponse>>[0]>[0];
 
 class LiveEnvironment extends relay.Environment {
   readonly #queries: LiveQueries<RelayRequest>;
-  #writes = 0;
+  readonly #writer: StoreWriter;
+  /** By the identifier of a pending query: hears that a hook has looked for the query's data in the store. */
+  readonly #onLookupByRequest = new Map<string, (isMissing: boolean) => void>();
+  /** The keys of the pages that Relay is loading. */
+  readonly #pageKeys = new Set<string>();
+  /** Relay hands the network the very variables of the mutation's operation. */
+  readonly #layersByVariables = new WeakMap<Variables, Layer>();
 
   constructor(client: OperationClient, options: RelayOptions) {
     const answer = (params: RequestParameters, variables: Variables, config: CacheConfig) =>
       this.#answer(params, variables, config);
     super({ ...options, scheduler: null, network: relay.Network.create(answer, answer) });
-    this.#queries = new LiveQueries(client, { show: (changed) => this.#write(changed), forget: () => this.#forget() });
+    this.#queries = new LiveQueries(client, {
+      show: (changed) => this.#writer.show(changed),
+      forget: () => this.#forget(),
+    });
+    this.#writer = new StoreWriter(this, client, this.#queries, options.getDataID ?? usualId);
   }
 
   /**
    * Hooks retain their query while they are mounted, also if the store answers it and the network never hears of it.
    */
   override retain(operation: OperationDescriptor): Disposable {
-    const [retained, request] = [super.retain(operation), queryOf(operation)];
+    const retained = super.retain(operation);
+    const request = queryOf(operation);
     let release = request && this.#queries.retain(keyOf(request), request);
     return {
       dispose() {
@@ -76,7 +93,9 @@ class LiveEnvironment extends relay.Environment {
   /** V25. A hook reads without `check` if an equal hook is mounted. React is rendering, so others hear later. */
   override lookup(selector: Parameters<Environment['lookup']>[0]): ReturnType<Environment['lookup']> {
     if (selector.owner.node.params.operationKind === 'query' && this.#queries.isOutdated()) this.#empty();
-    return super.lookup(selector);
+    const snapshot = super.lookup(selector);
+    this.#onLookupByRequest.get(selector.owner.identifier)?.(snapshot.isMissingData);
+    return snapshot;
   }
 
   /** Relay does not say to which query a page of `usePaginationFragment` belongs. Its cursor does. */
@@ -88,6 +107,7 @@ class LiveEnvironment extends relay.Environment {
       const lists = others.filter((query) => query.isContinuedBy(request));
       const ends = lists.map((list) => this.#queries.addPage(list, request));
       let isLoaded = false;
+      if (lists.length > 0) this.#pageKeys.add(keyOf(request));
       return super
         .execute(config)
         .do({
@@ -96,6 +116,7 @@ class LiveEnvironment extends relay.Environment {
           },
         })
         .finally(() => {
+          this.#pageKeys.delete(keyOf(request));
           // A query that a hook has retained meanwhile shows a page of its own.
           for (const end of ends) end(isLoaded && !this.#queries.get(keyOf(request)));
         })
@@ -103,8 +124,10 @@ class LiveEnvironment extends relay.Environment {
     });
   }
 
-  /** The device shows the write itself. A guess on top of that would show it twice. */
+  /** W64. The adapter applies the guess itself, so that no live result doubles it. */
   override executeMutation(config: Parameters<Environment['executeMutation']>[0]): Observable<GraphQLResponse> {
+    const { operation, optimisticResponse: response, optimisticUpdater: updater } = config;
+    this.#layersByVariables.set(operation.request.variables, { operation, response, updater });
     return super.executeMutation({ ...config, optimisticResponse: null, optimisticUpdater: null });
   }
 
@@ -112,49 +135,83 @@ class LiveEnvironment extends relay.Environment {
     return relay.Observable.create((sink) => {
       const request = requestOf(params, variables, config);
       if (request === undefined) return sink.error(withoutText(params));
-      const live = () => this.#queries.get(keyOf(request));
-      const awaited = config.metadata?.awaitsNextUser ? live() : undefined;
-      if (awaited !== undefined) {
-        return this.#queries.whenShown(awaited, () => {
-          // An equal `fetchQuery` of the app shares this request, and needs its result.
-          const [first] = awaited.shown;
-          if (first !== undefined) sink.next(responseOf(first.result));
-          sink.complete();
-        });
-      }
-
-      const next = (result: Result) => {
-        sink.next(responseOf(result));
-        // The result may be older than the store, and an updater may have added a row that is there already.
-        if (!isLocal(result) || live()?.shown.length !== 1) this.#write();
-      };
-      if (params.operationKind === 'subscription') {
-        // An error would end Relay's subscription, and the data follow once the server can be reached.
-        const take = (result: Result) => result.errors?.[0]?.extensions?.code !== 'NOT_SYNCED' && next(result);
-        return this.#queries.subscribe(request, take, sink.complete);
-      }
-      return this.#queries[params.operationKind === 'query' ? 'query' : 'mutate'](request, (result) => {
-        next(result);
-        sink.complete();
-      });
+      if (params.operationKind === 'mutation') return this.#mutate(request, sink);
+      if (params.operationKind === 'subscription') return this.#subscribe(request, sink);
+      if (config.metadata?.awaitsNextUser) return this.#answerWhenShown(request, sink);
+      return this.#query(request, relay.getRequestIdentifier(params, variables), sink);
     });
   }
 
   /**
-   * Queries share records and connections, so all behind a changed one are written too.
-   * @param changed by default all
+   * W69. Relay does not tell the network a query's fetch policy. But a hook that accepts stored data looks for them
+   * while its query is pending, and a `network-only` hook does not. So a query is fresh until a hook misses its data.
    */
-  #write(changed?: ReadonlySet<LiveQuery<RelayRequest>>): void {
-    const queries = this.#queries.all().filter(({ loading }) => loading === 0);
-    const first = queries.findIndex((query) => changed?.has(query) ?? true);
-    for (const { request, result } of queries.slice(first).flatMap(({ shown }) => shown)) {
-      if (!result.data) continue;
-      const operation = relay.createOperationDescriptor(request.node, request.variables);
-      this.executeWithSource({ operation, source: relay.Observable.from(responseOf(result)) }).subscribe({});
+  #query(request: Request, identifier: string, sink: Sink): () => void {
+    const key = keyOf(request);
+    let fresh = !this.#pageKeys.has(key);
+    let cancel: (() => void) | undefined;
+    let isRendered = false;
+    this.#onLookupByRequest.set(identifier, (isMissing) => {
+      isRendered = fresh && !isMissing;
+      if (!isMissing) return;
+      if (fresh && cancel && this.#queries.get(key)) queueMicrotask(() => this.#answerWhenShown(request, sink));
+      fresh = false;
+    });
+    queueMicrotask(() => {
+      if (sink.closed) return;
+      const options = { ...request.options, fresh };
+      cancel = this.#queries.query({ ...request, options }, (result) => {
+        // Offline, an error would replace the stored data that a hook shows. Relay skips a response with only extensions.
+        const keepsStore = isRendered && isUnreachable(result);
+        this.#complete(request, keepsStore ? { data: null, extensions: result.extensions } : result, sink);
+      });
+    });
+    return () => {
+      this.#onLookupByRequest.delete(identifier);
+      cancel?.();
+    };
+  }
+
+  #answerWhenShown(request: Request, sink: Sink): void {
+    const query = this.#queries.get(keyOf(request));
+    if (query === undefined) sink.complete();
+    else this.#queries.whenShown(query, () => this.#complete(request, query.shown[0]?.result, sink));
+  }
+
+  #complete(request: Request, result: Result | undefined, sink: Sink): void {
+    if (result !== undefined && !sink.closed) {
+      const live = this.#queries.get(keyOf(request));
+      sink.next(responseOf(live ? this.#writer.filled(live.request, result) : result));
+      // The result may be older than the store, and has replaced the later pages of its list.
+      if (result.data && (!isLocal(result) || live?.shown.length !== 1))
+        this.#writer.rewrite((query) => query === live);
     }
-    const store = this.getStore();
-    const isDue = ++this.#writes % writesPerCollection === 0;
-    if (isDue && 'scheduleGC' in store && typeof store.scheduleGC === 'function') store.scheduleGC();
+    sink.complete();
+  }
+
+  #mutate(request: Request, sink: Sink): () => void {
+    const layer = this.#layersByVariables.get(request.variables);
+    const guess = layer?.response || layer?.updater ? this.#writer.guesses.add(layer) : undefined;
+    const correct = this.#writer.beforeUpdate();
+    this.#queries.mutate({ ...request, options: { ...request.options, onShown: guess?.onShown } }, (result) => {
+      // A value that only the server has is best guessed by the app, so it is read before the guess ends.
+      const filled = layer ? this.#writer.filled(layer.operation.request, result) : result;
+      guess?.end();
+      sink.next(responseOf(asSuccess(filled)));
+      correct(result);
+      sink.complete();
+    });
+    return () => guess?.end();
+  }
+
+  #subscribe(request: Request, sink: Sink): () => void {
+    const take = (result: Result) => {
+      // An error would end Relay's subscription, and the data follow once the server can be reached.
+      if (isUnreachable(result)) return;
+      sink.next(responseOf(result));
+      this.#writer.rewrite(() => true);
+    };
+    return this.#queries.subscribe(request, take, sink.complete);
   }
 
   #forget(): void {
@@ -172,6 +229,7 @@ class LiveEnvironment extends relay.Environment {
         .finally(letMountedHooksSuspend())
         .subscribe({ error: () => undefined });
     }
+    this.#writer.guesses.clear();
     const source = this.getStore().getSource();
     if (source instanceof relay.RecordSource) source.clear();
   }
@@ -187,28 +245,4 @@ function letMountedHooksSuspend(): () => void {
   return () => {
     if (--suspense.users === 0) flags.ENABLE_RELAY_OPERATION_TRACKER_SUSPENSE = suspense.wasEnabled;
   };
-}
-
-/** Undefined if the compiler has left the text out. */
-function requestOf(
-  { id, text }: RequestParameters,
-  variables: Variables,
-  config?: CacheConfig | null,
-): Request | undefined {
-  const options = optionsIn({ documentId: id, ...config?.metadata });
-  return text ? { document: text, text, variables, options } : undefined;
-}
-
-function queryOf({ request: { node, variables, cacheConfig } }: OperationDescriptor): RelayRequest | undefined {
-  const request = node.params.operationKind === 'query' ? requestOf(node.params, variables, cacheConfig) : undefined;
-  return request && { ...request, node };
-}
-
-/** Relay writes into `extensions`. The cast holds because its types differ from GraphQL's only in being mutable. */
-const responseOf = (result: Result) => ({ ...result, extensions: { ...result.extensions } }) as GraphQLResponse;
-
-function withoutText({ name }: RequestParameters): RequestError {
-  const remedy =
-    "in the compiler's persistConfig, set include_query_text (beside file) or includeQueryText (beside url)";
-  return new RequestError(finalErrors('BAD_USER_INPUT', `the device needs the text of ${name} to run it: ${remedy}`));
 }

@@ -1,0 +1,26 @@
+/** W66. Offline, a field whose value the device lacks keeps the value that the library has. */
+import type { Result } from '../client/types.ts';
+import { withValueAt } from './data.ts';
+import { isHole } from './results.ts';
+
+export type ErrorPath = readonly (string | number)[];
+
+/** @param knownAt gives undefined for a value that the library lacks, too */
+export function withKnownValues(result: Result, knownAt: (path: ErrorPath) => unknown): Result {
+  let { data } = result;
+  const errors = [];
+  for (const error of result.errors ?? []) {
+    const { path = [] } = error;
+    const known = isHole(error, result) ? knownAt(path) : undefined;
+    if (known === undefined) errors.push(error);
+    else data = withValueAt(data, path, known);
+  }
+  if (data === result.data) return result;
+  return { data, ...(errors.length > 0 && { errors }), extensions: { ...result.extensions, stale: true } };
+}
+
+/** A queued mutation has succeeded, even if its result lacks values of the server. */
+export function asSuccess(result: Result): Result {
+  const { errors, ...rest } = result;
+  return rest.extensions.pending && errors?.every((error) => isHole(error, result)) ? rest : result;
+}

@@ -1,0 +1,109 @@
+/** Writes the results of live queries into Relay's store, around the app's own updates. */
+import type { Environment, EnvironmentConfig } from 'relay-runtime';
+import relay from 'relay-runtime';
+import type { OperationClient, Result } from '../client/types.ts';
+import { isContainer } from '../libraries/data.ts';
+import { withKnownValues } from '../libraries/holes.ts';
+import type { LiveQueries } from '../libraries/live-queries.ts';
+import type { LiveQuery } from '../libraries/live-query.ts';
+import { isLocal } from '../libraries/results.ts';
+import { afterVerdicts } from '../libraries/verdicts.ts';
+import { Guesses } from './guesses.ts';
+import { type RelayRequest, responseOf } from './requests.ts';
+import { storedValueAt } from './stored-values.ts';
+
+type Query = LiveQuery<RelayRequest>;
+type Operation = Pick<RelayRequest, 'node' | 'variables'>;
+type GetDataID = NonNullable<EnvironmentConfig['getDataID']>;
+
+/** Each write of a connection leaves its former edges in the store, which Relay collects only when a query ends. */
+const writesPerCollection = 100;
+
+const isOnDevice = ({ shown }: Query) => isLocal(shown[0]?.result);
+const operationOf = ({ node, variables }: Operation) => relay.createOperationDescriptor(node, variables);
+
+export class StoreWriter {
+  readonly guesses: Guesses;
+  readonly #environment: Environment;
+  readonly #queries: LiveQueries<RelayRequest>;
+  readonly #getDataID: GetDataID;
+  readonly #rewriteLater: (result: Result) => Promise<void>;
+  readonly #unwritten = new WeakSet<Query>();
+  /** The queries that have changed since the device showed a guessed mutation. */
+  readonly #covering = new Set<Query>();
+  #writes = 0;
+
+  constructor(
+    environment: Environment,
+    client: OperationClient,
+    queries: LiveQueries<RelayRequest>,
+    getDataID: GetDataID,
+  ) {
+    this.#environment = environment;
+    this.#queries = queries;
+    this.#getDataID = getDataID;
+    this.#rewriteLater = afterVerdicts(client, () => this.rewrite(() => true));
+    this.guesses = new Guesses(environment, () => this.rewrite(() => false));
+  }
+
+  show(changed: ReadonlySet<Query>): void {
+    for (const query of changed) this.#unwritten.add(query);
+    if (this.guesses.needCover) for (const query of changed) this.#covering.add(query);
+    const due = new Set([...changed].filter((query) => !this.guesses.holdsBack(isOnDevice(query))));
+    this.#write((query) => due.has(query));
+  }
+
+  /** Writes the device's results again, and of the server's results the new and the chosen ones. */
+  rewrite(isChosen: (query: Query) => boolean): void {
+    this.#write((query) => isOnDevice(query) || this.#unwritten.has(query) || isChosen(query));
+  }
+
+  /**
+   * W65. A mutation's updater may repeat what a live result already contains. An earlier result of the server lacks the
+   * mutation, and must not undo the updater.
+   * @returns a function to call after the updater
+   */
+  beforeUpdate(): (result: Result) => void {
+    const earlier = new Set(this.#queries.all().map(({ shown }) => shown));
+    return (result) => {
+      this.rewrite(({ shown }) => !earlier.has(shown));
+      if (!this.#queries.all().every(isOnDevice)) void this.#rewriteLater(result);
+    };
+  }
+
+  /** The result, with the store's values for the fields that the device lacks. */
+  filled(request: Operation, result: Result): Result {
+    if (result.errors === undefined) return result;
+    const operation = operationOf(request);
+    const idOf = (value: unknown, type: unknown) =>
+      isContainer(value) ? this.#getDataID(value, String(type)) : undefined;
+    return withKnownValues(result, (path) => storedValueAt(this.#environment, operation, result.data, path, idOf));
+  }
+
+  /** Queries share records and connections, so all behind a due query are written too. */
+  #write(isDue: (query: Query) => boolean): void {
+    const queries = this.#queries.all().filter(({ loading }) => loading === 0);
+    const first = queries.findIndex(isDue);
+    const written = first < 0 ? [] : queries.slice(first);
+    this.guesses.cover([]);
+    for (const query of written) this.#unwritten.delete(query);
+    for (const { operation, result } of this.#payloadsOf(written)) {
+      const source = relay.Observable.from(responseOf(result));
+      this.#environment.executeWithSource({ operation, source }).subscribe({});
+    }
+    if (!this.guesses.needCover) this.#covering.clear();
+    const covers = this.#payloadsOf(queries.filter((query) => this.#covering.has(query) && isOnDevice(query)));
+    this.guesses.cover(covers.map(({ operation, result }) => ({ operation, response: result.data, updater: null })));
+    const store = this.#environment.getStore();
+    const collects = ++this.#writes % writesPerCollection === 0;
+    if (collects && 'scheduleGC' in store && typeof store.scheduleGC === 'function') store.scheduleGC();
+  }
+
+  #payloadsOf(queries: readonly Query[]) {
+    const pages = queries.flatMap(({ shown }) => shown).filter(({ result }) => result.data);
+    return pages.map(({ request, result }) => ({
+      operation: operationOf(request),
+      result: this.filled(request, result),
+    }));
+  }
+}

@@ -1,0 +1,19 @@
+/** Translates between urql's operations and results, and those of the device client. */
+import { makeResult, type Operation, type OperationResult } from '@urql/core';
+import { type DocumentNode, Kind, print } from 'graphql';
+import { memoized } from '../../common/memoized.ts';
+import type { Result } from '../client/types.ts';
+import { optionsIn } from '../libraries/context.ts';
+import type { Request } from '../libraries/page.ts';
+
+const textOf = memoized((document: DocumentNode) => print(document));
+
+export function requestOf({ query, variables, context }: Operation): Request {
+  const document: DocumentNode = query;
+  const first = document.definitions.find((definition) => definition.kind === Kind.OPERATION_DEFINITION);
+  const options = { ...optionsIn(context), operationName: first?.name?.value };
+  return { document, text: textOf(document), variables: { ...variables }, options };
+}
+
+export const resultOf = (operation: Operation, { data, errors, extensions }: Partial<Result>): OperationResult =>
+  makeResult(operation, { data, errors: errors && [...errors], extensions });

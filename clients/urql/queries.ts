@@ -1,0 +1,236 @@
+/** Keeps urql's queries live, and tells urql their results. */
+import type { Operation, OperationResult } from '@urql/core';
+import { libraryLimits } from '../../common/limits/libraries.ts';
+import type { OperationClient, Result } from '../client/types.ts';
+import { guarded } from '../connection/store.ts';
+import { partsOf, valueAt } from '../libraries/data.ts';
+import { withKnownValues } from '../libraries/holes.ts';
+import { Page, type Request } from '../libraries/page.ts';
+import { isLocal } from '../libraries/results.ts';
+import { afterVerdicts } from '../libraries/verdicts.ts';
+import { type CacheKind, cacheBefore } from './caches.ts';
+import { expiring } from './expiring.ts';
+import { requestOf, resultOf } from './operations.ts';
+import { Query } from './query.ts';
+import { linkBetween, Seam } from './seam.ts';
+
+export class Queries {
+  readonly #client: OperationClient;
+  readonly #emit: (result: OperationResult) => void;
+  /** The least recently used comes first. */
+  readonly #queriesByKey = new Map<number, Query>();
+  readonly #watched = new Set<Query>();
+  readonly #rewriteLater: (result: Result) => Promise<void>;
+  #cache: CacheKind = 'none';
+  #userChanges = 0;
+  #isScheduled = false;
+
+  constructor(client: OperationClient, emit: (result: OperationResult) => void) {
+    this.#client = client;
+    this.#emit = emit;
+    this.#rewriteLater = afterVerdicts(client, () => this.#rewrite(() => true));
+    client.onClear(() => this.#forget());
+    client.connection.onUser((_, former) => this.#changeUser(former !== undefined));
+  }
+
+  isMounted(key: number): boolean {
+    return this.#queriesByKey.get(key)?.isMounted === true;
+  }
+
+  run(operation: Operation): void {
+    this.#cache = cacheBefore(operation);
+    const query = this.#mount(operation);
+    const { page, known } = query;
+    const user = known && this.#client.connection.glance();
+    const request = requestOf(operation);
+    const isCurrent =
+      user === 'same' && isLocal(page.answer) && request.options.partial === page.request.options.partial;
+    const isFresh = operation.context.requestPolicy === 'network-only';
+    query.operation = operation;
+    query.hasArrived = true;
+    query.isAsked = true;
+    page.request = request;
+    if (user === 'other' || query.isOutdated) this.#withdraw(query);
+    if (!query.isWatched) page.start(request, isFresh);
+    else if (isFresh || !isCurrent) page.refresh(isFresh);
+    if (isCurrent) this.#tell(query);
+    else if (known && user === 'same' && this.#cache === 'none' && !isFresh) this.#publish(query, known);
+  }
+
+  /** W67. Keeps a query live that the app's cache has answered. */
+  adopt(operation: Operation, data: Result['data']): void {
+    const query = this.#mount(operation);
+    query.known = { data, extensions: { source: 'server' } };
+    if (!query.isWatched) query.page.start();
+  }
+
+  unmount(key: number): void {
+    const query = this.#queriesByKey.get(key);
+    if (query === undefined) return;
+    query.isMounted = false;
+    query.isAsked = false;
+    query.isOutdated = false;
+    query.wake();
+    // A hook subscribes several times while it mounts, so the watch ends a moment later.
+    this.#schedule();
+  }
+
+  /**
+   * W65. Graphcache's `updates` may repeat what a live result already contains.
+   * @returns a function to call after they have run, which writes such results over them
+   */
+  beforeUpdate(): (result: Result) => void {
+    if (this.#cache !== 'normalized') return () => this.#flush();
+    const earlier = new Set([...this.#watched].map(({ taken }) => taken));
+    return (result) => {
+      this.#rewrite(({ taken }) => isLocal(taken) || !earlier.has(taken));
+      if ([...this.#watched].some(({ taken }) => !isLocal(taken))) void this.#rewriteLater(result);
+    };
+  }
+
+  /** W66. A mutation's result, with the scalars that it lacks and that a query in use has for the same rows. */
+  filled(result: Result): Result {
+    if (result.errors === undefined) return result;
+    const parts = [...this.#watched].flatMap(({ known }) => partsOf(known?.data));
+    return withKnownValues(result, (path) => {
+      const id = valueAt(result.data, [...path.slice(0, -1), 'id']);
+      const rows = parts.filter(({ value }) => id !== undefined && valueAt(value, ['id']) === id);
+      return rows
+        .map(({ value }) => valueAt(value, path.slice(-1)))
+        .find((value) => value !== undefined && typeof value !== 'object');
+    });
+  }
+
+  #rewrite(isDue: (query: Query) => boolean): void {
+    for (const query of this.#watched) if (query.taken?.data && isDue(query)) query.taken = undefined;
+    this.#flush();
+  }
+
+  #mount(operation: Operation): Query {
+    const { key, context } = operation;
+    const query = this.#queriesByKey.get(key) ?? new Query(operation, this.#newPage(requestOf(operation)));
+    if (!query.isMounted && query.previous === undefined) this.#link(query);
+    query.isMounted = true;
+    query.suspends ||= context.suspense === true;
+    this.#queriesByKey.delete(key);
+    this.#queriesByKey.set(key, query);
+    this.#watched.add(query);
+    this.#dropOldest();
+    this.#schedule();
+    return query;
+  }
+
+  #dropOldest(): void {
+    for (const [key, query] of this.#queriesByKey) {
+      if (this.#queriesByKey.size <= libraryLimits.rememberedQueries + this.#watched.size) return;
+      if (this.#watched.has(query)) continue;
+      query.previous?.endList();
+      query.endList();
+      this.#queriesByKey.delete(key);
+    }
+  }
+
+  /** Looks for the page that a query continues. */
+  #link(query: Query): void {
+    const own = new Set(query.list);
+    for (const previous of this.#watched) {
+      const { page, taken, known } = previous;
+      if (own.has(previous) || (previous.next && this.#cache === 'normalized')) continue;
+      const link = linkBetween(page.request, taken?.data ?? known?.data, query.page.request);
+      if (link === undefined) continue;
+      previous.endList();
+      previous.next = { query, seam: new Seam(page, query.page, link, this.#newPage) };
+      query.previous = previous;
+      return;
+    }
+  }
+
+  readonly #newPage = (request: Request) => new Page(this.#client, request, this.#schedule);
+
+  readonly #schedule = (): void => {
+    if (!this.#isScheduled) queueMicrotask(() => this.#flush());
+    this.#isScheduled = true;
+  };
+
+  #flush(): void {
+    this.#isScheduled = false;
+    this.#watchUsed();
+    for (const { next } of this.#watched) {
+      if (next?.query.isWatched) next.seam.follow();
+      else next?.seam.stop();
+    }
+    // The server's results lack unsent writes, so Graphcache gets the device's last.
+    const rank = ({ page }: Query) => Number(isLocal(page.result));
+    for (const query of [...this.#watched].sort((one, other) => rank(one) - rank(other)))
+      guarded(() => this.#tell(query));
+  }
+
+  /** Graphcache shows all pages of a list in the hook of any of them. */
+  #watchUsed(): void {
+    const used = new Set<Query>();
+    for (const query of this.#watched) {
+      if (!query.isMounted || used.has(query)) continue;
+      for (const shown of this.#cache === 'normalized' ? query.list : [query]) used.add(shown);
+    }
+    for (const query of this.#watched) if (!used.has(query)) query.stop();
+    this.#watched.clear();
+    for (const query of used) {
+      this.#watched.add(query);
+      if (!query.isWatched) query.page.start();
+    }
+  }
+
+  #tell(query: Query): void {
+    const result = query.takeNews(this.#cache);
+    if (result === undefined) return;
+    query.isOutdated = false;
+    this.#publish(query, result);
+    query.wake();
+  }
+
+  #publish(query: Query, result: Result): void {
+    const { connection } = this.#client;
+    const madeAt = this.#userChanges;
+    const isOutdated = () => madeAt !== this.#userChanges || connection.glance() === 'other';
+    this.#send(query, { ...resultOf(query.operation, result), stale: query.isAsked }, isOutdated);
+  }
+
+  /**
+   * V25. urql gives a new subscriber its last result, as a stale one.
+   * @param data null empties mounted hooks, too
+   */
+  #withdraw(query: Query, data?: null): void {
+    // The hooks of React take `fetching` from the result.
+    const blank = { ...resultOf(query.operation, { data }), stale: true, fetching: true };
+    this.#send(query, blank, () => true);
+  }
+
+  #send(query: Query, result: OperationResult, isOutdated: () => boolean): void {
+    const renewed = async () => {
+      await this.#client.connection.presentUser();
+      if (query.isOutdated) await new Promise<void>((resolve) => query.waiting.push(resolve));
+    };
+    this.#emit(query.suspends ? expiring(result, isOutdated, renewed) : result);
+  }
+
+  /** @param wasKnown false if the client has answered for its likely user */
+  #changeUser(wasKnown: boolean): void {
+    const answered = [...this.#watched].filter(({ page, known }) => page.result ?? known);
+    this.#userChanges += 1;
+    this.#forget();
+    for (const query of answered) {
+      query.stop();
+      query.isOutdated = query.isMounted;
+      // A mounted hook cannot be made to suspend, and its component relies on data.
+      if (wasKnown && query.isMounted && !query.suspends) this.#withdraw(query, null);
+    }
+    this.#schedule();
+  }
+
+  #forget(): void {
+    for (const query of this.#queriesByKey.values()) {
+      query.known = undefined;
+      query.endList();
+    }
+  }
+}

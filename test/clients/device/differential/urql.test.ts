@@ -1,0 +1,34 @@
+import { describeDifferences } from './differential.ts';
+import { pagingStory, returningStory } from './story.ts';
+import type { UrqlOptions } from './urql-app.ts';
+
+const lowest = { urql: 'urql-4', '@urql/core': 'urql-core-5' };
+
+const apps: readonly (UrqlOptions & { readonly alias?: typeof lowest })[] = [
+  { cache: 'replaced', suspense: false },
+  { cache: 'replaced', suspense: true, alias: lowest },
+  { cache: 'document', suspense: true },
+  { cache: 'document', suspense: false, alias: lowest },
+  { cache: 'normalized', suspense: false },
+  { cache: 'normalized', suspense: true, alias: lowest },
+];
+
+for (const { cache, suspense, alias } of apps) {
+  describeDifferences(`the ${alias ? 'lowest' : 'newest'} urql, ${cache} cache, suspense ${suspense}`, {
+    app: 'urql-app.ts',
+    alias,
+    seeds: 1,
+    stories: {
+      'W68: leaves no gap between pages': pagingStory(cache === 'normalized' ? 'merged' : 'stacked', 'cache-first'),
+      'W67: comes back to a query, which is then live': returningStory('cache-first'),
+    },
+    options: () => ({ cache, suspense }),
+    shapesByView: {
+      list: 'list',
+      loud: 'list',
+      one: 'one',
+      ...(cache === 'normalized' ? { merged: 'pages' } : { growing: 'pages', stacked: 'pages' }),
+    },
+    policies: ['cache-first', 'cache-first', 'cache-and-network', 'network-only'],
+  });
+}
