@@ -28,7 +28,7 @@ import { ByDocument } from './keyed.ts';
 import type { Version } from './layer.ts';
 import { MutationRun } from './mutation.ts';
 import type { Need } from './needs/needs.ts';
-import { type Survey, surveyOf } from './needs/survey.ts';
+import type { Survey, surveyOf } from './needs/survey.ts';
 import { Paused } from './pace.ts';
 import { Plan, planOf } from './plan.ts';
 import type { Ground } from './reader.ts';
@@ -122,14 +122,17 @@ export class Engine implements LocalEngine {
     return changes;
   }
 
-  /** V65. The survey is of the version at its last step. @param documents further rows that the query needs */
-  *survey(request: LocalRequest, documents: readonly IdRead[]): Steps<Survey> {
+  /**
+   * V65. The survey is of the version at its last step.
+   * @param documents further rows that the query needs @param run comes with the second chunk (V98)
+   */
+  *survey(request: LocalRequest, documents: readonly IdRead[], run: typeof surveyOf): Steps<Survey> {
     this.#store.sweep(this.#watches.reads());
     for (let steps = surveySteps; ; steps *= 2) {
       // A plan remembers its filters, but each run must see them made.
       const plan = this.#planOf(request);
-      if (!(plan instanceof Plan)) return { ...surveyOf(this.#ground, undefined, documents), errors: plan.errors };
-      const outcome = this.#store.pace.within(steps, () => surveyOf(this.#ground, plan, documents));
+      if (!(plan instanceof Plan)) return { ...run(this.#ground, undefined, documents), errors: plan.errors };
+      const outcome = this.#store.pace.within(steps, () => run(this.#ground, plan, documents));
       if (!(outcome instanceof Paused)) return outcome;
       try {
         yield* outcome.rest;

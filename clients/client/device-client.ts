@@ -166,13 +166,13 @@ export class DeviceClient {
   };
 
   readonly preload = async (document: unknown, variables?: unknown, options?: OperationOptions): Promise<void> =>
-    await preload(async () => (await this.#onceKnown()).session, requestOf(document, variables, options));
+    await preload(() => this.#onceKnown(), requestOf(document, variables, options));
 
   readonly evict = async (collection: unknown, id: unknown): Promise<boolean> => {
-    const { session, mutations, queries } = await this.#present();
+    const { session, later, mutations, queries } = await this.#present();
     return await mutations
       .settled()
-      .then(() => evict(session, collection, id))
+      .then(() => evict({ session, later }, collection, id))
       .finally(() => queries.saved());
   };
 
@@ -362,7 +362,8 @@ export class DeviceClient {
   }
 
   #emptyWatches(): void {
-    for (const { next } of [...this.#watches.keys()]) next(resultFrom('device', { errors: cleared, extensions: { cleared: true } }));
+    for (const { next } of [...this.#watches.keys()])
+      next(resultFrom('device', { errors: cleared, extensions: { cleared: true } }));
   }
 
   #stopWatches(): void {

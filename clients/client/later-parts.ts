@@ -1,6 +1,6 @@
 /** V98. The parts of a session that come with the second chunk, and what stands in for them until then. */
 import { attachmentIdsIn } from '../../uploads/records/attachments.ts';
-import { RequestError, temporaryErrors } from '../connection/request-error.ts';
+import { RequestError, raise, temporaryErrors } from '../connection/request-error.ts';
 import { sleep } from '../connection/retry-after.ts';
 import { isJudged } from '../outbox/outbox-write.ts';
 import { hasSecondChunk, loadSecondChunk } from './chunk-loader.ts';
@@ -53,6 +53,11 @@ export class LaterParts {
     });
     if (this.present === undefined) throw new RequestError(ended);
     return this.present;
+  }
+
+  /** @returns undefined if the session has ended first @throws {RequestError} */
+  unlessEnded(): Promise<Parts | undefined> {
+    return this.get().catch((error: unknown) => (this.#session.signal.aborted ? undefined : raise(error)));
   }
 
   /** @returns undefined if the request names no file @throws {RequestError} */

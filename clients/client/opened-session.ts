@@ -1,5 +1,4 @@
 /** What the client does with all parts of a user's session at once. */
-import { raise } from '../connection/request-error.ts';
 import type { LaterParts } from './later-parts.ts';
 import type { Mutations } from './mutations.ts';
 import type { Queries } from './queries/queries.ts';
@@ -14,7 +13,7 @@ export interface Opened {
 
 /** @returns false if the session has ended, or more is to be sent @throws {RequestError} */
 export async function syncOnce({ session, mutations, later }: Opened): Promise<boolean> {
-  const parts = await later.get().catch((error: unknown) => (session.signal.aborted ? undefined : raise(error)));
+  const parts = await later.unlessEnded();
   if (parts === undefined) return false;
   const { files, lost, handBack } = parts;
   const isEmpty = () => !session.store.findPending();
@@ -25,7 +24,7 @@ export async function syncOnce({ session, mutations, later }: Opened): Promise<b
   if (!isEmpty() && (await session.until(() => isEmpty() || session.refusal !== undefined)))
     await session.catchUps.run(undefined);
   if (session.refusal) throw session.refusal;
-  await session.autoSync?.settled();
+  await parts.derivation?.settled();
   await lost.settled();
   if (!files.userFiles.isIdle) {
     await files.idle();

@@ -2,11 +2,15 @@
  * V98. The code that a device does not need to read and write its stored documents. Bundlers put it into a chunk of its
  *      own. The sync is part of it, so a page that has synced has all its code.
  */
+
+import type { IdRead } from '../../device/reads.ts';
 import { nobody } from '../connection/users.ts';
 import type { DeviceStorage } from '../storage/storage.ts';
 import { StoredLoad } from '../sync/stored-load.ts';
 import { SyncReader } from '../sync/sync-reader.ts';
 import type { Absence } from './absence.ts';
+import { Derivation } from './auto-sync/derivation.ts';
+import { isBound } from './auto-sync/eviction.ts';
 import { HandBack } from './hand-back.ts';
 import { Inclusions } from './inclusions.ts';
 import { LostList } from './lost/lost-list.ts';
@@ -31,6 +35,10 @@ export interface Parts {
   readonly lost: LostList;
   /** Undefined in a session without a token. */
   readonly handBack: HandBack | undefined;
+  /** Undefined without `autoSync`. */
+  readonly derivation: Derivation | undefined;
+  /** @returns false if something needs the row */
+  evict(row: IdRead): Promise<boolean>;
 }
 
 /** Call it in a task of the session's store, so that no row changes meanwhile. */
@@ -40,9 +48,11 @@ export async function openParts(session: Session, options: PartsOptions): Promis
   const lost = new LostList(session, files.operations, device);
   await files.open();
   const handBack = session.user === nobody ? undefined : new HandBack(session, files.userFiles.store, storage, absence);
+  const derivation = session.autoSync && new Derivation(session, session.autoSync);
+  const evict = async (row: IdRead) => (derivation ? await derivation.evict(row) : !isBound(session, row));
   startSyncTimers(session.store, () => session.reader, session.signal);
   session.startSync(readerFor(session));
-  return { files, lost, handBack };
+  return { files, lost, handBack, derivation, evict };
 }
 
 function readerFor({ connection, user, status, store, queue, shown, autoSync }: Session): OpenReader {

@@ -133,7 +133,7 @@ export class Session {
       reader: () => this.#reader,
       until: (holds, ended) => this.until(holds, ended),
     });
-    this.autoSync = options.budget && new AutoSync(this, storage, device, options.budget);
+    this.autoSync = options.budget && new AutoSync(signal, storage, device, options.budget);
     store.subscribe((changes) => {
       for (const write of changes.values())
         this.#needsToken ||= write?.errors?.[0]?.extensions?.code === 'PRECONDITION_FAILED';
@@ -269,7 +269,7 @@ export class Session {
       this.#needsToken = false;
       this.#reader?.restart();
     }
-    this.autoSync?.wake();
+    this.autoSync?.derived?.wake();
     this.checkWaiters();
   }
 
@@ -293,13 +293,13 @@ export class Session {
     if (this.#tabs.isLeader && this.#openReader) {
       this.#following?.abort();
       this.#following = undefined;
-      if (this.#reader === undefined) this.autoSync?.lead();
+      if (this.#reader === undefined) this.autoSync?.derived?.lead();
       this.#reader ??= this.#newReader(this.#openReader);
       // A failed read must not cost the device the rows of its added scopes.
       for (const scope of this.#scopes.isLoaded ? [] : this.store.copy.scopes)
         if (!scope.isDerived) this.#scopes.assume(nameOf(scope));
       const { names, sizes } = this.#scopes;
-      const derived = this.autoSync?.names.slice(0, Math.max(0, syncLimits.scopes - names.length)) ?? [];
+      const derived = this.autoSync?.derived?.names.slice(0, Math.max(0, syncLimits.scopes - names.length)) ?? [];
       this.#reader.follow([...names, ...derived], sizes);
     } else if (this.#tabs.isDecided && this.#following === undefined) {
       this.#closeReader();
@@ -332,12 +332,12 @@ export class Session {
         this.#check();
       },
       refused: (name, error) => {
-        if (JSON.parse(name).isDerived) return this.autoSync?.refuse(name, error);
+        if (JSON.parse(name).isDerived) return this.autoSync?.derived?.refuse(name, error);
         this.#tabs.tell({ kind: 'refused', name, errors: error.errors });
         void this.#refuse(name, error);
       },
       interrupted: () => {
-        this.autoSync?.interrupted();
+        this.autoSync?.derived?.interrupted();
         const names = this.#scopes.forgetRefusals();
         for (const changed of names) this.#tabs.tell({ kind: 'scopes', declared: [], changed });
         if (names.length > 0) void this.#loadScopes();

@@ -15,7 +15,8 @@ export function anySignal(signals: readonly AbortSignal[]): AbortSignal {
 }
 
 export function timeoutSignal(milliseconds: number): AbortSignal {
-  if (typeof AbortSignal.timeout === 'function') return AbortSignal.timeout(milliseconds);
+  // Node throws for a fraction.
+  if (typeof AbortSignal.timeout === 'function') return AbortSignal.timeout(Math.ceil(milliseconds));
   const limit = new AbortController();
   setTimeout(() => limit.abort(), milliseconds);
   return limit.signal;

@@ -1,6 +1,6 @@
 /** V65. What each kept query needs. A query is surveyed again only if its reads have changed, or its scopes have come. */
 import { Needs, needMetBy } from '../../../device/needs/needs.ts';
-import type { Survey } from '../../../device/needs/survey.ts';
+import { type Survey, surveyOf } from '../../../device/needs/survey.ts';
 import { sameJson } from '../../../device/results.ts';
 import type { Steps } from '../../../replica/environment/turns.ts';
 import type { ShownState } from '../shown-state.ts';
@@ -36,7 +36,7 @@ export class Surveys {
   *of(key: string, query: KeptQuery): Steps<KnownSurvey | undefined> {
     const { request, documents } = query;
     for (let { engine } = this.#shown; engine && !this.isCurrent(key, query); { engine } = this.#shown) {
-      const survey = yield* engine.survey(request, documents);
+      const survey = yield* engine.survey(request, documents, surveyOf);
       if (engine !== this.#shown.engine) continue;
       this.notice();
       const former = this.known.get(key);

@@ -62,7 +62,7 @@ export class KeptValues {
       if (isConnected && !wasConnected) this.#refresh.outdateAll();
       wasConnected = isConnected;
     });
-    session.signal.addEventListener('abort', () => {
+    autoSync.signal.addEventListener('abort', () => {
       leave();
       clearTimeout(this.#timer);
       this.#grantsWatch?.stop();

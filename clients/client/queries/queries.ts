@@ -1,4 +1,5 @@
 /** The queries and watches of a session: it wires their reads to `autoSync`, the kept values and the warnings. */
+import { anySignal } from '../../connection/signals.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
 import { runFreshQuery, runFreshWatch } from '../fresh-reads.ts';
 import type { ReadContext, Watch } from '../reads.ts';
@@ -21,7 +22,9 @@ export class Queries implements ReadContext {
 
   /** @param allowsPartial for the queries that do not say */
   constructor(session: Session, storage: DeviceStorage, device: string, allowsPartial: boolean) {
-    const { autoSync, user, signal } = session;
+    const { autoSync, user } = session;
+    // Node warns of more than ten listeners on one signal.
+    const signal = anySignal([session.signal]);
     const heard = () => (this.kept ? this.kept.checkRows() : this.wake());
     this.session = session;
     this.warnings = new Warnings(session);
