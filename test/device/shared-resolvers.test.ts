@@ -81,6 +81,7 @@ describe('a device', () => {
       'mutation { like(id: "hi") twice: like(id: "hi") }',
       'mutation { like(id: "none") }',
       'mutation { removeChat(chatId: "ours") none: removeChat(chatId: "none") }',
+      '{ broken later careless }',
     ])
       expect(shown(await client.execute(text)), text).toEqual(shown(await ask(text)));
   });
