@@ -1,23 +1,15 @@
 /** Runs a schedule in a new world, and has the model judge it. */
 import { syncLimits } from '../../../common/limits/devices.ts';
-import type { Fault, Journal } from '../model/journal.ts';
 import { judge } from '../model/judge.ts';
 import { World } from '../world.ts';
 import { end } from './ending.ts';
 import { Operator } from './operator.ts';
 import { People } from './people.ts';
 import { Recorder } from './recorder.ts';
+import type { Outcome } from './shrink.ts';
 import { Stage } from './stage.ts';
 import type { Hardship, Schedule, Step } from './steps.ts';
 import { inWords, kindsOf } from './story.ts';
-
-export interface Run {
-  readonly faults: readonly Fault[];
-  /** The kinds of the steps that took effect, once for each step. */
-  readonly effects: readonly string[];
-  readonly journal: Journal;
-  readonly trace: readonly string[];
-}
 
 /** After this time, the next step begins while a person still waits for an answer. */
 const patienceMilliseconds = 4_000;
@@ -126,7 +118,7 @@ async function play(world: World, recorder: Recorder, steps: readonly Step[], ef
   for (const { documents } of recorder.journal.losses) if (documents.size > 0) effects.push('lost rows on a device');
 }
 
-export async function runSchedule({ seed, hasTinyEvents, steps }: Schedule, isTraced = false): Promise<Run> {
+export async function runSchedule({ seed, hasTinyEvents, steps }: Schedule, isTraced = false): Promise<Outcome> {
   using _ = hasTinyEvents ? withTinyEvents() : undefined;
   await using world = await World.open({ seed, isTraced });
   const recorder = new Recorder(world);
@@ -140,5 +132,5 @@ export async function runSchedule({ seed, hasTinyEvents, steps }: Schedule, isTr
     .filter((text) => !outageOfLink.test(text) && !isPause(text))
     .map((text) => ({ kind: 'logged error', text }));
   const faults = [...recorder.faults, ...logged];
-  return { faults, effects, journal: recorder.journal, trace: [...world.trace.lines] };
+  return { faults, effects, answers: recorder.journal.screens.length, trace: [...world.trace.lines] };
 }

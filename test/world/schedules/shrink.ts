@@ -3,15 +3,31 @@ import type { Fault } from '../model/journal.ts';
 import type { Schedule } from './steps.ts';
 import { inWords } from './story.ts';
 
-export interface Failure {
-  readonly schedule: Schedule;
+export interface AnySchedule {
+  readonly steps: readonly { readonly number: number; readonly kind: string }[];
+}
+
+export interface Outcome {
+  readonly faults: readonly Fault[];
+  /** The kinds of the steps that took effect, once for each step. */
+  readonly effects: readonly string[];
+  /** How many were judged. */
+  readonly answers: number;
+  readonly trace: readonly string[];
+}
+
+export interface Failure<Drawn = Schedule> {
+  readonly schedule: Drawn;
   readonly fault: Fault;
 }
 
-type Runner = (schedule: Schedule) => Promise<{ readonly faults: readonly Fault[] }>;
+type Runner<Drawn> = (schedule: Drawn) => Promise<Pick<Outcome, 'faults'>>;
 
 /** Drops ever shorter runs of steps while the same kind of fault remains, until no single step can go. */
-export async function shrink(failure: Failure, run: Runner): Promise<Failure> {
+export async function shrink<Drawn extends AnySchedule>(
+  failure: Failure<Drawn>,
+  run: Runner<Drawn>,
+): Promise<Failure<Drawn>> {
   let shortest = failure;
   for (let size = Math.ceil(failure.schedule.steps.length / 3); ; size = Math.ceil(size / 2)) {
     const before = shortest;
