@@ -1,12 +1,15 @@
 /** `npm run simulate:world` runs random schedules of the whole product. docs/internals/world.md has its options. */
 import { parseArgs } from 'node:util';
+import { drawNavigation } from '../navigation/draw.ts';
+import { reportNavigation, runNavigation } from '../navigation/run.ts';
 import { drawSchedule } from './draw.ts';
-import { type Run, runSchedule } from './run.ts';
-import { report, shrink } from './shrink.ts';
+import { runSchedule } from './run.ts';
+import { type AnySchedule, type Failure, type Outcome, report, shrink } from './shrink.ts';
 
 const { values: options } = parseArgs({
   options: {
     seed: { type: 'string', default: '1' },
+    navigation: { type: 'boolean', default: false },
     steps: { type: 'string' },
     without: { type: 'string', default: '' },
     twice: { type: 'boolean', default: false },
@@ -25,7 +28,7 @@ function numbersIn(option: string, text: string): readonly number[] {
   });
 }
 
-function divergence({ trace: first }: Run, { trace: second }: Run): string | undefined {
+function divergence({ trace: first }: Outcome, { trace: second }: Outcome): string | undefined {
   const longer = first.length > second.length ? first : second;
   const line = longer.findIndex((_, index) => first[index] !== second[index]);
   return line < 0 ? undefined : `its traces differ from line ${line + 1} on:\n  ${first[line]}\n  ${second[line]}`;
@@ -38,23 +41,32 @@ const countsByKind = new Map<string, number>();
 const failed: number[] = [];
 let screens = 0;
 
-for (const seed of seeds) {
-  const drawn = drawSchedule(seed);
+async function simulate<Drawn extends AnySchedule>(
+  seed: number,
+  drawn: Drawn,
+  play: (schedule: Drawn, isTraced?: boolean) => Promise<Outcome>,
+  tell: (failure: Failure<Drawn>) => string,
+): Promise<void> {
   const steps = drawn.steps.filter(({ number, kind }) => (chosen?.includes(number) ?? true) && !leftOut.includes(kind));
   const schedule = { ...drawn, steps };
-  const run = await runSchedule(schedule, options.trace || options.twice);
+  const run = await play(schedule, options.trace || options.twice);
   if (options.trace) console.log(run.trace.join('\n'));
-  screens += run.journal.screens.length;
+  screens += run.answers;
   for (const kind of run.effects) countsByKind.set(kind, (countsByKind.get(kind) ?? 0) + 1);
 
   const [fault] = run.faults;
-  const differs = options.twice ? divergence(run, await runSchedule(schedule, true)) : undefined;
+  const differs = options.twice ? divergence(run, await play(schedule, true)) : undefined;
   if (differs) console.log(`Seed ${seed} does not replay: ${differs}`);
   if (fault) {
     const failure = { schedule, fault };
-    console.log(report(chosen || options['no-shrink'] ? failure : await shrink(failure, runSchedule)));
+    console.log(tell(chosen || options['no-shrink'] ? failure : await shrink(failure, play)));
   }
   if (fault || differs) failed.push(seed);
+}
+
+for (const seed of seeds) {
+  if (options.navigation) await simulate(seed, drawNavigation(seed), runNavigation, reportNavigation);
+  else await simulate(seed, drawSchedule(seed), runSchedule, report);
 }
 
 if (seeds.length > 1) {

@@ -1,0 +1,94 @@
+/** Draws a schedule of navigation from its seed. Any part of its steps is a schedule too. */
+import type { AutoSyncBudget } from '../../../clients/client/types.ts';
+import { Random } from '../../simulation/random.ts';
+import { chatOf, ids, memberOf, messageOf, personOf, ranks, someChat } from './app.ts';
+import { drawScreen } from './screens.ts';
+
+/** The run replaces this word by the id of a message that the user has seen. */
+export const shownMark = 'SHOWN';
+
+export interface Edit {
+  /** A field of a mutation. */
+  readonly field: string;
+  /** Picks the message. */
+  readonly place: number;
+}
+
+const ways = ['watch', 'watch', 'watch', 'partial watch', 'execute', 'preload'] as const;
+const lineEvents = ['offline', 'offline', 'online', 'online', 'reset', 'hang', 'slow'] as const;
+const tabEvents = ['open', 'switch', 'close', 'kill'] as const;
+
+export type Way = (typeof ways)[number];
+export type LineEvent = (typeof lineEvents)[number];
+export type TabEvent = (typeof tabEvents)[number];
+
+type Action =
+  | { readonly kind: 'visit'; readonly way: Way; readonly screen: string }
+  | { readonly kind: 'write' | 'flight'; readonly edit: Edit }
+  | { readonly kind: 'evict'; readonly place: number }
+  | { readonly kind: 'upsert'; readonly documents: Record<string, readonly object[]> }
+  | { readonly kind: 'remove' | 'erase'; readonly collection: string; readonly id: string }
+  | { readonly kind: 'rules'; readonly leastRank: number }
+  | { readonly kind: 'line'; readonly event: LineEvent }
+  | { readonly kind: 'tab'; readonly event: TabEvent }
+  | { readonly kind: 'crash'; readonly replica: number }
+  | { readonly kind: 'role' | 'rest' };
+
+export type Step = Action & { readonly number: number; readonly pauseMilliseconds: number };
+
+export interface Navigation {
+  readonly seed: number;
+  readonly budget: AutoSyncBudget;
+  readonly steps: readonly Step[];
+}
+
+const stepCount = 50;
+
+function drawEdit(random: Random): Edit {
+  const rank = ranks / 2 + random.below(ranks);
+  const update = (change: string) => `updateMessage(id: ${shownMark}, ${change})`;
+  const field = random.pick([
+    update(`set: { rank: ${rank} }`),
+    update(`set: { author: "${random.pick(ids.people)}" }`),
+    update('increment: { likes: 1 }'),
+    `removeMessage(id: ${shownMark})`,
+    `reply(to: ${shownMark}, rank: ${rank})`,
+  ]);
+  return { field, place: random.below(100) };
+}
+
+function drawAction(random: Random, number: number, screens: readonly string[]): Action {
+  const share = random.pick([0.03, 0.1, 0.4]);
+  const edited = [`m${100 + number}`, ...ids.messages.filter(() => random.chance(share))];
+  const collection = random.pick(['people', 'chats', 'messages', 'messages'] as const);
+  const weighted: readonly (readonly [weight: number, action: Action])[] = [
+    [20, { kind: 'visit', way: random.pick(ways), screen: random.pick(screens) }],
+    [2, { kind: 'write', edit: drawEdit(random) }],
+    [2, { kind: 'flight', edit: drawEdit(random) }],
+    [1, { kind: 'evict', place: random.below(100) }],
+    [4, { kind: 'upsert', documents: { messages: edited.map((id) => messageOf(id, number, random)) } }],
+    [4, { kind: 'upsert', documents: { members: [memberOf(someChat(random), random, 0.6)] } }],
+    [1, { kind: 'upsert', documents: { chats: [chatOf(someChat(random), number, random)] } }],
+    [1, { kind: 'upsert', documents: { people: [personOf(random.pick(ids.people), number)] } }],
+    [2, { kind: random.pick(['remove', 'erase'] as const), collection, id: random.pick(ids[collection]) }],
+    [1, { kind: 'rules', leastRank: random.below(ranks / 2) }],
+    [1, { kind: 'role' }],
+    [5, { kind: 'line', event: random.pick(lineEvents) }],
+    [5, { kind: 'tab', event: random.pick(tabEvents) }],
+    [1, { kind: 'crash', replica: random.below(2) }],
+    [4, { kind: 'rest' }],
+  ];
+  return random.pick(weighted.flatMap(([weight, action]) => Array.from({ length: weight }, () => action)));
+}
+
+export function drawNavigation(seed: number): Navigation {
+  const random = new Random(seed);
+  const screens = Array.from({ length: 4 + random.below(8) }, () => drawScreen(random));
+  const budgets = [{ queries: 4 }, {}, { bytes: 6_000 + random.below(20_000) }, {}];
+  const steps = Array.from({ length: stepCount }, (_, place) => ({
+    ...drawAction(random, place + 1, screens),
+    number: place + 1,
+    pauseMilliseconds: random.pick([0, 5, 30, 100, 500, 3_000]),
+  }));
+  return { seed, budget: budgets[seed % budgets.length] ?? {}, steps };
+}

@@ -1,0 +1,114 @@
+/** V76. Judges the answers and the storage of a device by what the server gives its user. */
+import type { AutoSyncBudget, Result } from '../../../clients/client/types.ts';
+import type { Entries } from '../../../clients/storage/storage.ts';
+import type { Fault } from '../model/journal.ts';
+
+export interface Answer {
+  readonly screen: string;
+  readonly result: Result;
+}
+
+/** By screen, the server's data at one version. */
+export type Version = ReadonlyMap<string, unknown>;
+
+const passingCodes = ['NOT_SYNCED', 'REPLICA_BEHIND'];
+
+const isMarked = ({ errors, extensions }: Result) => Boolean(errors || extensions.stale || extensions.partial);
+
+const textOf = (data: unknown, ...ignored: string[]) =>
+  JSON.stringify(data, (key, value) => (ignored.includes(key) ? undefined : value));
+
+/** The documents and fields of all traceable values. */
+const ownersIn = (data: unknown) => new Set(textOf(data).match(/~\w+\.\w+~/g));
+
+export class Judge {
+  readonly faults: Fault[] = [];
+  /** How many answers were compared with the server's. */
+  compared = 0;
+  when = 'at the start';
+  /** Since the last rest. */
+  #versions: Version[] = [];
+  #answers: (Answer & { readonly when: string })[] = [];
+  #hasOwnWrites = false;
+
+  fault(kind: string, text: string, when = this.when): void {
+    this.faults.push({ kind, text: `${when}, ${text}` });
+  }
+
+  addVersion(version: Version): void {
+    this.#versions.push(version);
+  }
+
+  /** Until the next rest, the device may show what the server never has. */
+  noteOwnWrite(): void {
+    this.#hasOwnWrites = true;
+  }
+
+  addAnswer({ screen, result }: Answer): void {
+    if (result.errors?.some(({ extensions }) => !passingCodes.includes(String(extensions?.code))))
+      this.fault('failed read', `${screen} gets ${textOf(result.errors)}`);
+    // The mark `stale` excuses only the server's values.
+    if (!this.#hasOwnWrites && !result.errors && !result.extensions.partial)
+      this.#answers.push({ screen, result, when: this.when });
+  }
+
+  /** Each answer since the last rest is that of one version. The server's values travel apart, so they may lag. */
+  rest(present: Version): void {
+    for (const { screen, result, when } of this.#answers) {
+      const right = new Set([...this.#versions, present].map((version) => textOf(version.get(screen), 'remote')));
+      this.compared += 1;
+      if (!right.has(textOf(result.data, 'remote')))
+        this.fault('wrong answer', `${screen} gets\n${textOf(result)}, and not\n${[...right].join(' or\n')}`, when);
+    }
+    this.#versions = [present];
+    this.#answers = [];
+    this.#hasOwnWrites = false;
+  }
+
+  /** For a device that is online and at rest. */
+  expectCurrent(answer: Answer): void {
+    if (isMarked(answer.result)) this.fault('marked online', `${answer.screen} gets ${textOf(answer.result)}`);
+    else this.#compare('outdated answer', answer);
+  }
+
+  /** For a kept screen after an offline restart. */
+  expectOpen({ screen, result }: Answer): void {
+    if (result.errors) this.fault('closed offline', `${screen} gets ${textOf(result)}`);
+    else if (!isMarked(result)) this.#compare('wrong offline', { screen, result });
+  }
+
+  /** For an answer with an unsent write, once the server has that write and no other. */
+  expectForeseen({ screen, result }: Answer): void {
+    if (!result.data) this.fault('closed by a write', `${screen} gets ${textOf(result)}`);
+    else if (!isMarked(result)) this.#compare('wrong forecast', { screen, result }, '_pending');
+  }
+
+  /** @param readable all values that the user may read */
+  checkStorage(entries: Entries, readable: unknown, { bytes, queries }: AutoSyncBudget): void {
+    const allowed = ownersIn(readable);
+    for (const [key, value] of entries) {
+      const lost = [...ownersIn([value])].filter((owner) => !allowed.has(owner));
+      if (lost.length > 0) this.fault('lost value', `the entry ${key} has ${lost}`);
+    }
+    const counted = [...entries].filter(([key]) => !/ (?:copy manifest|copy state|outbox|leader)/.test(key));
+    const stored = counted.map(([, value]) => (typeof value === 'string' ? value : textOf(value))).join('').length;
+    const kept = counted.filter(([key]) => key.includes(' kept ')).length;
+    if (bytes && stored > bytes) this.fault('over budget', `the storage has ${stored} bytes, of ${bytes}`);
+    if (queries && kept > queries) this.fault('over budget', `the storage has ${kept} queries, of ${queries}`);
+  }
+
+  /** @param expected by the number of a write, how often it must have counted */
+  checkWrites(expected: ReadonlyMap<number, number>, receipts: readonly number[]): void {
+    for (const [number, times] of expected) {
+      const { length } = receipts.filter((receipt) => receipt === number);
+      if (length !== times) this.fault('lost write', `write ${number} counts ${length} times, and not ${times}`);
+    }
+  }
+
+  #compare(kind: string, { screen, result }: Answer, ...ignored: string[]): void {
+    const right = textOf(this.#versions.at(-1)?.get(screen), ...ignored);
+    this.compared += 1;
+    if (textOf(result.data, ...ignored) !== right)
+      this.fault(kind, `${screen} gets\n${textOf(result)}, and not\n${right}`);
+  }
+}

@@ -1,0 +1,167 @@
+/** V76. Runs a schedule of navigation in a new world, on a device with `autoSync` and no declared scope. */
+import type { Failure, Outcome } from '../schedules/shrink.ts';
+import { World } from '../world.ts';
+import { chatApp } from './app.ts';
+import { Backend } from './backend.ts';
+import { type Edit, type Navigation, type Step, shownMark } from './draw.ts';
+import { Judge, type Version } from './judge.ts';
+import { cursorMark } from './screens.ts';
+import { messagesIn, User } from './user.ts';
+
+interface Stage {
+  readonly navigation: Navigation;
+  readonly world: World;
+  readonly backend: Backend;
+  readonly user: User;
+  readonly judge: Judge;
+  /** All that the schedule visits. */
+  readonly screens: ReadonlySet<string>;
+}
+
+const quietMilliseconds = 10_000;
+const stepMilliseconds = 30 * 60_000;
+
+const lastEdit: Edit = { field: `reply(to: ${shownMark}, rank: 99)`, place: 0 };
+
+async function versionOf({ backend, screens }: Stage): Promise<Version> {
+  const version = new Map<string, unknown>();
+  for (const screen of screens) version.set(screen, await backend.read(screen));
+  return version;
+}
+
+/** Mends the line, lets the device catch up, and judges all since the last rest. */
+async function rest(stage: Stage): Promise<void> {
+  const { world, backend, user, judge, navigation } = stage;
+  user.device.goOnline();
+  await world.pass(Math.max(0, user.calmAt - world.now));
+  await world.settled(quietMilliseconds);
+  await user.client.synced();
+  await user.dismiss();
+  judge.rest(await versionOf(stage));
+  for (const { screen, result } of user.mounted) {
+    if (result) judge.expectCurrent({ screen, result });
+    else judge.fault('no answer', `${screen} is still empty`);
+  }
+  judge.checkStorage(await user.device.storage.read(''), await backend.readAll(), navigation.budget);
+  judge.checkWrites(user.writes, await backend.receipts());
+}
+
+/** The screens that fit the budget for certain. */
+async function keptScreens({ user, navigation: { budget } }: Stage): Promise<readonly string[]> {
+  const mounted = user.mounted.map(({ screen }) => screen);
+  if (budget.queries) return mounted;
+  if (!budget.bytes) return [...user.visited.keys()];
+  const [front] = mounted;
+  return front && (await user.preload(front)) ? [front] : [];
+}
+
+/** The device restarts offline, opens its screens, takes an edit, restarts again, and returns. */
+async function fly(stage: Stage, edit: Edit, number: number): Promise<void> {
+  const { user, judge } = stage;
+  await rest(stage);
+  const screens = await keptScreens(stage);
+  const reopen = () => {
+    user.restart();
+    return Promise.all(screens.map((screen) => user.read(screen)));
+  };
+  user.device.goOffline();
+  const before = await reopen();
+  for (const answer of before) judge.expectOpen(answer);
+  const written = await user.write(edit, number, messagesIn(before.filter(({ result }) => !result.extensions.stale)));
+  if (written?.errors) judge.fault('no edit offline', `${edit.field} gets ${JSON.stringify(written)}`);
+  const after = await reopen();
+  await rest(stage);
+  // The site may refuse a reference to a removed person.
+  if (user.writes.get(number) === 1) for (const answer of after) judge.expectForeseen(answer);
+}
+
+async function changeSite(stage: Stage, change: Promise<unknown>): Promise<unknown> {
+  const hasEffect = await change;
+  stage.user.device.token = stage.backend.token;
+  stage.judge.addVersion(await versionOf(stage));
+  return hasEffect;
+}
+
+/** @returns false if the step had no effect */
+async function take(step: Step, stage: Stage): Promise<unknown> {
+  const { backend, user } = stage;
+  switch (step.kind) {
+    case 'visit':
+      return user.visit(step.screen, step.way);
+    case 'write':
+      await Promise.race([user.write(step.edit, step.number), stage.world.pass(4_000)]);
+      return user.writes.has(step.number);
+    case 'evict':
+      return user.evict(step.place);
+    case 'line':
+      return user.changeLine(step.event);
+    case 'tab':
+      return user.changeTabs(step.event);
+    case 'upsert':
+      return changeSite(stage, backend.upsert(step.documents));
+    case 'remove':
+    case 'erase': {
+      const field = `${step.kind}(collection: "${step.collection}", id: "${step.id}")`;
+      return changeSite(stage, backend.write(`mutation { ${field} { __typename } }`));
+    }
+    case 'rules':
+      return changeSite(stage, backend.site.deploy({ collections: chatApp(step.leastRank) }));
+    case 'role':
+      await changeSite(stage, backend.toggleRole());
+      // An open socket keeps the rights of its token.
+      user.device.line.reset();
+      return true;
+    case 'crash':
+      backend.site.at(step.replica).kill();
+      return backend.site.at(step.replica).start();
+    case 'rest':
+      return rest(stage);
+    case 'flight':
+      return fly(stage, step.edit, step.number);
+  }
+}
+
+async function play(world: World, navigation: Navigation, judge: Judge, effects: string[]): Promise<void> {
+  const backend = await Backend.open(world);
+  const cursor = JSON.stringify(await backend.cursor());
+  const withCursor = (step: Step) =>
+    step.kind === 'visit' ? { ...step, screen: step.screen.replace(cursorMark, cursor) } : step;
+  const steps = navigation.steps.map(withCursor);
+  const screens = new Set(steps.flatMap((step) => (step.kind === 'visit' ? step.screen : [])));
+  const server = world.openProxy(backend.site.replicas);
+  const device = await world.openDevice({ name: 'device', token: backend.token, server });
+  const stage = { navigation, world, backend, judge, screens, user: new User(device, navigation.budget, judge) };
+  judge.addVersion(await versionOf(stage));
+  steps.push({ kind: 'flight', edit: lastEdit, number: 0, pauseMilliseconds: 0 });
+  for (const step of steps) {
+    if (judge.faults.length > 0) return;
+    judge.when = step.number > 0 ? `at step ${step.number}` : 'in the last flight';
+    world.trace.add('step', () => `* ${inWords(step)}`);
+    if ((await world.within(stepMilliseconds, take(step, stage))) !== false) effects.push(step.kind);
+    await world.pass(step.pauseMilliseconds);
+  }
+}
+
+export async function runNavigation(navigation: Navigation, isTraced = false): Promise<Outcome> {
+  await using world = await World.open({ seed: navigation.seed, isTraced });
+  const judge = new Judge();
+  const effects: string[] = [];
+  await play(world, navigation, judge, effects).catch((error) => judge.fault('failed step', String(error)));
+  for (const error of world.errors) judge.fault('logged error', error);
+  return { faults: judge.faults, effects, answers: judge.compared, trace: [...world.trace.lines] };
+}
+
+function inWords({ number, kind, pauseMilliseconds, ...details }: Step): string {
+  const texts = Object.values(details).map((one) =>
+    typeof one === 'string' ? one : JSON.stringify(one).slice(0, 200),
+  );
+  return `${number}. ${[kind, ...texts].join(' ')}; ${pauseMilliseconds} ms pass`;
+}
+
+export function reportNavigation({ schedule: { seed, budget, steps }, fault }: Failure<Navigation>): string {
+  return [
+    `Seed ${seed} fails (${fault.kind}) with the budget ${JSON.stringify(budget)}: ${fault.text}`,
+    ...steps.map((step) => `  ${inWords(step)}`),
+    `Replay: npm run simulate:world -- --navigation --seed ${seed} --steps ${steps.map(({ number }) => number).join() || 0}`,
+  ].join('\n');
+}

@@ -1,0 +1,169 @@
+/** The user of a navigation schedule, with up to three tabs on one device. */
+import type { AutoSyncBudget, Client, Result } from '../../../clients/client/types.ts';
+import type { Device, Tab } from '../device.ts';
+import { World } from '../world.ts';
+import { resolvers } from './app.ts';
+import { type Edit, type LineEvent, shownMark, type TabEvent, type Way } from './draw.ts';
+import type { Answer, Judge } from './judge.ts';
+
+interface Mounted {
+  readonly screen: string;
+  result?: Result;
+}
+
+interface AppTab extends Tab {
+  mounted?: Mounted;
+  unmount?: () => void;
+}
+
+const mostTabs = 3;
+
+/** A tab that is killed sooner after a visit may not have stored its query. */
+const storingMilliseconds = 200;
+
+/** Outlasts a client's patience with a silent line, and its next pause. */
+const patienceMilliseconds = 60_000;
+
+/** So long, the queries of a killed tab count as mounted. */
+const leaseMilliseconds = 190_000;
+
+export const messagesIn = (data: unknown): readonly string[] =>
+  JSON.stringify([data]).match(/(?<="_id":")m\d+(?=")/g) ?? [];
+
+export class User {
+  readonly device: Device;
+  /** The screens that the device must keep if its budget allows, with the time of their last visit. */
+  readonly visited = new Map<string, number>();
+  /** By the number of a write, how often it must count. */
+  readonly writes = new Map<number, number>();
+  /** By this time, the client has noticed all silent lines and killed tabs. */
+  calmAt = 0;
+  readonly #budget: AutoSyncBudget;
+  readonly #judge: Judge;
+  #front: AppTab;
+  readonly #others: AppTab[] = [];
+  #shownMessages: readonly string[] = [];
+
+  constructor(device: Device, budget: AutoSyncBudget, judge: Judge) {
+    this.device = device;
+    this.#budget = budget;
+    this.#judge = judge;
+    this.#front = this.#openTab();
+  }
+
+  get client(): Client {
+    return this.#front.client;
+  }
+
+  get mounted(): readonly Mounted[] {
+    return [this.#front, ...this.#others].flatMap(({ mounted }) => mounted ?? []);
+  }
+
+  visit(screen: string, way: Way): void {
+    this.visited.set(screen, World.present.now);
+    if (way === 'execute') void this.read(screen);
+    else if (way === 'preload') void this.preload(screen);
+    else this.#mount(screen, way === 'partial watch');
+  }
+
+  async read(screen: string): Promise<Answer> {
+    const tab = this.#front;
+    const answer = { screen, result: await tab.client.execute(screen) };
+    this.#see(answer);
+    return answer;
+  }
+
+  /** @returns false if the screen does not fit */
+  preload(screen: string): Promise<boolean> {
+    const refused = (error: Error & { readonly code?: string }) => {
+      const isExcused = error.code === 'PAYLOAD_TOO_LARGE' && Object.keys(this.#budget).length > 0;
+      if (!isExcused) this.#judge.fault('failed preload', `${screen} gets ${error}`);
+      return false;
+    };
+    return this.client.preload(screen).then(() => true, refused);
+  }
+
+  /** @returns undefined if there is no message to edit */
+  async write({ field, place }: Edit, number: number, among = this.#shownMessages): Promise<Result | undefined> {
+    const id = among[place % among.length];
+    if (id === undefined) return undefined;
+    const edit = field.replace(shownMark, `"${id}"`);
+    const mutation = `mutation ($number: Int) { ${edit} { __typename } createReceipt(receipt: { number: $number }) { __typename } }`;
+    this.#judge.noteOwnWrite();
+    const result = await this.client.execute(mutation, { number });
+    if (!result.errors) this.writes.set(number, 1);
+    return result;
+  }
+
+  /** Takes note of the refused writes. */
+  async dismiss(): Promise<void> {
+    for (const { variables, dismiss } of this.client.status.get().refused) {
+      this.writes.set(Number(variables.number), 0);
+      await dismiss();
+    }
+  }
+
+  async evict(place: number): Promise<boolean> {
+    const id = this.#shownMessages[place % this.#shownMessages.length];
+    if (id === undefined || !(await this.client.evict('messages', id))) return false;
+    // The user cannot tell which screens had the message among their spare rows.
+    for (const screen of this.visited.keys())
+      if (!this.mounted.some((one) => one.screen === screen)) this.visited.delete(screen);
+    const stored = JSON.stringify([...(await this.device.storage.read(''))]);
+    if (this.device.line.isCut && stored.includes(`~${id}.`)) this.#judge.fault('not evicted', `the storage has ${id}`);
+    return true;
+  }
+
+  changeLine(event: LineEvent): void {
+    const { device } = this;
+    if (event === 'hang') this.#disturb(patienceMilliseconds);
+    if (event === 'offline') device.goOffline();
+    else if (event === 'online') device.goOnline();
+    else if (event === 'slow') device.line.delay(150);
+    else device.line[event]();
+  }
+
+  changeTabs(event: TabEvent): void {
+    if (event === 'open' || event === 'switch') this.#others.push(this.#front);
+    else {
+      this.#front[event === 'kill' ? 'kill' : 'leave']();
+      if (event === 'kill' && this.#budget.queries) this.#disturb(leaseMilliseconds);
+      for (const [screen, at] of this.visited)
+        if (World.present.now - at < storingMilliseconds) this.visited.delete(screen);
+    }
+    const next = event === 'open' && this.#others.length < mostTabs ? undefined : this.#others.shift();
+    this.#front = next ?? this.#openTab();
+  }
+
+  restart(): void {
+    for (const tab of [this.#front, ...this.#others.splice(0)]) tab.kill();
+    this.#front = this.#openTab();
+  }
+
+  #disturb(milliseconds: number): void {
+    this.calmAt = Math.max(this.calmAt, World.present.now + milliseconds);
+  }
+
+  #openTab(): AppTab {
+    return this.device.openTab({ autoSync: this.#budget, resolvers });
+  }
+
+  #mount(screen: string, partial: boolean): void {
+    const tab = this.#front;
+    const mounted: Mounted = { screen };
+    const show = (result: Result) => {
+      mounted.result = result;
+      this.#see({ screen, result });
+    };
+    tab.unmount?.();
+    tab.mounted = mounted;
+    tab.unmount = tab.client.watch(screen, {}, show, { partial });
+  }
+
+  #see(answer: Answer): void {
+    const shown = messagesIn(answer.result.data);
+    if (shown.length > 0) this.#shownMessages = shown;
+    World.present.trace.add('user', () => `* ${answer.screen} gets ${JSON.stringify(answer.result)}`);
+    this.#judge.addAnswer(answer);
+  }
+}
