@@ -1,4 +1,4 @@
-/** What a query selects, by response keys. It needs no schema, so it also describes the types that only the server has. */
+/** What a query selects, by response keys. It needs no schema, so it also describes the server's own types. */
 import { type DocumentNode, type FieldNode, getOperationAST, Kind, type SelectionSetNode } from 'graphql';
 import { entryOf } from '../keyed.ts';
 

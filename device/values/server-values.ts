@@ -1,9 +1,9 @@
-/** V84. The server's values for one query. A value belongs to the nearest document around it, and to its response path. */
+/** V84. The server's values for one query. Each belongs to its nearest document and its response path. */
 import type { GraphQLFormattedError } from 'graphql';
 import { identityKey } from '../../common/identity-key.ts';
+import type { DocumentKey } from '../../replica/query/indexes/document-reader.ts';
 import { attachmentsCollection } from '../../replica/values/collections.ts';
 import { decodeGlobalId } from '../../resolvers/global-ids.ts';
-import type { IdRead } from '../reads.ts';
 import type { Selection } from './selection.ts';
 
 export type Data = Record<string, unknown>;
@@ -12,7 +12,7 @@ export type ResponsePath = readonly (string | number)[];
 /** Where a value stands. It stays the same if its document moves within a list. */
 export interface Address {
   /** Undefined outside all documents. */
-  readonly owner: IdRead | undefined;
+  readonly owner: DocumentKey | undefined;
   /** Of the owner. @see Selection.place */
   readonly place: string;
   /** From the owner to the value. */
@@ -31,9 +31,9 @@ export interface ServerValues {
 export interface KeptValue {
   readonly key: string;
   readonly value: unknown;
-  readonly owner: IdRead | undefined;
+  readonly owner: DocumentKey | undefined;
   /** All that the server's value contained. */
-  readonly documents: readonly IdRead[];
+  readonly documents: readonly DocumentKey[];
 }
 
 /** Stands in the place of a null that errors have caused. Their paths begin at that place. */
@@ -47,7 +47,7 @@ export const stubOf = (document: Data): Data => ({ [identityKey]: document[ident
 
 export const isStub = (document: Data): boolean => Object.keys(document).every((key) => key === identityKey);
 
-export interface Identity extends IdRead {
+export interface Identity extends DocumentKey {
   /** False for an attachment, and for a document of the generic API. */
   readonly isTyped: boolean;
 }

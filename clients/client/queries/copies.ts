@@ -1,4 +1,4 @@
-/** V92. The app gets copies of a watch's data. It may change them, as a bound form does, and still hears of each change. */
+/** V92. The app gets copies of a watch's data. A bound form may change them, which must hide no result. */
 import { isData } from '../../../device/values/server-values.ts';
 
 /** @returns a function that copies JSON. An object that it has copied before gets the same copy. */
