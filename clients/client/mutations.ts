@@ -11,7 +11,7 @@ import type { Status } from '../connection/status.ts';
 import { guarded } from '../connection/store.ts';
 import type { User } from '../connection/users.ts';
 import { isJudged, type OutboxWrite } from '../outbox/outbox-write.ts';
-import { cancellationErrors, isCancelled } from '../outbox/transitions.ts';
+import { cancellationErrors, isCancelled, isKeyTaken } from '../outbox/transitions.ts';
 import { inOrder } from '../outbox/write-queue.ts';
 import type { WriteChanges } from '../outbox/write-store.ts';
 import { Cancellations, receiptOfCancelled } from './cancellations.ts';
@@ -38,6 +38,7 @@ import { descriptionOf, UnsentOperations } from './unsent-operations.ts';
 const showMilliseconds = 3_000;
 
 const outboxFull = `the device has ${syncLimits.operations} unsent mutations, which is its limit: go online first`;
+const dismissed = 'another tab may have dismissed a refusal of this mutation: check whether its change shows';
 const unanswered = 'the mutation is stored on the device and counts once, but the server has not given its result';
 
 /** V31. The alias stands where the server's result has the id of the transaction. */
@@ -246,6 +247,9 @@ export class Mutations {
       // The answer was lost, or another tab has it. Under the same key, the server only repeats it.
       const repeated = hasVerdict && !session.signal.aborted ? await askServer(session, queue.bodyOf(last)) : undefined;
       if (repeated && !repeated.errors) return repeated;
+      // W36. A fence has the key, so the guess must not pass for a success.
+      if (isGone && repeated?.errors && isKeyTaken(new RequestError(repeated.errors)))
+        return resultFrom('device', { errors: temporaryErrors('OUTCOME_UNKNOWN', dismissed) });
       return guess.errors ? resultFrom('device', { errors: temporaryErrors('OUTCOME_UNKNOWN', unanswered) }) : guess;
     } finally {
       queue.answers.delete(key);

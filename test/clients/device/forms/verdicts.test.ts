@@ -114,6 +114,21 @@ it.each([
   expect(result.extensions.pending).toBeUndefined();
 });
 
+it('V94: reports no success in a tab that slept while another dismissed the refusal', async () => {
+  const { world, line, tab, client, openTab } = await openField(waiting);
+  const leader = openTab().client;
+  await leader.synced();
+  line.delay(100);
+  const result = client.execute(forbidden);
+  await world.pass(50);
+  tab.freeze();
+  await world.until(() => leader.status.get().refused.length > 0);
+  await leader.status.get().refused[0]?.dismiss();
+  tab.resume();
+
+  expect(codeOf(await result)).toBe('OUTCOME_UNKNOWN');
+});
+
 it('refuses another value of waitFor', async () => {
   const { device, client } = await openField();
   const wrong = optionsIn({ waitFor: 'sever' });
