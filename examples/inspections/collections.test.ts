@@ -2,13 +2,19 @@ import { createTestSite } from 'tideline/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import collections from './collections.ts';
 import { addSample } from './dev/sample.ts';
-import { optimistic, sync } from './src/offline.ts';
+import { fieldWork, offline } from './src/offline.ts';
 
 async function openSite() {
   const site = await createTestSite({ collections });
   onTestFinished(site.close);
   await addSample(site.admin.execute);
   return site;
+}
+
+async function phoneOf(site: Awaited<ReturnType<typeof openSite>>, crew: string) {
+  const phone = await site.user(crew).device(offline);
+  await phone.client.preload(fieldWork);
+  return phone;
 }
 
 it('shows a crew only the jobs of its company, and lets it complete no other', async () => {
@@ -24,7 +30,7 @@ it('shows a crew only the jobs of its company, and lets it complete no other', a
 
 it('books the last valve once when two crews use it offline', async () => {
   const site = await openSite();
-  const phones = [await site.user('north-1').device({ sync }), await site.user('north-2').device({ sync })] as const;
+  const phones = [await phoneOf(site, 'north-1'), await phoneOf(site, 'north-2')] as const;
 
   for (const phone of phones) await phone.goOffline();
   for (const phone of phones) {
@@ -42,7 +48,7 @@ it('books the last valve once when two crews use it offline', async () => {
 
 it('shows a job as completed offline, and takes that back if a check is open', async () => {
   const site = await openSite();
-  const phone = await site.user('north-1').device({ sync, optimistic });
+  const phone = await phoneOf(site, 'north-1');
   const shown = async () => (await phone.execute('{ job(id: "boiler") { status } }')).data;
 
   await phone.goOffline();

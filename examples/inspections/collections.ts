@@ -1,4 +1,4 @@
-/** The whole backend: the data, who may do what, and two custom mutations. */
+/** The whole backend: the data, who may do what, and the custom fields. */
 import { createHash } from 'node:crypto';
 import { GraphQLError } from 'graphql';
 import {
@@ -16,6 +16,7 @@ import {
   signedIn,
   string,
 } from 'tideline';
+import { resolvers } from './resolvers.ts';
 
 const member = { memberships: { some: { userId: { eq: claim('sub') } } } };
 export const ofMyCompany = { company: { is: member } };
@@ -72,7 +73,7 @@ export const collections = {
   photos: collection(
     'Photo',
     { job: reference('jobs', parent), file: attachment({ required: true }), madeAt },
-    { access: { read: signedIn(ofMyJob), create: signedIn(ofMyJob) } },
+    { access: { read: signedIn(ofMyJob), create: signedIn(ofMyJob), remove: signedIn(ofMyJob) } },
   ),
   parts: collection(
     'Part',
@@ -89,16 +90,22 @@ export const collections = {
   lines: collection(
     'Line',
     {
-      job: reference('jobs', parent),
+      job: reference('jobs', { ...parent, reverse: 'lines' }),
       part: reference('parts', { required: true, mustExist: true }),
-      quantity: int({ required: true, min: 1 }),
+      // A returned part is a negative line, so the lines always add up to the change of the stock.
+      quantity: int({ required: true }),
       madeAt,
     },
     { access: { read: signedIn(ofMyJob), create: signedIn(ofMyJob) } },
   ),
   messages: collection(
     'Message',
-    { job: reference('jobs', parent), text: string({ required: true, maxLength: 2000 }), author, madeAt },
+    {
+      job: reference('jobs', { ...parent, reverse: 'messages' }),
+      text: string({ required: true, maxLength: 2000 }),
+      author,
+      madeAt,
+    },
     { indexes: [['job', 'madeAt']], access: { read: signedIn(ofMyJob), create: signedIn(ofMyJob) } },
   ),
 };
@@ -110,7 +117,9 @@ export const hashOf = (code: string) => createHash('sha256').update(code).digest
 
 const refusal = (code: string, message: string) => new GraphQLError(message, { extensions: { code } });
 
-export const extend: SiteOptions<Collections>['extend'] = (builder, { asAdmin, issueToken, reader, transaction }) => {
+export const extend: SiteOptions<Collections>['extend'] = (builder, tools) => {
+  const { asAdmin, issueToken, reader, shared, transaction } = tools;
+  builder.objectField('Message', 'isMine', (t) => t.boolean({ resolve: shared(resolvers.Message.isMine) }));
   builder.mutationFields((t) => ({
     signIn: t.string({
       args: { code: t.arg.string({ required: true }) },

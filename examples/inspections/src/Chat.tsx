@@ -4,13 +4,12 @@ import { useSyncStatus } from 'tideline/react';
 import { client, graphql } from './client.ts';
 import { LineForm, now, useWrite } from './common.tsx';
 import { Header } from './Header.tsx';
-import { userId } from './session.ts';
 
 const titleQuery = graphql('query Title($job: ID!) { job(id: $job) { title } }');
 const chatQuery = graphql(`
   query Chat($job: ID!, $after: String) {
     messages(where: { jobId: { eq: $job } }, orderBy: [{ madeAt: DESC }], first: 30, after: $after) {
-      edges { cursor node { _id text madeAt authorId author { name } } }
+      edges { cursor node { _id _pending text madeAt isMine author { name } } }
       pageInfo { hasNextPage endCursor }
     }
   }
@@ -43,10 +42,10 @@ export function Chat({ job }: { job: string }) {
         </footer>
         {!data && error && <p className="empty">This chat is not on this phone.</p>}
         {edges?.length === 0 && <p className="empty">No messages yet.</p>}
-        {edges?.map(({ node: { _id, text, madeAt, authorId, author } }) => (
-          <article key={_id} className={authorId === userId ? 'own' : ''}>
+        {edges?.map(({ node: { _id, _pending, text, madeAt, isMine, author } }) => (
+          <article key={_id} className={isMine ? 'own' : ''}>
             <small>
-              {author?.name} · {madeAt && time.format(new Date(madeAt))}
+              {author?.name} · {_pending ? 'Not sent yet' : time.format(new Date(madeAt))}
             </small>
             <p>{text}</p>
           </article>

@@ -1,10 +1,10 @@
-import { useQuery } from '@apollo/client/react';
+import { useMutation, useQuery } from '@apollo/client/react';
 import { MessageCircle } from 'lucide-react';
-import { useState } from 'react';
+import { useDraft } from 'tideline/react';
 import { Link } from 'wouter';
 import { Checklist } from './Checklist.tsx';
 import { client, graphql } from './client.ts';
-import { useWrite } from './common.tsx';
+import { Problem, useWrite } from './common.tsx';
 import { Header } from './Header.tsx';
 import { Parts } from './Parts.tsx';
 import { Photos } from './Photos.tsx';
@@ -59,7 +59,7 @@ export function Job({ id }: { id: string }) {
                   type="button"
                   className="grow"
                   disabled={open !== 0}
-                  onClick={() => complete({ variables: { id } })}
+                  onClick={() => complete({ variables: { id }, context: { waitFor: 'server' } })}
                 >
                   {open === 0 ? 'Complete job' : `${open} to check`}
                 </button>
@@ -73,25 +73,26 @@ export function Job({ id }: { id: string }) {
 }
 
 function Field({ id, label, value }: { id: string; label: keyof typeof edits; value: string | null }) {
-  const [edit, problem] = useWrite(edits[label]);
-  // With `basedOn`, what a colleague saves during the typing is kept as a conflict.
-  const [draft, setDraft] = useState<{ text: string; basedOn: string }>();
-  async function save({ text, basedOn }: NonNullable<typeof draft>) {
-    const { error } = await edit({ variables: { id, text }, context: { basedOn } });
-    if (!error) setDraft((present) => (present?.text === text ? undefined : present));
-  }
+  const [edit] = useMutation(edits[label]);
+  const draft = useDraft(client, {
+    collection: 'jobs',
+    id,
+    field: label,
+    value: value ?? '',
+    save: (text, context) => edit({ variables: { id, text }, context }),
+  });
   return (
     <>
       <label className="field">
         <small>{label}</small>
         <textarea
           rows={1}
-          value={draft?.text ?? value ?? ''}
-          onChange={({ target }) => setDraft({ text: target.value, basedOn: draft?.basedOn ?? client.basedOn() })}
-          onBlur={() => draft && save(draft)}
+          value={draft.value}
+          onChange={({ target }) => draft.set(target.value)}
+          onBlur={draft.finish}
         />
       </label>
-      {problem}
+      <Problem error={draft.error} />
     </>
   );
 }

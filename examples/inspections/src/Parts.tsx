@@ -11,15 +11,18 @@ const partsQuery = graphql(`
 
 // One mutation is one transaction: the stock falls and the line is written, or neither.
 const usePartMutation = graphql(`
-  mutation UsePart($job: ID!, $part: ID!, $now: DateTime!) {
-    updatePart(id: $part, increment: { stock: -1 }) { __typename }
-    upsertLine(line: { job: $job, part: $part, quantity: 1, madeAt: $now }) { __typename }
+  mutation UsePart($job: ID!, $part: ID!, $stock: Float!, $quantity: Int!, $now: DateTime!) {
+    updatePart(id: $part, increment: { stock: $stock }) { __typename }
+    upsertLine(line: { job: $job, part: $part, quantity: $quantity, madeAt: $now }) { __typename }
   }
 `);
 
 export function Parts({ job, company }: { job: string; company: string }) {
   const { data } = useQuery(partsQuery, { variables: { job, company } });
-  const [book, problem] = useWrite(usePartMutation);
+  const [write, problem] = useWrite(usePartMutation);
+  // Online, "out of stock" shows right here.
+  const book = (part: string, quantity: number) =>
+    write({ variables: { job, part, stock: -quantity, quantity, now: now() }, context: { waitFor: 'server' } });
   return (
     <section className="card">
       <h2>Parts</h2>
@@ -31,12 +34,17 @@ export function Parts({ job, company }: { job: string; company: string }) {
               {name} <small>{stock} in stock</small>
             </p>
             {used > 0 && <span className="badge good">{used} used</span>}
+            {used > 0 && (
+              <button type="button" className="quiet" aria-label={`Return one ${name}`} onClick={() => book(_id, -1)}>
+                −
+              </button>
+            )}
             <button
               type="button"
               className="quiet"
               aria-label={`Use one ${name}`}
               disabled={(stock ?? 0) < 1}
-              onClick={() => book({ variables: { job, part: _id, now: now() } })}
+              onClick={() => book(_id, 1)}
             >
               Use one
             </button>

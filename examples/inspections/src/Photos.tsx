@@ -1,5 +1,5 @@
 import { useQuery } from '@apollo/client/react';
-import { Camera, ImageOff } from 'lucide-react';
+import { Camera, ImageOff, X } from 'lucide-react';
 import { useState } from 'react';
 import { useFile } from 'tideline/react';
 import { client, graphql } from './client.ts';
@@ -15,10 +15,12 @@ const addPhoto = graphql(`
     upsertPhoto(photo: { job: $job, file: $file, madeAt: $now }) { __typename }
   }
 `);
+const removePhoto = graphql('mutation RemovePhoto($id: ID!) { removePhoto(id: $id) { __typename } }');
 
 export function Photos({ job }: { job: string }) {
   const { data } = useQuery(photosQuery, { variables: { job } });
   const [add, problem] = useWrite(addPhoto);
+  const [remove, removeProblem] = useWrite(removePhoto);
   const [fileError, setFileError] = useState<Error>();
   async function take(input: HTMLInputElement) {
     const files = [...(input.files ?? [])];
@@ -33,7 +35,12 @@ export function Photos({ job }: { job: string }) {
     <section className="card">
       <h2>Photos</h2>
       <div className="photos">
-        {data?.photos.nodes.map(({ _id, file }) => file && <Photo key={_id} id={file.id} name={file.filename} />)}
+        {data?.photos.nodes.map(
+          ({ _id, file }) =>
+            file && (
+              <Photo key={_id} id={file.id} name={file.filename} remove={() => remove({ variables: { id: _id } })} />
+            ),
+        )}
         <label className="add">
           <Camera /> Add photo
           <input type="file" accept="image/*" multiple onChange={({ target }) => take(target).catch(setFileError)} />
@@ -41,16 +48,22 @@ export function Photos({ job }: { job: string }) {
       </div>
       <Problem error={fileError} />
       {problem}
+      {removeProblem}
     </section>
   );
 }
 
-export function Photo({ id, name }: { id: string; name?: string | null }) {
+export function Photo({ id, name, remove }: { id: string; name?: string | null; remove?: () => void }) {
   const { url, state, progress, error } = useFile(client, id, { width: 320 });
   return (
     <figure>
       {url && <img src={url} alt={name ?? 'Photo'} />}
       {!url && error && <ImageOff aria-label="This photo is not on the phone" />}
+      {remove && (
+        <button type="button" aria-label={`Remove ${name}`} onClick={() => confirm('Remove this photo?') && remove()}>
+          <X size={16} />
+        </button>
+      )}
       {progress ? <progress value={progress} /> : null}
       {!progress && state === 'LOCAL' && <figcaption className="badge warn">Not sent</figcaption>}
     </figure>

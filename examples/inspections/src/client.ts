@@ -5,14 +5,15 @@ import { createApolloClient } from 'tideline/apollo';
 import { createClient, indexedDbStorage } from 'tideline/client';
 import type { Collections } from '../collections.ts';
 import type { introspection } from './introspection.d.ts';
-import { optimistic, sync } from './offline.ts';
+import { fieldWork, offline } from './offline.ts';
 import { token } from './session.ts';
 
 export const client = createClient<Collections>({
   url: '/graphql',
   accessToken: () => token,
-  ...(token && { storage: indexedDbStorage('inspections'), sync, optimistic }),
+  ...(token && { storage: indexedDbStorage('inspections'), ...offline }),
 });
+if (token) client.preload(fieldWork).catch(console.warn);
 
 // The pages of a chat make one list.
 const typePolicies = { Query: { fields: { messages: relayStylePagination(['where']) } } };

@@ -11,7 +11,7 @@ export const Problem = ({ error }: { error: ErrorLike | undefined }) =>
     </p>
   );
 
-/** A mutation, and the error if the phone could not store it. What the server refuses later is in `Header`. */
+/** A mutation, and its error. What the server refuses after the mutation has resolved is in `Header`. */
 export function useWrite<Data, Variables extends OperationVariables>(mutation: TypedDocumentNode<Data, Variables>) {
   const [mutate, { error }] = useMutation(mutation, { errorPolicy: 'all' });
   const problem = <Problem error={error} />;

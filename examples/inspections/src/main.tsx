@@ -8,7 +8,6 @@ import { Chat } from './Chat.tsx';
 import { apollo } from './client.ts';
 import { Job } from './Job.tsx';
 import { Jobs } from './Jobs.tsx';
-import { KeptChats } from './KeptChats.tsx';
 import { SignIn } from './SignIn.tsx';
 import { token } from './session.ts';
 
@@ -21,7 +20,6 @@ if (token) void navigator.storage?.persist?.();
 createRoot(root).render(
   <StrictMode>
     <ApolloProvider client={apollo}>
-      {token && <KeptChats />}
       <Switch>
         {!token && <Route component={SignIn} />}
         <Route path="/jobs/:id">{({ id }) => <Job id={id} />}</Route>

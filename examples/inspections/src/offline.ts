@@ -1,25 +1,24 @@
-/** All that the app says about offline work: what a phone keeps, and what `completeJob` does there. */
-import type { Optimistic, Scope } from 'tideline/client';
+/** All that the app says about offline work. A phone keeps what the app's queries read. */
+import type { ClientOptions } from 'tideline/client';
 import type { Collections } from '../collections.ts';
+import { resolvers } from '../resolvers.ts';
 
-/** The access rules are the only filter: a crew gets the rows of its company. */
-export const sync: Scope<Collections>[] = [
-  { collection: 'companies' },
-  { collection: 'users' },
-  { collection: 'jobs' },
-  { collection: 'checks' },
-  { collection: 'parts' },
-  { collection: 'lines' },
-  { collection: 'photos', files: true },
-];
+export const offline = {
+  autoSync: true,
+  resolvers,
+  // Always there: all checks, which decide whether a job can be completed, and the bytes of the photos.
+  sync: [{ collection: 'checks' }, { collection: 'photos', files: true }],
+} satisfies Partial<ClientOptions<Collections>>;
 
-export const chatOf = (job: string): Scope<Collections> => ({
-  collection: 'messages',
-  where: { jobId: { eq: job } },
-  orderBy: [{ madeAt: 'DESC' }],
-  first: 30,
-});
-
-export const optimistic: Optimistic<Collections> = {
-  completeJob: ({ id }: { id: string }, { update }) => update('jobs', id, { set: { status: 'DONE' } }),
-};
+/** What a crew needs in a cellar, even for a job that it has never opened. It also follows new jobs. */
+export const fieldWork = `
+  query FieldWork {
+    parts { nodes { name } }
+    jobs {
+      nodes {
+        lines { nodes { quantity } }
+        messages(orderBy: [{ madeAt: DESC }], first: 30) { nodes { author { name } } }
+      }
+    }
+  }
+`;

@@ -51,9 +51,8 @@ export const storedIn = (page: Page): Polled<unknown> =>
     })()`),
   );
 
-/** Waits until the phone has stored the window of a job's chat, and with it the scopes before. */
-export const chatKept = (page: Page, job: string): Promise<void> =>
-  storedIn(page).toMatch(new RegExp(`jobId\\W+eq\\W+${job}.*"chunks"`));
+/** Waits until the first north crew's phone has stored the chats. Their other author is the last row to load. */
+export const chatsKept = (page: Page): Promise<void> => storedIn(page).toContain('North crew 2');
 
 /** A JPEG in which one colour prevails. Its noise makes it as large as a small camera's. */
 export async function photoOf(name: string, background: string) {

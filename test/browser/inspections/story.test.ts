@@ -4,7 +4,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { button } from '../tracker/page.ts';
 import {
-  chatKept,
+  chatsKept,
   follow,
   jobsIn,
   messagesIn,
@@ -61,13 +61,14 @@ describe('The inspections app', { timeout: 240_000 }, () => {
     await review(page, 'job-new');
     await follow(page, 'Chat');
     await page.getByText('No messages yet.').waitFor();
-    await chatKept(page, 'boiler');
+    await chatsKept(page);
     await review(page, 'chat-empty');
 
     await phone.network.cut();
     await stateOf(page).toBe('Offline');
     await submit(page, 'Message', 'The valve is stuck.');
     await messagesIn(page).toHaveLength(1);
+    await textsIn(page, 'article.own small').toEqual(['North crew 1 · Not sent yet']);
     await follow(page, 'Back');
     await page.getByLabel('Contact').fill('Site office, 555 0199');
     await page.getByLabel('Notes').fill('The valve was stuck.');
@@ -159,7 +160,7 @@ describe('The inspections app', { timeout: 240_000 }, () => {
     expect(manifest.errors).toEqual([]);
     expect(JSON.parse(manifest.data ?? '')).toMatchObject({ display: 'standalone', icons: { length: 3 } });
 
-    await chatKept(page, 'pump');
+    await chatsKept(page);
     await network.cut();
     await page.reload();
     await follow(page, 'Pump inspection');
@@ -233,6 +234,37 @@ describe('The inspections app', { timeout: 240_000 }, () => {
     await button(page, 'Dismiss').click();
     await page.getByText('You have no jobs.').waitFor();
     await review(page, 'jobs-empty');
+    expect(stage.complaints).toEqual([]);
+  });
+
+  it('keeps notes that were left while typing, and takes slips back offline', async () => {
+    await using stage = await openStage(built);
+    const { page, network } = await stage.phoneAt('a');
+    page.on('dialog', (dialog) => dialog.accept());
+    await signIn(page, 'north-1');
+    await chatsKept(page);
+    await network.cut();
+
+    await follow(page, 'Boiler service');
+    await page.getByLabel('Notes').fill('Rusty.');
+    await page.goBack();
+    await follow(page, 'Boiler service');
+    await page.getByLabel('Contact').fill('The porter');
+    await stateOf(page).toBe('Offline · 2 waiting');
+    await page.reload();
+    await textsIn(page, 'textarea').toEqual(['The porter', 'Rusty.']);
+
+    await button(page, 'Use one Safety valve').click();
+    await button(page, 'Return one Safety valve').click();
+    await page.getByLabel('Add photo').setInputFiles(await photoOf('slip.jpg', '#d02010'));
+    await button(page, 'Remove slip.jpg').click();
+    await stateOf(page).toBe('Offline · 6 waiting');
+    await network.mend();
+    await stateOf(page).toBe('Synced');
+    expect(await stage.asAdmin('a', '{ part(id: "valve") { stock } photos { totalCount } }')).toEqual({
+      part: { stock: 1 },
+      photos: { totalCount: 0 },
+    });
     expect(stage.complaints).toEqual([]);
   });
 
