@@ -98,9 +98,9 @@ describe('folders', () => {
 describe('files', () => {
   it('are all reached: those of the product from its entry points, those of tests from a test', () => {
     const commands = Object.values(packageFile.scripts).join(' ');
-    const published = [...Object.values(packageFile.exports), ...Object.values(packageFile.bin)].map((path) =>
-      path.replace(/^(?:\.\/)?dist\/(.*)\.js$/, '$1.ts'),
-    );
+    const published = [packageFile.exports, packageFile.browser, packageFile.bin]
+      .flatMap(Object.values<string>)
+      .map((path) => path.replace(/^(?:\.\/)?dist\/(.*)\.js$/, '$1.ts'));
     const entries = product.filter(
       ({ path }) =>
         [...published, 'server/main.ts', 'scripts/main.ts', 'collections.ts', 'vitest.config.ts'].includes(path) ||

@@ -1,107 +1,277 @@
 /**
- * Keeps Apollo's cache equal to the results of the live queries. The cache is the app's own, with its type policies.
- * Others write to it too: late results of mutations, `update` functions, `subscribeToMore`. Each such write is
- * corrected before the cache tells its watchers, so none of them sees an old value, or a row twice.
+ * Writes the results of the live queries into the app's own cache, to which others write too.
+ * W59. Another write stays until the query's next result, unless it is an echo: a late result or an `update` function
+ *      that repeats what the query shows already. The query never shows an echo, and the cache is repaired.
+ * W60. An optimistic response shows in a query unless the mutation's own effect does.
  */
-import type { ApolloCache, Cache, DocumentNode, OperationVariables } from '@apollo/client';
-import { print } from '@apollo/client/utilities';
+import type { ApolloCache, ApolloClient, Cache, InMemoryCache } from '@apollo/client';
+import { parse } from 'graphql';
+import { memoized } from '../../common/memoized.ts';
 import { guarded } from '../connection/store.ts';
+import { typesWithoutIdentity } from '../libraries/context.ts';
+import { jsonOf, repeatedRows } from '../libraries/data.ts';
 import type { LiveQueries } from '../libraries/live-queries.ts';
-import type { LiveQuery } from '../libraries/live-query.ts';
-import { keyOf, type Request } from '../libraries/page.ts';
+import { isLocal, isUnreachable } from '../libraries/results.ts';
+import { withCachedValues } from './cached-values.ts';
+import type { ApolloQuery, ApolloRequest, Selection } from './requests.ts';
 
-export interface ApolloRequest extends Request {
-  /** With the directives and fields that only Apollo knows. */
-  readonly query: DocumentNode;
-  /** The `updateQuery` of `fetchMore`. */
-  merge?(previous: unknown, page: { fetchMoreResult: unknown; variables: OperationVariables }): unknown;
+type Diff = Cache.DiffResult<unknown>;
+
+/** Whether a write that has changed a query is an echo for that query. */
+export type EchoTest = (query: ApolloQuery, isComplete: boolean) => boolean;
+
+/** A mutation that is under way with an optimistic response. */
+export interface Guess {
+  hasEffect: boolean;
+  /** Whether the query has had a result since the mutation began. */
+  hasChanged(query: ApolloQuery): boolean;
 }
 
-export type ApolloQuery = LiveQuery<ApolloRequest>;
+interface Entry {
+  /** The results that were written. */
+  readonly shown: ApolloQuery['shown'];
+  /** What the cache gave after the last repair. */
+  seen: unknown;
+  /** Two queries that select an object without its id displace each other in the cache. Each keeps its own result. */
+  whole: Diff | undefined;
+  /** The result of another operation has changed the query since. */
+  isEdited: boolean;
+}
 
-export const queryKey = (query: DocumentNode, variables: OperationVariables = {}): string =>
-  keyOf({ text: print(query), variables });
+/** A mutation behind an upload may wait for hours, and the server's lists must stay live meanwhile. */
+const holdMilliseconds = 3_000;
+
+const missing = (): Diff => ({ result: null, complete: false });
+
+/** The cache gives the same object for an unchanged result. */
+const jsonOnce = memoized<object, string>(jsonOf);
+const textOf = ({ result }: Diff) => result && jsonOnce(result);
+
+const typename = parse('{ __typename }');
+
+export const isOnDevice = ({ shown }: ApolloQuery): boolean => shown.every(({ result }) => isLocal(result));
 
 export class LiveCache {
-  readonly #cache: ApolloCache;
+  readonly guesses = new Set<Guess>();
+  readonly #apollo: ApolloClient;
   readonly #queries: LiveQueries<ApolloRequest>;
+  readonly #isWritable: (query: ApolloQuery) => boolean;
   readonly #diff: ApolloCache['diff'];
-  /** What the cache gave for each query after its results were written. */
-  readonly #written = new WeakMap<ApolloQuery, Cache.DiffResult<unknown>>();
+  readonly #echoTests = new Set<EchoTest>();
+  #entries = new WeakMap<ApolloQuery, Entry>();
+  /** The queries that had an optimistic layer when a task ended. By then, the device has shown its own effect. */
+  #guessed = new Set<ApolloQuery>();
+  /** Watchers have been told something else than they would be told now. */
+  #mustTellAgain = false;
+  #lastCalls: (() => void)[] | undefined;
   #isWriting = false;
+  #isScheduled = false;
+  #holding: ReturnType<typeof setTimeout> | undefined;
+  #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(cache: ApolloCache, queries: LiveQueries<ApolloRequest>) {
-    this.#cache = cache;
+  constructor(apollo: ApolloClient, queries: LiveQueries<ApolloRequest>, isWritable: (query: ApolloQuery) => boolean) {
+    this.#apollo = apollo;
     this.#queries = queries;
-    this.#diff = cache.diff.bind(cache);
-    const [batch, write, modify, evict] = [
-      cache.batch.bind(cache),
-      cache.write.bind(cache),
-      cache.modify.bind(cache),
-      cache.evict.bind(cache),
-    ];
-    cache.batch = (options) => batch({ ...options, update: (cache) => this.#corrected(() => options.update(cache)) });
-    cache.write = (options) => cache.batch({ update: () => write(options) });
-    cache.modify = (options) => cache.batch({ update: () => modify(options) });
-    cache.evict = (options) => cache.batch({ update: () => evict(options) });
-    const read = cache.read.bind(cache);
-    Object.assign(cache, { read: (options: Cache.ReadOptions) => (this.#isHidden() ? null : read(options)) });
-    Object.assign(cache, { diff: (options: Cache.DiffOptions) => this.#read(options) });
-  }
-
-  /** Has the next write of the cache bring the results of this query. */
-  expire(query: ApolloQuery): void {
-    this.#written.delete(query);
+    this.#isWritable = isWritable;
+    this.#diff = apollo.cache.diff.bind(apollo.cache);
+    const { policies }: ApolloCache & Partial<Pick<InMemoryCache, 'policies'>> = apollo.cache;
+    for (const type of typesWithoutIdentity) policies?.addTypePolicies({ [type]: { keyFields: false } });
   }
 
   /** V25. The former user's data show to no reader. A write that is under way builds on them. */
-  #isHidden(): boolean {
+  get isHidden(): boolean {
     return !this.#isWriting && this.#queries.isOutdated();
   }
 
-  /** Two queries that select an object without its id displace each other in the cache. Each keeps its own result. */
-  #read(options: Cache.DiffOptions): Cache.DiffResult<unknown> {
-    if (this.#isHidden()) return { result: null, complete: false };
+  /** What the cache has, whatever the query shows. */
+  stored({ query, variables }: Selection, optimistic = false): Diff {
+    return this.#diff({ query, variables, optimistic, returnPartialData: true });
+  }
+
+  /** What a query shows. Apollo asks after each write that touches the query. */
+  diff(options: Cache.DiffOptions, query: ApolloQuery | undefined): Diff {
+    if (this.isHidden) return missing();
+    const first = query?.shown[0]?.result;
+    if (first && !first.data && !isUnreachable(first)) return missing();
+    const entry = query && first?.data && this.#entries.get(query);
     const diff = this.#diff(options);
-    const query = options.id === undefined ? this.#queries.get(queryKey(options.query, options.variables)) : undefined;
-    if (query?.shown[0] === undefined) return diff;
-    if (!query.shown[0].result.data) return { result: null, complete: false };
-    const written = this.#written.get(query);
-    return written !== undefined && (this.#isWriting || !diff.complete) ? { ...written } : diff;
+    if (!entry) return diff;
+    const stored = this.stored(query.request);
+    const isChanged = stored.result !== entry.seen;
+    if (!this.#isWriting) this.#schedule();
+    const isEcho = isChanged && this.#isEcho(query, entry, stored);
+    this.#mustTellAgain ||= isEcho;
+    if (entry.whole && (isEcho || (!isChanged && !stored.complete))) return { ...entry.whole };
+    return this.#showsLayers(query) ? diff : stored;
   }
 
-  #corrected<Value>(write: () => Value): Value {
-    if (this.#isWriting) return write();
+  /** Runs a write of Apollo's, and repairs its echoes. */
+  echo(isEcho: EchoTest, write: () => void): void {
+    this.#echoTests.add(isEcho);
+    guarded(write);
+    this.repair();
+    this.#echoTests.delete(isEcho);
+  }
+
+  /** The same, also for what the app writes in answer, as in `onCompleted`. */
+  echoForThisTask(isEcho: EchoTest, write: () => void): void {
+    this.echo(isEcho, write);
+    this.#echoTests.add(isEcho);
+    this.#schedule();
+  }
+
+  /** The server's next results may lack a queued mutation, and would take its `update` back for a moment. */
+  holdEdits(): void {
+    this.#holding ??= setTimeout(() => this.releaseEdits(), holdMilliseconds);
+  }
+
+  releaseEdits(): void {
+    clearTimeout(this.#holding);
+    this.#holding = undefined;
+    this.repair();
+  }
+
+  isEdited(query: ApolloQuery): boolean {
+    return this.#entries.get(query)?.isEdited === true;
+  }
+
+  /** Has the next repair write a query again. @param query by default, all */
+  expire(query?: ApolloQuery): void {
+    if (query) this.#entries.delete(query);
+    else this.#entries = new WeakMap();
+  }
+
+  /** Writes new results, and the queries that have an echo. All observables hear of it at once. */
+  repair(): void {
+    const { cache } = this.#apollo;
+    const queries = this.#queries.all().filter((query) => query.loading === 0 && this.#isWritable(query));
+    const due = new Set<ApolloQuery>();
+    // Type policies are functions of the app, which may throw.
+    const each = (call: (query: ApolloQuery) => unknown) => {
+      for (const query of queries) guarded(() => call(query));
+    };
+    each((query) => this.#review(query) && due.add(query));
+    if (due.size === 0 && !this.#mustTellAgain) return;
+    const update = () => {
+      // The device's results come last, and win over the server's, which lack unsent writes.
+      each((query) => (due.has(query) || this.#isOverwritten(query)) && this.#write(query));
+      if (this.#mustTellAgain) cache.modify({ fields: (_, { INVALIDATE }) => INVALIDATE });
+      this.#mustTellAgain = false;
+      each((query) => this.#note(query));
+    };
     this.#isWriting = true;
-    try {
-      return write();
-    } finally {
-      const queries = this.#queries.all().filter(({ loading, shown }) => loading === 0 && shown[0]?.result.data);
-      // Type policies are functions of the app, which may throw.
-      for (const query of queries) guarded(() => this.#correct(query));
-      for (const query of queries) guarded(() => this.#note(query));
-      this.#isWriting = false;
-    }
+    guarded(() => cache.batch({ update }));
+    this.#isWriting = false;
+    // A write through the client tells all observables at once. After a write to the cache, each has its own timer.
+    this.together(() => this.#apollo.writeQuery({ query: typename, data: { __typename: 'Query' } }));
   }
 
-  #correct(query: ApolloQuery): void {
-    if (this.#written.has(query) && this.#written.get(query)?.result === this.#stored(query).result) return;
-    const whole = { query: query.request.query, variables: query.request.variables, overwrite: true };
-    for (const [index, { request, result }] of query.shown.entries()) {
-      const [{ merge, variables }, { data }] = [request, result];
+  /** Runs writes that React must show in one render. */
+  together(write: () => void): void {
+    const isOutermost = this.#lastCalls === undefined;
+    const calls = this.#lastCalls ?? [];
+    this.#lastCalls = calls;
+    guarded(write);
+    if (!isOutermost) return;
+    this.#lastCalls = undefined;
+    for (const call of calls) call();
+  }
+
+  /** Calls at the end of `together`, or else at once. */
+  callLast(call: () => void): void {
+    if (this.#lastCalls) this.#lastCalls.push(call);
+    else call();
+  }
+
+  /** Accepts what others have written, unless it is an echo. @returns whether the query must be written */
+  #review(query: ApolloQuery): boolean {
+    const entry = this.#entries.get(query);
+    if (entry === undefined) return true;
+    const stored = this.stored(query.request);
+    if (stored.result !== entry.seen) {
+      if (this.#isEcho(query, entry, stored)) return true;
+      entry.isEdited ||= this.#echoTests.size > 0;
+      entry.seen = stored.result;
+      // After an eviction, Apollo asks the server again.
+      entry.whole = stored.complete ? stored : undefined;
+    }
+    const awaitsServer = this.#holding !== undefined && entry.isEdited && !isOnDevice(query);
+    return entry.shown !== query.shown && !awaitsServer && !this.#isHeld(query);
+  }
+
+  #isEcho(query: ApolloQuery, { whole, shown }: Entry, { result, complete = false }: Diff): boolean {
+    if (repeatedRows(result) > repeatedRows(whole?.result)) return true;
+    if (query.loading > 0 || shown !== query.shown) return false;
+    return (!complete && isOnDevice(query)) || [...this.#echoTests].some((isEcho) => isEcho(query, complete));
+  }
+
+  #isOverwritten(query: ApolloQuery): boolean {
+    const entry = this.#entries.get(query);
+    return entry?.shown === query.shown && isOnDevice(query) && this.stored(query.request).result !== entry.seen;
+  }
+
+  #write(query: ApolloQuery): void {
+    const { cache } = this.#apollo;
+    const { shown } = query;
+    const list = { query: query.request.query, variables: query.request.variables, overwrite: true };
+    const pages = shown.map(({ request, result }) => ({
+      ...request,
+      data: withCachedValues(cache, request, result).data,
+    }));
+    this.#entries.set(query, { shown, seen: undefined, whole: undefined, isEdited: false });
+    for (const [index, { query, variables, merge, data }] of pages.entries()) {
       if (!data) break;
-      if (merge) this.#cache.updateQuery(whole, (previous) => merge(previous, { fetchMoreResult: data, variables }));
-      else this.#cache.writeQuery({ query: request.query, variables, data, overwrite: index === 0 });
+      if (merge) cache.updateQuery(list, (previous) => merge(previous, { fetchMoreResult: data, variables }));
+      else cache.writeQuery({ query, variables, data, overwrite: index === 0 });
     }
     this.#note(query);
   }
 
   #note(query: ApolloQuery): void {
-    const stored = this.#stored(query);
-    if (stored.complete) this.#written.set(query, stored);
+    const entry = this.#entries.get(query);
+    if (entry === undefined) return;
+    const stored = this.stored(query.request);
+    entry.seen = stored.result;
+    if (stored.complete) entry.whole = stored;
   }
 
-  #stored({ request: { query, variables } }: ApolloQuery): Cache.DiffResult<unknown> {
-    return this.#diff({ query, variables, optimistic: true, returnPartialData: true });
+  #showsLayers(query: ApolloQuery): boolean {
+    return !isOnDevice(query) || (this.#guessed.has(query) && this.#needsGuess(query));
+  }
+
+  /** Without a mutation, the layer is the app's own. */
+  #needsGuess(query: ApolloQuery): boolean {
+    const isNeeded = ({ hasEffect, hasChanged }: Guess) => !hasEffect || !hasChanged(query);
+    return this.guesses.size === 0 || [...this.guesses].some(isNeeded);
+  }
+
+  /** Apollo runs an optimistic `update` again when another mutation ends, so the real row must not lie beneath it. */
+  #isHeld(query: ApolloQuery): boolean {
+    return this.guesses.size > 0 && this.#showsLayers(query) && this.#hasLayer(query);
+  }
+
+  #hasLayer({ request }: ApolloQuery): boolean {
+    return textOf(this.stored(request, true)) !== textOf(this.stored(request));
+  }
+
+  #schedule(): void {
+    this.#timer ??= setTimeout(() => guarded(() => this.#endTask()), 0);
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    queueMicrotask(() => {
+      guarded(() => this.repair());
+      this.#isScheduled = false;
+    });
+  }
+
+  #endTask(): void {
+    const former = this.#guessed;
+    this.#timer = undefined;
+    this.#echoTests.clear();
+    this.#guessed = new Set(
+      this.#queries.all().filter((query) => isOnDevice(query) && this.#needsGuess(query) && this.#hasLayer(query)),
+    );
+    this.#mustTellAgain ||= [...this.#guessed].some((query) => !former.has(query));
+    this.repair();
   }
 }

@@ -91,6 +91,10 @@ export class Continuation {
     return cut;
   }
 
+  withRows<Data>(data: Data, rows: readonly unknown[]): Data {
+    return withValueAt(data, [...this.#holderIn(data), this.#rowsKey], rows);
+  }
+
   #read(data: unknown, path: Path): unknown {
     return valueAt(data, [...this.#holderIn(data), ...path]);
   }

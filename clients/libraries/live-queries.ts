@@ -8,7 +8,7 @@ import { libraryLimits } from '../../common/limits/libraries.ts';
 import type { OperationClient, Result } from '../client/types.ts';
 import { guarded } from '../connection/store.ts';
 import { LiveQuery } from './live-query.ts';
-import { keyOf, Page, type Request } from './page.ts';
+import { keyOf, Page, type Request, type Source } from './page.ts';
 import { isLocal } from './results.ts';
 
 interface LibraryCache<Sent extends Request> {
@@ -26,6 +26,7 @@ export class LiveQueries<Sent extends Request> {
   readonly #unusedByKey = new Map<string, LiveQuery<Sent>>();
   /** What the library is told once the cache is current. */
   readonly #deliveries: (() => void)[] = [];
+  #lastQueued: Promise<unknown> = Promise.resolve();
   #isScheduled = false;
   #hasAnswered = false;
   #userChanges = 0;
@@ -65,7 +66,7 @@ export class LiveQueries<Sent extends Request> {
 
   /** In the order in which to write them. The server's results lack unsent writes, so the device's come last. */
   all(): readonly LiveQuery<Sent>[] {
-    const rank = ({ shown }: LiveQuery<Sent>) => Number(isLocal(shown[0]?.result));
+    const rank = ({ shown }: LiveQuery<Sent>) => Number(shown.every(({ result }) => isLocal(result)));
     return [...this.#queriesByKey.values()].sort((one, other) => rank(one) - rank(other));
   }
 
@@ -127,7 +128,7 @@ export class LiveQueries<Sent extends Request> {
   }
 
   mutate(request: Request, deliver: Deliver): void {
-    this.#execute(request, (result, isSameUser) => {
+    this.#execute({ ...request, source: this.#inOrder(request) }, (result, isSameUser) => {
       deliver(result);
       // The caller is owed the result, but the cache must not keep it.
       if (!isSameUser) this.#forget();
@@ -161,6 +162,25 @@ export class LiveQueries<Sent extends Request> {
       this.#hasAnswered = true;
       this.#deliver(() => deliver(result, userChanges === this.#userChanges));
     });
+  }
+
+  /** The server's results of queued mutations may overtake each other, and an earlier guess would then hide a later row. */
+  #inOrder({ source = this.#client }: Request): Source {
+    const execute: Source['execute'] = (document, variables, options) => {
+      let earlier: Promise<unknown> | undefined;
+      const onShown = () => {
+        // A link that retries shows the mutation again.
+        earlier ??= this.#lastQueued;
+        this.#lastQueued = answered;
+        options.onShown?.();
+      };
+      const answered = source.execute(document, variables, { ...options, onShown }).then(async (result) => {
+        if (result.extensions.source === 'server') await earlier;
+        return result;
+      });
+      return answered;
+    };
+    return { execute, watch: source.watch };
   }
 
   #forget(): void {

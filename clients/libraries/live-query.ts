@@ -65,8 +65,8 @@ export class LiveQuery<Sent extends Request> {
   }
 
   /** For a library that does not say to which query a page belongs. The page's cursor does. */
-  isContinuedBy(request: Request): boolean {
-    return this.shown.some((page) => continuationOf(loadedOf(page), request, true));
+  isContinuedBy(request: Request, needsCursor = true): boolean {
+    return this.shown.some((page) => continuationOf(loadedOf(page), request, needsCursor));
   }
 
   /** @returns a function to call once the library has the page, or has failed */

@@ -52,7 +52,7 @@ export class Page<Sent extends Request> {
     this.#changed = changed;
   }
 
-  start(request = this.request, isFresh = false): void {
+  start(request: Sent = this.request, isFresh = false): void {
     this.#stopWatches();
     this.request = request;
     this.key = keyOf(request);

@@ -10,6 +10,7 @@ import type { Result } from '../client/types.ts';
 import type { Continuation } from './continuation.ts';
 import { idOf, jsonOf } from './data.ts';
 import { keyOf, type Page, type Request } from './page.ts';
+import { isUnreachable } from './results.ts';
 
 export interface ShownPage<Sent extends Request> {
   readonly request: Sent;
@@ -23,6 +24,8 @@ export const loadedOf = ({ request, result }: Page<Request> | ShownPage<Request>
   variables: request.variables,
   data: result?.data,
 });
+
+const identityOf = (row: unknown): unknown => idOf(row) ?? jsonOf(row);
 
 export class PagedList<Sent extends Request> {
   /** Without the head. */
@@ -80,6 +83,11 @@ export class PagedList<Sent extends Request> {
   advance(): readonly ShownPage<Sent>[] {
     if (!this.#head.result?.data) return [];
     const former = this.#shown.at(-1);
+    const kept = this.#keptOffline();
+    if (kept) {
+      this.#shown = kept;
+      return kept.slice(1);
+    }
     const known = this.#knownRows();
     const wasWhole = this.#continuation.isEnd(former?.result.data);
     const isKept = (row: unknown) => wasWhole || known.has(row);
@@ -92,6 +100,29 @@ export class PagedList<Sent extends Request> {
     this.#formerLast = former;
     this.#shown = shown;
     return shown.slice(1);
+  }
+
+  /** If nobody can answer a page that has moved, the rows from there on stay as they were, in one page. */
+  #keptOffline(): ShownPage<Sent>[] | undefined {
+    const place = this.pages.findIndex(({ answer }) => answer && isUnreachable(answer));
+    const failed = this.pages[place];
+    const former = this.#shown.at(-1);
+    if (failed === undefined || former === undefined) return undefined;
+    const answered = [this.#head, ...this.pages.slice(0, place)].flatMap(shownOf);
+    const present = new Set(answered.flatMap((page) => this.#rowsOf(page)));
+    const reached = this.#shown.findLastIndex((page) => this.#rowsOf(page).some((row) => present.has(row)));
+    const pages = this.#shown.slice(Math.max(reached, 0)).map(({ result }) => this.#continuation.rowsIn(result.data));
+    const isAbsent = (row: unknown) => !present.has(identityOf(row));
+    const [split = []] = pages;
+    this.#direction ||= Number(isAbsent(split.at(-1))) - Number(isAbsent(split[0]));
+    const rows = (this.#direction < 0 ? pages.reverse() : pages).flat().filter(isAbsent);
+    // Where a further row has moved up into the last page, the absent row was removed.
+    const known = this.#knownRows();
+    const hasMovedUp = this.#rowsOf(answered.at(-1) ?? former).some((row) => !known.has(row));
+    if (rows.length === 0 || (place >= this.#loaded && hasMovedUp)) return undefined;
+    const data = this.#continuation.withRows(former.result.data, rows);
+    // Like a result of the server, these rows lack the writes that follow.
+    return [...answered, { request: failed.request, result: { data, extensions: { source: 'server', stale: true } } }];
   }
 
   #requestAfter(page: Page<Sent>, template: Sent): Sent | undefined {
@@ -140,6 +171,6 @@ export class PagedList<Sent extends Request> {
 
   /** The identities of a page's rows. */
   #rowsOf({ result }: Page<Sent> | ShownPage<Sent>): unknown[] {
-    return this.#continuation.rowsIn(result?.data).map((row) => idOf(row) ?? jsonOf(row));
+    return this.#continuation.rowsIn(result?.data).map(identityOf);
   }
 }

@@ -60,6 +60,11 @@ const kinds: Record<string, Kind> = {
   },
 };
 
+const unreachable: Result = {
+  errors: [{ message: 'offline', extensions: { code: 'NOT_SYNCED' } }],
+  extensions: { source: 'device' },
+};
+
 const descending = (ranks: Iterable<number>) => [...ranks].sort((one, other) => other - one);
 const range = (from: number, to: number) => Array.from({ length: from - to + 1 }, (_, at) => from - at);
 const ranksIn = (data: unknown) =>
@@ -68,8 +73,11 @@ const ranksIn = (data: unknown) =>
 /** A list with pages of three rows. */
 function openList(kind: Kind, length: number) {
   const ranks = new Set(range(length, 1));
+  /** While it is cut, only the first page gets an answer. */
+  const line = { isCut: false };
   const watches = new Set<() => void>();
   const answer = (variables: Variables): Result => {
+    if (line.isCut && Object.keys(variables).length > 0) return unreachable;
     const rest = kind.from(descending(ranks), variables).map((n) => ({ id: `r${n}`, n }));
     return { data: kind.data(rest.slice(0, 3), rest.length > 3), extensions: { source: 'device' } };
   };
@@ -100,7 +108,7 @@ function openList(kind: Kind, length: number) {
     end(true);
     return [...before, ...ranksIn(answer(variables).data)];
   }
-  return { ranks, watches, shown, more };
+  return { line, ranks, watches, shown, more };
 }
 
 describe.each(Object.entries(kinds))('pages by %s', (_, kind) => {
@@ -126,6 +134,22 @@ describe.each(Object.entries(kinds))('pages by %s', (_, kind) => {
 
     expect(shown()).toEqual([10, 9, 7, 6, 5, 3]);
     expect(watches.size).toBe(2);
+  });
+
+  it('W63: keep their rows while nobody can answer a page that has moved', () => {
+    const { line, ranks, shown, more } = openList(kind, 19);
+    more();
+    more();
+    shown();
+
+    line.isCut = true;
+    ranks.add(20);
+    expect(shown()).toEqual(range(20, 11));
+    for (const rank of [20, 19]) ranks.delete(rank);
+    expect(shown()).toEqual(range(18, 11));
+    line.isCut = false;
+
+    expect(shown()).toEqual(range(18, 10));
   });
 
   it('have no gap and lose no row under random changes', () => {

@@ -1,0 +1,264 @@
+/** Apollo's first link, which answers each operation from the live queries, and what else Apollo must be told. */
+import type * as Apollo from '@apollo/client';
+import { libraryLimits } from '../../common/limits/libraries.ts';
+import type { OperationClient, Result } from '../client/types.ts';
+import { continuationOf } from '../libraries/continuation.ts';
+import { asSuccess } from '../libraries/holes.ts';
+import { LiveQueries } from '../libraries/live-queries.ts';
+import { keyOf, type Request } from '../libraries/page.ts';
+import { isHole, isUnreachable } from '../libraries/results.ts';
+import { afterVerdicts } from '../libraries/verdicts.ts';
+import { withCachedValues } from './cached-values.ts';
+import { ApolloLink, Observable } from './library.ts';
+import { AppLinks, kindOf, type Operation } from './links.ts';
+import { type EchoTest, isOnDevice, LiveCache } from './live-cache.ts';
+import { currentOf, MountedQueries } from './mounted-queries.ts';
+import { type ApolloQuery, type ApolloRequest, type Hints, queryKey, type Selection } from './requests.ts';
+
+interface Observer {
+  next(result: Apollo.ApolloLink.Result): void;
+  error(error: unknown): void;
+  complete(): void;
+}
+
+function pass(observer: Observer, result: Result): void {
+  if ('linkError' in result.extensions) observer.error(result.extensions.linkError);
+  else observer.next({ ...result });
+}
+
+function finish(observer: Observer, result: Result): void {
+  pass(observer, result);
+  observer.complete();
+}
+
+/** An app learns of an error from its observable. */
+const ignore = (): void => {};
+
+/** Has an observable show what the cache has, whatever its policy is. */
+function readCache(observable: Apollo.ObservableQuery): void {
+  const { fetchPolicy, pollInterval } = observable.options;
+  observable.reobserve({ fetchPolicy: 'cache-only', ...(pollInterval && { pollInterval: 0 }) }).catch(ignore);
+  observable.options.fetchPolicy = fetchPolicy;
+  if (pollInterval) observable.startPolling(pollInterval);
+}
+
+/** The result of a query tells a live query nothing new. It may lack unsent writes, later pages or displaced fields. */
+const isEchoOfQuery: EchoTest = (query, isComplete) => !isComplete || isOnDevice(query) || query.shown.length > 1;
+
+export class Adapter {
+  readonly queries: LiveQueries<ApolloRequest>;
+  readonly cache: LiveCache;
+  readonly mounted: MountedQueries;
+  readonly isVersion3: boolean;
+  readonly #client: OperationClient;
+  readonly #apollo: Apollo.ApolloClient;
+  readonly #links: AppLinks;
+  readonly #awaitVerdict: (result: Result) => Promise<void>;
+  /** By their keys, the queries that the client has answered, and whether the cache has only a part of their rows. */
+  readonly #answered = new Map<string, 'whole' | 'partial'>();
+  /** What the link answers at once, while a result goes to an observable that way. */
+  #pushed: Result | undefined;
+
+  constructor(client: OperationClient, apollo: Apollo.ApolloClient) {
+    this.isVersion3 = apollo.version.startsWith('3.');
+    this.#client = client;
+    this.#apollo = apollo;
+    this.#links = new AppLinks(apollo);
+    this.#awaitVerdict = afterVerdicts(client, () => this.#refreshEdited());
+    this.queries = new LiveQueries(client, {
+      show: (changed) => this.cache.together(() => this.#show(changed)),
+      forget: () => this.#forget(),
+    });
+    this.cache = new LiveCache(apollo, this.queries, (query) => this.#isWritable(query));
+    this.mounted = new MountedQueries(apollo, this.queries, (one) => this.#isHydrated(one), client.connection.lifetime);
+    const emptied = async () => {
+      this.cache.expire();
+      await this.queries.lookAtUser();
+    };
+    apollo.onClearStore(emptied);
+    apollo.onResetStore(emptied);
+    const first = new ApolloLink((operation, forward) => {
+      const hints: Hints = operation.getContext().tideline ?? {};
+      const isForeign = this.#links.isForeign(operation);
+      if (isForeign && !hints.probe) return forward(operation);
+      if (!isForeign) hints.probe?.(this.#links.requestOf(operation));
+      return new Observable((observer) => this.#answer(operation, hints, observer));
+    });
+    apollo.setLink(ApolloLink.from([first, apollo.link]));
+  }
+
+  /** W61. Brings a cached query up to date, unless the server cannot be reached. @returns false after another error */
+  refresh(request: ApolloRequest): Promise<boolean> {
+    const { query, variables } = request;
+    const fresh = this.#isHydrated(request) || undefined;
+    // A field policy merges a later page, and would append a first page to its own copy.
+    const overwrite = !continuationOf({ variables: {}, data: this.cache.stored(request).result }, request, true);
+    const isEcho: EchoTest = (other, isComplete) => other.request.query === query || isEchoOfQuery(other, isComplete);
+    return new Promise((resolve) => {
+      this.queries.query({ ...request, options: { fresh } }, (result) => {
+        const { data, errors } = this.#usable(request, result);
+        const write = () => this.#apollo.writeQuery({ query, variables, data, overwrite });
+        if (!errors && this.#noteAnswer(request, result)) this.cache.echo(isEcho, write);
+        resolve(!errors || isUnreachable(result));
+      });
+    });
+  }
+
+  #answer(operation: Operation, hints: Hints, observer: Observer): (() => void) | undefined {
+    const pushed = this.#pushed;
+    this.#pushed = undefined;
+    const request = this.#links.requestOf(operation);
+    if (hints.probe) observer.error(new Error('a probe has no result'));
+    else if (pushed) finish(observer, pushed);
+    else if (kindOf(operation) === 'mutation') this.#mutate(operation, request, observer);
+    else if (kindOf(operation) === 'subscription') return this.#subscribe(request, observer);
+    else {
+      // Apollo lists the observable as active only after this call. The query then shares the observable's watch.
+      this.mounted.schedule();
+      const begun = Promise.resolve().then(() => this.#query(operation, request, hints, observer));
+      begun.catch((error: unknown) => observer.error(error));
+      return () => void begun.then((cancel) => cancel(), ignore);
+    }
+    return undefined;
+  }
+
+  #query(operation: Operation, request: Request, hints: Hints, observer: Observer): () => void {
+    const key = keyOf(request);
+    const own = this.queries.all().find(({ pages }) => pages[0]?.key === key);
+    const waiting = this.mounted.observablesOf(own).filter((observable) => currentOf(observable).loading);
+    const isLenient = hints.isLenient ?? (waiting.length > 0 && !waiting.some(this.mounted.wantsFresh));
+    const isLazy = isLenient && waiting.some((observable) => this.mounted.lazy.has(observable));
+    const takesErrors = waiting.length > 0 && waiting.every(({ options }) => options.errorPolicy === 'all');
+    return this.queries.query({ ...request, options: { fresh: !isLenient || undefined } }, (answer) => {
+      const cached =
+        own && isLazy && isUnreachable(answer) && this.#apollo.cache.readQuery<Result['data']>(own.request);
+      const result = cached ? { data: cached, extensions: { source: 'device' } as const } : answer;
+      const usable = this.#usable(operation, result, hints.errorPolicy ?? (takesErrors ? 'all' : 'none'));
+      if (own === undefined) this.#noteAnswer(operation, result);
+      const isEcho: EchoTest = (query, isComplete) => query === own || isEchoOfQuery(query, isComplete);
+      this.cache.echo(isEcho, () => finish(observer, usable));
+    });
+  }
+
+  #mutate(operation: Operation, request: Request, observer: Observer): void {
+    const before = new Map(this.queries.all().map((query) => [query, query.shown]));
+    const guess = { hasEffect: false, hasChanged: (query: ApolloQuery) => before.get(query) !== query.shown };
+    if (operation.getContext().optimisticResponse) this.cache.guesses.add(guess);
+    const onShown = () => {
+      guess.hasEffect = true;
+    };
+    this.queries.mutate({ ...request, options: { onShown } }, (result) => {
+      const hasAllWrites = this.#client.status.get().waiting === 0 || result.extensions.source === 'server';
+      if (!hasAllWrites) this.cache.holdEdits();
+      const isEcho: EchoTest = (query) => guess.hasChanged(query) && (isOnDevice(query) || hasAllWrites);
+      this.cache.echoForThisTask(isEcho, () => finish(observer, asSuccess(this.#usable(operation, result))));
+      this.cache.guesses.delete(guess);
+      void this.#awaitVerdict(result);
+    });
+  }
+
+  #subscribe(request: Request, observer: Observer): () => void {
+    const take = (result: Result) => {
+      // In Apollo 3, an error would end the subscription, whose events follow once the server can be reached.
+      const isFatal = this.isVersion3 && !('linkError' in result.extensions);
+      if (!isFatal || !isUnreachable(result)) this.cache.echoForThisTask(isOnDevice, () => pass(observer, result));
+    };
+    return this.queries.subscribe(request, take, () => observer.complete());
+  }
+
+  /** A field that the device lacks costs only itself. With its error, Apollo's default policy would drop all data. */
+  #usable(selection: Selection, answer: Result, errorPolicy?: string): Result {
+    const result = withCachedValues(this.#apollo.cache, selection, answer);
+    const { errors, ...rest } = result;
+    const hasValues = Object.entries(result.data ?? {}).some(([key, value]) => key !== '__typename' && value !== null);
+    return errorPolicy !== 'all' && hasValues && errors?.every((error) => isHole(error, result)) ? rest : result;
+  }
+
+  /** W61. Whether the cache has the query from elsewhere, such as a server's render, and may be ahead of the device. */
+  #isHydrated(selection: Selection): boolean {
+    return !this.#answered.has(queryKey(selection)) && this.cache.stored(selection).complete;
+  }
+
+  /** @returns whether the result may replace what the cache has */
+  #noteAnswer(selection: Selection, result: Result): boolean {
+    const key = queryKey(selection);
+    const isPartial = result.extensions.partial === true;
+    const isLess = isPartial && this.#answered.get(key) !== 'partial' && this.cache.stored(selection).complete;
+    if (this.#answered.size >= libraryLimits.rememberedQueries) this.#answered.clear();
+    this.#answered.set(key, isPartial && !isLess ? 'partial' : 'whole');
+    return !isLess;
+  }
+
+  /** Whether Apollo would write such a result itself. */
+  #isWritable(query: ApolloQuery): boolean {
+    const result = query.shown[0]?.result;
+    if (!result?.data || (result.extensions.partial && !this.#noteAnswer(query.request, result))) return false;
+    const isValid = !result.errors || !this.#usable(query.request, result).errors;
+    return this.mounted
+      .observablesOf(query)
+      .some(
+        ({ options: { fetchPolicy, errorPolicy = 'none' } }) =>
+          fetchPolicy !== 'no-cache' && (isValid || errorPolicy !== 'none'),
+      );
+  }
+
+  #show(changed: ReadonlySet<ApolloQuery>): void {
+    for (const { request, shown } of changed) if (shown[0]) this.#noteAnswer(request, shown[0].result);
+    this.cache.repair();
+    for (const query of changed)
+      for (const observable of this.mounted.observablesOf(query)) this.#push(observable, query);
+  }
+
+  /** The cache carries no errors, and nothing for `no-cache`. Those results take the link. */
+  #push(observable: Apollo.ObservableQuery, query: ApolloQuery): void {
+    const [first, ...later] = query.shown;
+    const { fetchPolicy, errorPolicy } = observable.options;
+    const isInUse = fetchPolicy !== 'standby' && observable.hasObservers();
+    if (!first || !isInUse || this.mounted.queryOf(observable) !== query || isUnreachable(first.result)) return;
+    const current = currentOf(observable);
+    const result = this.#usable(first.request, first.result, errorPolicy);
+    // Apollo 3 has `errors` under the policy `all`.
+    const hasError = current.error !== undefined || Reflect.get(current, 'errors') !== undefined;
+    if (current.loading) return;
+    if (fetchPolicy !== 'no-cache' && !result.errors) {
+      // Apollo 3 shows a `network-only` query no optimistic response, and then no equal result either.
+      if (hasError || (this.isVersion3 && fetchPolicy === 'network-only')) readCache(observable);
+      return;
+    }
+    let { data } = result;
+    for (const { request, result } of later) {
+      const page = { fetchMoreResult: result.data, variables: request.variables };
+      if (request.merge && data && result.data) data = request.merge(data, page) as Result['data'];
+    }
+    // Apollo 3 writes the result a microtask later.
+    this.cache.echoForThisTask(
+      (other) => other === query,
+      () => {
+        this.#pushed = { ...result, data };
+        observable.refetch().catch(ignore);
+        this.#pushed = undefined;
+      },
+    );
+  }
+
+  /** An `update` function may have shown a mutation that the server has refused since. */
+  #refreshEdited(): void {
+    this.cache.releaseEdits();
+    for (const query of this.queries.all().filter((query) => this.cache.isEdited(query))) {
+      this.queries.query({ ...query.request, options: { fresh: true } }, (result) => {
+        if (result.data) this.cache.expire(query);
+        this.cache.repair();
+      });
+    }
+  }
+
+  /** V25. `resetStore` would fail the queries that are under way, whose callers are owed the next user's result. */
+  #forget(): void {
+    this.#answered.clear();
+    this.cache.expire();
+    void this.#apollo.cache.reset();
+    this.#apollo.reFetchObservableQueries().catch(ignore);
+    // An observable keeps its data while it refetches, and after an error. A read of the empty cache drops them.
+    for (const observable of this.mounted.active()) readCache(observable);
+  }
+}

@@ -1,0 +1,134 @@
+/**
+ * All that the adapter cannot do through a link or an option. Each hook wraps a public method of one instance, and
+ * calls that method. A subclass could do the same, but the class is the app's choice.
+ */
+import type { ApolloClient, Cache, ObservableQuery, OperationVariables } from '@apollo/client';
+import type { Adapter } from './adapter.ts';
+import { Observable } from './library.ts';
+import { probe, withHints } from './requests.ts';
+
+export function installHooks(apollo: ApolloClient, adapter: Adapter): void {
+  hookReads(apollo, adapter);
+  hookQuery(apollo, adapter);
+  hookWatchQuery(apollo, adapter);
+}
+
+/** V25, W59. The cache answers synchronously, and asks nobody first. */
+function hookReads({ cache }: ApolloClient, adapter: Adapter): void {
+  const read = cache.read.bind(cache);
+  Object.assign(cache, {
+    read: (options: Cache.ReadOptions) => (adapter.cache.isHidden ? null : read(options)),
+    diff(options: Cache.DiffOptions) {
+      const query = options.id ? undefined : adapter.mounted.queryOf(options);
+      // An observable may have other variables now.
+      if (!options.id && query === undefined) adapter.mounted.schedule();
+      return adapter.cache.diff(options, query);
+    },
+  });
+}
+
+/** W61. The cache is current only for mounted queries. A link hears neither of a hit, nor of the fetch policy. */
+function hookQuery(apollo: ApolloClient, adapter: Adapter): void {
+  const query = apollo.query.bind(apollo);
+  async function hooked(given: ApolloClient.QueryOptions) {
+    if (given.context?.tideline?.probe) return await query(given);
+    const defaults = apollo.defaultOptions.query;
+    const { fetchPolicy = defaults?.fetchPolicy ?? 'cache-first', errorPolicy = defaults?.errorPolicy } = given;
+    const isLenient = fetchPolicy === 'cache-first';
+    const options = { ...given, context: withHints(given.context ?? defaults?.context, { isLenient, errorPolicy }) };
+    if (isLenient || fetchPolicy === 'cache-only') await adapter.queries.lookAtUser();
+    if (!isLenient) return await query(options);
+    let isCacheValid = Promise.resolve(true);
+    await probe(apollo, options, (request) => {
+      if (adapter.cache.stored(request).complete) isCacheValid = adapter.refresh(request);
+    });
+    return await query((await isCacheValid) ? options : { ...options, fetchPolicy: 'network-only' });
+  }
+  Object.assign(apollo, { query: hooked });
+}
+
+/** Only this call has an observable before React binds its `fetchMore`. */
+function hookWatchQuery(apollo: ApolloClient, adapter: Adapter): void {
+  const watchQuery = apollo.watchQuery.bind(apollo);
+  function hooked(options: ApolloClient.WatchQueryOptions) {
+    const policy = options.initialFetchPolicy ?? apollo.defaultOptions.watchQuery?.fetchPolicy ?? 'cache-first';
+    // W61. `useLazyQuery` gives a promise, like `query`. In Apollo 3 it looks like a skipped query, so it stays as it is.
+    const isLazy = options.fetchPolicy === 'standby' && 'initialFetchPolicy' in options && !('skip' in options);
+    const asksClient = isLazy && policy === 'cache-first' && !adapter.isVersion3;
+    const observable = watchQuery(options);
+    const askClient = () => {
+      observable.options.initialFetchPolicy = 'network-only';
+      adapter.mounted.lazy.add(observable);
+    };
+    if (asksClient) void probe(apollo, options, askClient);
+    hookFetchMore(apollo, adapter, observable);
+    hookObservers(adapter, observable);
+    return observable;
+  }
+  Object.assign(apollo, { watchQuery: hooked });
+}
+
+/** W62. Live pages are merged anew at each change. A link learns neither a page's list nor its `updateQuery`. */
+function hookFetchMore(apollo: ApolloClient, { queries, mounted }: Adapter, observable: ObservableQuery): void {
+  const fetchMore = observable.fetchMore.bind(observable);
+  function hooked(options: ObservableQuery.FetchMoreOptions<unknown, OperationVariables>) {
+    const { query = observable.options.query, context = observable.options.context, updateQuery: merge } = options;
+    const { userChanges } = queries;
+    // V25. The list that the page continues has gone with its user.
+    const updateQuery: typeof merge = (previous, page) =>
+      userChanges === queries.userChanges ? merge?.(previous, page) : previous;
+    const hinted = withHints(context, { isLenient: true, errorPolicy: options.errorPolicy });
+    mounted.update();
+    const fetched = fetchMore({ ...options, context: hinted, updateQuery: merge && updateQuery });
+    const variables = { ...(options.query ? {} : observable.variables), ...options.variables };
+    void probe(apollo, { query, variables, context }, (request) => {
+      const live = mounted.queryOf(observable);
+      const end = live && queries.addPage(live, { ...request, merge });
+      fetched.then(
+        ({ data }) => end?.(Boolean(data)),
+        () => end?.(false),
+      );
+    });
+    return fetched;
+  }
+  Object.assign(observable, { fetchMore: hooked });
+}
+
+/**
+ * Apollo does not say when a query is mounted, and no link hears of a query that the cache answers.
+ * V1. In Apollo 4, `useQuery` pipes its results through a microtask. If another hook heard of a write before that
+ *     microtask is queued, React would show half a transaction.
+ */
+function hookObservers({ cache, mounted, isVersion3 }: Adapter, observable: ObservableQuery): void {
+  const followed = (subscribe: ObservableQuery['subscribe']) =>
+    new Observable((observer) => {
+      mounted.schedule();
+      const subscription = subscribe({
+        next: (result) => cache.callLast(() => observer.next(result)),
+        error: (error) => observer.error(error),
+        complete: () => cache.callLast(() => observer.complete()),
+      });
+      return () => {
+        subscription.unsubscribe();
+        mounted.schedule();
+      };
+    });
+  if (isVersion3) {
+    // Apollo 3 looks into its observer, so nothing may stand between the two.
+    const subscribe = observable.subscribe.bind(observable);
+    observable.subscribe = (observer, ...others) => {
+      mounted.schedule();
+      return subscribe(observer, ...others);
+    };
+    return;
+  }
+  const { pipe } = observable;
+  const results = followed(observable.subscribe);
+  Object.assign(observable, {
+    subscribe: results.subscribe.bind(results),
+    pipe(...operators: []) {
+      const piped = pipe(...operators);
+      return followed(piped.subscribe.bind(piped));
+    },
+  });
+}

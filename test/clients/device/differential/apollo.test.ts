@@ -1,0 +1,27 @@
+import { describeDifferences } from './differential.ts';
+import { pagingStory, returningStory } from './story.ts';
+
+const packages = { '3.14': 'apollo-client-3', '4.0': 'apollo-client-4', newest: '@apollo/client' };
+
+for (const [version, name] of Object.entries(packages)) {
+  describeDifferences(`Apollo ${version}`, {
+    app: 'apollo-app.ts',
+    alias: { '@apollo/client': name },
+    shapesByView: {
+      list: 'list',
+      loud: 'list',
+      one: 'one',
+      suspending: 'list',
+      byPolicy: 'pages',
+      byAlias: 'pages',
+      byKey: 'pages',
+    },
+    seeds: 1,
+    stories: {
+      'W62: pages by a field policy': pagingStory('byPolicy', 'cache-first'),
+      'W62: pages by a key': pagingStory('byKey', 'network-only'),
+      'W61: views that come back': returningStory('cache-first'),
+    },
+    policies: ['cache-first', 'cache-first', 'cache-and-network', 'network-only', 'no-cache'],
+  });
+}
