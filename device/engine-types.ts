@@ -16,8 +16,8 @@ export interface LocalRequest {
   readonly variables: Variables;
   /** V83. For the holes of a query. */
   readonly values?: ServerValues | undefined;
-  /** V88. Whether the rows on the device fill the other holes. */
-  readonly partial?: boolean | undefined;
+  /** V88. Whether the rows on the device fill the other holes. `lists` leaves out single documents and scalars. */
+  readonly partial?: boolean | 'lists' | undefined;
   /** Whether the answer lists the values that it has used. */
   readonly keepsValues?: boolean;
 }

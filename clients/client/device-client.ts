@@ -330,6 +330,7 @@ export class DeviceClient {
       },
       // The next call opens an empty store.
       cleared: () => {
+        session.autoSync?.end();
         if (this.#user !== user) return;
         this.#switchTo(undefined);
         this.#emptyWatches();
@@ -338,7 +339,7 @@ export class DeviceClient {
     const { fileCacheBytes } = this.#checked;
     const later: LaterParts = new LaterParts(session, { storage, device, fileCacheBytes, absence: this.#absence });
     const mutations = new Mutations(session, later, formerUser, this.#checked.waitFor);
-    const queries: Queries = new Queries(session, storage, device, this.#checked.allowsPartial);
+    const queries: Queries = new Queries(session, storage, device, this.#checked);
     await queries.open(session.open(() => later.open()));
     return { session, mutations, queries, later };
   }

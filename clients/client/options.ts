@@ -12,6 +12,8 @@ export interface CheckedOptions {
   /** Undefined without `autoSync`. */
   readonly budget: Budget | undefined;
   readonly allowsPartial: boolean;
+  /** Whether the app names an option under which an offline result may have data beside its errors. */
+  readonly takesHoles: boolean;
   readonly waitFor: WaitFor | undefined;
 }
 
@@ -21,6 +23,7 @@ interface GivenOptions {
   readonly accessToken?: unknown;
   readonly fileCacheBytes?: unknown;
   readonly autoSync?: unknown;
+  readonly resolvers?: unknown;
   readonly partial?: unknown;
   readonly waitFor?: unknown;
 }
@@ -41,6 +44,7 @@ export function checkedOptions(options: GivenOptions): CheckedOptions {
     fileCacheBytes,
     budget: checkedBudget(options.autoSync),
     allowsPartial: checkedPartial(options.partial) ?? false,
+    takesHoles: Boolean(options.autoSync || options.resolvers),
     waitFor: checkedWaitFor(options.waitFor),
   };
 }

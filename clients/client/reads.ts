@@ -5,7 +5,7 @@ import { ServerAnswer } from '../../device/values/server-answer.ts';
 import { timeoutSignal } from '../connection/signals.ts';
 import { copier } from './queries/copies.ts';
 import type { KeptValues } from './queries/kept-values.ts';
-import { offlineResult } from './queries/offline-result.ts';
+import { offlineResult, partialOffline } from './queries/offline-result.ts';
 import { QueryView } from './queries/query-view.ts';
 import { subscriptionView, type View } from './queries/view.ts';
 import type { Warnings } from './queries/warnings.ts';
@@ -39,10 +39,10 @@ export async function runQuery(context: ReadContext, request: ClientRequest): Pr
 
 async function runOffline({ session, kept }: ReadContext, request: ClientRequest): Promise<Result> {
   const values = kept?.of(request);
-  const partial = request.allowsPartial;
+  const partial = partialOffline(session, request);
   const answer = await session.shown.query({ ...request, values, partial });
   if (answer.kind === 'answered') return resultFrom('device', answer.result);
-  return copier()(offlineResult(answer, values, partial || kept !== undefined));
+  return copier()(offlineResult(answer, values, request.takesHoles === true));
 }
 
 export interface Watch {

@@ -19,6 +19,8 @@ export interface ClientRequest extends LocalRequest {
   readonly isFresh: boolean;
   /** The option `partial`. */
   readonly allowsPartial?: boolean | undefined;
+  /** @see CheckedOptions */
+  readonly takesHoles?: boolean;
 }
 
 /** Apps have fewer documents, unless they put values into the text. */

@@ -167,7 +167,9 @@ export class QueryExecution extends Execution {
       if (request.keepsValues && this.errors.length === length) this.#keep(address, value, selection);
       return shown ?? undefined;
     }
-    const partial = request.partial ? this.#partialValue(field, parent) : undefined;
+    const isList = field.shape.kind === 'list' || field.shape.kind === 'object';
+    const mayBePartial = request.partial === 'lists' ? isList : request.partial;
+    const partial = mayBePartial ? this.#partialValue(field, parent) : undefined;
     if (partial !== undefined) {
       this.#marks.partial = true;
       return partial;

@@ -41,6 +41,7 @@ export class AutoSync {
   readonly kept: KeptQueries;
   readonly works: ((key?: string) => Promise<void>)[] = [];
   readonly signal: AbortSignal;
+  readonly #ended = new AbortController();
   readonly #dropListeners: ((keys: readonly string[]) => void)[] = [];
 
   constructor(ended: AbortSignal, storage: DeviceStorage, device: string, budget: Budget) {
@@ -49,8 +50,7 @@ export class AutoSync {
       this.derived?.drop(keys);
       for (const listener of this.#dropListeners) guarded(() => listener(keys));
     };
-    // Node warns of more than ten listeners on one signal.
-    this.signal = anySignal([ended]);
+    this.signal = anySignal([ended, this.#ended.signal]);
     this.budget = budget;
     this.mostRows = Math.min(budget.bytes / leastRowBytes, autoSyncLimits.scopeRows);
     this.kept = new KeptQueries({ storage, device, signal: this.signal, changed, dropped });
@@ -67,6 +67,16 @@ export class AutoSync {
 
   async saved(): Promise<void> {
     await this.kept.saved();
+  }
+
+  /** Nothing is stored from here on, as it could outlast another tab's `clear`. */
+  end(): void {
+    this.#ended.abort();
+  }
+
+  /** Whether a query has had all its scopes, and now needs further ones. */
+  hasFallenBehind(request: ClientRequest): boolean {
+    return this.queries.get(keyOfQuery(request))?.wasSynced === true && this.verdictOn(request) === 'loading';
   }
 
   /** Keeps a query. @returns the end of its use, after which the budget may drop the query */

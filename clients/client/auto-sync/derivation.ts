@@ -63,12 +63,15 @@ export class Derivation implements DerivedScopes {
   /** Resolves once the device can answer a query offline, or the session ends. @throws {RequestError} */
   async preload(request: ClientRequest): Promise<void> {
     const release = this.#autoSync.use(request);
+    const status = this.#session.status.part();
     try {
+      if (this.verdictOn(request) === 'loading') status.set({ loading: { loaded: 0 } });
       await this.#settled(keyOfQuery(request), () => this.verdictOn(request) !== 'loading');
       const verdict = this.verdictOn(request);
       if (verdict instanceof RequestError) throw verdict;
     } finally {
       release();
+      status.close();
     }
     const failure = await this.#kept.saved();
     if (failure !== undefined) throw storageErrorOf(failure);
@@ -162,6 +165,7 @@ export class Derivation implements DerivedScopes {
     const begun = performance.now();
     await inSlices(this.#surveySome());
     if (!reader?.isLive || reader !== session.reader) return;
+    for (const [key, { isMet }] of this.#surveys.known) if (isMet) this.#kept.markSynced(key);
     const former = this.names;
     const isDue = this.#needsPlan || !this.#planner.isSettled || this.#planner.exceedsBudget();
     this.#needsPlan = false;

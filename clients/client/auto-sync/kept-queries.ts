@@ -16,6 +16,8 @@ interface StoredQuery {
   readonly usedAt: number;
   /** Those within the server's values. */
   readonly documents: readonly IdRead[];
+  /** Whether the device has ever had all that the query needs. */
+  readonly wasSynced: boolean;
 }
 
 export interface KeptQuery extends StoredQuery {
@@ -55,7 +57,7 @@ export const keyOfQuery = memoized(({ document, operationName = '', variables }:
   sha256Hex(canonicalJson([hashOfText(document), operationName, variables])).slice(0, 32),
 );
 
-const storedOf = ({ body, usedAt, documents }: StoredQuery): StoredQuery => ({ body, usedAt, documents });
+const storedOf = ({ request: _, ...stored }: KeptQuery): StoredQuery => stored;
 
 export const storedBytesOf = memoized((query: KeptQuery) => JSON.stringify(storedOf(query)).length);
 
@@ -124,7 +126,8 @@ export class KeptQueries {
       if (uses > 0) this.#uses.set(key, uses);
       else this.#uses.delete(key);
       this.#lastUse = Math.max(Date.now(), this.#lastUse + 1);
-      this.all.set(key, { request, body: request.body, documents: [], ...this.all.get(key), usedAt: this.#lastUse });
+      const query = this.all.get(key) ?? { request, body: request.body, documents: [], wasSynced: false };
+      this.all.set(key, { ...query, usedAt: this.#lastUse });
       this.#save(key);
     };
     count(1);
@@ -135,6 +138,13 @@ export class KeptQueries {
     const query = this.all.get(key);
     if (query === undefined || sameJson(query.documents, documents)) return;
     this.all.set(key, { ...query, documents });
+    this.#save(key);
+  }
+
+  markSynced(key: string): void {
+    const query = this.all.get(key);
+    if (query === undefined || query.wasSynced) return;
+    this.all.set(key, { ...query, wasSynced: true });
     this.#save(key);
   }
 

@@ -2,6 +2,7 @@
 import { anySignal } from '../../connection/signals.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
 import { runFreshQuery, runFreshWatch } from '../fresh-reads.ts';
+import type { CheckedOptions } from '../options.ts';
 import type { ReadContext, Watch } from '../reads.ts';
 import type { ClientRequest } from '../requests.ts';
 import type { Session } from '../session.ts';
@@ -17,18 +18,17 @@ export class Queries implements ReadContext {
   readonly kept: KeptValues | undefined;
   readonly warnings: Warnings;
   readonly #stored: StoredValues;
-  readonly #allowsPartial: boolean;
+  readonly #defaults: CheckedOptions;
   readonly #watched = new Set<ClientRequest>();
 
-  /** @param allowsPartial for the queries that do not say */
-  constructor(session: Session, storage: DeviceStorage, device: string, allowsPartial: boolean) {
+  constructor(session: Session, storage: DeviceStorage, device: string, defaults: CheckedOptions) {
     const { autoSync, user } = session;
     // Node warns of more than ten listeners on one signal.
-    const signal = anySignal([session.signal]);
+    const signal = anySignal([(autoSync ?? session).signal]);
     const heard = () => (this.kept ? this.kept.checkRows() : this.wake());
     this.session = session;
     this.warnings = new Warnings(session);
-    this.#allowsPartial = allowsPartial;
+    this.#defaults = defaults;
     this.#stored = new StoredValues(partOf(storage, user), device, signal, heard);
     this.kept = autoSync && new KeptValues(session, autoSync, this.#stored, (one) => this.warnings.unstorable(one));
   }
@@ -77,6 +77,7 @@ export class Queries implements ReadContext {
   }
 
   #withDefaults(request: ClientRequest): ClientRequest {
-    return { ...request, allowsPartial: request.allowsPartial ?? this.#allowsPartial };
+    const allowsPartial = request.allowsPartial ?? this.#defaults.allowsPartial;
+    return { ...request, allowsPartial, takesHoles: allowsPartial || this.#defaults.takesHoles };
   }
 }

@@ -14,7 +14,7 @@ import { type ClientRequest, resultFrom } from '../requests.ts';
 import type { Session } from '../session.ts';
 import type { Result } from '../types.ts';
 import type { KeptValues } from './kept-values.ts';
-import { offlineResult } from './offline-result.ts';
+import { offlineResult, partialOffline } from './offline-result.ts';
 import { OwnWrites } from './own-writes.ts';
 import type { View, ViewOptions } from './view.ts';
 
@@ -35,7 +35,7 @@ export class QueryView implements View {
   #answer: ServerAnswer | undefined;
   #refusal: RequestError | undefined;
   /** The engine's watch, with what it was opened. */
-  #local: Readonly<{ ended: AbortController; values: ServerValues | undefined; partial: boolean }> | undefined;
+  #local: (Pick<ClientRequest, 'values' | 'partial'> & { readonly ended: AbortController }) | undefined;
   /** Undefined while the device answers, and until the engine's watch has run. */
   #uncovered: Uncovered | undefined;
   #last: Result | undefined;
@@ -60,7 +60,7 @@ export class QueryView implements View {
     if (this.#options.signal.aborted) return;
     const values = this.#values();
     const ended = new AbortController();
-    const partial = this.#isPartial();
+    const partial = this.#partial();
     let isFirst = true;
     const take = (answer: LocalAnswer) => {
       const mayShowHoles = isFirst ? showsHoles : this.#session.shown.isShowingWrite;
@@ -97,12 +97,12 @@ export class QueryView implements View {
     return this.#answer ?? this.#kept?.of(this.#request);
   }
 
-  #isPartial(): boolean {
-    return this.#request.allowsPartial === true && this.#server === 'unreached';
+  #partial(): ClientRequest['partial'] {
+    return this.#server === 'unreached' && partialOffline(this.#session, this.#request);
   }
 
   #take(answer: LocalAnswer, showsHoles: boolean): void {
-    const isOutdated = () => this.#local?.values !== this.#values() || this.#local?.partial !== this.#isPartial();
+    const isOutdated = () => this.#local?.values !== this.#values() || this.#local?.partial !== this.#partial();
     if (answer.kind === 'uncovered' && isOutdated()) {
       this.open(showsHoles);
       return;
@@ -122,9 +122,9 @@ export class QueryView implements View {
   }
 
   #choose(showsHoles = false): void {
-    const { shown, autoSync } = this.#session;
-    const mayBeShort = this.#request.allowsPartial || autoSync !== undefined || Boolean(this.#last?.data);
-    const local = this.#uncovered && offlineResult(this.#uncovered, this.#local?.values, mayBeShort);
+    const { shown } = this.#session;
+    const takesHoles = this.#request.takesHoles || Boolean(this.#last?.data);
+    const local = this.#uncovered && offlineResult(this.#uncovered, this.#local?.values, takesHoles);
     const served = this.#answer && resultFrom('server', this.#answer.result);
     const differs = local === undefined || (Boolean(local.data) && !sameJson(local.data, served?.data));
     if (local && differs && shown.operationCount > 0) this.#writes.note();

@@ -105,6 +105,41 @@ it('takes an edit offline, and sends it later', async () => {
   await expectOnDevice(client, chatScreen, { id: 'c0' });
 });
 
+it('keeps a list that an offline write uncovers, and makes up no other', async () => {
+  const { openTab, visit, restartOffline } = await openChats(2, 5);
+  const busy = '{ chats(where: { messages: { some: { text: { in: ["edited", "hello"] } } } }) { nodes { title } } }';
+  const tab = openTab();
+  await tab.client.execute(edit, { id: 'm0-1' });
+  await tab.client.synced();
+  await visit(tab.client, busy);
+  await visit(tab.client, '{ message(id: "m1-1") { text } }');
+  const { client } = restartOffline(tab);
+
+  await client.execute(edit, { id: 'm1-1' });
+
+  const kept = { data: { chats: { nodes: [{ title: 'Chat 0' }] } }, extensions: { source: 'device', partial: true } };
+  expect(await client.execute(busy)).toEqual(kept);
+  expect((await visit(client, busy)).at(-1)).toEqual(kept);
+  expect((await client.execute('{ chats { nodes { title } } }')).data).toBeUndefined();
+});
+
+it('reports a load until a preload has all its levels', async () => {
+  const { openTab } = await openChats(2, 5);
+  const { client } = openTab();
+  await client.synced();
+  const states: boolean[] = [];
+  client.status.subscribe(() => states.push(client.status.get().loading !== undefined));
+
+  await client.preload(chatList);
+
+  expect(
+    states
+      .filter((state, place) => state !== states[place - 1])
+      .slice(-3)
+      .join(),
+  ).toMatch(/^(false,)?true,false$/);
+});
+
 it('keeps each page that the user has scrolled to', async () => {
   const { openTab, restartOffline, expectOnDevice, stored } = await openChats(1, 300);
   const tab = openTab();

@@ -10,7 +10,8 @@ it('V64: keeps only trusted collections, and says so', async () => {
   const { openTab, stored } = await openChats(2, 5, { TRUSTED_DOCUMENTS_ONLY: 'true', TRUSTED_COLLECTIONS: 'chats' });
   const { client } = openTab();
 
-  for (const id of ['c0', 'c1']) await expect(client.preload(chatScreen, { id })).rejects.toThrow('TRUSTED_COLLECTIONS');
+  for (const id of ['c0', 'c1'])
+    await expect(client.preload(chatScreen, { id })).rejects.toThrow('TRUSTED_COLLECTIONS');
   await client.synced();
 
   expect(client.status.get().error).toBeUndefined();
@@ -60,4 +61,21 @@ it('keeps a mounted query for each user apart, and nothing after clear', async (
   await world.pass(1_000);
   expect(await stored()).not.toMatch(/bob|Chat 2/);
   expect(await stored()).toContain('Chat 1');
+});
+
+it('stores nothing for the mounted query of a tab that hears late of a clear', async () => {
+  const { world, openTab, stored } = await openChats(2, 5);
+  const other = openTab();
+  other.client.watch(chatList, {}, () => undefined);
+  await other.client.synced();
+  const { client } = openTab();
+  await client.synced();
+  await world.pass(1_000);
+
+  other.freeze();
+  await client.clear();
+  other.resume();
+  await world.pass(1_000);
+
+  expect(await stored()).toBe('[]');
 });

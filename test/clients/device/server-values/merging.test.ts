@@ -14,13 +14,22 @@ const firstTwo = [{ collection: 'messages', orderBy: [{ n: 'ASC' as const }], fi
 describe('V83: a field that needs the server', () => {
   it('is an error at its path offline, beside the rest', async () => {
     const { device, openTab } = await openChat();
-    const { client } = await openTab({ sync });
+    const { client } = await openTab({ sync, resolvers: {} });
     device.goOffline();
 
     const result = await client.execute('{ digest message(id: "m1") { text loud } }');
 
     expect(lineOf(result)).toBe('null one null NOT_SYNCED@digest NOT_SYNCED@message.loud');
     expect((await client.execute('{ __typename digest }')).data).toBeUndefined();
+  });
+
+  it('fails the whole query of a program that names no option for it', async () => {
+    const { device, openTab } = await openChat();
+    const { client } = await openTab({ sync });
+    device.goOffline();
+
+    expect(lineOf(await client.execute(list))).toBe('NOT_SYNCED@');
+    expect((await watch(client, list)).lines).toEqual(['NOT_SYNCED@']);
   });
 
   it('V84: stays with its document without a selected id, as do its errors', async () => {
@@ -164,7 +173,7 @@ describe('V88: partial', () => {
 
     const { lines } = await watch(client, texts);
     await client.execute(edit('m1', 'text: "new"'));
-    expect(lineOf(await client.execute(texts, {}, { partial: false }))).toBe('NOT_SYNCED@messages');
+    expect(lineOf(await client.execute(texts, {}, { partial: false }))).toBe('NOT_SYNCED@');
     expect(lineOf(await client.execute('{ message(id: "m1") { text } }'))).toBe('new');
     device.goOnline();
 
