@@ -18,6 +18,9 @@ import { edges, shortageOf, type WindowRead } from '../window.ts';
 import { type Need, Needs, needOfIds } from './needs.ts';
 import { type NeededWindow, Speller, type TypedConditions } from './speller.ts';
 
+/** So few values are likely constants of the query, such as the columns of a board. */
+const fewMembers = 8;
+
 export class SurveyReader extends LocalReader {
   readonly #needs = new Needs();
   /** For each further read, the ways to spell its need. */
@@ -36,12 +39,12 @@ export class SurveyReader extends LocalReader {
     Object.assign(this.context, { translated });
   }
 
-  /** Call it after the run. A read by two values, such as a post and a user, joins the family with more members. */
+  /** Call it after the run. A read by two values, such as a post and a user, joins the family with many members. */
   needs(): Needs {
     const possible = new Needs();
     possible.addAll(this.#needs);
     for (const need of this.#choices.flat()) possible.add(need);
-    const countOf = ({ family }: Need) => possible.families.get(family)?.size ?? 0;
+    const countOf = ({ family }: Need) => Math.max(possible.families.get(family)?.size ?? 0, fewMembers);
     for (const ways of this.#choices) {
       const [best] = [...ways].sort((a, b) => countOf(b) - countOf(a));
       if (best !== undefined) this.#needs.add(best);

@@ -127,8 +127,10 @@ export class KeptQueries {
       else this.#uses.delete(key);
       this.#lastUse = Math.max(Date.now(), this.#lastUse + 1);
       const query = this.all.get(key) ?? { request, body: request.body, documents: [], wasSynced: false };
+      const isAdmitted = this.all.has(key) && this.failures[key] === undefined;
       this.all.set(key, { ...query, usedAt: this.#lastUse });
-      this.#save(key);
+      if (isAdmitted) this.#saveQuietly(key);
+      else this.#save(key);
     };
     count(1);
     return () => count(-1);
@@ -145,7 +147,7 @@ export class KeptQueries {
     const query = this.all.get(key);
     if (query === undefined || query.wasSynced) return;
     this.all.set(key, { ...query, wasSynced: true });
-    this.#save(key);
+    this.#saveQuietly(key);
   }
 
   drop(keys: readonly string[]): void {
@@ -163,9 +165,14 @@ export class KeptQueries {
   }
 
   #save(...keys: readonly string[]): void {
+    this.#saveQuietly(...keys);
+    this.#options.changed();
+  }
+
+  /** For a change that needs no new plan. */
+  #saveQuietly(...keys: readonly string[]): void {
     for (const key of keys) this.#unsaved.add(key);
     void this.saved();
-    this.#options.changed();
   }
 
   async #write(): Promise<void> {

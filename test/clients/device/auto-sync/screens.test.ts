@@ -74,6 +74,17 @@ it('V64: puts reads by two references into one scope, whichever of them varies',
   await expectOnDevice(client, text);
 });
 
+it('V64: shares the scopes of the columns of many boards', async () => {
+  const { openTab, stored } = await openChats(20, 2);
+  const column = (at: number) =>
+    `n${at}: messages(where: { number: { eq: ${at} }, chatId: { eq: $id } }, first: 5) { nodes { text } }`;
+  const board = `query ($id: ID!) { ${range(3).map(column).join(' ')} }`;
+  const { client } = openTab();
+  await Promise.all(range(20).map((at) => client.preload(board, { id: `c${at}` })));
+
+  expect((await stored()).match(/isDerived/g)).toHaveLength(3);
+});
+
 it('V65: follows what an unmounted screen comes to need, also after a restart', async () => {
   const { world, send, openTab, visit, restartOffline, expectOnDevice } = await openChats(2, 30);
   const first = openTab();
