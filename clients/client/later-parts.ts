@@ -11,6 +11,12 @@ import type { SessionFiles } from './session-files.ts';
 
 const retryMilliseconds = 3_000;
 
+const warningMilliseconds = 15_000;
+
+/** Rollup 4.50 lets the chunk import the app's entry, so the two can wait for each other without any error. */
+const stuck =
+  'tideline: the second chunk has not loaded. If the app awaits the client at the top level of a module, update Rollup or move the await into a function';
+
 const ended = temporaryErrors('NOT_SYNCED', 'the client is closed, or its user has changed: try again');
 
 export class LaterParts {
@@ -41,7 +47,10 @@ export class LaterParts {
   /** Opens the parts as soon as their code is here. It does not wait for the network. */
   async open(): Promise<void> {
     const opened = this.#keepTrying();
-    if (hasSecondChunk()) await opened;
+    if (hasSecondChunk()) return await opened;
+    const warning = setTimeout(() => console.warn(stuck), warningMilliseconds);
+    const endWarning = () => clearTimeout(warning);
+    void loadSecondChunk().then(endWarning, endWarning);
   }
 
   /** @throws {RequestError} the chunk does not load, or the session has ended first */
