@@ -72,6 +72,7 @@ export class PersistedDocuments {
 
   /** A device runs documents itself, so it has their texts, and perhaps no ids. @throws {GraphQLError} */
   #trustedText(query: string, id: unknown): string {
+    if (adapterProbes.has(query)) return query;
     const { trusted } = this.#options;
     this.#trustedBySpelling ??= new Map(Array.from(trusted.values(), (text) => [spellingOf(text), text]));
     const text =

@@ -38,9 +38,9 @@ export async function watch(client: Client, document: string, options?: WatchOpt
   return { lines, results, stop };
 }
 
-export async function openChat(release?: Release) {
+export async function openChat(release?: Release, more: Record<string, string> = {}) {
   const world = World.present;
-  const settings = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
+  const settings = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret, ...more };
   const collections = chatCollections(release?.language ?? language, release === undefined);
   const site = await world.openSite({
     collections,

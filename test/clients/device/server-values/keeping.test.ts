@@ -1,4 +1,7 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { temporaryFolder } from '../../../replica/replicas.ts';
 import { tokenOf } from '../../../server/identity/tokens.ts';
 import { openWorld, pass, settled } from '../../../world/present.ts';
 import { edit, lineOf, list, openChat, remove, watch } from './chat.ts';
@@ -125,6 +128,20 @@ describe('V90: a stored value of an unmounted query goes', () => {
     await pass(30_000);
     device.goOffline();
     for (const query of queries) expect(lineOf(await client.execute(query))).not.toMatch(/three|NOT_SYNCED/i);
+  });
+
+  it('with a membership at a server that runs only trusted documents', async () => {
+    await using folder = await temporaryFolder();
+    const TRUSTED_DOCUMENTS = join(folder.path, 'trusted.json');
+    await writeFile(TRUSTED_DOCUMENTS, JSON.stringify({ digest }));
+    const { openTab, admin, stored } = await openChat(undefined, { TRUSTED_DOCUMENTS, TRUSTED_DOCUMENTS_ONLY: 'true' });
+    (await watch((await openTab(options)).client, digest)).stop();
+    expect(await stored()).toContain('one+two');
+
+    await admin('mutation { removeMembership(id: "ann") { ids } }');
+
+    await pass(900);
+    expect(await stored()).not.toContain('one+two');
   });
 
   it('not with a new membership, nor with that of another user', async () => {
