@@ -2,7 +2,7 @@
 import type { AutoSyncBudget } from '../../../clients/client/types.ts';
 import { Random } from '../../simulation/random.ts';
 import { chatOf, ids, memberOf, messageOf, personOf, ranks, someChat } from './app.ts';
-import { drawScreen } from './screens.ts';
+import { drawScreen, drawTour } from './screens.ts';
 
 /** The run replaces this word by the id of a message that the user has seen. */
 export const shownMark = 'SHOWN';
@@ -23,8 +23,9 @@ export type LineEvent = (typeof lineEvents)[number];
 export type TabEvent = (typeof tabEvents)[number];
 
 type Action =
-  | { readonly kind: 'visit'; readonly way: Way; readonly screen: string }
-  | { readonly kind: 'write' | 'flight'; readonly edit: Edit }
+  | { readonly kind: 'visit'; readonly way: Way; readonly screens: readonly string[] }
+  | { readonly kind: 'write'; readonly edit: Edit }
+  | { readonly kind: 'flight'; readonly edits: readonly Edit[] }
   | { readonly kind: 'evict'; readonly place: number }
   | { readonly kind: 'upsert'; readonly documents: Record<string, readonly object[]> }
   | { readonly kind: 'remove' | 'erase'; readonly collection: string; readonly id: string }
@@ -62,10 +63,11 @@ function drawAction(random: Random, number: number, screens: readonly string[]):
   const edited = [`m${100 + number}`, ...ids.messages.filter(() => random.chance(share))];
   const collection = random.pick(['people', 'chats', 'messages', 'messages'] as const);
   const weighted: readonly (readonly [weight: number, action: Action])[] = [
-    [20, { kind: 'visit', way: random.pick(ways), screen: random.pick(screens) }],
+    [20, { kind: 'visit', way: random.pick(ways), screens: [random.pick(screens)] }],
+    [1, { kind: 'visit', way: random.pick(ways), screens: drawTour(random) }],
     [2, { kind: 'write', edit: drawEdit(random) }],
-    [2, { kind: 'flight', edit: drawEdit(random) }],
-    [1, { kind: 'evict', place: random.below(100) }],
+    [2, { kind: 'flight', edits: Array.from({ length: 1 + random.below(4) }, () => drawEdit(random)) }],
+    [2, { kind: 'evict', place: random.below(100) }],
     [4, { kind: 'upsert', documents: { messages: edited.map((id) => messageOf(id, number, random)) } }],
     [4, { kind: 'upsert', documents: { members: [memberOf(someChat(random), random, 0.6)] } }],
     [1, { kind: 'upsert', documents: { chats: [chatOf(someChat(random), number, random)] } }],
@@ -83,7 +85,7 @@ function drawAction(random: Random, number: number, screens: readonly string[]):
 
 export function drawNavigation(seed: number): Navigation {
   const random = new Random(seed);
-  const screens = Array.from({ length: 4 + random.below(8) }, () => drawScreen(random));
+  const screens = Array.from({ length: 4 + random.below(27) }, () => drawScreen(random));
   const budgets = [{ queries: 4 }, {}, { bytes: 6_000 + random.below(20_000) }, {}];
   const steps = Array.from({ length: stepCount }, (_, place) => ({
     ...drawAction(random, place + 1, screens),

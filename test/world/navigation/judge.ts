@@ -15,6 +15,9 @@ const passingCodes = ['NOT_SYNCED', 'REPLICA_BEHIND'];
 
 const isMarked = ({ errors, extensions }: Result) => Boolean(errors || extensions.stale || extensions.partial);
 
+/** The mark `stale` excuses only the server's values. */
+const hasAllRows = ({ errors, extensions }: Result) => !errors && !extensions.partial;
+
 const textOf = (data: unknown, ...ignored: string[]) =>
   JSON.stringify(data, (key, value) => (ignored.includes(key) ? undefined : value));
 
@@ -47,9 +50,7 @@ export class Judge {
   addAnswer({ screen, result }: Answer): void {
     if (result.errors?.some(({ extensions }) => !passingCodes.includes(String(extensions?.code))))
       this.fault('failed read', `${screen} gets ${textOf(result.errors)}`);
-    // The mark `stale` excuses only the server's values.
-    if (!this.#hasOwnWrites && !result.errors && !result.extensions.partial)
-      this.#answers.push({ screen, result, when: this.when });
+    if (!this.#hasOwnWrites && hasAllRows(result)) this.#answers.push({ screen, result, when: this.when });
   }
 
   /** Each answer since the last rest is that of one version. The server's values travel apart, so they may lag. */
@@ -75,12 +76,14 @@ export class Judge {
   expectOpen({ screen, result }: Answer): void {
     if (result.errors) this.fault('closed offline', `${screen} gets ${textOf(result)}`);
     else if (!isMarked(result)) this.#compare('wrong offline', { screen, result });
+    else if (!screen.includes('remote')) this.fault('marked offline', `${screen} gets ${textOf(result)}`);
   }
 
-  /** For an answer with an unsent write, once the server has that write and no other. */
+  /** For an answer with unsent writes, once the server has these and no others. */
   expectForeseen({ screen, result }: Answer): void {
     if (!result.data) this.fault('closed by a write', `${screen} gets ${textOf(result)}`);
     else if (!isMarked(result)) this.#compare('wrong forecast', { screen, result }, '_pending');
+    else if (hasAllRows(result)) this.#compare('wrong forecast', { screen, result }, '_pending', 'remote');
   }
 
   /** @param readable all values that the user may read */

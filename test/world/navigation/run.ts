@@ -35,7 +35,6 @@ async function rest(stage: Stage): Promise<void> {
   user.device.goOnline();
   await world.pass(Math.max(0, user.calmAt - world.now));
   await world.settled(quietMilliseconds);
-  await user.client.synced();
   await user.dismiss();
   judge.rest(await versionOf(stage));
   for (const { screen, result } of user.mounted) {
@@ -43,6 +42,7 @@ async function rest(stage: Stage): Promise<void> {
     else judge.fault('no answer', `${screen} is still empty`);
   }
   judge.checkStorage(await user.device.storage.read(''), await backend.readAll(), navigation.budget);
+  await user.client.synced();
   judge.checkWrites(user.writes, await backend.receipts());
 }
 
@@ -55,8 +55,8 @@ async function keptScreens({ user, navigation: { budget } }: Stage): Promise<rea
   return front && (await user.preload(front)) ? [front] : [];
 }
 
-/** The device restarts offline, opens its screens, takes an edit, restarts again, and returns. */
-async function fly(stage: Stage, edit: Edit, number: number): Promise<void> {
+/** The device restarts offline, opens its screens, takes edits, restarts again, and returns. */
+async function fly(stage: Stage, edits: readonly Edit[], step: number): Promise<void> {
   const { user, judge } = stage;
   await rest(stage);
   const screens = await keptScreens(stage);
@@ -67,12 +67,18 @@ async function fly(stage: Stage, edit: Edit, number: number): Promise<void> {
   user.device.goOffline();
   const before = await reopen();
   for (const answer of before) judge.expectOpen(answer);
-  const written = await user.write(edit, number, messagesIn(before.filter(({ result }) => !result.extensions.stale)));
-  if (written?.errors) judge.fault('no edit offline', `${edit.field} gets ${JSON.stringify(written)}`);
-  const after = await reopen();
+  const numbers = edits.map((_, place) => 1_000 * (place + 1) + step);
+  let shown = before;
+  for (const [place, edit] of edits.entries()) {
+    const messages = messagesIn(shown.filter(({ result }) => !result.extensions.stale));
+    const written = await user.write(edit, numbers[place] ?? 0, messages);
+    if (written?.errors) judge.fault('no edit offline', `${edit.field} gets ${JSON.stringify(written)}`);
+    shown = await reopen();
+  }
   await rest(stage);
   // The site may refuse a reference to a removed person.
-  if (user.writes.get(number) === 1) for (const answer of after) judge.expectForeseen(answer);
+  if (numbers.every((number) => user.writes.get(number) !== 0))
+    for (const answer of shown) judge.expectForeseen(answer);
 }
 
 async function changeSite(stage: Stage, change: Promise<unknown>): Promise<unknown> {
@@ -87,7 +93,11 @@ async function take(step: Step, stage: Stage): Promise<unknown> {
   const { backend, user } = stage;
   switch (step.kind) {
     case 'visit':
-      return user.visit(step.screen, step.way);
+      for (const [place, screen] of step.screens.entries()) {
+        if (place > 0) await stage.world.pass(step.pauseMilliseconds);
+        user.visit(screen, step.way);
+      }
+      return true;
     case 'write':
       await Promise.race([user.write(step.edit, step.number), stage.world.pass(4_000)]);
       return user.writes.has(step.number);
@@ -117,7 +127,7 @@ async function take(step: Step, stage: Stage): Promise<unknown> {
     case 'rest':
       return rest(stage);
     case 'flight':
-      return fly(stage, step.edit, step.number);
+      return fly(stage, step.edits, step.number);
   }
 }
 
@@ -125,14 +135,16 @@ async function play(world: World, navigation: Navigation, judge: Judge, effects:
   const backend = await Backend.open(world);
   const cursor = JSON.stringify(await backend.cursor());
   const withCursor = (step: Step) =>
-    step.kind === 'visit' ? { ...step, screen: step.screen.replace(cursorMark, cursor) } : step;
+    step.kind === 'visit'
+      ? { ...step, screens: step.screens.map((screen) => screen.replace(cursorMark, cursor)) }
+      : step;
   const steps = navigation.steps.map(withCursor);
-  const screens = new Set(steps.flatMap((step) => (step.kind === 'visit' ? step.screen : [])));
+  const screens = new Set(steps.flatMap((step) => (step.kind === 'visit' ? step.screens : [])));
   const server = world.openProxy(backend.site.replicas);
   const device = await world.openDevice({ name: 'device', token: backend.token, server });
   const stage = { navigation, world, backend, judge, screens, user: new User(device, navigation.budget, judge) };
   judge.addVersion(await versionOf(stage));
-  steps.push({ kind: 'flight', edit: lastEdit, number: 0, pauseMilliseconds: 0 });
+  steps.push({ kind: 'flight', edits: [lastEdit], number: 0, pauseMilliseconds: 0 });
   for (const step of steps) {
     if (judge.faults.length > 0) return;
     judge.when = step.number > 0 ? `at step ${step.number}` : 'in the last flight';
@@ -153,7 +165,7 @@ export async function runNavigation(navigation: Navigation, isTraced = false): P
 
 function inWords({ number, kind, pauseMilliseconds, ...details }: Step): string {
   const texts = Object.values(details).map((one) =>
-    typeof one === 'string' ? one : JSON.stringify(one).slice(0, 200),
+    typeof one === 'string' ? one : JSON.stringify(one).slice(0, 300),
   );
   return `${number}. ${[kind, ...texts].join(' ')}; ${pauseMilliseconds} ms pass`;
 }

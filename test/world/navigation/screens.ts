@@ -58,6 +58,12 @@ function page(random: Random, filterChance: number): string {
   return `(${where}${cut}) { nodes { ${messageFields(random)} } ${beside} }`;
 }
 
+/** One screen for each chat, so that the device has small scopes to merge. */
+export function drawTour(random: Random): readonly string[] {
+  const list = page(random, 0.15);
+  return ids.chats.map((id) => `{ chat(id: "${id}") { name messages${list} } }`);
+}
+
 export function drawScreen(random: Random): string {
   const fields = messageFields(random);
   const list = page(random, 0.15);
