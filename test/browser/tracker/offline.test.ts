@@ -102,10 +102,12 @@ describe('A user of the tracker who leaves while he types', { timeout: 120_000 }
 
     await card(bob, 'Buy a long hose').click();
     await input('Title').fill('Buy a hose');
+    await card(ann, 'Buy a hose').waitFor();
+    await bob.getByPlaceholder('Add a label').fill('long');
     const asked = bob.waitForEvent('dialog');
     await bob.close({ runBeforeUnload: true });
     await (await asked).dismiss();
-    await card(ann, 'Buy a hose').waitFor();
+    await card(ann, 'Buy a hose').getByText('long').waitFor();
     await closeDialog(bob);
   });
 
@@ -115,6 +117,7 @@ describe('A user of the tracker who leaves while he types', { timeout: 120_000 }
     await inIssue(ann, 'Buy a hose', () => setTitle(ann, 'Buy a can'));
     await card(bob, 'Buy a can').waitFor();
 
+    await bob.keyboard.press('Backspace');
     await bob.keyboard.press('Enter');
 
     await button(bob, 'Keep Buy a can').waitFor();
@@ -155,6 +158,7 @@ describe('A user of the tracker without a network', { timeout: 120_000 }, () => 
     await inIssue(ann, 'Mend the fence', async () => {
       await setTitle(ann, 'Mend the old fence');
       await comment(ann, 'I have nails.');
+      await ann.getByText('Not sent yet').waitFor();
       await ann.getByText('Files need a connection').waitFor();
     });
     await stateOf(ann).toEqual(['Offline', '3 changes waiting']);

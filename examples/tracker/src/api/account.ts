@@ -3,11 +3,11 @@ import { useQuery } from 'urql';
 import { client } from './client.ts';
 import { graphql, type VariablesOf } from './graphql.ts';
 import { request } from './request.ts';
-import { endSession, startSession, storageName, userId } from './session.ts';
+import { endSession, startSession, storageName } from './session.ts';
 
 const me = graphql(`
-  query Me($id: ID!) {
-    user(id: $id) { name email }
+  query Me {
+    me { name email }
   }
 `);
 
@@ -40,4 +40,4 @@ export async function signOut(): Promise<void> {
   endSession();
 }
 
-export const useMe = () => useQuery({ query: me, variables: { id: userId ?? '' } })[0].data?.user;
+export const useMe = () => useQuery({ query: me })[0].data?.me;

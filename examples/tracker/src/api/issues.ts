@@ -9,8 +9,8 @@ const details = graphql(
       nodes {
         _id number title description descriptionState status labels assigneeId createdAt updatedAt
         authorId author { name }
-        comments(orderBy: [{ createdAt: ASC }]) { nodes { _id text createdAt authorId author { name } } }
-        uploads(orderBy: [{ createdAt: ASC }]) { nodes { _id authorId } }
+        comments(orderBy: [{ createdAt: ASC }]) { nodes { _id _pending text createdAt isMine author { name } } }
+        uploads(orderBy: [{ createdAt: ASC }]) { nodes { _id isMine } }
         ...Conflicts
       }
     }

@@ -6,33 +6,31 @@ import { Confirm } from '../common/Confirm.tsx';
 import { submitted } from '../common/form.ts';
 import { Face, nameOf } from '../common/Person.tsx';
 import { Time } from '../common/Time.tsx';
-import { useDraft } from '../common/useDraft.ts';
+import { useKeptText } from '../common/useKeptText.ts';
 import { useWrite } from '../common/useWrite.ts';
-import { useWorkspace } from '../shell/workspace.ts';
 
 export function Comments({ issue }: { readonly issue: Issue }) {
-  const { me } = useWorkspace();
   const [remove] = useWrite(removeComment);
   return (
     <Stack component="section" aria-label="Comments">
       <Title order={3} fz="sm" fw={600}>
         Comments
       </Title>
-      {issue.comments.nodes.map(({ _id: id, text, author, authorId, createdAt }) => (
+      {issue.comments.nodes.map(({ _id: id, _pending, text, author, isMine, createdAt }) => (
         <Group key={id} component="article" align="start" wrap="nowrap" gap="sm">
           <Face user={author} size={32} />
           <Stack gap={2} flex={1}>
             <Text size="sm" fw={600}>
               {nameOf(author)}{' '}
               <Text span size="xs" c="dimmed" ml={4}>
-                <Time value={createdAt} />
+                {_pending ? 'Not sent yet' : <Time value={createdAt} />}
               </Text>
             </Text>
             <Text size="sm" style={{ whiteSpace: 'pre-wrap', overflowWrap: 'anywhere' }}>
               {text}
             </Text>
           </Stack>
-          {authorId === me.userId && (
+          {isMine && (
             <Confirm question="Delete this comment?" answer="Delete" action={() => remove({ id })}>
               <ActionIcon variant="subtle" color="gray" aria-label="Delete comment">
                 <Trash2 size={14} />
@@ -47,7 +45,7 @@ export function Comments({ issue }: { readonly issue: Issue }) {
 }
 
 function NewComment({ issueId }: { readonly issueId: string }) {
-  const [text, setText] = useDraft(`comment ${issueId}`);
+  const [text, setText] = useKeptText(`comment ${issueId}`);
   const [add, isSaving] = useWrite(addComment);
   const submit = submitted(async () => {
     if (await add({ fields: { issue: issueId, text: text.trim() } })) setText('');

@@ -7,12 +7,10 @@ import { Confirm } from '../common/Confirm.tsx';
 import { useAction } from '../common/useAction.ts';
 import { useIsOffline } from '../common/useIsOffline.ts';
 import { useWrite } from '../common/useWrite.ts';
-import { useWorkspace } from '../shell/workspace.ts';
 
 const kilobytes = new Intl.NumberFormat(undefined, { style: 'unit', unit: 'kilobyte' });
 
 export function Files({ issue }: { readonly issue: Issue }) {
-  const { me } = useWorkspace();
   const { run, isRunning } = useAction();
   const isOffline = useIsOffline();
   const reset = useRef<() => void>(null);
@@ -48,8 +46,8 @@ export function Files({ issue }: { readonly issue: Issue }) {
           )}
         </FileButton>
       </Group>
-      {issue.uploads.nodes.map(({ _id: id, authorId }) => (
-        <Upload key={id} id={id} isMine={authorId === me.userId} />
+      {issue.uploads.nodes.map(({ _id: id, isMine }) => (
+        <Upload key={id} id={id} isMine={isMine} />
       ))}
     </Stack>
   );

@@ -2,7 +2,7 @@ import { Button, Group, Modal, Stack, Textarea, TextInput } from '@mantine/core'
 import { createIssue, type Status } from '../../api/issues.ts';
 import { type Ranked, rankAt } from '../../api/ranks.ts';
 import { needsText, submitted } from '../common/form.ts';
-import { useDraft } from '../common/useDraft.ts';
+import { useKeptText } from '../common/useKeptText.ts';
 import { useWrite } from '../common/useWrite.ts';
 import { useWorkspace } from '../shell/workspace.ts';
 
@@ -17,8 +17,8 @@ interface Props {
 export function NewIssueDialog({ status, top, onClose }: Props) {
   const { id: workspace } = useWorkspace();
   const [create, isSaving] = useWrite(createIssue);
-  const [title, setTitle] = useDraft(`title ${workspace}`);
-  const [description, setDescription] = useDraft(`description ${workspace}`);
+  const [title, setTitle] = useKeptText(`title ${workspace}`);
+  const [description, setDescription] = useKeptText(`description ${workspace}`);
 
   function clearAndClose() {
     setTitle('');

@@ -1,23 +1,26 @@
 import { Textarea } from '@mantine/core';
-import { type KeyboardEvent, useState } from 'react';
+import type { KeyboardEvent } from 'react';
+import { useDraft } from 'tideline/react';
+import { useMutation } from 'urql';
 import { client } from '../../api/client.ts';
 import { type Issue, targetOf, updateIssue } from '../../api/issues.ts';
-import { savesOnBlur } from '../common/leaving.ts';
-import { useWrite } from '../common/useWrite.ts';
 
-/** Follows other people's edits until the user types, and saves when the user leaves it. */
+/** A title that somebody else saves while the user types makes a conflict, and is not overwritten unseen. */
 export function TitleInput({ issue }: { readonly issue: Issue }) {
-  const [update] = useWrite(updateIssue);
-  // With `basedOn`, a title that somebody else saves while the user types makes a conflict, and is not overwritten unseen.
-  const [draft, setDraft] = useState<{ readonly text: string; readonly basedOn: string }>();
-
-  async function save() {
-    if (draft === undefined) return;
-    const title = draft.text.trim();
-    const isNew = title !== '' && title !== issue.title;
-    if (isNew && !(await update({ ...targetOf(issue), fields: { title } }, { basedOn: draft.basedOn }))) return;
-    setDraft((now) => (now === draft ? undefined : now));
-  }
+  const [, update] = useMutation(updateIssue);
+  const draft = useDraft(client, {
+    collection: 'issues',
+    id: issue._id,
+    field: 'title',
+    value: issue.title ?? '',
+    // Each save is an entry in the issue's activity.
+    pauseMilliseconds: 2_000,
+    save(text, context) {
+      const title = text.trim();
+      const isNew = title !== '' && title !== issue.title;
+      return isNew && update({ ...targetOf(issue), fields: { title } }, context);
+    },
+  });
 
   function endOnKey(event: KeyboardEvent<HTMLTextAreaElement>) {
     if (event.key !== 'Escape' && event.key !== 'Enter') return;
@@ -33,13 +36,13 @@ export function TitleInput({ issue }: { readonly issue: Issue }) {
       styles={{ input: { fontSize: 22, fontWeight: 650 } }}
       autosize
       maxLength={200}
-      value={draft?.text ?? issue.title ?? ''}
-      onChange={(event) => setDraft({ text: event.currentTarget.value, basedOn: draft?.basedOn ?? client.basedOn() })}
+      value={draft.value}
+      error={draft.error?.message}
+      onChange={(event) => draft.set(event.currentTarget.value)}
       onKeyDown={endOnKey}
-      // Without it, Escape closes the drawer before the text is saved.
+      // Without it, Escape also closes the drawer.
       data-mantine-stop-propagation
-      onBlur={save}
-      {...savesOnBlur}
+      onBlur={draft.finish}
     />
   );
 }

@@ -30,6 +30,9 @@ export function MembersPage() {
   );
 }
 
+/** Online, an owner learns at once if a change of rights is refused. */
+const judged = { waitFor: 'server' };
+
 /** It offers only what the rules of `memberships` allow. The server enforces them. */
 function MemberRow({ member: { _id: id, user, role } }: { readonly member: Member }) {
   const { me } = useWorkspace();
@@ -53,7 +56,7 @@ function MemberRow({ member: { _id: id, user, role } }: { readonly member: Membe
         <RoleSelect
           label={`Role of ${name}`}
           value={role}
-          onChange={(next) => update({ id, fields: { role: next } })}
+          onChange={(next) => update({ id, fields: { role: next } }, judged)}
         />
       ) : (
         <Badge variant="default" tt="none" size="lg" fw={500}>
@@ -61,7 +64,7 @@ function MemberRow({ member: { _id: id, user, role } }: { readonly member: Membe
         </Badge>
       )}
       {mayManage && (
-        <Confirm question={`Remove ${name} from this workspace?`} answer="Remove" action={() => remove({ id })}>
+        <Confirm question={`Remove ${name} from this workspace?`} answer="Remove" action={() => remove({ id }, judged)}>
           <ActionIcon variant="subtle" color="gray" aria-label={`Remove ${name}`}>
             <UserMinus size={16} />
           </ActionIcon>
