@@ -131,12 +131,26 @@ export interface ClientOptions<Collections = AnyCollections> extends ConnectionO
   readonly fileCacheBytes?: number | undefined;
 }
 
-interface AddedStores {
+interface AddedMembers<Collections> {
   /** For `useConflicts`. A row is named by its global `id`, or by an `_id` that no other collection has. */
   readonly conflicts: Store<ConflictsById>;
+  /** Resolves once the device can answer a query offline. @throws {RequestError} it never will */
+  preload<Variables = Fields>(
+    document: Document<unknown, Variables>,
+    variables?: NoInfer<Variables>,
+    options?: OperationOptions,
+  ): Promise<void>;
+  /**
+   * Forgets a document on this device, with the kept queries that read it.
+   * @returns false if a declared scope, a watch or an unsent mutation needs the document
+   */
+  evict(collection: Scope<Collections>['collection'], id: string): Promise<boolean>;
+  /** Tells what the device holds, and why the server answers a watch. */
+  inspect(): Promise<Inspection>;
 }
 
-export interface Client<Collections = AnyCollections> extends WithAdded<AddedStores, 'conflicts'> {
+export interface Client<Collections = AnyCollections>
+  extends WithAdded<AddedMembers<Collections>, 'conflicts' | 'preload' | 'evict' | 'inspect'> {
   /** For presence and Yjs. */
   readonly connection: Connection;
   readonly status: Store<ClientStatus>;
@@ -156,19 +170,6 @@ export interface Client<Collections = AnyCollections> extends WithAdded<AddedSto
   ): () => void;
   /** Adds a scope, which stays across restarts until it is evicted. */
   sync(scope: Scope<Collections>): { evict(): Promise<void> };
-  /** Resolves once the device can answer a query offline. @throws {RequestError} it never will */
-  preload<Variables = Fields>(
-    document: Document<unknown, Variables>,
-    variables?: NoInfer<Variables>,
-    options?: OperationOptions,
-  ): Promise<void>;
-  /**
-   * Forgets a document on this device, with the kept queries that read it.
-   * @returns false if a declared scope, a watch or an unsent mutation needs the document
-   */
-  evict(collection: Scope<Collections>['collection'], id: string): Promise<boolean>;
-  /** Tells what the device holds, and why the server answers a watch. */
-  inspect(): Promise<Inspection>;
   /** Resolves when all is sent, and all scopes and files have caught up. @throws {RequestError} a scope is refused */
   synced(): Promise<void>;
   /** Names what the device shows now. A value that arrives later conflicts with a mutation that is based on it. */

@@ -1,6 +1,6 @@
 /**
- * V65. Notes what each read needs, whether the device has it or not. A missing row reads as blank, and a missing page as
- *      empty, so that one run finds all needs of one depth. Nobody sees the result.
+ * V65. Notes what each read needs, whether the device has it or not. A missing row reads as blank, and a missing page
+ *      as empty, so that one run finds all needs of one depth. Nobody sees the result.
  */
 import { checkQuery } from '../../access/sight.ts';
 import { autoSyncLimits, syncLimits } from '../../common/limits/devices.ts';

@@ -42,7 +42,7 @@ export class Planner {
   #wanted = new Map<ScopeName, Need>();
   /** These get no further scope until the next connection. */
   readonly #refused = new Map<FamilyName, Errors>();
-  /** The keys of the queries that do not fit. They stay until their use ends, so that they do not load again and again. */
+  /** The keys of the queries that do not fit. Each stays until its use ends, or it would load again and again. */
   readonly #unfit = new Set<string>();
 
   constructor(options: PlannerOptions) {

@@ -1,4 +1,4 @@
-/** V65. What each kept query needs. A query is surveyed again only if its reads have changed, or its scopes have come. */
+/** V65. What each kept query needs. A survey holds until its reads change, or its scopes come. */
 import { Needs, needMetBy } from '../../../device/needs/needs.ts';
 import { type Survey, surveyOf } from '../../../device/needs/survey.ts';
 import { sameJson } from '../../../device/results.ts';
