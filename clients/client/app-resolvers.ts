@@ -41,15 +41,17 @@ export class AppResolvers {
   }
 
   /** Warns of each resolver that the device will not run. A missing type may only be closed to this user. */
-  check({ types, mutations }: Manifest): void {
+  check({ types, mutations, subject, isUnlimited }: Manifest): void {
     for (const name of Object.keys(this.#optimistic))
       if (!mutations.includes(name)) this.#warn(`optimistic.${name}: the server has no such custom mutation`);
+    // On a sign-in page, the rules close most types, and with them the fields that return these.
+    if (subject === null && !isUnlimited) return;
     for (const [type, field] of this.#fields) {
       const described = types[type];
       if (!described || !('fields' in described) || described.shared?.[field]) continue;
       if (type === 'Mutation' && mutations.includes(field)) continue;
       this.#warn(
-        `resolvers.${type}.${field}: the server does not share this field with this user: use shared(…) in extend`,
+        `resolvers.${type}.${field}: the server does not share this field with this user: use shared(…) in extend, and let the user read its type`,
       );
     }
   }

@@ -46,6 +46,8 @@ it('refuses a resolver that is no function, and warns once of a field that the s
   using warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
   const app = new AppResolvers({ resolvers: { ...resolvers, Message: { loud: () => '' } } });
 
+  app.check({ ...manifest, subject: null, isUnlimited: false });
+  expect(warn).not.toHaveBeenCalled();
   app.check(manifest);
   app.check(manifest);
 
