@@ -6,7 +6,7 @@ import { reportNavigation, runNavigation } from './run.ts';
 
 const seeds = Array.from({ length: scaled(2) }, (_, index) => firstSeed + index);
 
-it.each(seeds)('V76: navigation %i shows and keeps what the server gives', { timeout: 180_000 }, async (seed) => {
+it.each(seeds)('navigation %i shows and keeps what the server gives', { timeout: 180_000 }, async (seed) => {
   const schedule = drawNavigation(seed);
 
   const { faults, answers } = await runNavigation(schedule);

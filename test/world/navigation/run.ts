@@ -1,4 +1,4 @@
-/** V76. Runs a schedule of navigation in a new world, on a device with `autoSync` and no declared scope. */
+/** Runs a schedule of navigation in a new world, on a device with `autoSync` and no declared scope. */
 import type { Failure, Outcome } from '../schedules/shrink.ts';
 import { World } from '../world.ts';
 import { chatApp } from './app.ts';
