@@ -1,21 +1,31 @@
-/** V98. Fetches the second chunk. */
+/** V98. Gets the second chunk from the entry that the app has imported. */
 import { RequestError, temporaryErrors } from '../connection/request-error.ts';
-import type * as SecondChunk from './second-chunk.ts';
+import type * as secondChunk from './second-chunk.ts';
 
-let loaded: typeof SecondChunk | undefined;
+export type SecondChunk = typeof secondChunk;
 
-export const hasSecondChunk = (): boolean => loaded !== undefined;
+export class ChunkLoader {
+  readonly #fetch: () => Promise<SecondChunk>;
+  #loaded: SecondChunk | undefined;
 
-/** Each call after a failure tries again, though some browsers repeat the failure until a reload. @throws {RequestError} */
-export async function loadSecondChunk(): Promise<typeof SecondChunk> {
-  try {
-    loaded ??= await import('./second-chunk.ts');
-    return loaded;
-  } catch (cause) {
-    const problem = `the client could not load its code for the sync and for files (${String(cause)})`;
-    throw new RequestError(temporaryErrors('NOT_SYNCED', `${problem}: go online, or reload the page`));
+  /** Begins to load at once. */
+  constructor(fetch: () => Promise<SecondChunk>) {
+    this.#fetch = fetch;
+    this.load().catch(() => undefined);
+  }
+
+  get isLoaded(): boolean {
+    return this.#loaded !== undefined;
+  }
+
+  /** Each call after a failure tries again. A browser may repeat the failure until a reload. @throws {RequestError} */
+  async load(): Promise<SecondChunk> {
+    try {
+      this.#loaded ??= await this.#fetch();
+      return this.#loaded;
+    } catch (cause) {
+      const problem = `the client could not load its code for the sync and for files (${String(cause)})`;
+      throw new RequestError(temporaryErrors('NOT_SYNCED', `${problem}: go online, or reload the page`));
+    }
   }
 }
-
-// Not only when a client is created: by then the network may be gone, or a deploy may have removed the chunk.
-loadSecondChunk().catch(() => undefined);

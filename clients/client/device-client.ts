@@ -12,6 +12,7 @@ import { memoryStorage } from '../storage/memory-storage.ts';
 import type { DeviceStorage } from '../storage/storage.ts';
 import { Absence, mayLackToken } from './absence.ts';
 import { AppResolvers, type ResolverOptions } from './app-resolvers.ts';
+import type { ChunkLoader } from './chunk-loader.ts';
 import { ClientFiles } from './client-files.ts';
 import { conflictsIn } from './conflicts.ts';
 import { adoptFormerWrites } from './former-writes.ts';
@@ -59,6 +60,7 @@ export class DeviceClient {
     async () => await userFilesOf(await this.#present()),
     (read) => this.#read((opened) => userFilesOf(opened).then(read)),
   );
+  readonly #chunk: ChunkLoader;
   readonly #absence: Absence;
   readonly #storage: DeviceStorage;
   readonly #checked: CheckedOptions;
@@ -84,7 +86,8 @@ export class DeviceClient {
   #closing: Promise<void> | undefined;
 
   /** @throws {RequestError} an option is wrong */
-  constructor(options: Options) {
+  constructor(options: Options, chunk: ChunkLoader) {
+    this.#chunk = chunk;
     this.#checked = checkedOptions(options);
     this.#storage = options.storage ?? memoryStorage();
     this.#resolvers = new AppResolvers(options);
@@ -110,7 +113,7 @@ export class DeviceClient {
     // W6. Writes of other sources wait for the stored operations.
     void this.#present().catch(ignore).finally(Outbox.of(connection).hold());
     const collections = (options.sync ?? []).map((scope) => String(Object(scope).collection));
-    void adoptFormerWrites(connection, collections).finally(Outbox.of(connection).hold());
+    void adoptFormerWrites(connection, collections, chunk).finally(Outbox.of(connection).hold());
   }
 
   readonly execute = async (document: unknown, variables?: unknown, options?: OperationOptions): Promise<Result> => {
@@ -337,9 +340,14 @@ export class DeviceClient {
       },
     });
     const { fileCacheBytes } = this.#checked;
-    const later: LaterParts = new LaterParts(session, { storage, device, fileCacheBytes, absence: this.#absence });
+    const later: LaterParts = new LaterParts(session, this.#chunk, {
+      storage,
+      device,
+      fileCacheBytes,
+      absence: this.#absence,
+    });
     const mutations = new Mutations(session, later, formerUser, this.#checked.waitFor);
-    const queries: Queries = new Queries(session, storage, device, this.#checked);
+    const queries: Queries = new Queries(session, this.#chunk, storage, device, this.#checked);
     await queries.open(session.open(() => later.open()));
     return { session, mutations, queries, later };
   }

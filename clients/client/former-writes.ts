@@ -6,10 +6,14 @@ import type { Connection } from '../connection/connection.ts';
 import { Outbox } from '../outbox/outbox.ts';
 import { Database, databaseNames } from '../storage/database.ts';
 import { layout } from '../tanstack-db/stored-copy.ts';
-import { loadSecondChunk } from './chunk-loader.ts';
+import type { ChunkLoader } from './chunk-loader.ts';
 
 /** @param collections those that the client syncs. The writes do not name their site, so others may be for another. */
-export async function adoptFormerWrites(connection: Connection, collections: readonly string[]): Promise<void> {
+export async function adoptFormerWrites(
+  connection: Connection,
+  collections: readonly string[],
+  chunk: ChunkLoader,
+): Promise<void> {
   const outbox = Outbox.of(connection);
 
   async function adopt(name: string): Promise<void> {
@@ -18,7 +22,7 @@ export async function adoptFormerWrites(connection: Connection, collections: rea
     const database = new Database(name, layout);
     // This throws if the app has given such a name to a database with other stores.
     await database.transact('readonly', () => undefined);
-    const { adoptReleased } = await loadSecondChunk();
+    const { adoptReleased } = await chunk.load();
     const { store, loaded } = outbox.open(name.slice(collection.length + 1));
     const common = { source: name, collection, counters: undefined, address: connection.lastAddress };
     await outbox.awaitStored(

@@ -3,7 +3,7 @@ import { attachmentIdsIn } from '../../uploads/records/attachments.ts';
 import { RequestError, raise, temporaryErrors } from '../connection/request-error.ts';
 import { sleep } from '../connection/retry-after.ts';
 import { isJudged } from '../outbox/outbox-write.ts';
-import { hasSecondChunk, loadSecondChunk } from './chunk-loader.ts';
+import type { ChunkLoader } from './chunk-loader.ts';
 import { fileIdsOf } from './operation-queue.ts';
 import type { Parts, PartsOptions } from './second-chunk.ts';
 import type { Session } from './session.ts';
@@ -11,26 +11,22 @@ import type { SessionFiles } from './session-files.ts';
 
 const retryMilliseconds = 3_000;
 
-const warningMilliseconds = 15_000;
-
-/** Rollup 4.50 lets the chunk import the app's entry, so the two can wait for each other without any error. */
-const stuck =
-  'tideline: the second chunk has not loaded. If the app awaits the client at the top level of a module, update Rollup or move the await into a function';
-
 const ended = temporaryErrors('NOT_SYNCED', 'the client is closed, or its user has changed: try again');
 
 export class LaterParts {
   /** Is set in a task of the session's store. */
   present: Parts | undefined;
   readonly #session: Session;
+  readonly #chunk: ChunkLoader;
   readonly #options: PartsOptions;
   /** The keys of the unsent operations that name files. */
   readonly #withFiles = new Set<string>();
 
   /** Call it before the session opens, so that no operation leaves without its files (V23). */
-  constructor(session: Session, options: PartsOptions) {
+  constructor(session: Session, chunk: ChunkLoader, options: PartsOptions) {
     const { queue } = session;
     this.#session = session;
+    this.#chunk = chunk;
     this.#options = options;
     queue.uploads = { isAside: () => this.hasUnsentFiles, join: async () => false, mend: async () => false };
     queue.store.subscribe((changes) => {
@@ -47,16 +43,13 @@ export class LaterParts {
   /** Opens the parts as soon as their code is here. It does not wait for the network. */
   async open(): Promise<void> {
     const opened = this.#keepTrying();
-    if (hasSecondChunk()) return await opened;
-    const warning = setTimeout(() => console.warn(stuck), warningMilliseconds);
-    const endWarning = () => clearTimeout(warning);
-    void loadSecondChunk().then(endWarning, endWarning);
+    if (this.#chunk.isLoaded) await opened;
   }
 
   /** @throws {RequestError} the chunk does not load, or the session has ended first */
   async get(): Promise<Parts> {
     if (this.present) return this.present;
-    const { openParts } = await loadSecondChunk();
+    const { openParts } = await this.#chunk.load();
     await this.#session.store.inTurn(async () => {
       this.present ??= await openParts(this.#session, this.#options);
     });

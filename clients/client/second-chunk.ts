@@ -1,5 +1,5 @@
 /**
- * V98. The code that a device does not need to read and write its stored documents. Bundlers put it into a chunk of its
+ * V98. The code that a device does not need to read and write its stored documents. With lazy.ts, it is a chunk of its
  *      own. The sync is part of it, so a page that has synced has all its code.
  */
 

@@ -1,7 +1,6 @@
 /** Real servers, spokes and device clients in virtual time: docs/internals/world.md. */
 import { createHash } from 'node:crypto';
 import type { Server } from 'node:http';
-import { loadSecondChunk } from '../../clients/client/chunk-loader.ts';
 import type { System } from '../../server/system.ts';
 import { seed as testSeed } from '../seed.ts';
 import type { Environment } from '../servers/tideline.ts';
@@ -68,8 +67,6 @@ export class World implements Surroundings, AsyncDisposable {
   /** A process has one world at a time, so this ends a world that a timed-out test has left. */
   static async open(options: WorldOptions = {}): Promise<World> {
     await openWorld?.[Symbol.asyncDispose]();
-    // A client that the test imports would wait for the disk, while virtual time runs on.
-    await loadSecondChunk();
     openWorld = new World(options);
     return openWorld;
   }

@@ -1,6 +1,7 @@
 /** The queries and watches of a session: it wires their reads to `autoSync`, the kept values and the warnings. */
 import { anySignal } from '../../connection/signals.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
+import type { ChunkLoader } from '../chunk-loader.ts';
 import { runFreshQuery, runFreshWatch } from '../fresh-reads.ts';
 import type { CheckedOptions } from '../options.ts';
 import type { ReadContext, Watch } from '../reads.ts';
@@ -11,23 +12,25 @@ import { partOf } from '../user-storage.ts';
 import type { Inspection } from './inspection.ts';
 import { KeptValues } from './kept-values.ts';
 import { StoredValues } from './stored-values.ts';
-import { loadDiagnostics, Warnings } from './warnings.ts';
+import { Warnings } from './warnings.ts';
 
 export class Queries implements ReadContext {
   readonly session: Session;
   readonly kept: KeptValues | undefined;
   readonly warnings: Warnings;
+  readonly #chunk: ChunkLoader;
   readonly #stored: StoredValues;
   readonly #defaults: CheckedOptions;
   readonly #watched = new Set<ClientRequest>();
 
-  constructor(session: Session, storage: DeviceStorage, device: string, defaults: CheckedOptions) {
+  constructor(session: Session, chunk: ChunkLoader, storage: DeviceStorage, device: string, defaults: CheckedOptions) {
     const { autoSync, user } = session;
     // Node warns of more than ten listeners on one signal.
     const signal = anySignal([(autoSync ?? session).signal]);
     const heard = () => (this.kept ? this.kept.checkRows() : this.wake());
     this.session = session;
-    this.warnings = new Warnings(session);
+    this.warnings = new Warnings(session, chunk);
+    this.#chunk = chunk;
     this.#defaults = defaults;
     this.#stored = new StoredValues(partOf(storage, user), device, signal, heard);
     this.kept = autoSync && new KeptValues(session, autoSync, this.#stored, (one) => this.warnings.unstorable(one));
@@ -72,8 +75,8 @@ export class Queries implements ReadContext {
   }
 
   async inspect(): Promise<Inspection> {
-    const { inspect } = await loadDiagnostics();
-    return await inspect(this.session, [...this.#watched]);
+    const { diagnostics } = await this.#chunk.load();
+    return await diagnostics.inspect(this.session, [...this.#watched]);
   }
 
   #withDefaults(request: ClientRequest): ClientRequest {

@@ -1,11 +1,9 @@
 /** In development, warns once of each query that would fail offline, and of each collection that syncs as empty. */
-import { loadSecondChunk } from '../chunk-loader.ts';
+import type { ChunkLoader, SecondChunk } from '../chunk-loader.ts';
 import type { ClientRequest } from '../requests.ts';
 import type { Session } from '../session.ts';
 
-export const loadDiagnostics = async () => (await loadSecondChunk()).diagnostics;
-
-type Diagnostics = Awaited<ReturnType<typeof loadDiagnostics>>;
+type Diagnostics = SecondChunk['diagnostics'];
 
 /** An app that puts values into the text of its queries has any number of them. */
 const mostWarnings = 100;
@@ -25,11 +23,13 @@ const subjectOf = ({ body }: ClientRequest): string => `${body.operationName} ${
 
 export class Warnings {
   readonly #session: Session;
+  readonly #chunk: ChunkLoader;
   readonly #isOn = isDevelopment();
   /** What has had its warning, or is being judged. */
   readonly #subjects = new Set<string>();
 
-  constructor(session: Session) {
+  constructor(session: Session, chunk: ChunkLoader) {
+    this.#chunk = chunk;
     this.#session = session;
   }
 
@@ -52,7 +52,8 @@ export class Warnings {
   async #warn(subject: string, judge: (loaded: Diagnostics) => string | Promise<string | undefined>): Promise<void> {
     if (!this.#isOn || this.#subjects.has(subject) || this.#subjects.size >= mostWarnings) return;
     this.#subjects.add(subject);
-    const warning = await loadDiagnostics().then(judge, () => undefined);
+    const loaded = await this.#chunk.load().catch(() => undefined);
+    const warning = loaded && (await judge(loaded.diagnostics));
     if (warning === undefined) this.#subjects.delete(subject);
     else console.warn(`Tideline: ${warning}`);
   }

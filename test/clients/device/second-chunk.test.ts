@@ -18,7 +18,7 @@ let gated: ClientBundle;
 
 beforeAll(async () => {
   const call = "import('./second-chunk.ts')";
-  gated = await bundle('./clients/client/client.ts', ['chunk-loader.ts', call, `fetchChunk().then(() => ${call})`]);
+  gated = await bundle('./clients/client/lazy.ts', ['client/lazy.ts', call, `fetchChunk().then(() => ${call})`]);
 });
 
 async function openCrew(world: World, options = app) {

@@ -7,10 +7,10 @@ import { root } from '../../tidy/source-files.ts';
 /** A little above the sizes in docs/clients/client.md. Code that only works online belongs into second-chunk.ts. */
 const mostGzippedBytes = { first: 180_000, second: 42_000 };
 
-it('V98: the client has one later chunk, with the sync and the files, and stays within its sizes', async () => {
-  const { metafile, outputFiles } = await build({
+const bundleOf = (entry: string) =>
+  build({
     stdin: {
-      contents: "export { createClient, indexedDbStorage } from './clients/client/client.ts'",
+      contents: `export { createClient, indexedDbStorage } from './clients/client/${entry}.ts'`,
       resolveDir: root,
     },
     absWorkingDir: root,
@@ -22,6 +22,13 @@ it('V98: the client has one later chunk, with the sync and the files, and stays 
     write: false,
     metafile: true,
   });
+
+it('V98: the usual entry has no import(), which some builds refuse', async () => {
+  expect((await bundleOf('client')).outputFiles).toHaveLength(1);
+});
+
+it('V98: the lazy entry has one later chunk, with the sync and the files, and stays within its sizes', async () => {
+  const { metafile, outputFiles } = await bundleOf('lazy');
 
   const imports = Object.values(metafile.outputs).flatMap((output) => output.imports);
   const later = imports.filter(({ kind }) => kind === 'dynamic-import');

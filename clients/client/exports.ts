@@ -1,0 +1,11 @@
+/** What `tideline/client` and `tideline/client/lazy` export besides `createClient`. */
+export { Connection, newKey as newId } from '../connection/connection.ts';
+export { RequestError } from '../connection/request-error.ts';
+export { membersOf } from '../connection/sets.ts';
+export type * from '../files/file-types.ts';
+export { clearStored } from '../outbox/clear-stored.ts';
+export { indexedDbStorage } from '../storage/indexed-db-storage.ts';
+export { memoryStorage } from '../storage/memory-storage.ts';
+export type { DeviceStorage } from '../storage/storage.ts';
+export type { Optimistic, Resolvers, Scope } from './collection-types.ts';
+export type * from './types.ts';
