@@ -6,7 +6,7 @@ import { scaled, seed } from '../../../seed.ts';
 import { root } from '../../../tidy/source-files.ts';
 import { bundle } from '../../../world/platform/bundles.ts';
 import { faultsOf } from './judge.ts';
-import { type Program, play } from './run.ts';
+import { type Program, play, type Scene } from './run.ts';
 import { describeStep, drawStory, type Repertoire, type Step } from './story.ts';
 
 export interface Driver extends Repertoire {
@@ -28,6 +28,11 @@ const clients: Readonly<Record<string, Partial<ClientOptions>>> = {
   autoSync: { autoSync: true },
 };
 
+/** A plain list that has failed loads no page, so only the other app would take this step. */
+function isOffered(step: Step, before: Scene | undefined): boolean {
+  return step.kind !== 'more' || before?.late.get(step.view)?.at(-1)?.error === undefined;
+}
+
 export function describeDifferences(title: string, driver: Driver): void {
   describe(title, () => {
     let program: Program;
@@ -44,8 +49,10 @@ export function describeDifferences(title: string, driver: Driver): void {
     const seeds = Array.from({ length: scaled(driver.seeds ?? 3) }, (_, at) => seed + at);
     const drawn = seeds.map((seed) => [`seed ${seed}`, drawStory(seed, driver)] as const);
 
-    it.each([...Object.entries(driver.stories ?? {}), ...drawn])('%s', async (_, story) => {
-      const plain = await play(story, program);
+    it.each([...Object.entries(driver.stories ?? {}), ...drawn])('%s', async (name, given) => {
+      const tried = await play(given, program);
+      const story = driver.stories?.[name] ?? given.filter((step, at) => isOffered(step, tried[at - 1]));
+      const plain = story.length === given.length ? tried : await play(story, program);
       const errors = plain.flatMap(({ late }) => [...late.values()].flat()).flatMap(({ error }) => error ?? []);
       expect(
         errors.filter((error) => error !== 'OFFLINE'),
