@@ -161,7 +161,7 @@ class LiveEnvironment extends relay.Environment {
       if (sink.closed) return;
       const options = { ...request.options, fresh };
       cancel = this.#queries.query({ ...request, options }, (result) => {
-        // Offline, an error would replace the stored data that a hook shows. Relay skips a response with only extensions.
+        // An error would replace the stored data that a hook shows. Relay skips a response with only extensions.
         const keepsStore = isRendered && isUnreachable(result);
         this.#complete(request, keepsStore ? { data: null, extensions: result.extensions } : result, sink);
       });

@@ -91,12 +91,20 @@ export class StoreWriter {
       const source = relay.Observable.from(responseOf(result));
       this.#environment.executeWithSource({ operation, source }).subscribe({});
     }
-    if (!this.guesses.needCover) this.#covering.clear();
-    const covers = this.#payloadsOf(queries.filter((query) => this.#covering.has(query) && isOnDevice(query)));
-    this.guesses.cover(covers.map(({ operation, result }) => ({ operation, response: result.data, updater: null })));
+    this.#coverGuesses(queries.filter(isOnDevice));
     const store = this.#environment.getStore();
     const collects = ++this.#writes % writesPerCollection === 0;
     if (collects && 'scheduleGC' in store && typeof store.scheduleGC === 'function') store.scheduleGC();
+  }
+
+  #coverGuesses(queries: readonly Query[]): void {
+    if (!this.guesses.needCover) this.#covering.clear();
+    const first = queries.findIndex((query) => this.#covering.has(query));
+    if (first < 0) return;
+    // A later query, such as a refetch, may have replaced a connection of a changed query.
+    const isDue = (query: Query) => this.#covering.has(query) || query.request.text.includes('pageInfo');
+    const covers = this.#payloadsOf(queries.slice(first).filter(isDue));
+    this.guesses.cover(covers.map(({ operation, result }) => ({ operation, response: result.data, updater: null })));
   }
 
   #payloadsOf(queries: readonly Query[]) {

@@ -18,7 +18,7 @@ export interface Link {
   readonly isBackward: boolean;
 }
 
-/** Undefined unless the second request differs from the first only by a bound that the data contain, and by its size. */
+/** Undefined unless the requests differ only by a bound that the data contain, and by their sizes. */
 export function linkBetween(first: Request, data: Data, second: Request): Link | undefined {
   if (first.text !== second.text) return undefined;
   const { variables } = first;

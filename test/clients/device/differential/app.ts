@@ -103,7 +103,8 @@ class Boundary extends Component<{ readonly name: string; readonly children?: Re
 export function container(): Element {
   Object.assign(globalThis, { HTMLIFrameElement: class {} });
   const ownerDocument = { addEventListener() {} };
-  return { nodeType: 1, tagName: 'MAIN', ownerDocument, addEventListener() {} } as unknown as Element;
+  const element: object = { nodeType: 1, tagName: 'MAIN', ownerDocument, addEventListener() {} };
+  return element as Element;
 }
 
 export function startApp({ views, provide, mutate, isStrict = true }: Library) {

@@ -156,7 +156,7 @@ export function start({ client, url, token, options }: Setup) {
     },
     mutate: (mutation) =>
       new Promise((resolve, reject) => {
-        commitMutation(environment, {
+        commitMutation<{ response: object; variables: object; rawResponse: object }>(environment, {
           ...configOf(environment, mutation),
           cacheConfig: { metadata: mutation.context },
           onCompleted: (data, errors) => (errors ? reject(errors) : resolve(data)),

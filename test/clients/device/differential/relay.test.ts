@@ -1,8 +1,8 @@
-import { afterAll, beforeAll } from 'vitest';
+import { afterAll, beforeAll, describe } from 'vitest';
 import type { Artefacts } from '../../relay-artefacts.ts';
 import { describeDifferences } from './differential.ts';
 import { compileOperations } from './relay-operations.ts';
-import { pagingStory, returningStory } from './story.ts';
+import { pagingStory, returningStory, storyOf } from './story.ts';
 
 let artefacts: Artefacts;
 beforeAll(async () => {
@@ -14,25 +14,32 @@ const lowest = { 'react-relay': 'react-relay-16', 'relay-runtime': 'relay-runtim
 
 const apps = [{ isStrict: true }, { isStrict: false }, { isStrict: false, alias: lowest }];
 
-for (const { isStrict, alias } of apps) {
-  describeDifferences(`the ${alias ? 'lowest' : 'newest'} Relay, StrictMode ${isStrict}`, {
-    app: 'relay-app.ts',
-    alias,
-    seeds: 1,
-    stories: isStrict
-      ? { 'W62: keeps earlier pages live': pagingStory('backward', 'store-or-network') }
-      : {
-          'W64, W65: shows each write once in a paged connection': pagingStory('forward', 'store-or-network'),
-          'W66: comes back to what the store has': returningStory('store-or-network'),
-        },
-    options: () => ({ compiled: artefacts.all, isStrict }),
-    shapesByView: { list: 'list', loud: 'list', one: 'one', preloaded: 'list', forward: 'pages', backward: 'pages' },
-    // Under StrictMode, plain Relay repeats a lazy `network-only` query without end.
-    policies: [
-      'store-or-network',
-      'store-or-network',
-      'store-and-network',
-      isStrict ? 'store-and-network' : 'network-only',
-    ],
-  });
-}
+describe('W64: optimistic updates, updaters and policies', () => {
+  for (const { isStrict, alias } of apps) {
+    describeDifferences(`the ${alias ? 'lowest' : 'newest'} Relay, StrictMode ${isStrict}`, {
+      app: 'relay-app.ts',
+      alias,
+      seeds: 1,
+      stories: isStrict
+        ? {
+            'W62: keeps earlier pages live': pagingStory('backward', 'store-or-network'),
+            'keeps a refetched list short during a mutation': storyOf(
+              'mount forward store-or-network, more forward, refetch forward, own vote 5',
+            ),
+          }
+        : {
+            'W65: shows each write once in a paged connection': pagingStory('forward', 'store-or-network'),
+            'W66: comes back to what the store has': returningStory('store-or-network'),
+          },
+      options: () => ({ compiled: artefacts.all, isStrict }),
+      shapesByView: { list: 'list', loud: 'list', one: 'one', preloaded: 'list', forward: 'pages', backward: 'pages' },
+      // Under StrictMode, plain Relay repeats a lazy `network-only` query without end.
+      policies: [
+        'store-or-network',
+        'store-or-network',
+        'store-and-network',
+        isStrict ? 'store-and-network' : 'network-only',
+      ],
+    });
+  }
+});

@@ -1,3 +1,4 @@
+import { describe } from 'vitest';
 import { describeDifferences } from './differential.ts';
 import { pagingStory, returningStory } from './story.ts';
 import type { UrqlOptions } from './urql-app.ts';
@@ -13,22 +14,24 @@ const apps: readonly (UrqlOptions & { readonly alias?: typeof lowest })[] = [
   { cache: 'normalized', suspense: true, alias: lowest },
 ];
 
-for (const { cache, suspense, alias } of apps) {
-  describeDifferences(`the ${alias ? 'lowest' : 'newest'} urql, ${cache} cache, suspense ${suspense}`, {
-    app: 'urql-app.ts',
-    alias,
-    seeds: 1,
-    stories: {
-      'W68: leaves no gap between pages': pagingStory(cache === 'normalized' ? 'merged' : 'stacked', 'cache-first'),
-      'W67: comes back to a query, which is then live': returningStory('cache-first'),
-    },
-    options: () => ({ cache, suspense }),
-    shapesByView: {
-      list: 'list',
-      loud: 'list',
-      one: 'one',
-      ...(cache === 'normalized' ? { merged: 'pages' } : { growing: 'pages', stacked: 'pages' }),
-    },
-    policies: ['cache-first', 'cache-first', 'cache-and-network', 'network-only'],
-  });
-}
+describe('W67: caches, pages and policies', () => {
+  for (const { cache, suspense, alias } of apps) {
+    describeDifferences(`the ${alias ? 'lowest' : 'newest'} urql, ${cache} cache, suspense ${suspense}`, {
+      app: 'urql-app.ts',
+      alias,
+      seeds: 1,
+      stories: {
+        'W68: leaves no gap between pages': pagingStory(cache === 'normalized' ? 'merged' : 'stacked', 'cache-first'),
+        'comes back to a query, which is then live': returningStory('cache-first'),
+      },
+      options: () => ({ cache, suspense }),
+      shapesByView: {
+        list: 'list',
+        loud: 'list',
+        one: 'one',
+        ...(cache === 'normalized' ? { merged: 'pages' } : { growing: 'pages', stacked: 'pages' }),
+      },
+      policies: ['cache-first', 'cache-first', 'cache-and-network', 'network-only'],
+    });
+  }
+});
