@@ -8,7 +8,7 @@ import { LiveQueries } from '../libraries/live-queries.ts';
 import { keyOf, type Request } from '../libraries/page.ts';
 import { isHole, isUnreachable } from '../libraries/results.ts';
 import { afterVerdicts } from '../libraries/verdicts.ts';
-import { withCachedValues } from './cached-values.ts';
+import { lacksObject, withCachedValues } from './cached-values.ts';
 import { ApolloLink, Observable } from './library.ts';
 import { AppLinks, kindOf, type Operation } from './links.ts';
 import { type EchoTest, isOnDevice, LiveCache } from './live-cache.ts';
@@ -130,6 +130,8 @@ export class Adapter {
     const isLazy = isLenient && waiting.some((observable) => this.mounted.lazy.has(observable));
     const takesErrors = waiting.length > 0 && waiting.every(({ options }) => options.errorPolicy === 'all');
     return this.queries.query({ ...request, options: { fresh: !isLenient || undefined } }, (answer) => {
+      // In the place of a page, the cache may have the whole list.
+      if (hints.isPage && lacksObject(operation, answer)) return finish(observer, { ...answer, data: undefined });
       const cached =
         own && isLazy && isUnreachable(answer) && this.#apollo.cache.readQuery<Result['data']>(own.request);
       const result = cached ? { data: cached, extensions: { source: 'device' } as const } : answer;

@@ -6,11 +6,11 @@ import { UnsupportedVersionError } from '../libraries/versions.ts';
 import { Adapter } from './adapter.ts';
 import { installHooks } from './hooks.ts';
 import { ApolloClient, ApolloLink, InMemoryCache } from './library.ts';
-import { tidelineLink } from './links.ts';
+import { tidelineLink, withoutTransport } from './links.ts';
 
 export { tidelineLink };
 
-/** Those of `new ApolloClient`, all optional. `link` runs before the device client, and so must not end in an `HttpLink`. */
+/** Those of `new ApolloClient`, all optional. The device client takes the place of an `HttpLink` in `link`. */
 export type ApolloOptions = Partial<ConstructorParameters<typeof Apollo.ApolloClient>[0]>;
 
 const connected = new WeakSet<object>();
@@ -35,7 +35,10 @@ export function createApolloClient(
   client: OperationClient,
   { cache = new InMemoryCache(), link: own, ...options }: ApolloOptions = {},
 ): InstanceType<typeof Apollo.ApolloClient> {
-  const link = own ? ApolloLink.from([own, tidelineLink(client)]) : tidelineLink(client);
+  const links = own ? withoutTransport(own) : [];
+  if (own && links[0] !== own)
+    console.warn('createApolloClient: the device client replaces the last link of `link`, so remove that link');
+  const link = ApolloLink.from([...links, tidelineLink(client)]);
   // With deduplication, the second of two equal subscriptions would miss the first event.
   return connectApollo(client, new ApolloClient({ queryDeduplication: false, ...options, cache, link }));
 }

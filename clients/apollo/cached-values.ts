@@ -5,6 +5,7 @@ import { memoized } from '../../common/memoized.ts';
 import type { Result } from '../client/types.ts';
 import { isContainer, valueAt } from '../libraries/data.ts';
 import { type ErrorPath, withKnownValues } from '../libraries/holes.ts';
+import { isHole } from '../libraries/results.ts';
 import type { Selection } from './requests.ts';
 
 /** By response key, a query for each field of a document. */
@@ -23,6 +24,20 @@ const fieldQueriesOf = memoized((document: DocumentNode) => {
   });
   return queriesByKey;
 });
+
+/** Whether the device lacks an object outside all rows, such as the list of a page. */
+export function lacksObject({ query }: Selection, result: Result): boolean {
+  const holes = (result.errors ?? []).filter((error) => isHole(error, result));
+  const keys = holes.flatMap(({ path = [] }) => (path.every((step) => typeof step === 'string') ? path.slice(-1) : []));
+  let lacks = false;
+  if (keys.length === 0) return false;
+  visit(query, {
+    Field({ alias, name, selectionSet }) {
+      lacks ||= selectionSet !== undefined && keys.includes((alias ?? name).value);
+    },
+  });
+  return lacks;
+}
 
 export function withCachedValues(cache: ApolloCache, { query, variables }: Selection, result: Result): Result {
   /** Reads from the nearest object with an identity. A place in a list may hold another item by now. */

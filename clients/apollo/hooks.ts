@@ -52,7 +52,7 @@ function hookWatchQuery(apollo: ApolloClient, adapter: Adapter): void {
   const watchQuery = apollo.watchQuery.bind(apollo);
   function hooked(options: ApolloClient.WatchQueryOptions) {
     const policy = options.initialFetchPolicy ?? apollo.defaultOptions.watchQuery?.fetchPolicy ?? 'cache-first';
-    // W61. `useLazyQuery` gives a promise, like `query`. In Apollo 3 it looks like a skipped query, so it stays as it is.
+    // W61. `useLazyQuery` gives a promise, like `query`. In Apollo 3 it looks like a skipped query, and so stays.
     const isLazy = options.fetchPolicy === 'standby' && 'initialFetchPolicy' in options && !('skip' in options);
     const asksClient = isLazy && policy === 'cache-first' && !adapter.isVersion3;
     const observable = watchQuery(options);
@@ -77,7 +77,7 @@ function hookFetchMore(apollo: ApolloClient, { queries, mounted }: Adapter, obse
     // V25. The list that the page continues has gone with its user.
     const updateQuery: typeof merge = (previous, page) =>
       userChanges === queries.userChanges ? merge?.(previous, page) : previous;
-    const hinted = withHints(context, { isLenient: true, errorPolicy: options.errorPolicy });
+    const hinted = withHints(context, { isLenient: true, isPage: true, errorPolicy: options.errorPolicy });
     mounted.update();
     const fetched = fetchMore({ ...options, context: hinted, updateQuery: merge && updateQuery });
     const variables = { ...(options.query ? {} : observable.variables), ...options.variables };

@@ -1,4 +1,7 @@
-/** Apollo's classes. Bundlers take library-bundled.ts instead, by `browser` in package.json, and drop the rest of Apollo. */
+/**
+ * Apollo's classes. Bundlers take library-bundled.ts instead, by `browser` in package.json, and drop the rest of
+ * Apollo.
+ */
 import * as exported from '@apollo/client';
 
 // In Node, Apollo 3 is a CommonJS package without named exports.

@@ -47,6 +47,16 @@ export function tidelineLink(client: OperationClient): Apollo.ApolloLink {
   });
 }
 
+/** The links of a chain before the link that ends it, which takes no `forward`. Without such an end, the chain. */
+export function withoutTransport(link: Apollo.ApolloLink): Apollo.ApolloLink[] {
+  const { left, right } = link;
+  if (!left || !right) return link.request.length === 1 ? [] : [link];
+  const rest = withoutTransport(right);
+  if (rest[0] === right) return [link];
+  // If both sides end, they are the branches of a `split`.
+  return withoutTransport(left)[0] === left ? [left, ...rest] : rest;
+}
+
 /** Apollo's integrations keep streams in the context, which serve only one operation. */
 export function reusable(context: Apollo.DefaultContext = {}): Apollo.DefaultContext {
   const copy = { ...context };

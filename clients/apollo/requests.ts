@@ -26,6 +26,7 @@ export interface Hints {
   readonly probe?: (request: Request) => void;
   /** The device may answer without asking the server. */
   readonly isLenient?: boolean;
+  readonly isPage?: boolean;
   readonly errorPolicy?: string | undefined;
 }
 

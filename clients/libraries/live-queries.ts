@@ -164,7 +164,10 @@ export class LiveQueries<Sent extends Request> {
     });
   }
 
-  /** The server's results of queued mutations may overtake each other, and an earlier guess would then hide a later row. */
+  /**
+   * The server's results of queued mutations may overtake each other, and an earlier guess would then hide a later
+   * row.
+   */
   #inOrder({ source = this.#client }: Request): Source {
     const execute: Source['execute'] = (document, variables, options) => {
       let earlier: Promise<unknown> | undefined;

@@ -1,7 +1,7 @@
 /**
  * The pages that continue one list of a query.
- * W62. Each page begins where the page before it now ends. If a page kept its first cursor, a new row in an earlier page
- *      would push another row into the gap between the two.
+ * W62. Each page begins where the page before it now ends. If a page kept its first cursor, a new row in an earlier
+ *      page would push another row into the gap between the two.
  * W63. The rows that the list has shown stay. If new rows push them out of the last page, the list adds pages, and
  *      shows those up to the last known row. A list that has reached its end keeps reaching it.
  */
@@ -10,7 +10,7 @@ import type { Result } from '../client/types.ts';
 import type { Continuation } from './continuation.ts';
 import { idOf, jsonOf } from './data.ts';
 import { keyOf, type Page, type Request } from './page.ts';
-import { isUnreachable } from './results.ts';
+import { isNotSynced } from './results.ts';
 
 export interface ShownPage<Sent extends Request> {
   readonly request: Sent;
@@ -81,7 +81,7 @@ export class PagedList<Sent extends Request> {
 
   /** What to show behind the head, once no page is pending. Drops the added pages that have no row to show. */
   advance(): readonly ShownPage<Sent>[] {
-    if (!this.#head.result?.data) return [];
+    if (!this.#head.result?.data || this.#lacksList(this.#head.result)) return [];
     const former = this.#shown.at(-1);
     const kept = this.#keptOffline();
     if (kept) {
@@ -104,7 +104,7 @@ export class PagedList<Sent extends Request> {
 
   /** If nobody can answer a page that has moved, the rows from there on stay as they were, in one page. */
   #keptOffline(): ShownPage<Sent>[] | undefined {
-    const place = this.pages.findIndex(({ answer }) => answer && isUnreachable(answer));
+    const place = this.pages.findIndex(({ answer }) => this.#lacksList(answer));
     const failed = this.pages[place];
     const former = this.#shown.at(-1);
     if (failed === undefined || former === undefined) return undefined;
@@ -123,6 +123,11 @@ export class PagedList<Sent extends Request> {
     const data = this.#continuation.withRows(former.result.data, rows);
     // Like a result of the server, these rows lack the writes that follow.
     return [...answered, { request: failed.request, result: { data, extensions: { source: 'server', stale: true } } }];
+  }
+
+  /** Offline, a result has no data, or a null in the place of the list. */
+  #lacksList(result: Result | undefined): boolean {
+    return result?.errors?.some(isNotSynced) === true && this.#continuation.rowsIn(result.data).length === 0;
   }
 
   #requestAfter(page: Page<Sent>, template: Sent): Sent | undefined {

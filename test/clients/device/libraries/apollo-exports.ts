@@ -1,3 +1,3 @@
 /** Is bundled once for each version of Apollo. */
-export { ApolloLink, Observable } from '@apollo/client';
+export { ApolloLink, HttpLink, Observable } from '@apollo/client';
 export { connectApollo, createApolloClient } from '../../../../clients/apollo/apollo.ts';

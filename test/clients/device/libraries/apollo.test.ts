@@ -264,6 +264,35 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     },
   );
 
+  it('replaces the transports at the end of the option link', async () => {
+    const seen: unknown[] = [];
+    const { mount, goOffline, warnings } = await open(everything, ({ ApolloLink, HttpLink }) => {
+      const own = new ApolloLink((operation, forward) => {
+        seen.push(operation.operationName);
+        return forward(operation);
+      });
+      return ApolloLink.from([own, ApolloLink.split(() => true, new HttpLink(), new HttpLink())]);
+    });
+    await goOffline();
+
+    expect((await mount()).frames).toEqual(['10 9']);
+    expect([seen, warnings]).toEqual([['Top'], [expect.stringContaining('replaces')]]);
+  });
+
+  it('fails a page whose list the device lacks, although it has other fields', async () => {
+    const sync = [{ collection: 'chats' }, { collection: 'messages', where: { rank: { gt: 8 } } }];
+    const { mount, goOffline, world } = await open({ sync });
+    const query = parse(`query ($above: Int = 8) { chat(id: "ours") { id }
+      messages(where: { rank: { gt: $above } }, orderBy: { rank: DESC }) { nodes { id rank votes } } }`);
+    const { frames, observable } = await mount({ query });
+    await goOffline();
+
+    expect(await observable.fetchMore({ variables: { above: 0 } }).catch(codeIn)).toBe('NOT_SYNCED');
+    await world.settled();
+
+    expect(frames).toEqual(['10 9']);
+  });
+
   it('polls without a flicker, and leaves a no-cache query out of the cache', async () => {
     let polls = 0;
     const app = await open(

@@ -73,11 +73,11 @@ const ranksIn = (data: unknown) =>
 /** A list with pages of three rows. */
 function openList(kind: Kind, length: number) {
   const ranks = new Set(range(length, 1));
-  /** While it is cut, only the first page gets an answer. */
-  const line = { isCut: false };
+  /** If set, all pages but the first get this answer. */
+  const line: { answer?: Result } = {};
   const watches = new Set<() => void>();
   const answer = (variables: Variables): Result => {
-    if (line.isCut && Object.keys(variables).length > 0) return unreachable;
+    if (line.answer && Object.keys(variables).length > 0) return line.answer;
     const rest = kind.from(descending(ranks), variables).map((n) => ({ id: `r${n}`, n }));
     return { data: kind.data(rest.slice(0, 3), rest.length > 3), extensions: { source: 'device' } };
   };
@@ -136,18 +136,18 @@ describe.each(Object.entries(kinds))('pages by %s', (_, kind) => {
     expect(watches.size).toBe(2);
   });
 
-  it('W63: keep their rows while nobody can answer a page that has moved', () => {
+  it.each([undefined, { list: null }])('W63: keep their rows while a page that has moved gets only %j', (data) => {
     const { line, ranks, shown, more } = openList(kind, 19);
     more();
     more();
     shown();
 
-    line.isCut = true;
+    line.answer = { ...unreachable, data };
     ranks.add(20);
     expect(shown()).toEqual(range(20, 11));
     for (const rank of [20, 19]) ranks.delete(rank);
     expect(shown()).toEqual(range(18, 11));
-    line.isCut = false;
+    line.answer = undefined;
 
     expect(shown()).toEqual(range(18, 10));
   });
