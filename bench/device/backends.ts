@@ -5,10 +5,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual, promisify } from 'node:util';
 import { SignJWT } from 'jose';
 import { freePort } from '../../test/servers/free-port.ts';
+import type { Row } from '../app/data.ts';
 import type { Tideline } from '../app/tideline.ts';
 import type { Programs, Servers } from '../crowd/zero/servers.ts';
 
-type Rows = Readonly<Record<string, () => readonly Readonly<Record<string, string>>[]>>;
+type Rows = Readonly<Record<string, () => readonly Row[]>>;
 
 export interface Backend {
   readonly port: number;
