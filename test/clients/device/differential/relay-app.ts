@@ -156,7 +156,7 @@ export function start({ client, url, token, options }: Setup) {
     },
     mutate: (mutation) =>
       new Promise((resolve, reject) => {
-        commitMutation<{ response: object; variables: object; rawResponse: object }>(environment, {
+        commitMutation<Record<'response' | 'variables' | 'rawResponse', Record<string, unknown>>>(environment, {
           ...configOf(environment, mutation),
           cacheConfig: { metadata: mutation.context },
           onCompleted: (data, errors) => (errors ? reject(errors) : resolve(data)),
