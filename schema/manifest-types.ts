@@ -28,9 +28,9 @@ import {
   serverOnlyType,
 } from '../resolvers/manifest.ts';
 import { scalars } from '../resolvers/scalars.ts';
-import { isPendingField } from './collections/pending.ts';
 import { hasSharedResolvers, isCustomField, sharingOf } from './extension.ts';
 import { defaultOf } from './graphql-versions.ts';
+import { isPendingField } from './pending-fields.ts';
 
 type Field = GraphQLField<unknown, unknown>;
 

@@ -11,12 +11,12 @@ import { type Builder, checkRegistered, createBuilder } from './builder/builder.
 import { addInterface, builtInView, collectionsView, runExtension } from './builder/views.ts';
 import { addClientMutationIds } from './client-mutation-ids.ts';
 import { addCollection } from './collections/collection.ts';
-import { addPendingFields } from './collections/pending.ts';
 import { SharedTypes } from './collections/shared-types.ts';
 import { addDeviceOperations } from './device-operations.ts';
 import { prepareCustomFields } from './extension.ts';
 import { addFederation } from './federation.ts';
 import { paceLists } from './paced-lists.ts';
+import { addPendingFields } from './pending-fields.ts';
 import { withoutPrivateCollections } from './private-collections.ts';
 import { profileFields } from './profiled-fields.ts';
 import { addSync } from './sync.ts';

@@ -4,11 +4,15 @@
  * that trims the text takes no space from under the cursor.
  */
 import { asError } from '../../common/as-error.ts';
-import type { Client } from '../client/types.ts';
+import type { Connection } from '../connection/connection.ts';
 import { RequestError } from '../connection/request-error.ts';
 import { WritableStore } from '../connection/store.ts';
 
-export type DraftClient = Pick<Client, 'basedOn' | 'connection' | 'onClear'>;
+export interface DraftClient {
+  readonly connection: Connection;
+  basedOn(): string;
+  onClear(listener: () => void): void;
+}
 
 /** The options, or the context, of a draft's mutation. `status.refused` lists a refusal, as the field may be gone. */
 export type SaveOptions = { readonly basedOn: string; readonly waitFor: 'device' };

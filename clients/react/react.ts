@@ -1,10 +1,10 @@
 /** The entry `tideline/react`: hooks for the state of synchronization, for drafts, conflicts, presence and files. */
 import { useEffect, useMemo, useRef, useSyncExternalStore } from 'react';
-import type { Client } from '../client/types.ts';
+import type { WithAdded } from '../../common/added-members.ts';
 import type { Connection } from '../connection/connection.ts';
 import { jsonFieldsOf } from '../connection/json.ts';
 import type { RequestError } from '../connection/request-error.ts';
-import type { Conflict, SyncStatus } from '../connection/status.ts';
+import type { Conflict, ConflictsById, SyncStatus } from '../connection/status.ts';
 import { type Store, WritableStore } from '../connection/store.ts';
 import { joinRoom, type Room, type RoomAddress } from '../presence/room.ts';
 import { type Member, noMembers } from '../presence/seat.ts';
@@ -41,8 +41,10 @@ export function useSyncStatus<Row>({ status }: { readonly status: Store<SyncStat
   return useSyncExternalStore(status.subscribe, status.get, () => (status.get().unsent ? noClientStatus : noStatus));
 }
 
+type ConflictSource = WithAdded<{ readonly conflicts: Store<ConflictsById> }, 'conflicts'>;
+
 /** The conflicts of one row. Those of other rows cause no render. */
-export function useConflicts({ conflicts }: Pick<Client, 'conflicts'>, id: string | undefined): readonly Conflict[] {
+export function useConflicts({ conflicts }: ConflictSource, id: string | undefined): readonly Conflict[] {
   const get = useMemo(() => {
     let [seen, shown] = [noConflicts, noConflicts];
     return () => {

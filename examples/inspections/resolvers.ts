@@ -1,6 +1,6 @@
 /** The server and the page both import this file, so it must have no secrets. */
 import type { Resolvers } from 'tideline';
-import type { Collections } from './collections.ts';
+import type { Collections } from './data.ts';
 
 export const resolvers = {
   Message: { isMine: (message, _, { principal }) => message.author === principal.subject },

@@ -3,7 +3,7 @@ import { relayStylePagination } from '@apollo/client/utilities';
 import { initGraphQLTada } from 'gql.tada';
 import { createApolloClient } from 'tideline/apollo';
 import { createClient, indexedDbStorage } from 'tideline/client';
-import type { Collections } from '../collections.ts';
+import type { Collections } from '../data.ts';
 import type { introspection } from './introspection.d.ts';
 import { fieldWork, offline } from './offline.ts';
 import { token } from './session.ts';

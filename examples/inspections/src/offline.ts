@@ -1,6 +1,6 @@
 /** All that the app says about offline work. A phone keeps what the app's queries read. */
 import type { ClientOptions } from 'tideline/client';
-import type { Collections } from '../collections.ts';
+import type { Collections } from '../data.ts';
 import { resolvers } from '../resolvers.ts';
 
 export const offline = {

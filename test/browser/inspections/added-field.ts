@@ -1,6 +1,7 @@
 /** The example's definitions, in which a check also has a `remark`. */
 import { collection, defineCollections, type SiteOptions, signedIn, string } from 'tideline';
-import { collections, extend, ofMyJob } from '../../../examples/inspections/collections.ts';
+import { extend } from '../../../examples/inspections/collections.ts';
+import { collections, ofMyJob } from '../../../examples/inspections/data.ts';
 
 const crew = signedIn(ofMyJob);
 const checks = collection(

@@ -1,6 +1,7 @@
 /** The example's next definitions: `notes` is renamed, `contact` is split, and a check needs a `kind`. */
 import { collection, defineCollections, enumeration, type SiteOptions, signedIn, string } from 'tideline';
-import { collections, extend, ofMyCompany, ofMyJob } from '../../../examples/inspections/collections.ts';
+import { extend } from '../../../examples/inspections/collections.ts';
+import { collections, ofMyCompany, ofMyJob } from '../../../examples/inspections/data.ts';
 
 const { notes: _, ...kept } = collections.jobs.fields;
 
