@@ -3,7 +3,7 @@ FROM node:24-bookworm-slim
 WORKDIR /app
 COPY package.json package-lock.json tideline-*.tgz ./
 RUN npm ci --omit=dev && install --directory --owner=node --group=node /data
-COPY collections.ts ./
+COPY collections.ts resolvers.ts ./
 USER node
 ENV HOST=0.0.0.0 DATA_DIR=/data
 VOLUME /data

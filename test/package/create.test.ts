@@ -112,6 +112,7 @@ describe('A new app', () => {
     const tab = await openTab();
     await items(tab).toEqual(['Buy milk♥ 1', 'Make tea♥ 0']);
     await status(tab).toBe('Offline, 2 waiting');
+    expect(await tab.locator('li.pending').count()).toBe(2);
 
     const { url } = await startApp({ DATA_DIR: 'data-built' }, 'preview', pagePort);
     await status(tab).toBe('Online');
@@ -134,8 +135,9 @@ describe('A new app', () => {
     await alert(nobody).toMatch(/may not create|token/);
     expect(await nobody.getByLabel('New note').inputValue()).toBe('Make tea');
     await expect.poll(() => bob.getByRole('checkbox').isChecked(), within).toBe(false);
-    await bob.getByRole('button', { name: 'Dismiss' }).click();
-    await bob.getByRole('alert').waitFor({ state: 'detached' });
+    expect(await bob.getByRole('button', { name: 'Dismiss' }).count()).toBe(0);
+    await ann.getByLabel('Details of Buy milk').fill('Oat');
+    await items(nobody).toEqual(['Buy milk by annOat♥ 1']);
     await ann.getByRole('checkbox').click();
     await expect.poll(() => nobody.getByRole('checkbox').isChecked(), within).toBe(true);
 

@@ -1,7 +1,9 @@
 import { useMutation, useQuery } from '@apollo/client/react';
 import type { FormEvent } from 'react';
+import { useDraft } from 'tideline/react';
 import { Account } from './Account.tsx';
-import { addNote, allNotes, finishNote, likeNote, type Note } from './notes.ts';
+import { client } from './client.ts';
+import { addNote, allNotes, describeNote, finishNote, likeNote, type Note } from './notes.ts';
 import { Status } from './Status.tsx';
 
 export function App() {
@@ -37,17 +39,38 @@ export function App() {
   );
 }
 
-function Item({ note: { _id: id, text, isDone, likes, author } }: { readonly note: Note }) {
+function Item({ note }: { readonly note: Note }) {
+  const { _id: id, _pending, text, isMine, isDone, likes, author } = note;
   const [finish, finishing] = useMutation(finishNote);
   const [like, liking] = useMutation(likeNote);
-  const problem = finishing.error ?? liking.error;
+  const [describe] = useMutation(describeNote);
+  // Saves after a pause in the typing, and when the user leaves.
+  const draft = useDraft(client, {
+    collection: 'notes',
+    id,
+    field: 'details',
+    value: note.details ?? '',
+    save: (details, context) => describe({ variables: { id, details }, context }),
+  });
+  const problem = finishing.error ?? liking.error ?? draft.error;
   return (
-    <li>
+    <li className={_pending ? 'pending' : undefined}>
       <label>
         <input type="checkbox" checked={isDone} onChange={() => finish({ variables: { id, isDone: !isDone } })} />
         {text}
         {author !== null && <span className="hint"> by {author}</span>}
       </label>
+      {isMine ? (
+        <input
+          aria-label={`Details of ${text}`}
+          placeholder="Details"
+          value={draft.value}
+          onChange={(event) => draft.set(event.target.value)}
+          onBlur={draft.finish}
+        />
+      ) : (
+        <span className="hint">{note.details}</span>
+      )}
       {problem && <span role="alert">{problem.message}</span>}
       <button type="button" aria-label={`Like ${text}`} onClick={() => like({ variables: { id } })}>
         ♥ {likes}

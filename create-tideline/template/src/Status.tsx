@@ -1,7 +1,7 @@
 import { useSyncStatus } from 'tideline/react';
 import { client } from './client.ts';
 
-/** The server judges a write when it arrives. A refused write leaves the list, and stays here until it is dismissed. */
+/** The server may refuse a write that was made offline. It leaves the list, and stays here until it is dismissed. */
 export function Status({ problem }: { readonly problem: Error | undefined }) {
   const { isConnected, waiting, error = problem, refused } = useSyncStatus(client);
   return (
@@ -11,7 +11,7 @@ export function Status({ problem }: { readonly problem: Error | undefined }) {
         {waiting > 0 && `, ${waiting} waiting`}
       </p>
       {error && <p role="alert">{error.message}</p>}
-      {refused.map(({ id, variables: { text }, error, dismiss }) => (
+      {refused.map(({ id, variables: { details, text = details }, error, dismiss }) => (
         <p key={id} role="alert">
           {text ? `“${text}”` : 'Your change'} was not saved: {error.message}{' '}
           <button type="button" onClick={dismiss}>

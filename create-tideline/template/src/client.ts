@@ -1,11 +1,15 @@
-/** Queries and mutations run on the browser's copy of these collections: at once, live, and also offline. */
+/** The browser keeps what your queries read. Queries and mutations run on that copy: at once, live, and also offline. */
 import { createClient, indexedDbStorage } from 'tideline/client';
 import type collections from '../collections.ts';
+import { resolvers } from '../resolvers.ts';
 import { accessToken } from './session.ts';
 
 export const client = createClient<typeof collections>({
   url: '/graphql',
   accessToken,
   storage: indexedDbStorage('notes'),
-  sync: [{ collection: 'notes' }],
+  autoSync: true,
+  resolvers,
+  // A mutation shows at once. Online, it resolves with the server's result or refusal.
+  waitFor: 'server',
 });

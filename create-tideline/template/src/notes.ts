@@ -3,7 +3,11 @@ import { gql, type TypedDocumentNode } from '@apollo/client';
 
 export interface Note {
   readonly _id: string;
+  /** Whether the server has yet to confirm a change of this note. */
+  readonly _pending: boolean;
   readonly text: string;
+  readonly details: string | null;
+  readonly isMine: boolean;
   readonly isDone: boolean;
   readonly likes: number;
   readonly author: string | null;
@@ -18,7 +22,7 @@ export const allNotes: TypedDocumentNode<Notes, Record<string, never>> = gql`
   query Notes {
     viewer { subject }
     notes(orderBy: [{ createdAt: ASC }]) {
-      nodes { _id text isDone likes author }
+      nodes { _id _pending text details isMine isDone likes author }
     }
   }
 `;
@@ -32,6 +36,12 @@ export const addNote: TypedDocumentNode<unknown, Pick<Note, 'text'>> = gql`
 export const likeNote: TypedDocumentNode<unknown, { readonly id: string }> = gql`
   mutation Like($id: ID!) {
     updateNote(id: $id, increment: { likes: 1 }) { note { _id } }
+  }
+`;
+
+export const describeNote: TypedDocumentNode<unknown, { readonly id: string; readonly details: string }> = gql`
+  mutation Describe($id: ID!, $details: String!) {
+    updateNote(id: $id, set: { details: $details }) { note { _id } }
   }
 `;
 
