@@ -15,12 +15,14 @@ import { HandBack } from './hand-back.ts';
 import { Inclusions } from './inclusions.ts';
 import { LostList } from './lost/lost-list.ts';
 import type { OpenReader } from './open-reader.ts';
+import * as diagnostics from './queries/diagnostics.ts';
 import type { Session } from './session.ts';
 import { SessionFiles } from './session-files.ts';
 import { startSyncTimers } from './sync-timers.ts';
 
 export { adoptReleased } from '../tanstack-db/released-writes.ts';
-export * as diagnostics from './queries/diagnostics.ts';
+// Metro does not take `export * as`.
+export { diagnostics };
 
 export interface PartsOptions {
   readonly storage: DeviceStorage;

@@ -59,7 +59,9 @@ async function open(library: Library, texts = ['b'], search = '') {
   const faults: string[] = [];
   page.on('pageerror', (error) => faults.push(String(error.stack)));
   page.on('console', (message) => {
-    if (/error|warning/.test(message.type()) && !/net::|WebSocket/.test(message.text())) faults.push(message.text());
+    // The app has queries outside its scopes on purpose.
+    const isExpected = /net::|WebSocket|would fail offline/.test(message.text());
+    if (/error|warning/.test(message.type()) && !isExpected) faults.push(message.text());
   });
   await page.addInitScript((token) => localStorage.setItem('token', token), member.token);
   await page.goto(`${served.get(library)?.url}/?server=http://127.0.0.1:${proxy.port}/graphql${search}`);
