@@ -3,6 +3,7 @@ import type { Exchange, Operation, OperationResult } from '@urql/core';
 import * as core from '@urql/core';
 import { filter, makeSubject, merge, pipe, tap } from 'wonka';
 import type { OperationClient, Result } from '../client/types.ts';
+import { headerCheck } from '../libraries/headers.ts';
 import { asSuccess } from '../libraries/holes.ts';
 import { UnsupportedVersionError } from '../libraries/versions.ts';
 import { onCacheHit } from './caches.ts';
@@ -16,6 +17,7 @@ import { Queries } from './queries.ts';
 export function tidelineExchange(client: OperationClient): Exchange {
   // Version 5 has removed this export.
   if ('dedupExchange' in core) throw new UnsupportedVersionError('@urql/core');
+  const checkHeaders = headerCheck(client.connection);
 
   return ({ client: urql, forward }) => {
     const results = makeSubject<OperationResult>();
@@ -56,6 +58,8 @@ export function tidelineExchange(client: OperationClient): Exchange {
     }
 
     function run(operation: Operation): void {
+      const { fetchOptions } = operation.context;
+      checkHeaders((typeof fetchOptions === 'function' ? fetchOptions() : fetchOptions)?.headers);
       if (operation.kind === 'query') queries.run(operation);
       else if (operation.kind === 'mutation') void mutate(operation);
       else if (operation.kind === 'subscription') subscribe(operation);

@@ -14,7 +14,9 @@ import type { Evidence } from '../coverage.ts';
 import { type Ground, hasId, LocalReader } from '../reader.ts';
 import { needsServer } from '../results.ts';
 import { ConfirmedRow, type Row } from '../row.ts';
+import { SortedView } from '../views.ts';
 import { edges, shortageOf, type WindowRead } from '../window.ts';
+import { listContinuedBy } from './keyset.ts';
 import { type Need, Needs, needOfIds } from './needs.ts';
 import { type NeededWindow, Speller, type TypedConditions } from './speller.ts';
 
@@ -73,21 +75,48 @@ export class SurveyReader extends LocalReader {
     const cut = this.cutOf(request);
     const isCount = (cut.first ?? cut.last) === 0;
     if (this.#isDeclared(collection, filter) || isCount) return super.page(request);
+    const continued = this.#continued(request, cut);
+    if (continued) return continued;
     const reads = [...this.windowReads(request, cut)].filter(({ hasAllMatches }) => hasAllMatches);
     const answering = reads.findLast((read) => shortageOf(read) === 0);
     if (answering?.edge.window.need) this.#needs.add(answering.edge.window.need);
     if (answering) return super.page(request);
     const isNeeded = this.#need(collection, filter, windowFor(order, cut, reads));
     if (!isNeeded || this.ground.coverage.covers(collection, filter, this)) return super.page(request);
-    const no = () => done(false);
-    const documents = reads[0]?.page.documents ?? [];
-    return done({ documents, order, hasNextPage: no, hasPreviousPage: no, totalCount: () => done(0) });
+    return done(standInPage(reads[0]?.page.documents ?? [], order));
   }
 
   override matching(collection: string, filter: Filter | undefined): Generator<readonly Row[], void, undefined> {
     checkQuery(this, { collection, filter });
     if (!this.#isDeclared(collection, filter)) this.#need(collection, filter);
     return super.matching(collection, filter);
+  }
+
+  /**
+   * A page with a bound needs the window of its list, so it stays covered when the bound moves.
+   * @returns undefined unless the device has that list up to the bound
+   */
+  #continued(request: PageRequest, cut: PageCut): Steps<Page> | undefined {
+    const { collection, order } = request;
+    const { first = 0, last, after, before } = cut;
+    const list = (last ?? after ?? before) === undefined ? listContinuedBy(request) : undefined;
+    if (list === undefined) return undefined;
+    const reads = [...this.windowReads(request, cut)].sort((a, b) => b.edge.size - a.edge.size);
+    const read = reads.find(({ edge }) => !edge.isOpposite && edge.window.isWithin(list.filter));
+    if (read === undefined) {
+      const window = windowFor(order, cut, []);
+      const hasAll = window && this.ground.coverage.covers(collection, list.filter, this.#lasting);
+      return hasAll && this.#need(collection, list.filter, window) ? super.page(request) : undefined;
+    }
+    const { edge } = read;
+    const { need } = edge.window;
+    const wanted = first + spareFor(first);
+    const { documents } = this.view(collection, SortedView, request.filter, order).page({ ...cut, first: wanted });
+    const present = documents.filter((document) => edge.follows(document)).length;
+    const size = edge.size + wanted - present;
+    if (need === undefined || present === 0 || size > syncLimits.windowRows) return undefined;
+    this.#needs.add({ ...need, size: roundedSize(size) });
+    return done(standInPage(read.page.documents, order));
   }
 
   #isDeclared(collection: string, filter: Filter | undefined): boolean {
@@ -105,6 +134,11 @@ export class SurveyReader extends LocalReader {
     const definition = this.ground.api.definitions.get(collection) ?? this.miss(needsServer(collection));
     return new Speller(definition, this.#conditions, this.context.principal.subject);
   }
+}
+
+function standInPage(documents: Page['documents'], order: readonly OrderField[]): Page {
+  const no = () => done(false);
+  return { documents, order, hasNextPage: no, hasPreviousPage: no, totalCount: () => done(0) };
 }
 
 /** @param reads of the windows that are too short @returns undefined if the page needs all matches */

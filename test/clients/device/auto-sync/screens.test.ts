@@ -170,6 +170,22 @@ it('keeps each page that the user has scrolled to', async () => {
   expect(await stored()).not.toContain('<0.100>');
 });
 
+it('V64: keeps pages that go on by a filter in one window, so that they may move offline', async () => {
+  const { openTab, restartOffline, expectOnDevice, stored } = await openChats(1, 300);
+  const below = (bound?: number) =>
+    page(
+      `first: 10, orderBy: { number: DESC }, where: { chatId: { eq: "c0" } ${bound ? `number: { lt: ${bound} }` : ''} }`,
+    );
+  const tab = openTab();
+  for (const bound of [undefined, 290, 280, 270, 50]) await tab.client.preload(below(bound));
+  await tab.client.synced();
+
+  expect((await stored()).match(/isDerived/g)).toHaveLength(2);
+  expect(await stored()).not.toContain('<0.150>');
+  const { client } = restartOffline(tab);
+  for (const bound of [291, 281, 271, 269, 50]) await expectOnDevice(client, below(bound));
+});
+
 it('V67: keeps 120 screens within the limit of scopes, on one socket', async () => {
   const { device, openTab, restartOffline, expectOnDevice, stored } = await openChats(120, 3);
   const tab = openTab();
