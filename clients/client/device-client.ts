@@ -15,7 +15,7 @@ import { AppResolvers, type ResolverOptions } from './app-resolvers.ts';
 import type { ChunkLoader } from './chunk-loader.ts';
 import { ClientFiles } from './client-files.ts';
 import { conflictsIn } from './conflicts.ts';
-import { adoptFormerWrites } from './former-writes.ts';
+import { formerWritesAdopter } from './former-writes.ts';
 import { LaterParts } from './later-parts.ts';
 import { likelyUser } from './likely-user.ts';
 import { noLostRows } from './lost/lost-store.ts';
@@ -61,6 +61,7 @@ export class DeviceClient {
     (read) => this.#read((opened) => userFilesOf(opened).then(read)),
   );
   readonly #chunk: ChunkLoader;
+  readonly #adopt: (collections: readonly string[]) => void;
   readonly #absence: Absence;
   readonly #storage: DeviceStorage;
   readonly #checked: CheckedOptions;
@@ -96,6 +97,8 @@ export class DeviceClient {
     if (!connection.lastAddress?.startsWith('http'))
       throw badInput('url: give the GraphQL endpoint, such as http://127.0.0.1:4000/graphql');
     this.connection = connection;
+    this.#adopt = formerWritesAdopter(connection, chunk);
+    this.#adopt((options.sync ?? []).map((scope) => String(Object(scope).collection)));
     this.#opening = statusOf(connection).part();
     this.#opening.set({ loading: { loaded: 0 } });
     const unsent: ClientStatus['unsent'] = [];
@@ -112,8 +115,6 @@ export class DeviceClient {
     connection.onUser((user) => this.#switchTo(user));
     // W6. Writes of other sources wait for the stored operations.
     void this.#present().catch(ignore).finally(Outbox.of(connection).hold());
-    const collections = (options.sync ?? []).map((scope) => String(Object(scope).collection));
-    void adoptFormerWrites(connection, collections, chunk).finally(Outbox.of(connection).hold());
   }
 
   readonly execute = async (document: unknown, variables?: unknown, options?: OperationOptions): Promise<Result> => {
@@ -353,6 +354,8 @@ export class DeviceClient {
   }
 
   #showStored(): void {
+    const manifest = this.#session?.autoSync && this.#session.store.copy.manifest?.manifest;
+    if (manifest) this.#adopt(manifest.collections.map(({ name }) => name));
     this.conflicts.set(conflictsIn(this.#closing ? undefined : this.#session?.shown));
     const lastSyncedAt = this.#session?.store.copy.syncedAt;
     const parts = this.#later?.present;

@@ -8,8 +8,20 @@ import { Database, databaseNames } from '../storage/database.ts';
 import { layout } from '../tanstack-db/stored-copy.ts';
 import type { ChunkLoader } from './chunk-loader.ts';
 
-/** @param collections those that the client syncs. The writes do not name their site, so others may be for another. */
-export async function adoptFormerWrites(
+/**
+ * The writes do not name their site. So a client takes only those to the collections of its `sync`, or with `autoSync`
+ * to those of its manifest. Later writes wait meanwhile.
+ */
+export function formerWritesAdopter(connection: Connection, chunk: ChunkLoader): (names: readonly string[]) => void {
+  const seen = new Set<string>();
+  return (names) => {
+    const added = names.filter((name) => !seen.has(name));
+    for (const name of added) seen.add(name);
+    if (added.length > 0) void adoptFormerWrites(connection, added, chunk).finally(Outbox.of(connection).hold());
+  };
+}
+
+async function adoptFormerWrites(
   connection: Connection,
   collections: readonly string[],
   chunk: ChunkLoader,

@@ -162,9 +162,13 @@ function mostUrgent(all: readonly RequestError[], former: RequestError | undefin
   return both.message === former?.message ? former : both;
 }
 
+/** The `loading` of a part that counts no rows. It leaves the total of other parts as it is. */
+export const uncounted = { loaded: 0 } as const;
+
 /** The total is known if that of each load is. */
-function together(loads: readonly NonNullable<SyncStatus['loading']>[]): SyncStatus['loading'] {
-  if (loads.length === 0) return undefined;
+function together(all: readonly NonNullable<SyncStatus['loading']>[]): SyncStatus['loading'] {
+  const loads = all.filter((load) => load !== uncounted);
+  if (loads.length === 0) return all[0];
   const loaded = loads.reduce((sum, load) => sum + load.loaded, 0);
   const total = loads.reduce((sum, load) => sum + (load.total ?? Number.NaN), 0);
   return Number.isNaN(total) ? { loaded } : { loaded, total };

@@ -1,7 +1,9 @@
 /** Derives the scopes of the kept queries, in rounds. It comes with the second chunk (V98). */
+
 import type { IdRead } from '../../../device/reads.ts';
 import { atOnce, type Steps } from '../../../replica/environment/turns.ts';
 import { RequestError } from '../../connection/request-error.ts';
+import { uncounted } from '../../connection/status.ts';
 import { storageErrorOf } from '../../storage/storage.ts';
 import { inSlices } from '../../sync/slices.ts';
 import type { ClientRequest } from '../requests.ts';
@@ -65,7 +67,7 @@ export class Derivation implements DerivedScopes {
     const release = this.#autoSync.use(request);
     const status = this.#session.status.part();
     try {
-      if (this.verdictOn(request) === 'loading') status.set({ loading: { loaded: 0 } });
+      if (this.verdictOn(request) === 'loading') status.set({ loading: uncounted });
       await this.#settled(keyOfQuery(request), () => this.verdictOn(request) !== 'loading');
       const verdict = this.verdictOn(request);
       if (verdict instanceof RequestError) throw verdict;
