@@ -162,12 +162,15 @@ export class OperationQueue implements WriteSource {
     void this.store.update([write.key], (writes) => byKey(writes.map((one) => ({ ...one, lastErrors: errors }))));
   }
 
+  keepAnswer(key: string, answer: unknown): void {
+    if (!this.answers.has(key)) return;
+    this.answers.set(key, answer);
+    this.#answered();
+  }
+
   /** Later operations wait for this token, whichever replica gets them. */
   arrived(write: OutboxWrite, token: string | undefined, answer?: unknown): void {
-    if (answer !== undefined && this.answers.has(write.key)) {
-      this.answers.set(write.key, answer);
-      this.#answered();
-    }
+    if (answer !== undefined) this.keepAnswer(write.key, answer);
     if (write.state === 'accepted' || this.#arrived.has(write.key) || !this.store.writes.has(write.key)) return;
     this.#arrived.add(write.key);
     this.lastAnswer = this.outbox.accepted(write, token);

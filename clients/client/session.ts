@@ -3,7 +3,7 @@
 import { syncLimits } from '../../common/limits/devices.ts';
 import type { RowUpdate } from '../../device/engine-types.ts';
 import type { Connection } from '../connection/connection.ts';
-import { type GraphQLAnswerError, RequestError } from '../connection/request-error.ts';
+import { RequestError } from '../connection/request-error.ts';
 import { type Status, type SyncStatus, statusOf } from '../connection/status.ts';
 import { guarded } from '../connection/store.ts';
 import type { User } from '../connection/users.ts';
@@ -14,13 +14,14 @@ import type { SyncReader } from '../sync/sync-reader.ts';
 import type { AppResolvers } from './app-resolvers.ts';
 import { AutoSync } from './auto-sync/auto-sync.ts';
 import type { Budget } from './auto-sync/options.ts';
-import { type CatchUpMessage, CatchUps } from './catch-ups.ts';
+import { CatchUps } from './catch-ups.ts';
 import { DeviceStore } from './device-store.ts';
 import type { OpenReader } from './open-reader.ts';
 import { OperationQueue } from './operation-queue.ts';
 import { type KeyedScope, nameOf, type ScopeName, WantedScopes, type WindowSizes, withoutFiles } from './scopes.ts';
 import { ShownState } from './shown-state.ts';
 import { TabLead } from './tab-lead.ts';
+import type { TabMessage } from './tab-messages.ts';
 import { storageOf } from './user-storage.ts';
 
 export interface SessionOptions {
@@ -39,15 +40,6 @@ export interface SessionOptions {
   /** Gets the confirmed rows that changed or left, once they are shown; or none, if only `filesScopes` has changed. */
   rowsChanged?(changes: readonly RowUpdate[]): void;
 }
-
-type TabMessage =
-  | { readonly kind: 'stored'; readonly keys: readonly string[] }
-  | { readonly kind: 'scopes'; readonly declared: readonly ScopeName[]; readonly changed?: ScopeName | undefined }
-  | { readonly kind: 'grow'; readonly sizes: WindowSizes }
-  | { readonly kind: 'refused'; readonly name: ScopeName; readonly errors: readonly GraphQLAnswerError[] }
-  | CatchUpMessage
-  | { readonly kind: 'loading'; readonly loading: SyncStatus['loading'] }
-  | { readonly kind: 'cleared' };
 
 export class Session {
   readonly connection: Connection;
@@ -135,8 +127,11 @@ export class Session {
     });
     this.autoSync = options.budget && new AutoSync(signal, storage, device, options.budget);
     store.subscribe((changes) => {
-      for (const write of changes.values())
+      for (const write of changes.values()) {
         this.#needsToken ||= write?.errors?.[0]?.extensions?.code === 'PRECONDITION_FAILED';
+        if (write?.state === 'refused' && this.#tabs.isLeader)
+          this.#tabs.tell({ kind: 'verdict', key: write.key, errors: write.errors });
+      }
       this.#check();
     });
     storage.onEnd((end) => (end === 'deleted' ? options.cleared() : void this.store.inTurn(() => this.#restore())));
@@ -371,6 +366,8 @@ export class Session {
     switch (message.kind) {
       case 'stored':
         return this.store.refresh(message.keys);
+      case 'verdict':
+        return this.queue.keepAnswer(message.key, { data: null, errors: message.errors });
       case 'scopes':
         for (const name of message.declared) this.#scopes.declared.add(name);
         this.#scopes.refused.delete(message.changed ?? '');

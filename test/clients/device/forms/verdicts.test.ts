@@ -114,7 +114,7 @@ it.each([
   expect(result.extensions.pending).toBeUndefined();
 });
 
-it('V94: reports no success in a tab that slept while another dismissed the refusal', async () => {
+it('V94: gives the refusal to a tab that slept while another dismissed it', async () => {
   const { world, line, tab, client, openTab } = await openField(waiting);
   const leader = openTab().client;
   await leader.synced();
@@ -126,7 +126,7 @@ it('V94: reports no success in a tab that slept while another dismissed the refu
   await leader.status.get().refused[0]?.dismiss();
   tab.resume();
 
-  expect(codeOf(await result)).toBe('OUTCOME_UNKNOWN');
+  expect(codeOf(await result)).toBe('FORBIDDEN');
 });
 
 it('refuses another value of waitFor', async () => {
