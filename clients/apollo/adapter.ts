@@ -2,6 +2,7 @@
 import type * as Apollo from '@apollo/client';
 import { libraryLimits } from '../../common/limits/libraries.ts';
 import type { OperationClient, Result } from '../client/types.ts';
+import { guarded } from '../connection/store.ts';
 import { continuationOf } from '../libraries/continuation.ts';
 import { asSuccess } from '../libraries/holes.ts';
 import { LiveQueries } from '../libraries/live-queries.ts';
@@ -13,6 +14,7 @@ import { ApolloLink, Observable } from './library.ts';
 import { AppLinks, kindOf, type Operation } from './links.ts';
 import { type EchoTest, isOnDevice, LiveCache } from './live-cache.ts';
 import { currentOf, MountedQueries } from './mounted-queries.ts';
+import { OpenLists } from './open-lists.ts';
 import { type ApolloQuery, type ApolloRequest, type Hints, queryKey, type Selection } from './requests.ts';
 
 interface Observer {
@@ -49,6 +51,7 @@ export class Adapter {
   readonly queries: LiveQueries<ApolloRequest>;
   readonly cache: LiveCache;
   readonly mounted: MountedQueries;
+  readonly lists: OpenLists;
   readonly isVersion3: boolean;
   readonly #client: OperationClient;
   readonly #apollo: Apollo.ApolloClient;
@@ -71,6 +74,7 @@ export class Adapter {
     });
     this.cache = new LiveCache(apollo, this.queries, (query) => this.#isWritable(query));
     this.mounted = new MountedQueries(apollo, this.queries, (one) => this.#isHydrated(one), client.connection.lifetime);
+    this.lists = new OpenLists(this.queries, this.cache);
     const emptied = async () => {
       this.cache.expire();
       await this.queries.lookAtUser();
@@ -153,6 +157,7 @@ export class Adapter {
       const hasAllWrites = this.#client.status.get().waiting === 0 || result.extensions.source === 'server';
       if (!hasAllWrites) this.cache.holdEdits();
       const isEcho: EchoTest = (query) => guess.hasChanged(query) && (isOnDevice(query) || hasAllWrites);
+      this.lists.noteNews(result.data);
       this.cache.echoForThisTask(isEcho, () => finish(observer, asSuccess(this.#usable(operation, result))));
       this.cache.guesses.delete(guess);
       void this.#awaitVerdict(result);
@@ -163,6 +168,7 @@ export class Adapter {
     const take = (result: Result) => {
       // In Apollo 3, an error would end the subscription, whose events follow once the server can be reached.
       const isFatal = this.isVersion3 && !('linkError' in result.extensions);
+      this.lists.noteNews(result.data);
       if (!isFatal || !isUnreachable(result)) this.cache.echoForThisTask(isOnDevice, () => pass(observer, result));
     };
     return this.queries.subscribe(request, take, () => observer.complete());
@@ -207,8 +213,10 @@ export class Adapter {
   #show(changed: ReadonlySet<ApolloQuery>): void {
     for (const { request, shown } of changed) if (shown[0]) this.#noteAnswer(request, shown[0].result);
     this.cache.repair();
-    for (const query of changed)
+    for (const query of changed) {
+      guarded(() => this.lists.noteShown(query));
       for (const observable of this.mounted.observablesOf(query)) this.#push(observable, query);
+    }
   }
 
   /** The cache carries no errors, and nothing for `no-cache`. Those results take the link. */

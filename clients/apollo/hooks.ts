@@ -17,12 +17,20 @@ export function installHooks(apollo: ApolloClient, adapter: Adapter): void {
 function hookReads({ cache }: ApolloClient, adapter: Adapter): void {
   const read = cache.read.bind(cache);
   Object.assign(cache, {
-    read: (options: Cache.ReadOptions) => (adapter.cache.isHidden ? null : read(options)),
+    read(options: Cache.ReadOptions) {
+      const data = adapter.cache.isHidden ? null : read(options);
+      adapter.lists.noteRead(data);
+      return data;
+    },
     diff(options: Cache.DiffOptions) {
       const query = options.id ? undefined : adapter.mounted.queryOf(options);
       // An observable may have other variables now.
       if (!options.id && query === undefined) adapter.mounted.schedule();
-      return adapter.cache.diff(options, query);
+      const diff = adapter.cache.diff(options, query);
+      if (query) adapter.lists.noteChange(query);
+      // Apollo's own reads for its observables are optimistic. That for `updateQuery` is not.
+      if (!options.optimistic) adapter.lists.noteRead(diff.result);
+      return diff;
     },
   });
 }

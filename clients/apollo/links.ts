@@ -10,7 +10,7 @@ import type { OperationClient, Result, WatchOptions } from '../client/types.ts';
 import { temporaryErrors } from '../connection/request-error.ts';
 import { optionsIn } from '../libraries/context.ts';
 import { headerCheck } from '../libraries/headers.ts';
-import type { Request, Source, Variables } from '../libraries/page.ts';
+import type { Request, Source } from '../libraries/page.ts';
 import { ApolloLink, Observable } from './library.ts';
 
 export type Operation = Apollo.ApolloLink.Operation;
@@ -91,23 +91,29 @@ export class AppLinks {
   requestOf(operation: Operation): Request {
     const { query, variables } = operation;
     const source: Source = {
-      execute: (_, variables, options) =>
+      execute: (document, variables, options) =>
         new Promise((resolve) => {
           const onEnd = () => resolve(failureOf(new Error('the links have ended without a result')));
-          this.#send(operation, variables, resolve, {
+          this.#send(operation, { document, variables }, resolve, {
             options: { ...options, onEnd },
             isWatch: false,
             hasArrived: false,
           });
         }),
-      watch: (_, variables, listener, options) =>
-        this.#send(operation, variables, listener, { options, isWatch: true, hasArrived: false }),
+      watch: (document, variables, listener, options) =>
+        this.#send(operation, { document, variables }, listener, { options, isWatch: true, hasArrived: false }),
     };
     return { document: query, text: textOf(query), variables, options: {}, source };
   }
 
-  #send(operation: Operation, variables: Variables, listener: (result: Result) => void, call: Call): () => void {
-    const { query, extensions } = operation;
+  #send(
+    operation: Operation,
+    { document, variables }: Pick<Request, 'document' | 'variables'>,
+    listener: (result: Result) => void,
+    call: Call,
+  ): () => void {
+    const { extensions } = operation;
+    const query = typeof document === 'string' ? operation.query : document;
     const context = { ...reusable(operation.getContext()), tidelineCall: call };
     const request = { query, variables: { ...variables }, extensions, context };
     // The outer observable catches what a link throws.

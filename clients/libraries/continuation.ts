@@ -2,8 +2,9 @@
  * W62. How an app gets from one page of a list to the next. No library says so, but the app's request does: a variable
  * that has changed is an offset, a page number, or a value of the page before, such as a cursor or the last row's key.
  */
-import { isContainer, jsonOf, type Part, type Path, partsOf, valueAt, withValueAt } from './data.ts';
+import { jsonOf, type Part, type Path, partsOf, valueAt, withValueAt } from './data.ts';
 import type { Request, Variables } from './page.ts';
+import { isRows, sizeName } from './sizes.ts';
 
 /** A page as a continuation reads it. */
 interface Loaded {
@@ -18,7 +19,6 @@ interface Rule {
 }
 
 const isScalar = (value: unknown) => typeof value === 'string' || typeof value === 'number';
-const isRows = (value: unknown): value is readonly unknown[] => Array.isArray(value) && isContainer(value[0]);
 
 /** An app may send a number as text, or a time as a number. */
 function converted(value: unknown, like: unknown): unknown {
@@ -114,7 +114,6 @@ function namesOf([variable, ...inner]: Path, text: string): string[] {
   return [...outer, ...inner].filter((name) => typeof name === 'string');
 }
 
-const sizeName = /^(first|last|limit|take|count|size|page_?size|per_?page)$/i;
 const cursorName = /cursor$/i;
 
 /** The values from which a next page can begin: those of the last row, of the first row, and beside the rows. */

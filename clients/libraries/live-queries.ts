@@ -10,6 +10,7 @@ import { guarded } from '../connection/store.ts';
 import { LiveQuery } from './live-query.ts';
 import { keyOf, Page, type Request, type Source } from './page.ts';
 import { isLocal } from './results.ts';
+import type { Size } from './sizes.ts';
 
 interface LibraryCache<Sent extends Request> {
   show(changed: ReadonlySet<LiveQuery<Sent>>): void;
@@ -82,7 +83,7 @@ export class LiveQueries<Sent extends Request> {
       if (--query.users > 0) return;
       query.stop();
       this.#queriesByKey.delete(key);
-      if (query.pages.length > 1) this.#unusedByKey.set(key, query);
+      if (query.isExtended) this.#unusedByKey.set(key, query);
       for (const old of [...this.#unusedByKey.keys()].slice(0, -libraryLimits.rememberedLists))
         this.#unusedByKey.delete(old);
       this.#schedule();
@@ -96,6 +97,12 @@ export class LiveQueries<Sent extends Request> {
       end(isLoaded);
       this.#schedule();
     };
+  }
+
+  /** W63. From now on, no new row pushes another out of this list of the query's first page. */
+  keepRows(query: LiveQuery<Sent>, size: Size): void {
+    query.keepRows(size);
+    this.#schedule();
   }
 
   /** Answers a query once, from its watch if it has one. @returns a function that cancels */

@@ -1,13 +1,18 @@
 /** A query that is in use, with the pages that the app has loaded for it. */
+import { parse } from 'graphql';
 import type { Result } from '../client/types.ts';
 import { continuationOf } from './continuation.ts';
+import { GrowingList } from './growing-list.ts';
 import { keyOf, type Page, type Request } from './page.ts';
 import { loadedOf, PagedList, type ShownPage, shownOf } from './paged-list.ts';
 import { isLocal } from './results.ts';
+import { resized, type Size } from './sizes.ts';
 
 export class LiveQuery<Sent extends Request> {
   /** What the cache is to show, page by page. Empty before the first result. Each change makes a new array. */
   shown: readonly ShownPage<Sent>[] = [];
+  /** The first page before the last change. The app may still render it, and take its cursor from there. */
+  formerFirst: ShownPage<Sent> | undefined;
   users = 0;
   readonly #first: Page<Sent>;
   readonly #newPage: (request: Sent) => Page<Sent>;
@@ -16,8 +21,8 @@ export class LiveQuery<Sent extends Request> {
   readonly #loading = new Set<Page<Sent>>();
   /** The results from which `shown` was made. */
   #results: readonly (Result | undefined)[] = [];
-  /** The app may still render this first page, and take its cursor from there. */
-  #formerFirst: ShownPage<Sent> | undefined;
+  /** The lists of the first page that keep their rows. */
+  #growing: GrowingList[] = [];
 
   constructor(request: Sent, newPage: (request: Sent) => Page<Sent>) {
     this.#first = newPage(request);
@@ -31,6 +36,11 @@ export class LiveQuery<Sent extends Request> {
   get pages(): readonly Page<Sent>[] {
     const later = this.#later.flatMap((part) => (part instanceof PagedList ? part.pages : part));
     return [this.#first, ...later, ...this.#loading];
+  }
+
+  /** Whether the query shows more than its request names. */
+  get isExtended(): boolean {
+    return this.pages.length > 1 || this.#first.resized !== undefined;
   }
 
   /** How many pages the library is loading. It merges those itself, so the query is not written meanwhile. */
@@ -54,13 +64,15 @@ export class LiveQuery<Sent extends Request> {
     this.#loading.clear();
     this.shown = [];
     this.#results = [];
-    this.#formerFirst = undefined;
+    this.formerFirst = undefined;
   }
 
   /** Begins again with only the first page. */
   reset(): void {
     this.stop();
     this.#later = [];
+    this.#growing = [];
+    this.#first.resized = undefined;
     this.#first.start();
   }
 
@@ -86,18 +98,44 @@ export class LiveQuery<Sent extends Request> {
     };
   }
 
+  keepsRows({ key }: Size): boolean {
+    return this.#growing.some(({ size }) => size.key === key);
+  }
+
+  /** The app may add a row only after the result in which that row has pushed another out. */
+  keepRows(size: Size): void {
+    this.#growing.push(new GrowingList(size, (this.formerFirst ?? this.shown[0])?.result.data));
+    this.#results = [];
+  }
+
   follow(): void {
-    if (this.#hasNews()) for (const list of this.#lists()) list.follow();
+    if (!this.#hasNews()) return;
+    this.#grow();
+    for (const list of this.#lists()) list.follow();
   }
 
   /** Takes the results of the pages once all have one. @returns whether `shown` has changed */
   advance(): boolean {
     if (!this.#hasNews() || this.pages.some(({ isPending }) => isPending)) return false;
-    this.#formerFirst = this.shown[0];
+    this.formerFirst = this.shown[0];
     const parts = [this.#first, ...this.#later];
     this.shown = parts.flatMap((part) => (part instanceof PagedList ? part.advance() : shownOf(part)));
     this.#results = this.pages.map(({ result }) => result);
     return true;
+  }
+
+  /** From the second page on, the paged list keeps the rows. */
+  #grow(): void {
+    const first = this.#first;
+    if (first.isPending) return;
+    const growing = this.#growing.filter(({ isSearching }) => isSearching || this.#later.length === 0);
+    if (growing.filter((list) => list.take(first.result?.data)).length === 0) return;
+    const { document, variables } = first.request;
+    const own = { document: typeof document === 'string' ? parse(document) : document, variables };
+    const grown = this.#growing.filter(({ size, count }) => count !== size.count);
+    const larger = grown.reduce((sized, { size, count }) => resized(sized, size, count), own);
+    first.resized = larger === own ? undefined : larger;
+    first.start();
   }
 
   #hasNews(): boolean {
@@ -110,10 +148,11 @@ export class LiveQuery<Sent extends Request> {
 
   #newList(request: Sent): PagedList<Sent> | undefined {
     for (const head of this.pages) {
-      const former = head === this.#first ? this.#formerFirst : undefined;
-      const continuation =
-        continuationOf(loadedOf(head), request) ?? (former && continuationOf(loadedOf(former), request));
-      if (continuation) return new PagedList(head, continuation, this.#newPage);
+      const rendered = head === this.#first ? [this.shown[0], this.formerFirst] : [];
+      for (const page of [head, ...rendered]) {
+        const continuation = page && continuationOf(loadedOf(page), request);
+        if (continuation) return new PagedList(head, continuation, this.#newPage);
+      }
     }
     return undefined;
   }

@@ -41,6 +41,8 @@ export class Page<Sent extends Request> {
   isPending = false;
   /** Whether the first answer of the latest watch is no older than the server's. */
   isFresh = false;
+  /** What to watch in the place of the request's own document and variables. */
+  resized: Pick<Request, 'document' | 'variables'> | undefined;
   readonly #client: Source;
   readonly #changed: () => void;
   /** Stop the watches, the oldest first. */
@@ -62,7 +64,8 @@ export class Page<Sent extends Request> {
 
   /** Watches anew. The watch before keeps the page live until the new watch answers. */
   refresh(isFresh: boolean): void {
-    const { document, variables, options, source = this.#client } = this.request;
+    const { document, variables } = this.resized ?? this.request;
+    const { options, source = this.#client } = this.request;
     const take = (result: Result) => {
       const isLatest = this.#stops.at(-1) === stop;
       const isSame = this.answer === undefined && this.result && jsonOf(result) === jsonOf(this.result);

@@ -8,9 +8,9 @@
 import { libraryLimits } from '../../common/limits/libraries.ts';
 import type { Result } from '../client/types.ts';
 import type { Continuation } from './continuation.ts';
-import { idOf, jsonOf } from './data.ts';
 import { keyOf, type Page, type Request } from './page.ts';
 import { isNotSynced } from './results.ts';
+import { identityOf } from './sizes.ts';
 
 export interface ShownPage<Sent extends Request> {
   readonly request: Sent;
@@ -24,8 +24,6 @@ export const loadedOf = ({ request, result }: Page<Request> | ShownPage<Request>
   variables: request.variables,
   data: result?.data,
 });
-
-const identityOf = (row: unknown): unknown => idOf(row) ?? jsonOf(row);
 
 export class PagedList<Sent extends Request> {
   /** Without the head. */

@@ -4,6 +4,8 @@ export const libraryLimits = {
   rememberedLists: 20,
   /** A paged list adds at most so many pages to keep the rows that it has shown. Each page is a watch. */
   addedPages: 50,
+  /** A first page grows by at most so many rows to keep those that it has shown. */
+  addedRows: 1_000,
   /** A row that has left a list's last page counts as removed after so many further pages without a known row. */
   searchedPages: 10,
   /** Of so many queries, an adapter remembers where their data came from. */

@@ -16,6 +16,7 @@ for (const [version, name] of Object.entries(packages)) {
       byAlias: 'pages',
       byKey: 'pages',
     },
+    hasGrowingPages: true,
     seeds: 1,
     stories: {
       'W62: pages by a field policy': pagingStory('byPolicy', 'cache-first'),

@@ -48,7 +48,8 @@ function* faultsOnTheWay(view: string, plain: Scene, ours: Scene): Iterable<stri
   if (isAccepted && showing.some((isShown, at) => !isShown && showing[at - 1])) yield 'takes the write back';
 }
 
-function* faultsAtRest(view: string, shape: Shape | undefined, plain: Scene, ours: Scene): Iterable<string> {
+function* faultsAtRest(view: string, repertoire: Repertoire, plain: Scene, ours: Scene): Iterable<string> {
+  const shape = repertoire.shapesByView[view];
   const theirs = lastOf(plain, view);
   const { rows, error } = lastOf(ours, view);
   const isGap = !ours.isOnline && error === 'OFFLINE' && rows?.some(({ loud }) => loud === null);
@@ -59,7 +60,7 @@ function* faultsAtRest(view: string, shape: Shape | undefined, plain: Scene, our
     return;
   }
   const remaining = theirs.rows?.filter(({ rank }) => ours.known.has(rank)) ?? [];
-  const displaced = shape === 'pages' ? (ours.displacedByView.get(view) ?? 0) : 0;
+  const displaced = shape === 'pages' && !repertoire.hasGrowingPages ? (ours.displacedByView.get(view) ?? 0) : 0;
   if (rows.length + displaced < remaining.length) yield 'has fewer rows';
   for (const { rank, votes, loud } of remaining) {
     const row = rows.find((row) => row.rank === rank);
@@ -72,15 +73,12 @@ function* faultsAtRest(view: string, shape: Shape | undefined, plain: Scene, our
     yield 'has an old value of the server';
 }
 
-export function* faultsOf({ shapesByView }: Repertoire, plain: Scene, ours: Scene): Iterable<string> {
+export function* faultsOf(repertoire: Repertoire, plain: Scene, ours: Scene): Iterable<string> {
   const isQueued = plain.refusal === 'OFFLINE' && ours.refusal === undefined;
   if (ours.refusal !== plain.refusal && !isQueued) yield `the mutation ends with ${ours.refusal}, not ${plain.refusal}`;
   if (plain.logged.length === 0) yield* ours.logged;
   for (const view of ours.late.keys()) {
-    const faults = new Set([
-      ...faultsOnTheWay(view, plain, ours),
-      ...faultsAtRest(view, shapesByView[view], plain, ours),
-    ]);
+    const faults = new Set([...faultsOnTheWay(view, plain, ours), ...faultsAtRest(view, repertoire, plain, ours)]);
     const frames = `\n  plain: ${describeFrames(plain, view)}\n  ours:  ${describeFrames(ours, view)}`;
     if (faults.size > 0) yield `${view} ${[...faults].join(', and ')}${frames}`;
   }

@@ -19,6 +19,8 @@ export type Shape = 'list' | 'one' | 'pages';
 export interface Repertoire {
   readonly shapesByView: Readonly<Record<string, Shape>>;
   readonly policies: readonly string[];
+  /** W63. Whether the first pages of the app keep their rows, too. */
+  readonly hasGrowingPages?: boolean;
 }
 
 export const pageRows = 3;

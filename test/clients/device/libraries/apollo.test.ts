@@ -14,6 +14,8 @@ import type * as Exports from './apollo-exports.ts';
 
 const top = parse(`query Top($above: Int = 8) {
   messages(where: { rank: { gt: $above } }, orderBy: { rank: DESC }) { nodes { id rank votes } } }`);
+const firstTwo = parse(`query ($size: Int = 2) {
+  messages(first: $size, orderBy: { rank: DESC }) { nodes { id rank votes } } }`);
 const loud = parse('query Loud { message(id: "m9") { id rank votes loud } }');
 const add = parse(
   'mutation Add($message: MessageCreateInput!) { createMessage(message: $message) { message { id rank votes } } }',
@@ -191,6 +193,74 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
       expect(frames).toEqual(['10 9', '11 10 9', '12 11 10 9']);
     });
 
+    describe.each([
+      ['a literal', parse(`{ messages(first: 2, orderBy: { rank: DESC }) { nodes { id rank votes } } }`)],
+      ['a variable', firstTwo],
+    ])('whose size is %s', (_, query) => {
+      const withNew = (list: unknown, row: unknown) => (textOf(list).includes(textOf(row)) ? list : withRow(list, row));
+
+      it('W63: keeps its size if the app adds no rows to it', async () => {
+        const { mount, addElsewhere, apollo } = await open(options);
+        const { frames } = await mount({ query });
+        apollo.subscribe({ query: newest }).subscribe(() => {});
+
+        await addElsewhere(11);
+
+        expect(frames).toEqual(['10 9', '11 10']);
+      });
+
+      it('W63: keeps its rows if the cache has one list for all sizes', async () => {
+        const { mount, addElsewhere, apollo, site, world } = await open(options);
+        (apollo.cache as InMemoryCache).policies.addTypePolicies({
+          Query: { fields: { messages: { keyArgs: false } } },
+        });
+        const { frames } = await mount({ query });
+
+        await addElsewhere(11);
+        await addElsewhere(12);
+        await writeAt(site, { action: 'remove', rank: 12 });
+        await world.settled();
+        await writeAt(site, { action: 'vote', rank: 9 });
+        await world.settled();
+
+        expect(frames).toEqual(['10 9', '11 10 9', '12 11 10 9', '11 10 9 8', '11 10 9+ 8']);
+      });
+
+      it('W63: keeps its rows if subscribeToMore adds those that it lacks', async () => {
+        const { mount, addElsewhere, world } = await open(options);
+        const { frames, observable } = await mount({ query });
+        observable.subscribeToMore({
+          document: newest,
+          updateQuery: (list, { subscriptionData }) => withNew(list, valueAt(subscriptionData.data, [...nodes, 0])),
+        });
+        await world.settled();
+
+        await addElsewhere(11);
+        expect(frames.splice(0).at(-1)).toBe('11 10 9');
+        await addElsewhere(12);
+
+        expect(frames).toEqual(['12 11 10 9']);
+      });
+
+      it.each([true, false])('W63: keeps its rows if update adds those that it lacks, guessed: %s', async (guesses) => {
+        const { mount, apollo, world } = await open(options);
+        const { frames } = await mount({ query });
+        const guess = { createMessage: { __typename: 'Payload', message: { ...rowOf(11), id: 'guess' } } };
+
+        await apollo.mutate({
+          mutation: add,
+          variables: { message: messageOf({ action: 'add', rank: 11 }) },
+          ...(guesses && { optimisticResponse: guess }),
+          update(cache, { data }) {
+            cache.updateQuery({ query }, (list) => withNew(list, valueAt(data, ['createMessage', 'message'])));
+          },
+        });
+        await world.settled();
+
+        expect(frames.at(-1)).toBe('11 10 9');
+      });
+    });
+
     it('W61: answers a cached query anew, and offline from the cache', async () => {
       const { apollo, addElsewhere, goOffline, mount } = await open(options);
       const ask = async () => textOf((await apollo.query({ query: top })).data);
@@ -322,7 +392,7 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
   });
 
   it('shows a row without the field that needs the server, and takes that field from the cache', async () => {
-    const { apollo, mount, goOffline } = await open();
+    const { apollo, mount, goOffline } = await open({ ...everything, resolvers: {} });
     await apollo.query({ query: parse('{ message(id: "m10") { id loud } }') });
     await goOffline();
 
