@@ -6,6 +6,10 @@ export const serverValueLimits = {
   characters: mebibyte,
   /** The whole answers that a tab has in memory, because it cannot store them or has not yet. */
   answers: 50,
+  /** The unmounted queries whose values a device keeps live. Each is a subscription at the server. */
+  watches: 20,
+  /** Between two refreshes of the values of the other queries. */
+  refreshMilliseconds: 600_000,
   /** A user's memberships of one kind that `viewer.grants` lists. Beyond that, it has only their number. */
   grants: 1_000,
 } as const;

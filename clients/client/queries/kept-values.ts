@@ -17,18 +17,27 @@ import type { Session } from '../session.ts';
 import type { Result } from '../types.ts';
 import type { StoredValues } from './stored-values.ts';
 import { ValueRefresh } from './value-refresh.ts';
+import { ValueWatches } from './value-watches.ts';
 
 /** Between two rounds of storing, as a live query may change many times a second. */
 const restMilliseconds = 250;
 
 const ignore = (): void => {};
 
+interface Reads {
+  /** The watches of this tab. */
+  readonly mounted: ReadonlySet<ClientRequest>;
+  /** Some values of this query stay in memory. */
+  unstorable(request: ClientRequest): void;
+}
+
 export class KeptValues {
   readonly #session: Session;
   readonly #autoSync: AutoSync;
   readonly #stored: StoredValues;
   readonly #refresh: ValueRefresh;
-  readonly #unstorable: (request: ClientRequest) => void;
+  readonly #watches: ValueWatches;
+  readonly #reads: Reads;
   /** By key, oldest first: the answers of which the storage lacks something. */
   readonly #answers = new Map<string, ServerAnswer>();
   /** The keys of the answers that no round has finished with. */
@@ -40,19 +49,18 @@ export class KeptValues {
   #grantsWatch: ServerWatch | undefined;
   #grants: readonly string[] = [];
 
-  /** @param unstorable some values of this query stay in memory */
-  constructor(
-    session: Session,
-    autoSync: AutoSync,
-    stored: StoredValues,
-    unstorable: (request: ClientRequest) => void,
-  ) {
+  constructor(session: Session, autoSync: AutoSync, stored: StoredValues, reads: Reads) {
     const { status } = session.connection;
     this.#session = session;
     this.#autoSync = autoSync;
     this.#stored = stored;
-    this.#unstorable = unstorable;
+    this.#reads = reads;
     this.#refresh = new ValueRefresh(session, autoSync, this);
+    this.#watches = new ValueWatches(session, autoSync, {
+      unmounted: () => this.#unmounted(),
+      take: (request, answer) => this.take(request, answer),
+      failed: (key) => this.#refresh.outdate([key]),
+    });
     autoSync.bytesOf = (key) => stored.all.get(key)?.json.length ?? 0;
     autoSync.onDrop((keys) => this.#drop(keys));
     autoSync.addWork((key) => this.#complete(key));
@@ -60,10 +68,15 @@ export class KeptValues {
     const leave = status.subscribe(() => {
       const { isConnected } = status.get();
       if (isConnected && !wasConnected) this.#refresh.outdateAll();
+      if (isConnected !== wasConnected) this.#watches.wake();
       wasConnected = isConnected;
     });
+    const rounds = setInterval(() => this.#refresh.outdate(stored.all.keys()), serverValueLimits.refreshMilliseconds);
+    // Node may end meanwhile.
+    rounds.unref?.();
     autoSync.signal.addEventListener('abort', () => {
       leave();
+      clearInterval(rounds);
       clearTimeout(this.#timer);
       this.#grantsWatch?.stop();
     });
@@ -86,6 +99,10 @@ export class KeptValues {
     if (request.kind !== 'query' || this.#autoSync.verdictOn(request) !== 'synced') return false;
     const local = await this.#session.shown.query({ ...request, values: this.of(request) });
     return local.kind === 'uncovered' && local.merged?.unfilled.length !== 0;
+  }
+
+  unwatched(): readonly string[] {
+    return this.#watches.unwatched;
   }
 
   /** An answer without `data` says nothing about the values. */
@@ -115,17 +132,23 @@ export class KeptValues {
     this.checkRows();
   }
 
+  dropStored(key: string): void {
+    this.#stored.set(key, []);
+    this.wake();
+  }
+
   /** Some stored values may have lost their rows. */
   checkRows(): void {
     this.#mayLackRows = true;
     this.wake();
   }
 
-  /** The scopes or the lead may have changed. */
+  /** The scopes, the mounted queries or the lead may have changed. */
   wake(): void {
     const { signal, reader } = this.#session;
     if (signal.aborted) return;
     this.#refresh.wake();
+    this.#watches.wake();
     if (this.#stored.all.size > 0 || this.#answers.size > this.#due.size) this.#grantsWatch ??= this.#watchGrants();
     if (this.#due.size === 0 && this.#stored.isSaved && !(this.#mayLackRows && reader)) return;
     this.#timer ??= setTimeout(() => this.save().catch(ignore), Math.max(0, this.#restsUntil - performance.now()));
@@ -163,7 +186,7 @@ export class KeptValues {
     this.#stored.set(key, fits ? storable : []);
     this.#due.delete(key);
     if (fits && storable.length === values?.length) this.#answers.delete(key);
-    else if (verdict === 'synced') this.#unstorable(request);
+    else if (verdict === 'synced') this.#reads.unstorable(request);
     this.wake();
   }
 
@@ -221,6 +244,11 @@ export class KeptValues {
     // The storage also knows the grants from before this tab's start.
     if ((await this.#stored.replaceGrants(grants).catch(ignore)) || isLoss) this.#refresh.outdateAll();
     this.wake();
+  }
+
+  #unmounted(): readonly string[] {
+    const mounted = new Set(Array.from(this.#reads.mounted, (request) => this.#autoSync.keyOf(request)));
+    return [...this.#stored.all.keys()].filter((key) => !mounted.has(key));
   }
 
   #drop(keys: readonly string[]): void {

@@ -33,7 +33,8 @@ export class Queries implements ReadContext {
     this.#chunk = chunk;
     this.#defaults = defaults;
     this.#stored = new StoredValues(partOf(storage, user), device, signal, heard);
-    this.kept = autoSync && new KeptValues(session, autoSync, this.#stored, (one) => this.warnings.unstorable(one));
+    const reads = { mounted: this.#watched, unstorable: (one: ClientRequest) => this.warnings.unstorable(one) };
+    this.kept = autoSync && new KeptValues(session, autoSync, this.#stored, reads);
   }
 
   /** @param opening of the session, which loads the kept queries */
@@ -67,9 +68,11 @@ export class Queries implements ReadContext {
     const request = this.#withDefaults(watch.request);
     const release = this.session.autoSync?.use(watch.request);
     this.#watched.add(request);
+    this.kept?.wake();
     signal.addEventListener('abort', () => {
       this.#watched.delete(request);
       release?.();
+      this.kept?.wake();
     });
     runFreshWatch(this, { ...watch, request }, signal);
   }

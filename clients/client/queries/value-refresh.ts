@@ -6,6 +6,7 @@ import type { AutoSync } from '../auto-sync/auto-sync.ts';
 import { type ClientRequest, identifying } from '../requests.ts';
 import { askServer } from '../server-operations.ts';
 import type { Session } from '../session.ts';
+import type { Result } from '../types.ts';
 
 /** Mounted queries get their values first, and the devices that return after an outage do not all ask at once. */
 const delayMilliseconds = 1_000;
@@ -20,13 +21,24 @@ const restMilliseconds = 10_000;
 
 interface Keeper {
   lacksValues(request: ClientRequest): Promise<boolean>;
+  /** The keys of the queries with stored values that nothing keeps live. */
+  unwatched(): readonly string[];
   take(request: ClientRequest, answer: ServerAnswer): void;
+  /** Nothing would keep the stored values of this query up to date. */
+  dropStored(key: string): void;
+}
+
+/** With an expired token, the device goes on with what it has. */
+function isRefusal({ data, errors }: Result): boolean {
+  if (data !== undefined || errors === undefined) return false;
+  const { isTemporary, code } = new RequestError(errors);
+  return !isTemporary && code !== 'UNAUTHENTICATED';
 }
 
 export class ValueRefresh {
   /** The keys of queries, in the order in which they are due. */
   readonly outdated = new Set<string>();
-  /** The keys of queries that may have new holes. */
+  /** The keys of queries whose rows have changed. */
   readonly #changed = new Set<string>();
   readonly #session: Session;
   readonly #autoSync: AutoSync;
@@ -47,7 +59,11 @@ export class ValueRefresh {
 
   outdateAll(): void {
     const latestFirst = [...this.#autoSync.queries].sort(([, a], [, b]) => b.usedAt - a.usedAt);
-    for (const [key] of latestFirst) this.outdated.add(key);
+    this.outdate(latestFirst.map(([key]) => key));
+  }
+
+  outdate(keys: Iterable<string>): void {
+    for (const key of keys) this.outdated.add(key);
     this.wake();
   }
 
@@ -83,7 +99,7 @@ export class ValueRefresh {
   async #run(): Promise<void> {
     const session = this.#session;
     await this.#pause(delayMilliseconds * (1 + Math.random()));
-    if (this.#isAwaited || performance.now() >= this.#restsUntil) await this.#findNewHoles();
+    if (this.#isAwaited || performance.now() >= this.#restsUntil) await this.#judgeChanged();
     for (const key of this.outdated) {
       const request = this.#autoSync.queries.get(key)?.request;
       if (request)
@@ -93,15 +109,17 @@ export class ValueRefresh {
       const needsValues =
         this.#autoSync.verdictOn(request) === 'synced' && (await session.shown.query(request)).kind === 'uncovered';
       if (needsValues) await this.#refresh(key, request);
+      else this.#keeper.dropStored(key);
       await this.#pause(needsValues ? pauseMilliseconds : 1);
     }
   }
 
-  async #findNewHoles(): Promise<void> {
+  async #judgeChanged(): Promise<void> {
+    const unwatched = new Set(this.#keeper.unwatched());
     for (const key of [...this.#changed]) {
       this.#changed.delete(key);
       const request = this.#autoSync.queries.get(key)?.request;
-      if (request && (await this.#keeper.lacksValues(request))) {
+      if (request && (unwatched.has(key) || (await this.#keeper.lacksValues(request)))) {
         this.outdated.add(key);
         this.#restsUntil = performance.now() + restMilliseconds;
       }
@@ -112,7 +130,9 @@ export class ValueRefresh {
   async #refresh(key: string, request: ClientRequest): Promise<void> {
     const result = await askServer(this.#session, identifying(request).body);
     // If the user has lost rights meanwhile, the query is outdated again.
-    if (result && !this.outdated.has(key)) this.#keeper.take(request, new ServerAnswer(result, request));
+    if (result === undefined || this.outdated.has(key)) return;
+    if (isRefusal(result)) this.#keeper.dropStored(key);
+    else this.#keeper.take(request, new ServerAnswer(result, request));
   }
 
   async #pause(milliseconds: number, mayHurry = true): Promise<void> {

@@ -1,4 +1,5 @@
 /** Chats of members, with fields and queries that only the server answers. */
+import { GraphQLError } from 'graphql';
 import type * as Language from '../../../../definitions/language.ts';
 
 /** @param language of this release, or of an earlier one */
@@ -43,6 +44,14 @@ export function chatCollections(language: typeof Language, hasOwnIds: boolean) {
           everything: t.field({
             type: ['Message'],
             resolve: (_, __, context) => reader(asAdmin(context)).find('messages'),
+          }),
+          textOf: t.string({
+            args: { id: t.arg.id({ required: true }) },
+            resolve(_, { id }, context) {
+              const text = reader(context).get('messages', id)?.text;
+              if (!text) throw new GraphQLError('no such message');
+              return text;
+            },
           }),
           digest: t.string({
             resolve: async (_, __, context) =>

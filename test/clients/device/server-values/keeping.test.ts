@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { serverValueLimits } from '../../../../common/limits/server-values.ts';
 import { temporaryFolder } from '../../../replica/replicas.ts';
 import { tokenOf } from '../../../server/identity/tokens.ts';
 import { openWorld, pass, settled } from '../../../world/present.ts';
@@ -10,6 +11,7 @@ beforeEach(openWorld);
 
 const options = { autoSync: true };
 const digest = '{ digest }';
+const groups = '{ messagesAggregate(groupBy: [text]) { groups { key { text } } } }';
 const picks = '{ picks { text loud author { name } } }';
 
 /** A device that has shown the queries, and has left them. */
@@ -116,6 +118,10 @@ describe('V90: a stored value of an unmounted query goes', () => {
     ['its row', [list, picks], remove('m3')],
     ['a membership', [list, picks], 'mutation { removeMembership(id: "ann") { ids } }'],
     ['a membership, although the device has no rows', [digest], 'mutation { removeMembership(id: "ann") { ids } }'],
+    ['a document that it was computed from', [digest], remove('m3')],
+    ['a document that it was computed from, and that is hidden now', [digest], edit('m3', 'chat: "theirs"')],
+    ['the document of a group', [groups], remove('m3')],
+    ['the text that it was computed from', [list], edit('m3', 'text: "other"')],
     ['an erasure', [digest], 'mutation { erase(collection: "messages", id: "m3") { __typename } }'],
   ])('with %s', async (_, queries, mutation) => {
     const { admin, stored, client, device } = await visit(...queries);
@@ -179,5 +185,96 @@ describe('V90: a stored value of an unmounted query goes', () => {
     await openTab();
 
     expect(await stored()).not.toContain('one+two');
+  });
+});
+
+describe('V91: online, a stored value loses a removed document', () => {
+  const later = Array.from({ length: serverValueLimits.watches }, (_, at) => `{ later${at}: digest }`);
+  const oldest = '{ oldest: digest }';
+
+  it('in a query that another tab has shown', async () => {
+    const { openTab, admin, stored } = await visit();
+    const other = await openTab(options);
+    (await watch(other.client, digest)).stop();
+    await other.close();
+    await openTab(options);
+
+    await admin(remove('m3'));
+
+    await pass(900);
+    expect(await stored()).toContain('one+two');
+    expect(await stored()).not.toContain('three');
+  });
+
+  it('after a lost connection', async () => {
+    const { device, admin, stored } = await visit(digest);
+    device.goOffline();
+    await pass(10_000);
+    device.goOnline();
+    await pass(15_000);
+
+    await admin(remove('m3'));
+
+    await pass(900);
+    expect(await stored()).not.toContain('three');
+  });
+
+  it('after a rest, if its query keeps changing', async () => {
+    const { put, admin, stored } = await visit(digest);
+    for (let n = 10; n < 20; n += 1) {
+      await put('messages', { _id: 'm1', text: `edit ${n}` });
+      await pass(500);
+    }
+    expect(await stored()).not.toContain('edit 19');
+
+    await admin(remove('m3'));
+
+    await pass(12_000);
+    expect(await stored()).toContain('edit 19+two');
+    expect(await stored()).not.toContain('three');
+  });
+
+  it('at the next round, if its query is not among the latest', async () => {
+    const { admin, stored } = await visit(oldest, ...later);
+    await pass(15_000);
+
+    await admin(remove('m3'));
+
+    await pass(5_000);
+    expect((await stored()).match(/three/g)).toHaveLength(1);
+    await pass(serverValueLimits.refreshMilliseconds);
+    expect(await stored()).not.toContain('three');
+  });
+
+  it('and a replaced text at once, if the device has the row', async () => {
+    const { admin, stored } = await visit(list, ...later);
+    await pass(15_000);
+
+    await admin(edit('m3', 'text: "other"'));
+
+    await pass(5_000);
+    expect(await stored()).toContain('OTHER');
+    expect(await stored()).not.toContain('THREE');
+  });
+
+  it('if the device has come to answer the query', async () => {
+    const { tab, openTab, admin, stored } = await visit(groups, ...later);
+    await tab.close();
+    await admin(remove('m3'));
+
+    await openTab({ ...options, sync: [{ collection: 'messages' }] });
+
+    await pass(30_000);
+    expect(await stored()).not.toContain('three');
+  });
+
+  it('if the server has come to refuse the query', async () => {
+    const { admin, stored } = await visit('{ textOf(id: "m3") }');
+    expect(await stored()).toContain('three');
+
+    await admin(remove('m3'));
+
+    await pass(900);
+    expect(await stored()).not.toContain('three');
   });
 });
