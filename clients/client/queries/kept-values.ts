@@ -85,7 +85,7 @@ export class KeptValues {
   /** Call it once the kept queries and their values are loaded. */
   open(): void {
     this.#drop([...this.#stored.all.keys()].filter((key) => !this.#autoSync.queries.has(key)));
-    this.checkRows();
+    this.#checkRows();
     this.#refresh.outdateAll();
   }
 
@@ -129,7 +129,7 @@ export class KeptValues {
       this.#forget(key);
       this.#refresh.outdated.add(key);
     }
-    this.checkRows();
+    this.#checkRows();
   }
 
   dropStored(key: string): void {
@@ -137,10 +137,10 @@ export class KeptValues {
     this.wake();
   }
 
-  /** Some stored values may have lost their rows. */
-  checkRows(): void {
-    this.#mayLackRows = true;
-    this.wake();
+  /** Another tab has stored values. */
+  heard(): void {
+    this.#autoSync.derived?.changed();
+    this.#checkRows();
   }
 
   /** The scopes, the mounted queries or the lead may have changed. */
@@ -183,7 +183,10 @@ export class KeptValues {
 
     const storable = values?.filter((value) => this.#hasRowsOf(value)) ?? [];
     const fits = JSON.stringify(storable).length <= serverValueLimits.characters;
+    const formerBytes = autoSync.bytesOf(key);
     this.#stored.set(key, fits ? storable : []);
+    // V68. The budget counts the values.
+    if (autoSync.bytesOf(key) > formerBytes) autoSync.derived?.changed();
     this.#due.delete(key);
     if (fits && storable.length === values?.length) this.#answers.delete(key);
     else if (verdict === 'synced') this.#reads.unstorable(request);
@@ -202,6 +205,12 @@ export class KeptValues {
 
   #has(row: IdRead | undefined): boolean {
     return row === undefined || this.#session.shown.engine?.hasConfirmed(row) === true;
+  }
+
+  /** Some stored values may have lost their rows. */
+  #checkRows(): void {
+    this.#mayLackRows = true;
+    this.wake();
   }
 
   /** Only the tab that syncs knows that a row has left, and is not still to come. */

@@ -79,6 +79,18 @@ describe("V89: with autoSync, the server's values", () => {
     expect(await stored()).not.toMatch(/foreign/i);
   });
 
+  it('V68: count against the budget when they grow', async () => {
+    const { openTab, put, stored } = await openChat();
+    const { client } = await openTab({ autoSync: { bytes: 3_000 } });
+    (await watch(client, digest)).stop();
+    expect(await stored()).toContain('one+two');
+
+    await put('messages', { _id: 'm1', text: 'long'.repeat(1_000) });
+
+    await pass(15_000);
+    expect(await stored()).not.toMatch(/long|one\+two/);
+  });
+
   it('V91: are refreshed at each connection', async () => {
     const { device, put, stored } = await visit(digest);
     device.goOffline();
