@@ -7,6 +7,7 @@ import type { Plan, PlannedField } from '../plan.ts';
 import type { Ground } from '../reader.ts';
 import type { IdRead, Reads } from '../reads.ts';
 import type { Needs } from './needs.ts';
+import { ownRowsIn } from './own-rows.ts';
 import { SurveyReader } from './survey-reader.ts';
 
 export interface Survey {
@@ -21,12 +22,14 @@ export interface Survey {
 export function surveyOf(ground: Ground, plan: Plan | undefined, documents: readonly IdRead[]): Survey {
   const reader = new SurveyReader(ground);
   for (const { collection, id } of documents) reader.needRow(collection, id);
-  for (const field of plan?.fields ?? []) {
+  if (plan === undefined || plan.root === 'Mutation') return { needs: reader.needs(), reads: reader.reads };
+  for (const field of plan.fields) {
     const execution = new Execution(reader);
     execution.holes = [];
     try {
-      if (plan?.root === 'Query') execution.run([plan.planned(field)]);
-      if (plan?.root === 'Subscription') execution.run([withFirstEvent(plan.planned(field), reader)]);
+      const planned = plan.planned(field);
+      for (const { collection, id } of ownRowsIn(planned.shape, ground.api)) reader.needRow(collection, id);
+      execution.run([plan.root === 'Query' ? planned : withFirstEvent(planned, reader)]);
     } catch (error) {
       // The needs up to the failure count. A blank row may have caused it.
       if (error instanceof Paused) throw error;
