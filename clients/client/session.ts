@@ -83,7 +83,7 @@ export class Session {
     const storage = storageOf(options.storage, user, device, signal);
     const store = new WriteStore(storage, (keys) => this.#tabs.tell({ kind: 'stored', keys }, { mustArrive: true }));
     this.#storage = storage;
-    this.shown = new ShownState(options.resolvers);
+    this.shown = new ShownState(options.resolvers, outbox.clock);
     this.queue = new OperationQueue({
       outbox,
       store,

@@ -5,6 +5,7 @@ import type { LocalAnswer, LocalRequest, QueuedOperation, RowUpdate, Uncovered }
 import { rowsPerStep } from '../../device/pace.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
 import { temporaryErrors } from '../connection/request-error.ts';
+import type { SiteClock } from '../connection/site-clock.ts';
 import { nothingSeen, type OutboxWrite } from '../outbox/outbox-write.ts';
 import { inOrder } from '../outbox/write-queue.ts';
 import type { HashedManifest } from '../sync/batch.ts';
@@ -12,6 +13,7 @@ import { inSlices } from '../sync/slices.ts';
 import type { AppResolvers } from './app-resolvers.ts';
 import type { ConfirmedCopy } from './confirmed-copy.ts';
 import { type OperationWrite, operationIn } from './operation-queue.ts';
+import { ProvisionalTimes } from './provisional-times.ts';
 import { documentOf } from './requests.ts';
 import { RowAttachments } from './row-attachments.ts';
 import type { KeyedScope } from './scopes.ts';
@@ -42,14 +44,14 @@ interface LocalWatch {
   stop?: (() => void) | undefined;
 }
 
-function operationOf(write: OperationWrite): QueuedOperation {
+function operationOf(write: OperationWrite, times: ProvisionalTimes): QueuedOperation {
   const { query, operationName, variables, extensions } = operationIn(write);
   const causality = write.request?.causality;
   return {
     document: documentOf(query),
     operationName,
     variables,
-    writtenAt: Math.floor(causality?.writtenAt ?? write.made.last),
+    writtenAt: times.next(Math.floor(causality?.writtenAt ?? write.made.last)),
     basedOn: causality?.basedOn,
     files: write.files,
     ...extensions.device,
@@ -86,6 +88,7 @@ export class ShownState {
   /** V87. True while the watches hear of a new operation. */
   isShowingWrite = false;
   readonly #resolvers: AppResolvers;
+  readonly #times: ProvisionalTimes;
   readonly #attachments = new RowAttachments();
   readonly #watches = new Set<LocalWatch>();
   /** The work of the watches that have no answer yet. */
@@ -95,7 +98,8 @@ export class ShownState {
   /** Those of the version that `show` is preparing, or else the same. */
   #nextOperations = this.#operations;
 
-  constructor(resolvers: AppResolvers) {
+  constructor(resolvers: AppResolvers, clock: SiteClock) {
+    this.#times = new ProvisionalTimes(clock);
     this.#resolvers = resolvers;
   }
 
@@ -115,7 +119,7 @@ export class ShownState {
   *show(copy: ConfirmedCopy, writes: readonly OutboxWrite[]): Steps<readonly RowUpdate[]> {
     const known = this.#operations;
     const sorted = [...writes].sort(inOrder);
-    this.#nextOperations = new Map(sorted.map((write) => [write.key, known.get(write.key) ?? operationOf(write)]));
+    this.#nextOperations = this.#operationsOf(sorted);
     const { scopes } = copy;
     const manifest = copy.manifest?.hash === this.#manifest?.hash ? this.#manifest : copy.manifest;
     const changed = manifest ? yield* copy.takeChanges() : [];
@@ -136,7 +140,7 @@ export class ShownState {
   }
 
   add(write: OutboxWrite): void {
-    const operation = operationOf(write);
+    const operation = operationOf(write, this.#times);
     this.#nextOperations.set(write.key, operation);
     this.#operations.set(write.key, operation);
     this.isShowingWrite = true;
@@ -181,6 +185,15 @@ export class ShownState {
     });
     if (this.engine === undefined) listener(neverSynced);
     else this.#start(watch);
+  }
+
+  #operationsOf(writes: readonly OutboxWrite[]): Operations {
+    const known = this.#operations;
+    const hasConfirmed = writes.filter(({ key }) => known.has(key)).length < known.size;
+    const areRetimed = hasConfirmed && writes.length <= mostAtOnce.operations;
+    if (areRetimed) this.#times.confirmed();
+    const kept = areRetimed ? undefined : known;
+    return new Map(writes.map((write) => [write.key, kept?.get(write.key) ?? operationOf(write, this.#times)]));
   }
 
   #isLarge(rows: readonly RowUpdate[], scopes: readonly KeyedScope[]): boolean {

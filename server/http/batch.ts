@@ -18,6 +18,14 @@ export function checkBatch(operations: readonly unknown[]): void {
   throw requestError(problem, 'BAD_REQUEST');
 }
 
+/** V5. With equal values of `now`, a list would sort a device's writes by their random ids. */
+async function nextMillisecond(): Promise<void> {
+  const present = Date.now();
+  // A timer may fire early, but two do not.
+  for (let timers = 0; timers < 2 && Date.now() === present; timers += 1)
+    await new Promise((resolve) => setTimeout(resolve, 1));
+}
+
 /** Runs the operations one after the other, so that each sees the mutations before it. Never rejects. */
 export async function runBatch(
   execution: Execution,
@@ -30,6 +38,7 @@ export async function runBatch(
     : undefined;
   const answers: Promise<Answer>[] = [];
   for (const [place, parameters] of batch.entries()) {
+    if (chain && place > 0) await nextMillisecond();
     if (chain) await execution.pause();
     const staged = new Promise<void>((resolve) => chain && Object.assign(chain, { staged: resolve }));
     const running = run({ chain, ...requestOf(parameters, place) }, parameters);

@@ -1,0 +1,81 @@
+/** The values that the server sets must not disturb a screen while its user's writes are unconfirmed. */
+import { beforeEach, expect, it } from 'vitest';
+import { partsOf, valueAt } from '../../../../clients/libraries/data.ts';
+import {
+  claim,
+  collection,
+  dateTime,
+  defineCollections,
+  now,
+  reference,
+  signedIn,
+  string,
+} from '../../../../definitions/language.ts';
+import { adminSecret, jwtSecret, tokenOf } from '../../../server/identity/tokens.ts';
+import { openWorld, pass, settled } from '../../../world/present.ts';
+import { World } from '../../../world/world.ts';
+import { upsert } from '../../adapters/members.ts';
+
+beforeEach(openWorld);
+
+const collections = defineCollections({
+  users: collection('User', { name: string() }, { access: { read: signedIn } }),
+  posts: collection(
+    'Post',
+    {
+      text: string(),
+      author: reference('users', { onCreate: claim('sub') }),
+      createdAt: dateTime({ onCreate: now, index: true }),
+    },
+    { access: { read: signedIn, create: signedIn } },
+  ),
+});
+
+const post = 'mutation ($text: String) { createPost(post: { text: $text }) { __typename } }';
+
+async function open() {
+  const settings = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
+  const site = await World.present.openSite({ collections, settings });
+  await upsert(site.at(0), 'users', { _id: 'ann', name: 'Ann' });
+  const token = await tokenOf({ sub: 'ann' });
+  const device = await World.present.openDevice({ name: 'ann', token, server: site.at(0) });
+  device.line.delay(100);
+  return { device, client: device.openTab({ autoSync: true }).client };
+}
+
+it("V65: has the author of a user's first post offline", async () => {
+  const { device, client } = await open();
+  const feed = '{ posts { nodes { text writer: author { name } } } }';
+  await client.preload(feed);
+  device.goOffline();
+
+  await client.execute(post, { text: 'first' });
+
+  expect(await client.execute(feed)).toEqual({
+    data: { posts: { nodes: [{ text: 'first', writer: { name: 'Ann' } }] } },
+    extensions: { source: 'device' },
+  });
+});
+
+it.each([0, -3_600_000])(
+  'V4: keeps new rows in order while they are confirmed, with a clock off by %i',
+  async (off) => {
+    const { device, client } = await open();
+    const orders: string[] = [];
+    device.clock.jump(off);
+    client.watch('{ posts(orderBy: { createdAt: ASC }) { nodes { text } } }', {}, ({ data }) => {
+      const texts = partsOf(data).flatMap(({ value }) => valueAt(value, ['text']) ?? []);
+      orders.push(texts.join(''));
+    });
+    await settled();
+
+    for (const text of 'abcdef') {
+      await client.execute(post, { text });
+      await pass(80);
+    }
+    await settled();
+
+    expect(orders.at(-1)).toBe('abcdef');
+    expect(orders.filter((order) => !'abcdef'.startsWith(order))).toEqual([]);
+  },
+);
