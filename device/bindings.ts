@@ -23,22 +23,9 @@ import {
   totalCount,
 } from '../resolvers/documents.ts';
 import { decodeGlobalId } from '../resolvers/global-ids.ts';
-import type { AggregateShape } from '../resolvers/groups.ts';
 import type { TypedDocument } from '../resolvers/nodes.ts';
 import type { Info } from '../resolvers/selection.ts';
 import type { SharedContext } from '../resolvers/shared-context.ts';
-import {
-  computed,
-  decimalOf,
-  type FieldOfGroup,
-  floatOf,
-  isExact,
-  isNumeric,
-  keyField,
-  type TypedGroup,
-  typedAggregates,
-  typedGroups,
-} from '../resolvers/typed/aggregates.ts';
 import { globalId, typedReads } from '../resolvers/typed/documents.ts';
 import { documentField, memberField, shownText, shownValue } from '../resolvers/typed/values.ts';
 import { typedWrites } from '../resolvers/typed/writes.ts';
@@ -56,7 +43,7 @@ export type Resolver = {
 }['resolve'];
 
 /** By the name of a field: its resolver, and perhaps the bindings of its type. */
-interface Bindings {
+export interface Bindings {
   readonly [field: string]: Resolver | readonly [Resolver, Bindings];
 }
 
@@ -79,12 +66,18 @@ function bind(type: GraphQLNamedType | null | undefined, bindings: Bindings): vo
   }
 }
 
-const itself: Resolver = (parent) => parent;
+/** By the names that the fields have unless the app renames them. */
+export function bindGenerated({ schema, manifest }: Api, type: string, bindings: Bindings): void {
+  for (const [name, binding] of Object.entries(bindings))
+    bind(schema.getType(type), { [manifest.renamed?.[`${type}.${name}`] ?? name]: binding });
+}
+
+export const itself: Resolver = (parent) => parent;
 const member =
   (name: string): Resolver =>
   (parent) =>
     Reflect.get(Object(parent), name);
-const members = (...names: readonly string[]): Bindings =>
+export const members = (...names: readonly string[]): Bindings =>
   Object.fromEntries(names.map((name) => [name, member(name)]));
 const objects = (types: Readonly<Record<string, Bindings>>): Bindings =>
   mapMembers(types, (bindings, name) => [member(name), bindings] as const);
@@ -97,15 +90,11 @@ export function bindResolvers(api: Api): void {
     [names.node]: (_, { id }: { id: string }, context) => nodeOf(id, context),
     [names.nodes]: (_, { ids }: { ids: string[] }, context) => ids.map((id) => nodeOf(id, context)),
   });
-  const bindGenerated = (type: string, bindings: Bindings) => {
-    for (const [name, binding] of Object.entries(bindings))
-      bind(schema.getType(type), { [manifest.renamed?.[`${type}.${name}`] ?? name]: binding });
-  };
   for (const definition of definitions.collections) {
-    bindGenerated(definition.type, documentBindings(definition, api));
-    bindGenerated('Query', queries(definition));
-    bindGenerated('Mutation', mutations(definition));
-    bindGenerated('Subscription', subscriptions(definition));
+    bindGenerated(api, definition.type, documentBindings(definition, api));
+    bindGenerated(api, 'Query', queries(definition));
+    bindGenerated(api, 'Mutation', mutations(definition));
+    bindGenerated(api, 'Subscription', subscriptions(definition));
   }
   for (const [name, type] of Object.entries(manifest.types))
     if ('is' in type && type.is === 'attachment') bind(schema.getType(name), members(...Object.keys(type.fields)));
@@ -121,7 +110,7 @@ function nodeOf(globalId: string, { definitions, reader }: SharedContext): Typed
 }
 
 /** The bindings of each name of each field. */
-const byShownName = (
+export const byShownName = (
   fields: FieldDefinitions,
   of: (name: string, key: string, field: FieldDefinition) => Bindings,
 ): Bindings =>
@@ -199,37 +188,11 @@ function queries(definition: LocalDefinition): Bindings {
     pageInfo: [itself, { hasNextPage, hasPreviousPage, startCursor, endCursor }],
     totalCount,
   };
-  const aggregate: Bindings = {
-    groups: [(shape: AggregateShape) => typedGroups(shape.groups, shape.definition), groupBindings(definition)],
-    ...members('groupCount'),
-  };
   return {
     [singularField(definition.type)]: reads.one,
     [definition.plural]: [pageResolver(definition), connection],
-    [definition.names.aggregateField]: [typedAggregates(definition).query, aggregate],
   };
 }
-
-const numbers = (convert: (value: Value) => unknown): Bindings =>
-  Object.fromEntries(
-    (['sum', 'avg', 'min', 'max'] as const).map((kind) => [
-      kind,
-      ({ name, group }: FieldOfGroup) => convert(computed(name, kind, group)),
-    ]),
-  );
-
-const groupBindings = ({ fields }: LocalDefinition): Bindings => ({
-  ...byShownName(fields, (name, key, field) =>
-    isNumeric(field)
-      ? { [name]: [(group) => ({ name: key, group }), numbers(isExact(field) ? decimalOf : floatOf)] }
-      : {},
-  ),
-  key: [
-    itself,
-    byShownName(fields, (name, key, field) => ({ [name]: (group: TypedGroup) => keyField(key, field, group) })),
-  ],
-  count: ({ group }: TypedGroup) => group.count,
-});
 
 function mutations(definition: LocalDefinition): Bindings {
   const { type, plural, names } = definition;
@@ -253,16 +216,16 @@ function mutations(definition: LocalDefinition): Bindings {
   };
 }
 
+export const eventBindings: Bindings = { ...members('initial'), merged: () => 1 };
+
 /** A removal has no `reason`: a row that leaves a device may be removed, hidden, or out of its scopes. */
 function subscriptions(definition: LocalDefinition): Bindings {
   const states = liveStates(definition);
   const singular = singularField(definition.type);
-  const event = { ...members('initial'), merged: () => 1 };
   const [placed, named] = [members('index', 'node'), members('id', '_id', 'index', 'from', 'to')];
   const edits = objects({ inserted: placed, updated: placed, removed: named, moved: named });
   return {
-    [singular]: [states.one, { ...event, [singular]: ({ nodes }: { nodes: unknown[] }) => nodes[0] }],
-    [definition.plural]: [states.list, { ...event, ...members('nodes', 'totalCount'), ...edits }],
-    [definition.names.aggregateField]: [states.groups, { ...event, ...members('groups', 'changed', 'removed') }],
+    [singular]: [states.one, { ...eventBindings, [singular]: ({ nodes }: { nodes: unknown[] }) => nodes[0] }],
+    [definition.plural]: [states.list, { ...eventBindings, ...members('nodes', 'totalCount'), ...edits }],
   };
 }

@@ -1,5 +1,5 @@
 /** V10. Runs the typed GraphQL API over the rows of a device. docs/internals/device-engine.md. */
-import type { DocumentNode, FormattedExecutionResult } from 'graphql';
+import type { DocumentNode, FormattedExecutionResult, GraphQLError } from 'graphql';
 import { memoized } from '../common/memoized.ts';
 import { fieldAt } from '../definitions/values.ts';
 import { atOnce, type Steps } from '../replica/environment/turns.ts';
@@ -23,6 +23,7 @@ import type {
   StepRunner,
   Trial,
 } from './engine-types.ts';
+import type { EngineExtension } from './extension.ts';
 import { footprintOf, namedIn } from './footprint.ts';
 import { ByDocument } from './keyed.ts';
 import type { Version } from './layer.ts';
@@ -37,7 +38,6 @@ import { needsServer, notSynced, sameJson } from './results.ts';
 import { ConfirmedRow } from './row.ts';
 import type { PageResolvers } from './schema.ts';
 import { type Effect, Store } from './store.ts';
-import { errorsIn } from './validation.ts';
 import { Watch } from './watch.ts';
 import { Watches, type WatchSource } from './watches.ts';
 import { changedEdges } from './window.ts';
@@ -49,6 +49,7 @@ const manyChanges = 100;
 
 /** Engines of one manifest share it, so that their watches keep their plans. */
 const boundApis = new WeakMap<Manifest, Api>();
+const extendedApis = new WeakSet<Api>();
 
 function boundApiOf(manifest: Manifest, resolvers: PageResolvers | undefined): Api {
   const known = boundApis.get(manifest);
@@ -83,7 +84,8 @@ export class Engine implements LocalEngine {
     ground: () => this.#ground,
     planOf: (request) => this.#planOf(request),
   };
-  readonly #faultsOf = memoized((document: DocumentNode) => errorsIn(document, this.#ground.api));
+  /** Undefined until `extend`. */
+  #faultsOf: ((document: DocumentNode) => readonly GraphQLError[]) | undefined;
   #watches = new Watches(this.#source);
   #scopes: readonly LoadedScope[] = [];
   #ground: Ground;
@@ -99,6 +101,21 @@ export class Engine implements LocalEngine {
     this.#optimistic = optimistic;
     this.#ground = { api, coverage: new Coverage(api, []), version: this.#store };
     this.#changes.touchAll();
+  }
+
+  get isExtended(): boolean {
+    return this.#faultsOf !== undefined;
+  }
+
+  /** V98. Calls the watches whose answers change. */
+  extend({ bindAggregates, errorsIn }: EngineExtension): this {
+    if (this.isExtended) return this;
+    const { api } = this.#ground;
+    if (!extendedApis.has(api)) bindAggregates(api);
+    extendedApis.add(api);
+    this.#faultsOf = memoized((document: DocumentNode) => errorsIn(document, api));
+    this.#watches.planAgain();
+    return this;
   }
 
   update(update: EngineUpdate): void {
@@ -239,7 +256,7 @@ export class Engine implements LocalEngine {
 
   #planOf(request: LocalRequest): Plan | FormattedExecutionResult {
     try {
-      return planOf(this.#ground.api.schema, request, this.#faultsOf(request.document));
+      return planOf(this.#ground.api.schema, request, this.#faultsOf?.(request.document) ?? []);
     } catch (error) {
       return notSynced(error);
     }

@@ -1,19 +1,13 @@
-/** The events of subscriptions: the difference between two states of a list or of groups. */
+/** The events of subscriptions: the difference between two states. */
 import type { CollectionDefinition } from '../definitions/definitions.ts';
 import { atOnce } from '../replica/environment/turns.ts';
-import type { Group } from '../replica/query/aggregates/grouping.ts';
 import type { PageRequest } from '../replica/query/pages/page-request.ts';
 import { longestIncreasing } from '../replica/query/structures/longest-increasing.ts';
-import { canonicalJson } from '../replica/values/canonical-json.ts';
-import { jsonFromValue } from '../replica/values/json.ts';
-import { equalValues } from '../replica/values/value.ts';
 import { checkPageSize } from '../resolvers/arguments.ts';
 import { checkName, liveQueryOf } from '../resolvers/document-names.ts';
-import { type AggregateQuery, grouped } from '../resolvers/groups.ts';
 import type { TypedDocument } from '../resolvers/nodes.ts';
 import { type Info, selectedFields } from '../resolvers/selection.ts';
 import type { SharedContext } from '../resolvers/shared-context.ts';
-import { type TypedAggregateArguments, typedAggregates, typedGroups } from '../resolvers/typed/aggregates.ts';
 import { globalId, type TypedLiveArguments, typedReads } from '../resolvers/typed/documents.ts';
 import { rowOf, showSame } from './row.ts';
 
@@ -48,12 +42,6 @@ export function liveStates(definition: CollectionDefinition) {
 
     list: (_: unknown, args: TypedLiveArguments, context: SharedContext, info: Info) =>
       listOf(context, { first: checkPageSize(args.first, 'first'), ...atOnce(query(args, context)) }, info),
-
-    groups(_: unknown, args: TypedAggregateArguments, context: SharedContext, info: Info): LiveState {
-      const { filter } = atOnce(query(args, context));
-      const asked = typedAggregates(definition).queryOf(args, info, ['groups', 'changed', 'removed'], filter);
-      return new GroupsState(atOnce(grouped(context.reader, { ...asked, first: undefined })).groups, asked);
-    },
   };
 }
 
@@ -121,36 +109,4 @@ function movedAmong(kept: readonly Kept[]): readonly Kept[] {
     weights,
   );
   return kept.filter((_, place) => stays[place] === 0);
-}
-
-class GroupsState extends LiveState {
-  /** By the text of their keys. */
-  readonly #groups: ReadonlyMap<string, Group>;
-  readonly #query: AggregateQuery;
-
-  constructor(groups: readonly Group[], query: AggregateQuery) {
-    super();
-    this.#groups = new Map(groups.map((group) => [canonicalJson(jsonFromValue(group.key)), group]));
-    this.#query = query;
-  }
-
-  everything(): LiveEvent {
-    return this.#event(true, [...this.#groups.values()], []);
-  }
-
-  since(former: LiveState | undefined): LiveEvent | undefined {
-    if (!(former instanceof GroupsState)) return this.everything();
-    const changed = [...this.#groups].flatMap(([name, group]) => {
-      const was = former.#groups.get(name);
-      return was?.count === group.count && equalValues(was.values, group.values) ? [] : group;
-    });
-    const removed = [...former.#groups].flatMap(([name, group]) => (this.#groups.has(name) ? [] : group));
-    return changed.length + removed.length === 0 ? undefined : this.#event(false, changed, removed);
-  }
-
-  #event(initial: boolean, changed: readonly Group[], removed: readonly Group[]): LiveEvent {
-    const typed = (groups: readonly Group[]) => typedGroups(groups, this.#query.definition);
-    const groups = [...this.#groups.values()].slice(0, this.#query.first);
-    return { initial, groups: typed(groups), changed: typed(changed), removed: typed(removed) };
-  }
 }

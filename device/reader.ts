@@ -1,9 +1,7 @@
 /** Reads rows for the shared resolvers, and notes what it reads. A read that is not covered throws NotSyncedError. */
 import type { AttachmentAccess } from '../access/attachments.ts';
-import { checkQuery, checkRead } from '../access/sight.ts';
+import { checkQuery } from '../access/sight.ts';
 import { atOnce, done, type Steps } from '../replica/environment/turns.ts';
-import type { GroupedQuery } from '../replica/query/aggregates/group-matches.ts';
-import { type Group, readPaths } from '../replica/query/aggregates/grouping.ts';
 import { idPath } from '../replica/query/filters/fields.ts';
 import type { Filter } from '../replica/query/filters/filter.ts';
 import { cutOf, type Page, type PageCut, type PageRequest } from '../replica/query/pages/page-request.ts';
@@ -17,7 +15,7 @@ import type { Version } from './layer.ts';
 import { Reads } from './reads.ts';
 import { type NotSyncedError, needsServer } from './results.ts';
 import type { Row, Slot } from './row.ts';
-import { GroupedView, SortedView, type View, type ViewClass } from './views.ts';
+import { SortedView, type View, type ViewClass } from './views.ts';
 import { provenPage, shortageOf, shortPage, type WindowRead } from './window.ts';
 
 /** All that an operation runs on. */
@@ -109,13 +107,6 @@ export class LocalReader implements SharedReader, Evidence {
     yield this.present(collection, filter);
   }
 
-  groups({ collection, filter, grouping }: GroupedQuery): Steps<readonly Group[]> {
-    checkRead(this, collection, readPaths(grouping));
-    checkQuery(this, { collection, filter });
-    this.cover(collection, filter);
-    return done(this.view(collection, GroupedView, filter, grouping).groups());
-  }
-
   /** The server has applied the read rules to the rows. */
   visibleFilter(collection: string, filter: Filter | undefined): Steps<Filter | undefined> {
     checkQuery(this, { collection, filter });
@@ -145,6 +136,17 @@ export class LocalReader implements SharedReader, Evidence {
   /** The matches that the device has, by id. */
   present(collection: string, filter: Filter | undefined): readonly Row[] {
     return this.view(collection, SortedView, filter, []).all();
+  }
+
+  view<Kind extends View, Detail>(
+    collection: string,
+    kind: ViewClass<Kind, Detail>,
+    filter: Filter | undefined,
+    detail: Detail,
+  ): Kind {
+    const view = this.ground.version.rows(collection).view(kind, filter, detail);
+    this.reads.scans.push({ collection, isMatch: view.matches.isMatch });
+    return view;
   }
 
   cover(collection: string, filter: Filter | undefined): void {
@@ -210,16 +212,5 @@ export class LocalReader implements SharedReader, Evidence {
     const { documents } =
       page.documents.length > 0 ? page : this.view(collection, SortedView, filter, order).page(firstRow);
     return { ...page, documents, totalCount: () => miss() };
-  }
-
-  protected view<Kind extends View, Detail>(
-    collection: string,
-    kind: ViewClass<Kind, Detail>,
-    filter: Filter | undefined,
-    detail: Detail,
-  ): Kind {
-    const view = this.ground.version.rows(collection).view(kind, filter, detail);
-    this.reads.scans.push({ collection, isMatch: view.matches.isMatch });
-    return view;
   }
 }

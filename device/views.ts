@@ -1,16 +1,9 @@
-/** The matches of a filter, sorted or grouped. A table keeps the large ones up to date by each change. */
-import { atOnce, done, each, type Steps } from '../replica/environment/turns.ts';
-import {
-  checkGroupCount,
-  type Group,
-  Grouping,
-  type GroupingDefinition,
-} from '../replica/query/aggregates/grouping.ts';
+/** Views of the matches of a filter. A table keeps the large ones up to date by each change. */
+import { atOnce, done, type Steps } from '../replica/environment/turns.ts';
 import type { Predicate } from '../replica/query/filters/filter.ts';
 import { compileKeys, compileRankedOrder, type OrderField } from '../replica/query/filters/order.ts';
 import { compileCursorOrder } from '../replica/query/pages/cursor.ts';
 import type { Page, PageCut } from '../replica/query/pages/page-request.ts';
-import { rowsPerStep } from './pace.ts';
 import type { Follower, Row } from './row.ts';
 import { type Ordering, type Point, type Reach, Run } from './run.ts';
 
@@ -111,40 +104,5 @@ export class SortedView implements View {
         this.#runs = [...this.#runs.filter((run) => !made.contains(run)), made];
       },
     );
-  }
-}
-
-export class GroupedView implements View {
-  readonly matches: Matches;
-  readonly #definition: GroupingDefinition;
-  #grouping: Grouping | undefined;
-
-  constructor(matches: Matches, definition: GroupingDefinition) {
-    this.matches = matches;
-    this.#definition = definition;
-  }
-
-  add(match: Row): void {
-    this.#grouping?.add(match);
-  }
-
-  remove(match: Row): void {
-    this.#grouping?.remove(match);
-  }
-
-  /** @throws {BadUserInputError} there are too many */
-  groups(): readonly Group[] {
-    const keep = (made: Grouping) => {
-      this.#grouping = made;
-    };
-    const grouping = this.#grouping ?? this.matches.scan((candidates) => this.#grouped(candidates), keep);
-    checkGroupCount(grouping.size);
-    return grouping.groups();
-  }
-
-  *#grouped(candidates: Iterable<Row>): Steps<Grouping> {
-    const grouping = new Grouping(this.#definition, true);
-    yield* each(candidates, (row) => this.matches.isMatch(row) && grouping.add(row), rowsPerStep);
-    return grouping;
   }
 }

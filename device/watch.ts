@@ -40,6 +40,12 @@ export class Watch {
     this.#plan = plan;
   }
 
+  /** Whether its plan has left fields to the server, or may yet. */
+  get lacksResolvers(): boolean {
+    const plan = this.#plan;
+    return !(plan instanceof Plan) || this.#fields === undefined || plan.serverOnly.length > 0;
+  }
+
   notice(changes: Changes): void {
     this.#round += 1;
     this.#isStale ||= changes.touchesAll || !this.reads.survives(changes, this.#round);

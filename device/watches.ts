@@ -3,7 +3,7 @@ import type { FormattedExecutionResult } from 'graphql';
 import type { Steps } from '../replica/environment/turns.ts';
 import type { LocalAnswer, LocalRequest, StepRunner } from './engine-types.ts';
 import { Paused } from './pace.ts';
-import type { Plan } from './plan.ts';
+import { Plan } from './plan.ts';
 import type { Ground } from './reader.ts';
 import { Changes, type Reads } from './reads.ts';
 import type { Store } from './store.ts';
@@ -74,6 +74,15 @@ export class Watches {
     const changes = new Changes();
     changes.touchAll();
     this.show(changes);
+  }
+
+  /** V98. The engine now knows further fields and faults. A watch that these do not concern keeps its state. */
+  planAgain(): void {
+    for (const entry of this.#entries) {
+      const plan = this.#source.planOf(entry.request);
+      if (entry.watch.lacksResolvers || !(plan instanceof Plan)) entry.watch = new Watch(plan, entry.request);
+    }
+    this.show(new Changes());
   }
 
   #add(request: LocalRequest, listener: Entry['listener']): Entry {

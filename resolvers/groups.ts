@@ -1,5 +1,6 @@
 /** What the generic and the typed aggregates share. */
 
+import type { GuardedReader } from '../access/guarded-reader.ts';
 import type { Find } from '../access/live/joined-live.ts';
 import type { ReadFrom } from '../access/rule-filter.ts';
 import { BadUserInputError } from '../common/errors.ts';
@@ -14,7 +15,8 @@ import type { Filter } from '../replica/query/filters/filter.ts';
 import { isTime } from '../replica/values/forms.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import { timeZoneNamed } from '../replica/values/time-zones.ts';
-import type { SharedReader } from './shared-context.ts';
+
+export type GroupReader = Pick<GuardedReader, 'groups'>;
 
 export interface AggregateShape {
   readonly definition: GroupingDefinition;
@@ -35,7 +37,7 @@ export interface AggregateQuery {
 }
 
 /** @throws {BadUserInputError} there are too many groups, or a keypath is hidden from the principal */
-export function* grouped(reader: SharedReader, query: AggregateQuery): Steps<AggregateShape> {
+export function* grouped(reader: GroupReader, query: AggregateQuery): Steps<AggregateShape> {
   const { collection, filter, definition, first } = query;
   const groups = yield* reader.groups({ collection, filter, grouping: definition });
   return { definition, groups: groups.slice(0, first), groupCount: groups.length };

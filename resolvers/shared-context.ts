@@ -16,7 +16,7 @@ export type SharedDefinitions = DefinedCollections & Pick<Definitions, 'isCounte
 
 export type SharedReader = AttachmentReader &
   Partial<Pick<GuardedReader, 'noteRead'>> &
-  Pick<GuardedReader, 'isUnlimited' | 'get' | 'target' | 'hidden' | 'page' | 'matching' | 'groups' | 'visibleFilter'>;
+  Pick<GuardedReader, 'isUnlimited' | 'get' | 'target' | 'hidden' | 'page' | 'matching' | 'visibleFilter'>;
 
 export interface SharedWriter
   extends SharedReader,

@@ -1,5 +1,6 @@
 /** The options `resolvers` and `optimistic`: the app's own code, which each engine of a client runs. */
 import { Engine, type OptimisticFunctions } from '../../device/engine.ts';
+import type { EngineExtension } from '../../device/extension.ts';
 import { isScalar, type PageResolvers } from '../../device/schema.ts';
 import type { Manifest } from '../../resolvers/manifest.ts';
 import { badInput } from '../connection/request-error.ts';
@@ -19,11 +20,16 @@ export class AppResolvers {
   readonly mutations: readonly string[];
   readonly #resolvers: PageResolvers | undefined;
   readonly #optimistic: OptimisticFunctions;
+  readonly #extension: () => EngineExtension | undefined;
   readonly #fields: (readonly [type: string, field: string])[] = [];
   readonly #warnings = new Set<string>();
 
-  /** @throws {RequestError} an option is wrong */
-  constructor({ resolvers, optimistic, autoSync }: ResolverOptions & { readonly autoSync?: unknown }) {
+  /** @param extension undefined until the second chunk is here @throws {RequestError} an option is wrong */
+  constructor(
+    { resolvers, optimistic, autoSync }: ResolverOptions & { readonly autoSync?: unknown },
+    extension: () => EngineExtension | undefined,
+  ) {
+    this.#extension = extension;
     for (const [type, fields = {}] of entriesOf(resolvers ?? {}, 'resolvers')) {
       const entries = entriesOf(fields, `resolvers.${type}`);
       for (const [field, resolver] of isScalar(fields) || type === 'Subscription' ? [] : entries) {
@@ -37,7 +43,9 @@ export class AppResolvers {
   }
 
   engineOf(manifest: Manifest): Engine {
-    return new Engine(manifest, this.#optimistic, this.#resolvers);
+    const engine = new Engine(manifest, this.#optimistic, this.#resolvers);
+    const extension = this.#extension();
+    return extension ? engine.extend(extension) : engine;
   }
 
   /** Warns of each resolver that the device will not run. A missing type may only be closed to this user. */

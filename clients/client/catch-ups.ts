@@ -1,6 +1,8 @@
 /** Waits until a tab shows all that its replica has. A tab that follows asks the leader. */
-import { type Connection, newKey } from '../connection/connection.ts';
+
+import type { Connection } from '../connection/connection.ts';
 import { probes } from '../connection/documents.ts';
+import { newKey } from '../connection/random.ts';
 import { anySignal } from '../connection/signals.ts';
 import type { User } from '../connection/users.ts';
 import type { SyncReader } from '../sync/sync-reader.ts';

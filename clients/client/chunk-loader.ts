@@ -14,8 +14,8 @@ export class ChunkLoader {
     this.load().catch(() => undefined);
   }
 
-  get isLoaded(): boolean {
-    return this.#loaded !== undefined;
+  get loaded(): SecondChunk | undefined {
+    return this.#loaded;
   }
 
   /** Each call after a failure tries again. A browser may repeat the failure until a reload. @throws {RequestError} */
@@ -24,7 +24,7 @@ export class ChunkLoader {
       this.#loaded ??= await this.#fetch();
       return this.#loaded;
     } catch (cause) {
-      const problem = `the client could not load its code for the sync and for files (${String(cause)})`;
+      const problem = `the client could not load its code for the sync, live queries and files (${String(cause)})`;
       throw new RequestError(temporaryErrors('NOT_SYNCED', `${problem}: go online, or reload the page`));
     }
   }

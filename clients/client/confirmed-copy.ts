@@ -3,7 +3,7 @@ import type { RowUpdate } from '../../device/engine-types.ts';
 import { rowsPerStep } from '../../device/pace.ts';
 import { each, mapped, type Steps } from '../../replica/environment/turns.ts';
 import type { ScopeChange, SyncRow } from '../../resolvers/sync/rows.ts';
-import { newKey } from '../connection/connection.ts';
+import { newKey } from '../connection/random.ts';
 import type { DeviceStorage, Entries } from '../storage/storage.ts';
 import type { HashedManifest, SyncBatch } from '../sync/batch.ts';
 import { idOf, patchedRow } from '../sync/row-changes.ts';

@@ -1,7 +1,8 @@
 /** The client: it passes each call to the session of the user who is signed in. */
 
 import { memoized } from '../../common/memoized.ts';
-import { Connection } from '../connection/connection.ts';
+import { BaseConnection } from '../connection/base-connection.ts';
+import type { Connection } from '../connection/connection.ts';
 import { badInput, finalErrors, RequestError, temporaryErrors } from '../connection/request-error.ts';
 import { type RefusedWrite, type Status, statusOf } from '../connection/status.ts';
 import { guarded, WritableStore } from '../connection/store.ts';
@@ -91,9 +92,9 @@ export class DeviceClient {
     this.#chunk = chunk;
     this.#checked = checkedOptions(options);
     this.#storage = options.storage ?? memoryStorage();
-    this.#resolvers = new AppResolvers(options);
+    this.#resolvers = new AppResolvers(options, () => chunk.loaded?.engineExtension);
     this.#absence = new Absence(this.#storage, this.#resolvers);
-    const connection = new Connection(options);
+    const connection = new BaseConnection(options, chunk);
     if (!connection.lastAddress?.startsWith('http'))
       throw badInput('url: give the GraphQL endpoint, such as http://127.0.0.1:4000/graphql');
     this.connection = connection;

@@ -5,7 +5,7 @@
  */
 import type { RowUpdate } from '../../device/engine-types.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
-import { newKey } from '../connection/connection.ts';
+import { newKey } from '../connection/random.ts';
 import type { Status } from '../connection/status.ts';
 import type { OutboxWrite } from '../outbox/outbox-write.ts';
 import { type DeviceStorage, StorageError, storageErrorOf } from '../storage/storage.ts';

@@ -1,5 +1,7 @@
 /** What `tideline/client` and `tideline/client/lazy` export besides `createClient`. */
-export { Connection, newKey as newId } from '../connection/connection.ts';
+
+export { Connection } from '../connection/connection.ts';
+export { newKey as newId } from '../connection/random.ts';
 export { RequestError } from '../connection/request-error.ts';
 export { membersOf } from '../connection/sets.ts';
 export type * from '../files/file-types.ts';

@@ -43,14 +43,18 @@ export class LaterParts {
   /** Opens the parts as soon as their code is here. It does not wait for the network. */
   async open(): Promise<void> {
     const opened = this.#keepTrying();
-    if (this.#chunk.isLoaded) await opened;
+    if (this.#chunk.loaded) await opened;
   }
 
   /** @throws {RequestError} the chunk does not load, or the session has ended first */
   async get(): Promise<Parts> {
     if (this.present) return this.present;
-    const { openParts } = await this.#chunk.load();
-    await this.#session.store.inTurn(async () => {
+    const { engineExtension, openParts } = await this.#chunk.load();
+    const { shown, store } = this.#session;
+    // At once, or a waiting watch would show an error. The running task may be making another engine.
+    shown.engine?.extend(engineExtension);
+    await store.inTurn(async () => {
+      shown.engine?.extend(engineExtension);
       this.present ??= await openParts(this.#session, this.#options);
     });
     if (this.present === undefined) throw new RequestError(ended);

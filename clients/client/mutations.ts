@@ -4,7 +4,7 @@ import { syncLimits } from '../../common/limits/devices.ts';
 import { aliasPrefix } from '../../common/operation-names.ts';
 import type { Trial } from '../../device/engine-types.ts';
 import { sameJson } from '../../device/results.ts';
-import { newKey } from '../connection/connection.ts';
+import { newKey } from '../connection/random.ts';
 import { badInput, finalErrors, RequestError, temporaryErrors } from '../connection/request-error.ts';
 import { timeoutSignal } from '../connection/signals.ts';
 import type { Status } from '../connection/status.ts';

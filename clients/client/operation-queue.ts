@@ -7,7 +7,7 @@ import { lineLimits } from '../../common/limits/lines.ts';
 import { utf8Length } from '../../common/utf8.ts';
 import type { Footprint, QueuedOperation } from '../../device/engine-types.ts';
 import { BatchSize } from '../connection/batch-size.ts';
-import { newKey } from '../connection/connection.ts';
+import { newKey } from '../connection/random.ts';
 import { type RequestError, raise } from '../connection/request-error.ts';
 import type { Status } from '../connection/status.ts';
 import type { User } from '../connection/users.ts';

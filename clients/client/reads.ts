@@ -1,5 +1,6 @@
 /** V8. The device answers a read that its scopes cover. The server answers any other, or nobody does. */
 import { syncLimits } from '../../common/limits/devices.ts';
+import { lineLimits } from '../../common/limits/lines.ts';
 import type { Growth, LocalAnswer, Uncovered } from '../../device/engine-types.ts';
 import { ServerAnswer } from '../../device/values/server-answer.ts';
 import { timeoutSignal } from '../connection/signals.ts';
@@ -37,10 +38,18 @@ export async function runQuery(context: ReadContext, request: ClientRequest): Pr
   return copier()(resultFrom('server', served.result));
 }
 
+/** A chunk that fails to load counts as an attempt to sync. */
+const awaitsChunk = ({ shown, hasTried }: Session): boolean => shown.engine?.isExtended === false && !hasTried;
+
 async function runOffline({ session, kept }: ReadContext, request: ClientRequest): Promise<Result> {
   const values = kept?.of(request);
   const partial = partialOffline(session, request);
-  const answer = await session.shown.query({ ...request, values, partial });
+  let answer = await session.shown.query({ ...request, values, partial });
+  if (answer.kind === 'uncovered' && awaitsChunk(session)) {
+    // V98. The device may lack only code, which is on its way from the browser's cache.
+    await session.until(() => !awaitsChunk(session), timeoutSignal(lineLimits.offlineMilliseconds));
+    answer = await session.shown.query({ ...request, values, partial });
+  }
   if (answer.kind === 'answered') return resultFrom('device', answer.result);
   return copier()(offlineResult(answer, values, request.takesHoles === true));
 }

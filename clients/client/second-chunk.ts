@@ -20,6 +20,8 @@ import type { Session } from './session.ts';
 import { SessionFiles } from './session-files.ts';
 import { startSyncTimers } from './sync-timers.ts';
 
+export { engineExtension } from '../../device/extension.ts';
+export { socketsOf } from '../connection/sockets.ts';
 export { adoptReleased } from '../tanstack-db/released-writes.ts';
 // Metro does not take `export * as`.
 export { diagnostics };

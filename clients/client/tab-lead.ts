@@ -2,7 +2,7 @@
  * V6. One tab of a store syncs and sends: the one that claimed the lead last. A tab claims it when it opens or comes to
  * the front, and when the leader has left or does not answer. A Web Lock would stay with a frozen tab.
  */
-import { newKey } from '../connection/connection.ts';
+import { newKey } from '../connection/random.ts';
 import type { DeviceStorage } from '../storage/storage.ts';
 import { joinTabs, type TellTabs } from '../storage/tabs.ts';
 

@@ -1,5 +1,5 @@
 /** V7. Each user has a part of the app's storage, which no other user reads or sends. */
-import { newKey } from '../connection/connection.ts';
+import { newKey } from '../connection/random.ts';
 import { isSomebody, type User } from '../connection/users.ts';
 import { deleteFiles } from '../files/file-store.ts';
 import type { DeviceStorage, Entries } from '../storage/storage.ts';

@@ -41,6 +41,9 @@ export class BlockedError extends RequestError {
   readonly isBlocked = true;
 }
 
+/** A tunnel's request was refused. For an operation that is a lost connection, but the status shows it if it lasts. */
+export class WireRefusedError extends RequestError {}
+
 /** The errors of a request that the client itself ends. */
 export const finalErrors = (code: string, message: string): readonly GraphQLAnswerError[] => [
   { message, extensions: { code, retry: 'never' } },

@@ -8,7 +8,7 @@ import { CloseCode, type Message, MessageType } from 'graphql-ws/client';
 import { brokenOff } from '../../common/tunnel-format.ts';
 import type { Address } from './address.ts';
 import type { Reachability } from './reachability.ts';
-import { BlockedError, finalErrors, RequestError, temporaryErrors } from './request-error.ts';
+import { BlockedError, finalErrors, RequestError, temporaryErrors, WireRefusedError } from './request-error.ts';
 import type { Dialer, Target } from './wires/dialer.ts';
 import { isAnswer, isVerdict } from './wires/race.ts';
 import type { Ending, Wire } from './wires/wire.ts';
@@ -37,9 +37,6 @@ export interface ReadOptions {
   /** Is called if the server ends the subscription without an error. */
   readonly completed?: (() => void) | undefined;
 }
-
-/** A tunnel's request was refused. For an operation that is a lost connection, but the status shows it if it lasts. */
-export class WireRefusedError extends RequestError {}
 
 interface Running {
   readonly operation: Operation;

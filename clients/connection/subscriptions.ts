@@ -1,16 +1,18 @@
 /** The subscriptions of a connection, over one socket. They go on after lost connections, at any replica. */
 
+import { lineLimits } from '../../common/limits/lines.ts';
 import { naming, probes, type Query } from './documents.ts';
 import type { Endpoint, Waiting } from './endpoint.ts';
 import { jsonFieldsOf } from './json.ts';
 import { pause } from './pause.ts';
 import type { Reachability } from './reachability.ts';
-import { BlockedError, notSignedIn, type RequestError, raise } from './request-error.ts';
+import { BlockedError, notSignedIn, RequestError, raise, WireRefusedError } from './request-error.ts';
 import { type RateLimit, Refusals } from './retry-after.ts';
-import { anySignal } from './signals.ts';
-import { type ReadOptions, Socket, WireRefusedError } from './socket.ts';
+import { anySignal, timeoutSignal, unlessAborted } from './signals.ts';
+import type { ReadOptions, Socket } from './socket.ts';
+import type { NewSocket } from './sockets.ts';
 import { claimsOf, type User, type Users } from './users.ts';
-import { Dialer, type DialerOptions } from './wires/dialer.ts';
+import type { DialerOptions } from './wires/dialer.ts';
 
 export interface Patient {
   /** Waits until this user is signed in. By default, a request belongs to the first user whom it meets. */
@@ -32,7 +34,15 @@ export interface FollowOptions extends Patient, ReadOptions {
   readonly members?: () => object;
 }
 
+/** V98. The module sockets.ts, which may come later. */
+export interface SocketCode {
+  readonly loaded: { socketsOf(options: DialerOptions): NewSocket } | undefined;
+  /** @throws {RequestError} */
+  load(): Promise<unknown>;
+}
+
 export interface SubscriptionsOptions extends DialerOptions {
+  readonly socketCode: SocketCode;
   readonly endpoint: Endpoint;
   readonly users: Users;
   readonly rateLimit: RateLimit;
@@ -52,7 +62,7 @@ export class Subscriptions {
   readonly #options: SubscriptionsOptions;
   readonly #endpoint: Endpoint;
   readonly #users: Users;
-  readonly #dialer: Dialer;
+  #newSocket: NewSocket | undefined;
   #socket: Socket | undefined;
   /** They end the pauses of subscriptions that have found no wire. */
   readonly #unconnected = new Set<AbortController>();
@@ -64,7 +74,6 @@ export class Subscriptions {
     this.#options = options;
     this.#endpoint = options.endpoint;
     this.#users = options.users;
-    this.#dialer = new Dialer(options);
     // W47. A dead spot that has swallowed an answer has probably swallowed the wire, too.
     options.endpoint.watchdog.stalls.subscribe(() => this.#socket?.check());
   }
@@ -188,6 +197,7 @@ export class Subscriptions {
       await refusals.passed(attempt, signal);
       const begun = performance.now();
       try {
+        if (!this.#options.socketCode.loaded) refusal = await this.#loadCode(signal);
         const signedIn = await this.#users.lookFor({ user, signal }).catch(ifBlocked);
         renewed = this.#users.renewed;
         if (signedIn === undefined || signal.aborted) renewed = undefined;
@@ -195,9 +205,9 @@ export class Subscriptions {
         else {
           const operation = { ...naming(query), variables: jsonFieldsOf({ ...(await variables()) }, ['variables']) };
           const socket = signedIn.user === this.#users.latest?.user ? this.#currentSocket() : undefined;
-          refusal = await socket?.subscribe({ ...operation, ...members?.() }, noting(next), signal, reading);
+          if (socket) refusal = await socket.subscribe({ ...operation, ...members?.() }, noting(next), signal, reading);
           if (refusal?.code === 'REPLICA_BEHIND') this.#endpoint.leave(this.#endpoint.address);
-          if (refusal !== undefined) refusals.met(refusal);
+          if (socket && refusal !== undefined) refusals.met(refusal);
           else if (socket?.hasOpened === false && socket === this.#socket) {
             renewed = undefined;
             await diagnose(this.#endpoint.address, attempt);
@@ -210,7 +220,7 @@ export class Subscriptions {
       if (signal.aborted) return;
       lost?.(refusal instanceof WireRefusedError ? undefined : refusal);
       const connected = new AbortController();
-      if (this.#socket?.hasOpened === false) this.#unconnected.add(connected);
+      if (!this.#newSocket || this.#socket?.hasOpened === false) this.#unconnected.add(connected);
       const hasLasted = refusal === undefined && performance.now() - begun > steadyMilliseconds;
       await pause(hasLasted ? 0 : attempt, signal, renewed, connected.signal, hurry?.());
       this.#unconnected.delete(connected);
@@ -218,9 +228,22 @@ export class Subscriptions {
     }
   }
 
-  #currentSocket(): Socket {
+  /** A load that takes long counts as a failed attempt, so that a silent network is reported. @returns its failure */
+  async #loadCode(signal: AbortSignal): Promise<RequestError | undefined> {
+    const patience = anySignal([signal, timeoutSignal(lineLimits.offlineMilliseconds)]);
+    try {
+      await unlessAborted(this.#options.socketCode.load(), patience);
+      return undefined;
+    } catch (error) {
+      return error instanceof RequestError ? error : undefined;
+    }
+  }
+
+  /** Undefined without its code. */
+  #currentSocket(): Socket | undefined {
     const { latest } = this.#users;
-    this.#socket ??= new Socket({
+    this.#newSocket ??= this.#options.socketCode.loaded?.socketsOf(this.#options);
+    this.#socket ??= this.#newSocket?.({
       address: () => this.#endpoint.address,
       lost: (address) => this.#endpoint.leave(address),
       opened: () => this.hurry(),
@@ -230,7 +253,6 @@ export class Subscriptions {
         return accessToken;
       },
       reachability: this.#options.reachability,
-      dialer: this.#dialer,
     });
     return this.#socket;
   }

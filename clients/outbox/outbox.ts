@@ -6,9 +6,10 @@
  *      └────change─────┘  └──────────claim, verdict───────────┘
  */
 
-import { type Connection, newKey } from '../connection/connection.ts';
+import type { Connection } from '../connection/connection.ts';
 import { clockOf } from '../connection/device-clock.ts';
 import type { EditMoment } from '../connection/moments.ts';
+import { newKey } from '../connection/random.ts';
 import { mostSeen } from '../connection/shown-tokens.ts';
 import { SiteClock } from '../connection/site-clock.ts';
 import { statusOf } from '../connection/status.ts';

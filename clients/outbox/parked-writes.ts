@@ -2,7 +2,7 @@
  * A page parks its unsaved writes in `localStorage`, which takes them at once and has a quota of its own. It does so
  * when it is left, as the browser drops waiting transactions, and while its storage fails, as it may be killed.
  */
-import { newKey } from '../connection/connection.ts';
+import { newKey } from '../connection/random.ts';
 import { flashLocalItem, isPage, localItems, setLocalItem } from '../storage/local-items.ts';
 import { exclusively, hasLocks, onLeaving } from '../storage/tabs.ts';
 import type { OutboxWrite } from './outbox-write.ts';

@@ -7,8 +7,8 @@
  * read then waits for that transaction.
  */
 
-import { newKey } from '../connection/connection.ts';
 import type { Measurement } from '../connection/moments.ts';
+import { newKey } from '../connection/random.ts';
 import { WritableStore } from '../connection/store.ts';
 import { type DeviceStorage, type Entries, type StorageError, storageErrorOf } from '../storage/storage.ts';
 import type { OutboxWrite } from './outbox-write.ts';

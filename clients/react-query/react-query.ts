@@ -24,7 +24,8 @@ import { throwIfAborted } from '../connection/signals.ts';
 import { statusOf } from '../connection/status.ts';
 import { liveDocument, wholeDocument } from './live-document.ts';
 
-export { Connection, type ConnectionOptions, newKey as newId } from '../connection/connection.ts';
+export { Connection, type ConnectionOptions } from '../connection/connection.ts';
+export { newKey as newId } from '../connection/random.ts';
 export { RequestError } from '../connection/request-error.ts';
 
 /** A `TypedDocumentNode`, as GraphQL Code Generator, gql.tada and `gql` of Apollo Client have it. */

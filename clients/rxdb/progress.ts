@@ -1,7 +1,7 @@
 /** What a replication stores beside its documents, in RxDB's checkpoint. Null stands for nothing. */
 
-import { newKey } from '../connection/connection.ts';
 import type { EditMoment } from '../connection/moments.ts';
+import { newKey } from '../connection/random.ts';
 import type { Tokens } from '../connection/reader.ts';
 import { stampFrom } from '../connection/site-clock.ts';
 import { type Basis, isEdited, type Standing, withUnknownBasis } from './edits.ts';

@@ -29,7 +29,8 @@ import { shareStatus } from './shared-status.ts';
 import { Survey } from './survey.ts';
 import { synchronize } from './synchronization.ts';
 
-export { Connection, type ConnectionOptions, newKey as newId } from '../connection/connection.ts';
+export { Connection, type ConnectionOptions } from '../connection/connection.ts';
+export { newKey as newId } from '../connection/random.ts';
 export { RequestError } from '../connection/request-error.ts';
 export { membersOf, type StoredSet, withMembers, withoutMembers } from '../connection/sets.ts';
 export type { Conflict, RefusedRow, RefusedWrite, Synced, SyncStatus, Variant } from '../connection/status.ts';

@@ -7,7 +7,7 @@
  * W5. Only the server's final verdict on a document, given to the user of the copy, takes its edits back. The app is
  * then handed them.
  */
-import { newKey } from '../connection/connection.ts';
+import { newKey } from '../connection/random.ts';
 import { type RequestError, raise } from '../connection/request-error.ts';
 import type { User } from '../connection/users.ts';
 import { type OutboxWrite, pushRequest } from '../outbox/outbox-write.ts';

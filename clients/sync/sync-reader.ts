@@ -2,7 +2,8 @@
 import { syncLimits } from '../../common/limits/devices.ts';
 import { amendmentDocument } from '../../common/sync-documents.ts';
 import { nameOf, type ScopeName, tooManyScopes, type WindowSizes } from '../client/scopes.ts';
-import { type Connection, newKey } from '../connection/connection.ts';
+import type { Connection } from '../connection/connection.ts';
+import { newKey } from '../connection/random.ts';
 import { loadErrorOf, type RequestError } from '../connection/request-error.ts';
 import { throwIfAborted } from '../connection/signals.ts';
 import type { Status, SyncStatus } from '../connection/status.ts';

@@ -1,8 +1,8 @@
 /** A collection's part of the outbox: it adds the app's writes, and follows those of all tabs to their end. */
 
 import { deepEquals } from '@tanstack/db';
-import { newKey } from '../connection/connection.ts';
 import type { Waiting } from '../connection/endpoint.ts';
+import { newKey } from '../connection/random.ts';
 import type { Source } from '../connection/reader.ts';
 import { refusedRowsOf } from '../connection/refused-writes.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';

@@ -17,8 +17,9 @@ import { Sessions } from './sessions.ts';
 import { syncAll, syncOnDemand } from './sync.ts';
 import { type Identified, noBasis } from './write.ts';
 
-export { Connection, type ConnectionOptions, newKey as newId } from '../connection/connection.ts';
+export { Connection, type ConnectionOptions } from '../connection/connection.ts';
 export type { Filter } from '../connection/filter.ts';
+export { newKey as newId } from '../connection/random.ts';
 export { RequestError } from '../connection/request-error.ts';
 export { membersOf, type StoredSet, withMembers, withoutMembers } from '../connection/sets.ts';
 export type { Conflict, RefusedRow, RefusedWrite, Synced, SyncStatus, Variant } from '../connection/status.ts';

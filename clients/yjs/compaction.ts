@@ -2,7 +2,9 @@
  * Y4. One transaction inserts a merged update and removes exactly the documents that went into it. These never
  * change, and updates commute and may repeat. So it loses nothing, whatever others write or compact meanwhile.
  */
-import { type Connection, newKey } from '../connection/connection.ts';
+
+import type { Connection } from '../connection/connection.ts';
+import { newKey } from '../connection/random.ts';
 import { RequestError } from '../connection/request-error.ts';
 import type { User } from '../connection/users.ts';
 import { collected, deletedLength, merged, toBase64 } from './updates.ts';

@@ -6,7 +6,9 @@
  * Y3. Others cannot see an update without those that it builds on. So a refused edit stays, and goes along with the
  * next edit of its text.
  */
-import { type Connection, newKey } from '../connection/connection.ts';
+
+import type { Connection } from '../connection/connection.ts';
+import { newKey } from '../connection/random.ts';
 import { RequestError } from '../connection/request-error.ts';
 import { sleep } from '../connection/retry-after.ts';
 import { type RefusedWrite, type Status, type SyncStatus, statusOf } from '../connection/status.ts';

@@ -1,5 +1,7 @@
 /** The entry `tideline/yjs`: texts that several people edit at once, also offline. */
-export { Connection, type ConnectionOptions, newKey as newId } from '../connection/connection.ts';
+
+export { Connection, type ConnectionOptions } from '../connection/connection.ts';
+export { newKey as newId } from '../connection/random.ts';
 export { RequestError } from '../connection/request-error.ts';
 export type { SyncStatus } from '../connection/status.ts';
 export { clearStored } from '../outbox/clear-stored.ts';

@@ -17,6 +17,7 @@ import {
   type AggregateShape,
   checkGroupPaths,
   checkPeriods,
+  type GroupReader,
   grouped,
   type PeriodArguments,
 } from '../groups.ts';
@@ -60,6 +61,8 @@ export interface TypedGroup {
   readonly definition: GroupingDefinition;
 }
 
+type GroupContext = SharedContext & { readonly reader: GroupReader };
+
 /** The resolvers of a collection's root fields for aggregates. */
 export function typedAggregates(definition: CollectionDefinition) {
   /** @param lists the fields in which the client gets groups */
@@ -82,15 +85,19 @@ export function typedAggregates(definition: CollectionDefinition) {
       },
     };
   };
-  function* groupsOf(args: TypedAggregateArguments, context: SharedContext, info: Info): Steps<AggregateShape> {
+  function* checkedQuery(args: TypedAggregateArguments, context: SharedContext, info: Info): Steps<AggregateQuery> {
     const addSearch = checkSearch(definition.name, args, context);
     const filter = onlyComplete(definition, yield* typedFilter(definition, args.where, context));
-    return yield* grouped(context.reader, addSearch(queryOf(args, info, ['groups'], filter)));
+    return addSearch(queryOf(args, info, ['groups'], filter));
+  }
+  function* groupsOf(args: TypedAggregateArguments, context: GroupContext, info: Info): Steps<AggregateShape> {
+    return yield* grouped(context.reader, yield* checkedQuery(args, context, info));
   }
   return {
     queryOf,
+    checkedQuery,
 
-    query(_: unknown, args: TypedAggregateArguments, context: SharedContext, info: Info): MaybePromise<AggregateShape> {
+    query(_: unknown, args: TypedAggregateArguments, context: GroupContext, info: Info): MaybePromise<AggregateShape> {
       return context.turns.run(groupsOf(args, context, info));
     },
   };

@@ -12,6 +12,7 @@ import type {
   Trial,
   Variables,
 } from '../../device/engine-types.ts';
+import { engineExtension } from '../../device/extension.ts';
 import { entryOf } from '../../device/keyed.ts';
 import type { Manifest } from '../../resolvers/manifest.ts';
 import type { SyncRow } from '../../resolvers/sync/rows.ts';
@@ -119,7 +120,7 @@ export class Device {
     this.#optimistic = optimistic;
     this.#manifest = manifestFor(site.definitions, Object.keys(optimistic)).manifest;
     this.scopes = scopes;
-    this.engine = new Engine(this.#manifest, optimistic);
+    this.engine = new Engine(this.#manifest, optimistic).extend(engineExtension);
   }
 
   has(collection: string, id: unknown): boolean {
@@ -162,7 +163,7 @@ export class Device {
 
   /** Another engine with the same rows and outbox. */
   restarted(): Engine {
-    const engine = new Engine(this.#manifest, this.#optimistic);
+    const engine = new Engine(this.#manifest, this.#optimistic).extend(engineExtension);
     engine.update({ scopes: this.#loaded, rows: this.#rows.values(), operations: this.outbox });
     return engine;
   }

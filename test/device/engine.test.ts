@@ -4,6 +4,7 @@ import { build } from 'esbuild';
 import { describe, expect, it, vi } from 'vitest';
 import { Engine, type OptimisticFunctions } from '../../device/engine.ts';
 import type { LoadedScope, QueuedOperation, RowUpdate } from '../../device/engine-types.ts';
+import { engineExtension } from '../../device/extension.ts';
 import type { SyncRow } from '../../resolvers/sync/rows.ts';
 import { textAt } from '../schema/api.ts';
 import { scaled, seed } from '../seed.ts';
@@ -21,7 +22,7 @@ const job = (_id: string, fields: SyncRow['value'] = {}): RowUpdate => [
 ];
 
 function engineWith(scopes: readonly LoadedScope[] = [red], optimistic: OptimisticFunctions = {}): Engine {
-  const engine = new Engine(manifest, optimistic);
+  const engine = new Engine(manifest, optimistic).extend(engineExtension);
   engine.update({ scopes, rows: [job('a'), job('b')] });
   return engine;
 }
@@ -184,7 +185,7 @@ describe('a replay', () => {
 });
 
 it('V12: shows what a restarted engine does, however operations join, leave and change places', () => {
-  const [engine, random, ids] = [new Engine(manifest), new Random(seed), [...'abcdefgh']];
+  const [engine, random, ids] = [new Engine(manifest).extend(engineExtension), new Random(seed), [...'abcdefgh']];
   const [scopes, rows] = [[{ collection: 'jobs' }], new Map<string, RowUpdate>()];
   const query = operation('{ jobs(where: { rank: { in: [0, 1] } }) { nodes { _id rank hours } } }');
   let operations: QueuedOperation[] = [];
@@ -210,7 +211,7 @@ it('V12: shows what a restarted engine does, however operations join, leave and 
     for (const row of changed) rows.set(row[1], row);
     engine.update({ scopes, rows: changed, operations });
 
-    const restarted = new Engine(manifest);
+    const restarted = new Engine(manifest).extend(engineExtension);
     restarted.update({ scopes, rows: rows.values(), operations });
     expect(shown).toEqual(restarted.query(query));
   }
@@ -255,7 +256,7 @@ describe('a watch', () => {
   });
 
   it('V13: keeps the first page of thousands of rows while its top rows leave', () => {
-    const [engine, random] = [new Engine(manifest), new Random(seed)];
+    const [engine, random] = [new Engine(manifest).extend(engineExtension), new Random(seed)];
     const all = Array.from({ length: 3_000 }, (_, place) => ({ _id: `j${place}`, rank: random.below(1e6) }));
     let shown: unknown;
     engine.update({ scopes: [red], rows: all.map((one) => job(one._id, one)) });
@@ -290,7 +291,7 @@ it('gives the same ids and cursors in a bundle for browsers, without the globals
     operations: [operation('mutation { upsertJob(job: { title: "Ü" }) { __typename } }')],
   };
   const page = (cut: string) => `jobs(orderBy: { title: ASC } ${cut}) { edges { cursor node { id } } }`;
-  const engine = new Engine(manifest);
+  const engine = new Engine(manifest).extend(engineExtension);
   engine.update(update);
   const first = (path: string) => textAt(dataOf(engine, `{ ${page('')} }`), `jobs.edges.0.${path}`);
   const query = operation(`{ node(id: "${first('node.id')}") { id } ${page(`after: "${first('cursor')}"`)} }`);

@@ -4,6 +4,7 @@ import { checkDefinitions } from '../../definitions/check.ts';
 import * as t from '../../definitions/language.ts';
 import { Engine } from '../../device/engine.ts';
 import type { LocalAnswer, RowUpdate } from '../../device/engine-types.ts';
+import { engineExtension } from '../../device/extension.ts';
 import { Run } from '../../device/run.ts';
 import { WordIndex } from '../../device/word-index.ts';
 import { atOnce, type Steps } from '../../replica/environment/turns.ts';
@@ -35,7 +36,7 @@ const notesOf = (random: Random, length: number) => Array.from({ length }, (_, n
 const rowOf = (value: Note): RowUpdate => ['notes', value._id, { value }];
 
 function engineWith(notes: Iterable<Note>): Engine {
-  const engine = new Engine(manifest);
+  const engine = new Engine(manifest).extend(engineExtension);
   engine.update({ scopes: [{ collection: 'notes' }], rows: Array.from(notes, rowOf) });
   return engine;
 }

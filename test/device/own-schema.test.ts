@@ -6,6 +6,7 @@ import type { ClientOptions } from '../../clients/client/types.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import * as t from '../../definitions/language.ts';
 import { Engine } from '../../device/engine.ts';
+import { engineExtension } from '../../device/extension.ts';
 import { World } from '../world/world.ts';
 import { manifestFor, operation, outcomeOf } from './device.ts';
 
@@ -110,7 +111,9 @@ it('V79: a device does not pass by the guard of a Pothos plugin', () => {
     extend: (builder, { shared }) => builder.queryField('one', (field) => field.int({ resolve: shared(() => 1) })),
   });
 
-  const engine = new Engine(manifestFor(checkDefinitions(guarded)).manifest, {}, { Query: { one: () => 1 } });
+  const engine = new Engine(manifestFor(checkDefinitions(guarded)).manifest, {}, { Query: { one: () => 1 } }).extend(
+    engineExtension,
+  );
 
   expect(outcomeOf(engine.query(operation('{ one }')))).toBe('uncovered NOT_SYNCED');
 });

@@ -5,6 +5,7 @@ import { checkDefinitions } from '../../definitions/check.ts';
 import { defineCollections } from '../../definitions/language.ts';
 import { Engine } from '../../device/engine.ts';
 import type { RowUpdate } from '../../device/engine-types.ts';
+import { engineExtension } from '../../device/extension.ts';
 import { outlineOf, valueFrom } from '../../resolvers/typed/result-outline.ts';
 import { buildSchema } from '../../schema/schema.ts';
 import { KeySeal } from '../../server/operation/result-seal.ts';
@@ -19,7 +20,7 @@ const { manifest } = manifestFor(definitions);
 
 it('V78: a resolver that catches everything still pauses in a long scan', () => {
   const careless = vi.fn(resolvers.Query.careless);
-  const engine = new Engine(manifest, {}, { Query: { careless } });
+  const engine = new Engine(manifest, {}, { Query: { careless } }).extend(engineExtension);
   const rows = Array.from(
     { length: 20_000 },
     (_, rank): RowUpdate => ['messages', `${rank}`, { value: { _id: `${rank}`, rank } }],
@@ -35,7 +36,9 @@ it('V78: a resolver that catches everything still pauses in a long scan', () => 
 
 it('V79: a resolver gets no wrong roles from a server that shares nothing', () => {
   const annotate = (_: unknown, __: unknown, tools: { principal: { roles: string[] } }) => tools.principal.roles[0];
-  const engine = new Engine(manifestFor(jobs, ['annotate']).manifest, {}, { Mutation: { annotate } });
+  const engine = new Engine(manifestFor(jobs, ['annotate']).manifest, {}, { Mutation: { annotate } }).extend(
+    engineExtension,
+  );
 
   const trial = engine.attempt(operation('mutation { annotate(job: "a") { _id } }'));
 
@@ -44,7 +47,7 @@ it('V79: a resolver gets no wrong roles from a server that shares nothing', () =
 
 it('refuses a resolver that is no function, and warns once of a field that the server does not share', () => {
   using warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
-  const app = new AppResolvers({ resolvers: { ...resolvers, Message: { loud: () => '' } } });
+  const app = new AppResolvers({ resolvers: { ...resolvers, Message: { loud: () => '' } } }, () => engineExtension);
 
   app.check({ ...manifest, subject: null, isUnlimited: false });
   expect(warn).not.toHaveBeenCalled();
@@ -52,8 +55,10 @@ it('refuses a resolver that is no function, and warns once of a field that the s
   app.check(manifest);
 
   expect(warn.mock.calls).toEqual([[expect.stringContaining('resolvers.Message.loud')]]);
-  expect(() => new AppResolvers({ resolvers: { Query: { me: 1 } } })).toThrow('resolvers.Query.me');
-  expect(() => new AppResolvers({ resolvers: { me: () => 1 } })).toThrow('resolvers.me');
+  expect(() => new AppResolvers({ resolvers: { Query: { me: 1 } } }, () => engineExtension)).toThrow(
+    'resolvers.Query.me',
+  );
+  expect(() => new AppResolvers({ resolvers: { me: () => 1 } }, () => engineExtension)).toThrow('resolvers.me');
 });
 
 it('V80: concurrent mutations each return the value of their run at the commit', async () => {

@@ -6,7 +6,7 @@ import { lostRowLimits } from '../../../common/limits/devices.ts';
 import { sameJson } from '../../../device/results.ts';
 import { each, type Steps } from '../../../replica/environment/turns.ts';
 import type { SyncRow } from '../../../resolvers/sync/rows.ts';
-import { newKey } from '../../connection/connection.ts';
+import { newKey } from '../../connection/random.ts';
 import { WritableStore } from '../../connection/store.ts';
 import type { DeviceStorage, Entries } from '../../storage/storage.ts';
 import type { SyncBatch } from '../../sync/batch.ts';

@@ -1,6 +1,6 @@
 /** The state of an open document: the user's edit, the changes of others, and the save that is under way. */
 import { useMemo, useState } from 'react';
-import { newKey } from '../../../clients/connection/connection.ts';
+import { newKey } from '../../../clients/connection/random.ts';
 import type { Json } from '../../../definitions/shown-types.ts';
 import { formatKeypath, type Path } from '../../../replica/values/keypath.ts';
 import { useApi } from '../api/api.tsx';

@@ -1,5 +1,6 @@
 /** A page whose second chunk comes late, or not at all. */
 import { beforeAll, expect, it } from 'vitest';
+import type { Result } from '../../../clients/client/types.ts';
 import { adminSecret, jwtSecret, tokenOf } from '../../server/identity/tokens.ts';
 import type { ClientBundle } from '../../world/device.ts';
 import { bundle } from '../../world/platform/bundles.ts';
@@ -114,4 +115,64 @@ it('V98: keeps stored files, and holds back the mutations from an unsent file on
   await client.synced();
   expect(JSON.stringify(await asAdmin(server, titles))).toContain(unsent);
   expect(client.status.get()).toMatchObject({ waiting: 0, refused: [], error: undefined });
+});
+
+const counted = '{ jobsAggregate { groups { count } } }';
+const oneJob = { data: { jobsAggregate: { groups: [{ count: 1 }] } }, extensions: { source: 'device' } };
+
+it('V98: answers an aggregate offline once the chunk is here, with no error before', async () => {
+  await using world = await World.open();
+  const { device, chunk, reload } = await openCrew(world);
+  device.goOffline();
+  const client = await reload('late');
+  const results: unknown[] = [];
+  client.watch(counted, {}, (result) => results.push(result));
+  const answer = client.execute(counted);
+  await world.pass(2_000);
+  chunk.state = 'served';
+
+  expect(await answer).toEqual(oneJob);
+  await world.pass(10_000);
+  expect(results).toEqual([oneJob]);
+});
+
+it('V98: leaves aggregates and validation to the server while the chunk is missing', async () => {
+  await using world = await World.open();
+  const { reload } = await openCrew(world);
+  const client = await reload('missing');
+
+  expect(await client.execute(counted)).toMatchObject({ ...oneJob, extensions: { source: 'server' } });
+  for (const invalid of ['{ jobs { nodes { titel } } }', '{ jobs { ...A } } fragment A on Nothing { ...A }'])
+    expect((await client.execute(invalid)).errors?.[0]?.extensions?.code).toBe('GRAPHQL_VALIDATION_FAILED');
+});
+
+it('V98: when the chunk comes, an invalid watch gets its error, and a valid one hears nothing', async () => {
+  await using world = await World.open();
+  const { chunk, reload } = await openCrew(world);
+  const client = await reload('late');
+  const valid: Result[] = [];
+  const invalid: Result[] = [];
+  client.watch('subscription { jobs { initial nodes { title } } }', {}, (result) => valid.push(result));
+  client.watch('query ($unused: Int) { jobs { nodes { title } } }', {}, (result) => invalid.push(result));
+  await world.pass(1_000);
+  chunk.state = 'served';
+  await world.pass(10_000);
+
+  expect(valid).toHaveLength(1);
+  expect(invalid.at(-1)?.errors?.[0]?.message).toContain('$unused');
+});
+
+it('V98: a watch that needs the server names the missing chunk, and is live once that comes', async () => {
+  await using world = await World.open();
+  const { chunk, reload } = await openCrew(world, { sync: [{ collection: 'jobs' }] });
+  const client = await reload('missing');
+  const results: Result[] = [];
+  client.watch('{ memberships { nodes { user } } }', {}, (result) => results.push(result));
+  await world.pass(1_000);
+  expect(results).toMatchObject([{ errors: [{ message: failure.message }] }]);
+
+  chunk.state = 'served';
+  await world.pass(15_000);
+  expect(results.at(-1)).toMatchObject({ data: { memberships: {} }, extensions: { source: 'server' } });
+  expect(world.errors).toEqual([]);
 });

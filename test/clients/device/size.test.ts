@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { root } from '../../tidy/source-files.ts';
 
 /** A little above the sizes in docs/clients/client.md. Code that only works online belongs into second-chunk.ts. */
-const mostGzippedBytes = { first: 180_000, second: 42_000 };
+const mostGzippedBytes = { first: 180_000, second: 52_000 };
 
 const bundleOf = (entry: string) =>
   build({
