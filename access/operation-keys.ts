@@ -1,6 +1,6 @@
 /** How the log names the idempotency key and the request of a mutation. */
 import { hash } from 'node:crypto';
-import { fenceDocument } from '../common/sync-documents.ts';
+import { fenceDocument } from '../common/fence-document.ts';
 import { canonicalJson } from '../replica/values/canonical-json.ts';
 import { authorOf } from './author.ts';
 import type { Principal } from './principal.ts';

@@ -1,4 +1,5 @@
 /** What the device client sends on its own account. Servers trust these texts (W27), so a released one must stay. */
+import { fenceDocument } from './fence-document.ts';
 
 /** That of release 0697735b, whose servers know no other. */
 export const syncDocument = `subscription TidelineSync(
@@ -34,9 +35,6 @@ export const amendmentDocument = `subscription TidelineScopes(
 export const lossDocument = `query TidelineLoss($collection: String!, $token: CausalToken!, $rows: [JSON!]!) {
   viewer { lossVerdicts(collection: $collection, token: $token, rows: $rows) }
 }`;
-
-/** W36. Uses an idempotency key, and changes nothing. */
-export const fenceDocument = 'mutation TidelineFence { __typename }';
 
 export const deviceDocuments: ReadonlySet<string> = new Set([
   syncDocument,

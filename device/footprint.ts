@@ -1,4 +1,4 @@
-/** V23. The documents that an operation touches, and whether a later operation may pass it. */
+/** V23. The documents that an operation touches. */
 import { idsIn } from '../definitions/reference-paths.ts';
 import { memberAt } from '../definitions/required.ts';
 import { definedFields, referenceIn } from '../definitions/values.ts';
@@ -59,26 +59,4 @@ export function footprintOf(
   }
   if (decidesRights || changes.size === 0 || changes.size > mostDocuments) return undefined;
   return { changes: [...changes], decides: [...(isCustom ? changes : decides)], needs: [...needs.keys()] };
-}
-
-/** The footprints of operations that wait. */
-export class HeldFootprints {
-  readonly #touched = new Set<string>();
-  readonly #decided = new Set<string>();
-  #isEmpty = true;
-  #hasUnknown = false;
-
-  add(footprint: Footprint | undefined): void {
-    this.#isEmpty = false;
-    this.#hasUnknown ||= footprint === undefined;
-    for (const key of [...(footprint?.changes ?? []), ...(footprint?.needs ?? [])]) this.#touched.add(key);
-    for (const key of footprint?.decides ?? []) this.#decided.add(key);
-  }
-
-  mayPass(footprint: Footprint | undefined): boolean {
-    if (this.#isEmpty) return true;
-    if (this.#hasUnknown || footprint === undefined) return false;
-    const { changes, needs } = footprint;
-    return !changes.some((key) => this.#touched.has(key)) && !needs.some((key) => this.#decided.has(key));
-  }
 }

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { WebSocket } from 'ws';
 import { z } from 'zod';
-import { collectionDocuments } from '../../clients/connection/documents.ts';
+import { collectionDocuments } from '../../clients/connection/collection-documents.ts';
 import { collections, statuses, type Team } from './teams.ts';
 
 export const workloads = ['boards', 'copies', 'devices'] as const;

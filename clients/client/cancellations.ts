@@ -7,7 +7,7 @@
  *
  * As a refusal, a cancellation takes back the operation's effects, releases its files and hands back its dependents.
  */
-import { fenceDocument } from '../../common/sync-documents.ts';
+import { fenceDocument } from '../../common/fence-document.ts';
 import { RequestError } from '../connection/request-error.ts';
 import { idempotencyKeyOf, isJudged, type OutboxWrite } from '../outbox/outbox-write.ts';
 import { afterFence, isCancelled } from '../outbox/transitions.ts';

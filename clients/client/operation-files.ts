@@ -3,7 +3,7 @@
  * V23. An operation waits until the server has the files that it names. Later ones pass it if they are unrelated.
  */
 
-import { HeldFootprints } from '../../device/footprint.ts';
+import { HeldFootprints } from '../../device/held-footprints.ts';
 import { attachmentIdsIn, type RecordFields } from '../../uploads/records/attachments.ts';
 import { probes } from '../connection/documents.ts';
 import { erasureIn } from '../connection/refused-writes.ts';
@@ -14,7 +14,7 @@ import { isJudged, type OutboxWrite } from '../outbox/outbox-write.ts';
 import { isReplicaBehind } from '../outbox/transitions.ts';
 import { inOrder } from '../outbox/write-queue.ts';
 import type { WriteChanges } from '../outbox/write-store.ts';
-import { suspectsOf } from './erased-operation.ts';
+import { suspectsOf } from './erasure-suspects.ts';
 import { fileIdsOf, type OperationQueue, type OperationWrite, type Uploads } from './operation-queue.ts';
 
 const ignore = (): void => {};

@@ -8,8 +8,8 @@
  *      new ones are complete.
  */
 
+import { collectionDocuments } from './collection-documents.ts';
 import type { Connection, RequestOptions } from './connection.ts';
-import { collectionDocuments } from './documents.ts';
 import type { Waiting } from './endpoint.ts';
 import type { Filter } from './filter.ts';
 import type { Renamed } from './renamed.ts';

@@ -6,7 +6,7 @@
  * or an attempt has counted. A tab that finds its key fenced goes on under the next key.
  */
 
-import { fenceDocument } from '../../common/sync-documents.ts';
+import { fenceDocument } from '../../common/fence-document.ts';
 import type { Blockage, Controls } from '../connection/blockage.ts';
 import type { Connection, RequestOptions } from '../connection/connection.ts';
 import type { Waiting } from '../connection/endpoint.ts';

@@ -1,6 +1,7 @@
 /** A connection's one subscription to a room, and its one value there, for all parts of a page that have joined. */
+
+import { collectionDocuments } from '../connection/collection-documents.ts';
 import type { Connection } from '../connection/connection.ts';
-import { collectionDocuments } from '../connection/documents.ts';
 import { pause } from '../connection/pause.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';
 import { statusOf } from '../connection/status.ts';

@@ -1,6 +1,7 @@
 /** The requests of one collection's replication. */
+
+import { collectionDocuments } from '../connection/collection-documents.ts';
 import type { RequestOptions } from '../connection/connection.ts';
-import { collectionDocuments } from '../connection/documents.ts';
 import type { Waiting } from '../connection/endpoint.ts';
 import type { Source } from '../connection/reader.ts';
 import { BlockedError, type RequestError } from '../connection/request-error.ts';

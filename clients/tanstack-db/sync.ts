@@ -1,7 +1,7 @@
 /** The two ways in which a collection of TanStack DB follows the server: all of it, or what queries ask for. */
 
 import type { LoadSubsetOptions, SyncConfigRes } from '@tanstack/db';
-import { collectionDocuments } from '../connection/documents.ts';
+import { collectionDocuments } from '../connection/collection-documents.ts';
 import type { Waiting } from '../connection/endpoint.ts';
 import { Reader, type Source, type Tokens } from '../connection/reader.ts';
 import { loadErrorOf } from '../connection/request-error.ts';

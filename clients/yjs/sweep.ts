@@ -1,5 +1,5 @@
 /** Deletes the stored texts that their user may no longer read. No live query tells that of a text that is closed. */
-import { collectionDocuments } from '../connection/documents.ts';
+import { collectionDocuments } from '../connection/collection-documents.ts';
 import { BlockedError, RequestError, raise } from '../connection/request-error.ts';
 import { inRounds } from '../connection/rounds.ts';
 import type { StoredTexts } from './stored-texts.ts';

@@ -8,7 +8,7 @@ import { WebSocket } from 'ws';
 import { command as exportCommand } from '../../cli/commands/export.ts';
 import { command as importCommand } from '../../cli/commands/import.ts';
 import { command as updateCommand } from '../../cli/commands/update.ts';
-import { collectionDocuments } from '../../clients/connection/documents.ts';
+import { collectionDocuments } from '../../clients/connection/collection-documents.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
 import { buildSchema } from '../../schema/schema.ts';
 import { examplesFor } from '../../server/graphiql/graphiql.ts';

@@ -14,7 +14,8 @@ import type { OperationFiles } from '../operation-files.ts';
 import type { Session } from '../session.ts';
 import type { LostRows } from '../types.ts';
 import { type LostStore, noLostRows } from './lost-store.ts';
-import { type FormerRow, judgedPages, type Page, sampleOf } from './pages.ts';
+import type { FormerRow, Page } from './pages.ts';
+import { judgedPages, sampleOf } from './verdicts.ts';
 
 /** A firewall, a proxy or the server may refuse a request for what its rows contain. */
 const isAboutContent = (error: unknown): boolean =>

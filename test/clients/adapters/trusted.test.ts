@@ -1,7 +1,8 @@
 /** The adapters with a server that runs only trusted documents. */
 import { Kind, parse, print } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { collectionDocuments, probes } from '../../../clients/connection/documents.ts';
+import { collectionDocuments } from '../../../clients/connection/collection-documents.ts';
+import { probes } from '../../../clients/connection/documents.ts';
 import { adapterCollectionDocuments, adapterProbes } from '../../../server/operation/adapter-documents.ts';
 import { bearer } from '../../server/identity/tokens.ts';
 import { answerOf, type TestServer } from '../../servers/tideline.ts';

@@ -5,7 +5,7 @@ import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { Server } from '../../../cli/client/server.ts';
-import { collectionDocuments } from '../../../clients/connection/documents.ts';
+import { collectionDocuments } from '../../../clients/connection/collection-documents.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
 import * as t from '../../../definitions/language.ts';
 import { encodeGlobalId } from '../../../resolvers/global-ids.ts';

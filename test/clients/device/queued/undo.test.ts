@@ -1,6 +1,6 @@
 /** How the user of a device finds the transaction of a queued mutation. */
 import { expect, it } from 'vitest';
-import { fenceDocument } from '../../../../common/sync-documents.ts';
+import { fenceDocument } from '../../../../common/fence-document.ts';
 import { mutation, openClinic, write } from './clinic.ts';
 
 const versionsOf = (ward: string) => `{ history(collection: "wards", id: "${ward}") { nodes { kind subject } } }`;
