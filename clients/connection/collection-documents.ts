@@ -1,4 +1,4 @@
-/** The further documents that the adapters for rows send. Servers know their texts, as they do those of documents.ts. */
+/** The documents that the adapters for rows send. Servers know their texts, as they do those of documents.ts. */
 
 const variant = '{ value writtenAt replica }';
 const row = `{ value conflicts { path shown ${variant} retained ${variant} } }`;

@@ -1,18 +1,32 @@
-/** What a page downloads of the client, as bench/device/bundle.ts bundles it. */
+/** What a page downloads of the client. */
+import { execFile } from 'node:child_process';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
 import { expect, it } from 'vitest';
+import { temporaryFolder } from '../../replica/replicas.ts';
 import { root } from '../../tidy/source-files.ts';
 
-/** A little above the sizes in docs/clients/client.md. Code that only works online belongs into second-chunk.ts. */
-const mostGzippedBytes = { first: 180_000, second: 52_000 };
+/**
+ * Vite's first chunk is the aim; the others are a little above the sizes in docs/clients/client.md. Code that a page
+ * does not need to read and write its stored documents belongs into second-chunk.ts.
+ */
+const mostGzippedBytes = {
+  vite: { first: 150_000, second: 62_000 },
+  esbuild: { first: 166_000, second: 56_000, whole: 213_000 },
+};
 
-const bundleOf = (entry: string) =>
+const pageOf = (entry: string) => `
+  import { createClient, indexedDbStorage } from ${JSON.stringify(join(root, 'clients/client', entry))};
+  globalThis.client = createClient({ url: '/graphql', storage: indexedDbStorage('page') });`;
+
+/** As bench/device/bundle.ts does. */
+const withEsbuild = (entry: string) =>
   build({
-    stdin: {
-      contents: `export { createClient, indexedDbStorage } from './clients/client/${entry}.ts'`,
-      resolveDir: root,
-    },
+    stdin: { contents: pageOf(entry), resolveDir: root },
     absWorkingDir: root,
     outdir: 'page',
     bundle: true,
@@ -23,22 +37,63 @@ const bundleOf = (entry: string) =>
     metafile: true,
   });
 
-it('V98: the usual entry has no import(), which some builds refuse', async () => {
-  expect((await bundleOf('client')).outputFiles).toHaveLength(1);
+interface Script {
+  readonly path: string;
+  readonly contents: Uint8Array;
+}
+
+/** With the copy of Vite that Vitest brings, and its default settings. */
+async function withVite(entry: string): Promise<readonly Script[]> {
+  await using folder = await temporaryFolder();
+  const vite = dirname(createRequire(import.meta.url).resolve('vite/package.json'));
+  writeFileSync(join(folder.path, 'index.html'), '<script type="module" src="/page.js"></script>');
+  writeFileSync(join(folder.path, 'page.js'), pageOf(entry));
+  const options = { cwd: folder.path, env: { ...process.env, NODE_ENV: 'production' } };
+  await promisify(execFile)(process.execPath, [join(vite, 'bin/vite.js'), 'build'], options);
+  const assets = join(folder.path, 'dist/assets');
+  return readdirSync(assets).map((path) => ({ path, contents: readFileSync(join(assets, path)) }));
+}
+
+function gzippedBytesOf(scripts: readonly Script[]) {
+  const bytes = { first: 0, second: 0 };
+  for (const { path, contents } of scripts)
+    bytes[path.includes('second-chunk') ? 'second' : 'first'] += gzipSync(contents).length;
+  return bytes;
+}
+
+it('V98: the usual entry has no import(), which some builds refuse, and stays within its size', async () => {
+  const { outputFiles } = await withEsbuild('client.ts');
+
+  expect(outputFiles).toHaveLength(1);
+  expect(gzippedBytesOf(outputFiles).first).toBeLessThan(mostGzippedBytes.esbuild.whole);
 });
 
-it('V98: the lazy entry has one later chunk, with the sync and the files, and stays within its sizes', async () => {
-  const { metafile, outputFiles } = await bundleOf('lazy');
+it('V98: with Vite, the first chunk of the lazy entry stays under 150 kB', async () => {
+  const scripts = await withVite('lazy.ts');
+
+  const { first, second } = gzippedBytesOf(scripts);
+  expect(scripts).toHaveLength(2);
+  expect(first).toBeLessThan(mostGzippedBytes.vite.first);
+  expect(second).toBeLessThan(mostGzippedBytes.vite.second);
+});
+
+it('V98: with esbuild, the lazy entry has one later chunk, and stays within its sizes', async () => {
+  const { metafile, outputFiles } = await withEsbuild('lazy.ts');
 
   const imports = Object.values(metafile.outputs).flatMap((output) => output.imports);
   const later = imports.filter(({ kind }) => kind === 'dynamic-import');
-  const bytes = { first: 0, second: 0 };
-  for (const { path, contents } of outputFiles)
-    bytes[path.includes('second-chunk') ? 'second' : 'first'] += gzipSync(contents).length;
   expect(later).toHaveLength(1);
   expect(Object.keys(metafile.outputs[later[0]?.path ?? '']?.inputs ?? {})).toEqual(
-    expect.arrayContaining(['clients/sync/sync-reader.ts', 'clients/files/user-files.ts', 'device/needs/survey.ts']),
+    expect.arrayContaining([
+      'clients/connection/socket.ts',
+      'clients/files/user-files.ts',
+      'clients/sync/sync-reader.ts',
+      'device/needs/survey.ts',
+      'device/validation.ts',
+      'replica/query/aggregates/grouping.ts',
+    ]),
   );
-  expect(bytes.first).toBeLessThan(mostGzippedBytes.first);
-  expect(bytes.second).toBeLessThan(mostGzippedBytes.second);
+  const { first, second } = gzippedBytesOf(outputFiles);
+  expect(first).toBeLessThan(mostGzippedBytes.esbuild.first);
+  expect(second).toBeLessThan(mostGzippedBytes.esbuild.second);
 });
