@@ -8,6 +8,7 @@ import type {
   Observable,
   OperationDescriptor,
   RequestParameters,
+  UploadableMap,
   Variables,
 } from 'relay-runtime';
 // Node finds no named exports in this CommonJS package.
@@ -18,9 +19,10 @@ import { asSuccess } from '../libraries/holes.ts';
 import { LiveQueries } from '../libraries/live-queries.ts';
 import { keyOf, type Request } from '../libraries/page.ts';
 import { isLocal, isUnreachable } from '../libraries/results.ts';
+import { sourceFor } from '../libraries/uploads.ts';
 import { UnsupportedVersionError } from '../libraries/versions.ts';
 import type { Layer } from './guesses.ts';
-import { queryOf, type RelayRequest, requestOf, responseOf, withoutText } from './requests.ts';
+import { queryOf, type RelayRequest, requestOf, responseOf, withFiles, withoutText } from './requests.ts';
 import { StoreWriter } from './store-writer.ts';
 
 /** Those of `new Environment`. The device client is the network, and decides when the store is written. */
@@ -31,8 +33,8 @@ export type RelayOptions = Partial<Omit<EnvironmentConfig, 'network' | 'schedule
  * @throws {UnsupportedVersionError}
  */
 export function createRelayEnvironment(client: OperationClient, options: RelayOptions = {}): Environment {
-  // A version with neither export is older than the hooks, and its `fetchQuery` gives no observable.
-  if (!['fetchQuery_DEPRECATED', 'readFragment'].some((name) => name in relay))
+  // Relay does not tell its version. The adapter needs this flag, which came with version 16.
+  if (!('ENABLE_RELAY_OPERATION_TRACKER_SUSPENSE' in relay.RelayFeatureFlags))
     throw new UnsupportedVersionError('relay-runtime');
   const idOf = options.getDataID ?? usualId;
   const getDataID: typeof idOf = (value, type) => (typesWithoutIdentity.includes(type) ? undefined : idOf(value, type));
@@ -49,6 +51,7 @@ const usualId: NonNullable<RelayOptions['getDataID']> = ({ id }, type) =>
 type Sink = Parameters<Parameters<typeof relay.Observable.create<GraphQLResponse>>[0]>[0];
 
 class LiveEnvironment extends relay.Environment {
+  readonly #client: OperationClient;
   readonly #queries: LiveQueries<RelayRequest>;
   readonly #writer: StoreWriter;
   /** By the identifier of a pending query: hears that a hook has looked for the query's data in the store. */
@@ -59,9 +62,14 @@ class LiveEnvironment extends relay.Environment {
   readonly #layersByVariables = new WeakMap<Variables, Layer>();
 
   constructor(client: OperationClient, options: RelayOptions) {
-    const answer = (params: RequestParameters, variables: Variables, config: CacheConfig) =>
-      this.#answer(params, variables, config);
+    const answer = (
+      params: RequestParameters,
+      variables: Variables,
+      config: CacheConfig,
+      files?: UploadableMap | null,
+    ) => this.#answer(params, variables, config, files);
     super({ ...options, scheduler: null, network: relay.Network.create(answer, answer) });
+    this.#client = client;
     this.#queries = new LiveQueries(client, {
       show: (changed) => this.#writer.show(changed),
       forget: () => this.#forget(),
@@ -131,11 +139,17 @@ class LiveEnvironment extends relay.Environment {
     return super.executeMutation({ ...config, optimisticResponse: null, optimisticUpdater: null });
   }
 
-  #answer(params: RequestParameters, variables: Variables, config: CacheConfig): Observable<GraphQLResponse> {
+  #answer(
+    params: RequestParameters,
+    variables: Variables,
+    config: CacheConfig,
+    files?: UploadableMap | null,
+  ): Observable<GraphQLResponse> {
     return relay.Observable.create((sink) => {
       const request = requestOf(params, variables, config);
       if (request === undefined) return sink.error(withoutText(params));
-      if (params.operationKind === 'mutation') return this.#mutate(request, sink);
+      if (params.operationKind === 'mutation')
+        return this.#mutate({ ...request, source: sourceFor(this.#client, withFiles(variables, files)) }, sink);
       if (params.operationKind === 'subscription') return this.#subscribe(request, sink);
       if (config.metadata?.awaitsNextUser) return this.#answerWhenShown(request, sink);
       return this.#query(request, relay.getRequestIdentifier(params, variables), sink);

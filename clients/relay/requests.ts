@@ -5,11 +5,13 @@ import type {
   GraphQLResponse,
   OperationDescriptor,
   RequestParameters,
+  UploadableMap,
   Variables,
 } from 'relay-runtime';
 import type { Result } from '../client/types.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';
 import { optionsIn } from '../libraries/context.ts';
+import { withValueAt } from '../libraries/data.ts';
 import type { Request } from '../libraries/page.ts';
 
 export interface RelayRequest extends Request {
@@ -29,6 +31,12 @@ export function requestOf(
 export function queryOf({ request: { node, variables, cacheConfig } }: OperationDescriptor): RelayRequest | undefined {
   const request = node.params.operationKind === 'query' ? requestOf(node.params, variables, cacheConfig) : undefined;
   return request && { ...request, node };
+}
+
+/** Apps name an uploadable after its variable, or by its path in a multipart request. */
+export function withFiles(variables: Variables, files: UploadableMap | null | undefined): Variables {
+  const pathOf = (name: string) => name.replace(/^variables\./, '').split('.');
+  return Object.entries(files ?? {}).reduce((all, [name, file]) => withValueAt(all, pathOf(name), file), variables);
 }
 
 /** Relay writes into `extensions`. The cast holds because its types differ from GraphQL's only in being mutable. */

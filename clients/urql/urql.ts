@@ -5,6 +5,7 @@ import { filter, makeSubject, merge, pipe, tap } from 'wonka';
 import type { OperationClient, Result } from '../client/types.ts';
 import { headerCheck } from '../libraries/headers.ts';
 import { asSuccess } from '../libraries/holes.ts';
+import { sourceFor } from '../libraries/uploads.ts';
 import { UnsupportedVersionError } from '../libraries/versions.ts';
 import { onCacheHit } from './caches.ts';
 import { requestOf, resultOf } from './operations.ts';
@@ -20,6 +21,8 @@ export function tidelineExchange(client: OperationClient): Exchange {
   const checkHeaders = headerCheck(client.connection);
 
   return ({ client: urql, forward }) => {
+    // urql marks this member as internal, so a later version may lack it.
+    if (!('operations$' in urql)) throw new UnsupportedVersionError('@urql/core');
     const results = makeSubject<OperationResult>();
     const queries = new Queries(client, results.next);
     const stopsByKey = new Map<number, () => void>();
@@ -32,7 +35,7 @@ export function tidelineExchange(client: OperationClient): Exchange {
     async function mutate(operation: Operation): Promise<void> {
       const { document, variables, options } = requestOf(operation);
       const correct = queries.beforeUpdate();
-      const result = await client.execute(document, variables, options);
+      const result = await sourceFor(client, variables).execute(document, variables, options);
       results.next(resultOf(operation, asSuccess(queries.filled(result))));
       correct(result);
     }

@@ -12,4 +12,6 @@ export const libraryLimits = {
   rememberedQueries: 1_000,
   /** So long, a live result waits for the result of a mutation whose optimistic response it might double. */
   heldMilliseconds: 1_000,
+  /** So long, a mutation with a file waits for the server to have the earlier mutations. */
+  uploadWaitMilliseconds: 15_000,
 };

@@ -3,9 +3,11 @@ import type { OperationClient } from '../../../../clients/client/types.ts';
 import { createRelayEnvironment } from '../../../../clients/relay/relay.ts';
 import { tidelineExchange } from '../../../../clients/urql/urql.ts';
 
-// The exports by which @urql/core 4 and Relay 10 differ from later versions.
+// The exports by which @urql/core 4 and Relay 15 differ from later versions.
 vi.mock('@urql/core', () => ({ dedupExchange: {} }));
-vi.mock('relay-runtime', () => ({ default: { Environment: class {} } }));
+vi.mock('relay-runtime', () => ({
+  default: { Environment: class {}, fetchQuery_DEPRECATED() {}, RelayFeatureFlags: {} },
+}));
 
 it.each([
   ['@urql/core 5 to 6', tidelineExchange],

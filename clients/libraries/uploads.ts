@@ -1,0 +1,85 @@
+/** A mutation with files in its variables goes straight to the server, as a GraphQL multipart request. */
+import { libraryLimits } from '../../common/limits/libraries.ts';
+import { failure, requestOf, resultFrom } from '../client/requests.ts';
+import type { OperationClient, Result } from '../client/types.ts';
+import { RequestError, temporaryErrors } from '../connection/request-error.ts';
+import { isContainer, type Path, withValueAt } from './data.ts';
+import type { Source, Variables } from './page.ts';
+
+interface Upload {
+  readonly path: Path;
+  readonly file: Blob;
+}
+
+function uploadsIn(value: unknown, path: Path = [], parents: readonly unknown[] = []): Upload[] {
+  if (value instanceof Blob) return [{ path, file: value }];
+  // The client refuses a value that contains itself.
+  if (!isContainer(value) || parents.includes(value)) return [];
+  return Object.entries(value).flatMap(([key, member]) => uploadsIn(member, [...path, key], [...parents, value]));
+}
+
+/** The device client, or a way around it if the variables have files. */
+export function sourceFor(client: OperationClient, variables: Variables): Source {
+  const uploads = uploadsIn(variables);
+  if (uploads.length === 0) return client;
+  const others = uploads.reduce((rest, { path }) => withValueAt(rest, path, null), variables);
+  return {
+    watch: client.watch,
+    async execute(document, _, options) {
+      try {
+        return await send(client, formOf(requestOf(document, others, options).body, uploads));
+      } catch (error) {
+        return failure(error);
+      }
+    },
+  };
+}
+
+function formOf(body: object, uploads: readonly Upload[]): FormData {
+  const form = new FormData();
+  const places = uploads.map(({ path }, at) => [at, [['variables', ...path].join('.')]]);
+  form.set('operations', JSON.stringify(body));
+  form.set('map', JSON.stringify(Object.fromEntries(places)));
+  for (const [at, { file }] of uploads.entries()) form.set(String(at), file);
+  return form;
+}
+
+/** @throws {RequestError} */
+async function send(client: OperationClient, body: FormData): Promise<Result> {
+  const user = await client.connection.presentUser();
+  if (user === undefined) throw unreached();
+  await earlierMutations(client);
+  const answer: unknown = await client.connection
+    .fetchAs(user, '', { method: 'POST', body })
+    .then((response) => response.json())
+    .catch((error: unknown) => {
+      throw error instanceof RequestError ? error : unreached();
+    });
+  const result = resultFrom('server', answer);
+  // The device's older rows would undo what the library makes of the result.
+  if (result.data) await client.execute('{ __typename }', {}, { fresh: true });
+  return result;
+}
+
+function unreached(): RequestError {
+  const problem = 'a mutation with a file needs the server, which has not answered: to queue it, use client.files.add';
+  return new RequestError(temporaryErrors('NOT_SYNCED', problem));
+}
+
+/** The mutation may name a document that one of those creates. */
+function earlierMutations({ status }: OperationClient): Promise<void> {
+  return new Promise((resolve) => {
+    const end = () => {
+      clearTimeout(timer);
+      unsubscribe();
+      resolve();
+    };
+    const look = () => {
+      const { isConnected, waiting } = status.get();
+      if (!isConnected || waiting === 0) end();
+    };
+    const timer = setTimeout(end, libraryLimits.uploadWaitMilliseconds);
+    const unsubscribe = status.subscribe(look);
+    look();
+  });
+}
