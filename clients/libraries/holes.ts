@@ -19,6 +19,13 @@ export function withKnownValues(result: Result, knownAt: (path: ErrorPath) => un
   return { data, ...(errors.length > 0 && { errors }), extensions: { ...result.extensions, stale: true } };
 }
 
+/** An app shows an error in the place of all data, so the values that single rows lack must not count as one. */
+export function withoutRowErrors(result: Result): Result {
+  const { errors, ...rest } = result;
+  const isInRow = (path: ErrorPath = []) => path.some((step) => typeof step === 'number');
+  return errors?.every((error) => isHole(error, result) && isInRow(error.path)) ? rest : result;
+}
+
 /** A queued mutation has succeeded, even if its result lacks values of the server. */
 export function asSuccess(result: Result): Result {
   const { errors, ...rest } = result;

@@ -9,7 +9,7 @@ import type { OperationClient, Result } from '../client/types.ts';
 import { guarded } from '../connection/store.ts';
 import { LiveQuery } from './live-query.ts';
 import { keyOf, Page, type Request, type Source } from './page.ts';
-import { isLocal } from './results.ts';
+import { isLocal, isNotSynced } from './results.ts';
 import type { Size } from './sizes.ts';
 
 interface LibraryCache<Sent extends Request> {
@@ -154,9 +154,11 @@ export class LiveQueries<Sent extends Request> {
     return source.watch(document, variables, take, { ...options, onEnd: () => this.#deliver(end) });
   }
 
-  /** Calls back once a query shows data, or is no longer used. */
+  /** Calls back once a query shows data, is refused, or is no longer used. */
   whenShown(query: LiveQuery<Sent>, call: () => void): void {
-    if (query.users === 0 || (query.shown[0]?.result.data && !this.isOutdated())) call();
+    const result = query.shown[0]?.result;
+    const isFinal = result?.data || result?.errors?.some((error) => !isNotSynced(error));
+    if (query.users === 0 || (isFinal && !this.isOutdated())) call();
     else this.#deliveries.push(() => this.whenShown(query, call));
   }
 

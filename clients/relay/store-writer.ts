@@ -87,14 +87,26 @@ export class StoreWriter {
     const written = first < 0 ? [] : queries.slice(first);
     this.guesses.cover([]);
     for (const query of written) this.#unwritten.delete(query);
-    for (const { operation, result } of this.#payloadsOf(written)) {
-      const source = relay.Observable.from(responseOf(result));
-      this.#environment.executeWithSource({ operation, source }).subscribe({});
-    }
+    this.#publish(written);
+    if (written.some(isOnDevice)) this.#publish(queries.filter((query) => this.#lacksValues(query)));
     this.#coverGuesses(queries.filter(isOnDevice));
     const store = this.#environment.getStore();
     const collects = ++this.#writes % writesPerCollection === 0;
     if (collects && 'scheduleGC' in store && typeof store.scheduleGC === 'function') store.scheduleGC();
+  }
+
+  #publish(queries: readonly Query[]): void {
+    for (const { operation, result } of this.#payloadsOf(queries)) {
+      const source = relay.Observable.from(responseOf(result));
+      this.#environment.executeWithSource({ operation, source }).subscribe({});
+    }
+  }
+
+  /** W66. The device may have added a row to a list that this query shares, before the server has sent its values. */
+  #lacksValues(query: Query): boolean {
+    const result = query.shown[0]?.result;
+    if (!result?.data || (isOnDevice(query) && !result.extensions.stale && !result.errors)) return false;
+    return this.#environment.check(operationOf(query.request)).status === 'missing';
   }
 
   #coverGuesses(queries: readonly Query[]): void {

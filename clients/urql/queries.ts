@@ -4,7 +4,7 @@ import { libraryLimits } from '../../common/limits/libraries.ts';
 import type { OperationClient, Result } from '../client/types.ts';
 import { guarded } from '../connection/store.ts';
 import { partsOf, valueAt } from '../libraries/data.ts';
-import { withKnownValues } from '../libraries/holes.ts';
+import { withKnownValues, withoutRowErrors } from '../libraries/holes.ts';
 import { Page, type Request } from '../libraries/page.ts';
 import { isLocal } from '../libraries/results.ts';
 import { afterVerdicts } from '../libraries/verdicts.ts';
@@ -12,7 +12,7 @@ import { type CacheKind, cacheBefore } from './caches.ts';
 import { expiring } from './expiring.ts';
 import { requestOf, resultOf } from './operations.ts';
 import { Query } from './query.ts';
-import { linkBetween, Seam } from './seam.ts';
+import { differByOffset, linkBetween, Seam } from './seam.ts';
 
 export class Queries {
   readonly #client: OperationClient;
@@ -137,12 +137,18 @@ export class Queries {
       const { page, taken, known } = previous;
       if (own.has(previous) || (previous.next && this.#cache === 'normalized')) continue;
       const link = linkBetween(page.request, taken?.data ?? known?.data, query.page.request);
-      if (link === undefined) continue;
+      if (link === undefined && !this.#isNextByOffset(previous, query)) continue;
       previous.endList();
-      previous.next = { query, seam: new Seam(page, query.page, link, this.#newPage) };
+      previous.next = { query, seam: link && new Seam(page, query.page, link, this.#newPage) };
       query.previous = previous;
       return;
     }
+  }
+
+  /** W68. Graphcache may merge such pages. It may as well show one at a time, so a list of them has a limit. */
+  #isNextByOffset(previous: Query, query: Query): boolean {
+    if (this.#cache !== 'normalized' || !differByOffset(previous.page.request, query.page.request)) return false;
+    return previous.list.length < libraryLimits.addedPages;
   }
 
   readonly #newPage = (request: Request) => new Page(this.#client, request, this.#schedule);
@@ -156,8 +162,8 @@ export class Queries {
     this.#isScheduled = false;
     this.#watchUsed();
     for (const { next } of this.#watched) {
-      if (next?.query.isWatched) next.seam.follow();
-      else next?.seam.stop();
+      if (next?.query.isWatched) next.seam?.follow();
+      else next?.seam?.stop();
     }
     // The server's results lack unsent writes, so Graphcache gets the device's last.
     const rank = ({ page }: Query) => Number(isLocal(page.result));
@@ -189,10 +195,13 @@ export class Queries {
   }
 
   #publish(query: Query, result: Result): void {
-    const { connection } = this.#client;
+    const { connection, status } = this.#client;
+    query.isSeen ||= result.errors === undefined || result.extensions.stale === true;
+    // W66. An unsent write may have added the only row of a list that was seen before a restart.
+    const shown = query.isSeen || status.get().waiting > 0 ? withoutRowErrors(result) : result;
     const madeAt = this.#userChanges;
     const isOutdated = () => madeAt !== this.#userChanges || connection.glance() === 'other';
-    this.#send(query, { ...resultOf(query.operation, result), stale: query.isAsked }, isOutdated);
+    this.#send(query, { ...resultOf(query.operation, shown), stale: query.isAsked }, isOutdated);
   }
 
   /**
@@ -230,6 +239,7 @@ export class Queries {
   #forget(): void {
     for (const query of this.#queriesByKey.values()) {
       query.known = undefined;
+      query.isSeen = false;
       query.endList();
     }
   }

@@ -18,15 +18,17 @@ export class Query {
   isAsked = false;
   /** Whether urql's last result is that of a former user. */
   isOutdated = false;
+  /** Whether the user has had all its values once, so that only new rows lack any. */
+  isSeen = false;
   /** Whether a suspending hook has asked for the query. */
   suspends = false;
   /** The last result with data that urql has had. */
   known: Result | undefined;
   /** The result of the present watch that urql has had last. */
   taken: Result | undefined;
-  /** If the query is a page of a list: its neighbours. */
+  /** If the query is a page of a list: its neighbours. Pages by offset need no seam. */
   previous: Query | undefined;
-  next: { readonly query: Query; readonly seam: Seam } | undefined;
+  next: { readonly query: Query; readonly seam: Seam | undefined } | undefined;
   /** Are called at the next result, or when the query is unmounted. */
   readonly waiting: (() => void)[] = [];
 
@@ -55,7 +57,7 @@ export class Query {
   /** What urql is to be told now, if anything. */
   takeNews(cache: CacheKind): Result | undefined {
     const { answer, result: own } = this.page;
-    const result = this.next?.query.isWatched ? this.next.seam.result : own;
+    const result = this.next?.seam && this.next.query.isWatched ? this.next.seam.result : own;
     const isAnswer = this.isAsked && answer !== undefined;
     if (result === undefined || (result === this.taken && !isAnswer)) return undefined;
     this.taken = result;
@@ -71,14 +73,14 @@ export class Query {
 
   stop(): void {
     this.page.stop();
-    this.next?.seam.stop();
+    this.next?.seam?.stop();
     this.taken = undefined;
   }
 
   /** Makes this page the last of its list. */
   endList(): void {
     if (this.next === undefined) return;
-    this.next.seam.stop();
+    this.next.seam?.stop();
     this.next.query.previous = undefined;
     this.next = undefined;
   }

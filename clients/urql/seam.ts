@@ -18,18 +18,28 @@ export interface Link {
   readonly isBackward: boolean;
 }
 
-/** Undefined unless the requests differ only by a bound that the data contain, and by their sizes. */
-export function linkBetween(first: Request, data: Data, second: Request): Link | undefined {
-  if (first.text !== second.text) return undefined;
-  const { variables } = first;
+/** The names of the arguments in which two requests of one document differ, other than their sizes. */
+function boundsBetween({ text, variables }: Request, second: Request): (string | undefined)[] {
+  if (text !== second.text) return [];
   const changed = partsOf(second.variables).filter(
     ({ path, value }) => typeof value !== 'object' && value !== valueAt(variables, path),
   );
   const names = changed.map(({ path }) => {
     const name = String(path.at(-1));
-    return path.length > 1 ? name : [...second.text.matchAll(/(\w+): \$(\w+)/g)].find((use) => use[2] === name)?.[1];
+    return path.length > 1 ? name : [...text.matchAll(/(\w+): \$(\w+)/g)].find((use) => use[2] === name)?.[1];
   });
-  const bounds = names.filter((name = '') => !/^(first|last|limit)$/.test(name));
+  return names.filter((name = '') => !/^(first|last|limit)$/.test(name));
+}
+
+export function differByOffset(first: Request, second: Request): boolean {
+  const bounds = boundsBetween(first, second);
+  return bounds.length > 0 && bounds.every((name = '') => /^(skip|offset|from|start|page)$/.test(name));
+}
+
+/** Undefined unless the requests differ only by a bound that the data contain, and by their sizes. */
+export function linkBetween(first: Request, data: Data, second: Request): Link | undefined {
+  const { variables } = first;
+  const bounds = boundsBetween(first, second);
   if (bounds.length === 0 || !bounds.every((name = '') => /^(after|before|cursor|[lg]t$)/.test(name))) return undefined;
   const continuation = continuationOf({ variables, data }, second);
   if (continuation === undefined) return undefined;
