@@ -33,14 +33,17 @@ export function tidelineLink(client: OperationClient): Apollo.ApolloLink {
     const { query, variables } = operation;
     const context = operation.getContext();
     const call: Call | undefined = context.tidelineCall;
-    const options = { ...call?.options, ...optionsIn(context) };
+    const options = { ...call?.options, ...optionsIn(context), headers: context.headers };
+    const isWatch = call?.isWatch ?? kindOf(operation) === 'subscription';
     if (call) call.hasArrived = true;
-    checkHeaders(context.headers);
     return new Observable<Apollo.ApolloLink.Result>((observer) => {
       // A link may assign to a result.
-      const next = (result: Result) => observer.next({ ...result });
+      const next = (result: Result) => {
+        const isQueued = result.extensions.id !== undefined;
+        checkHeaders(context.headers, !isWatch && !isQueued);
+        observer.next({ ...result });
+      };
       const onEnd = () => observer.complete();
-      const isWatch = call?.isWatch ?? kindOf(operation) === 'subscription';
       if (isWatch) return client.watch(query, variables, next, { ...options, onEnd });
       return void client.execute(query, variables, options).then(next).then(onEnd);
     });

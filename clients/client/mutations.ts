@@ -185,7 +185,7 @@ export class Mutations {
   }
 
   async #direct(
-    { body }: ClientRequest,
+    { body, headers }: ClientRequest,
     trial: Trial | undefined,
     added: readonly string[],
     replaced?: OutboxWrite,
@@ -196,7 +196,7 @@ export class Mutations {
     const releaseLater = queue.outbox.hold(queue.outbox.now());
     await whileOnline(session, hasEarlier);
     const wasConnected = connection.status.get().isConnected;
-    const result = await askServer(session, body);
+    const result = await askServer(session, body, headers);
     const token = result && tokenIn(result);
     if (hasEarlier()) queue.outbox.accepted({ source: queue.name }, token);
     releaseLater();

@@ -30,7 +30,8 @@ export async function runQuery(context: ReadContext, request: ClientRequest): Pr
   if (answer.kind === 'answered') return resultFrom('device', answer.result);
   warnings.serverAsked(request);
   const hasWrites = await whileOnline(session, haveArrived(session));
-  const result = hasWrites ? await askServer(session, (kept ? identifying(request) : request).body) : undefined;
+  const { body, headers } = kept ? identifying(request) : request;
+  const result = hasWrites ? await askServer(session, body, headers) : undefined;
   if (result === undefined) return await runOffline(context, request);
   if (kept === undefined) return result;
   const served = new ServerAnswer(result, request);

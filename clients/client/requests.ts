@@ -3,6 +3,7 @@ import { type DocumentNode, GraphQLError, getOperationAST, type OperationTypeNod
 import { memoized } from '../../common/memoized.ts';
 import type { LocalRequest, Variables } from '../../device/engine-types.ts';
 import { jsonFieldsOf } from '../connection/json.ts';
+import { checkedHeaders } from '../connection/own-headers.ts';
 import { badInput, finalErrors, RequestError } from '../connection/request-error.ts';
 import type { OperationOptions, Result, WaitFor } from './types.ts';
 
@@ -17,6 +18,7 @@ export interface ClientRequest extends LocalRequest {
   readonly kind: `${OperationTypeNode}`;
   readonly body: RequestBody;
   readonly isFresh: boolean;
+  readonly headers?: Readonly<Record<string, string>>;
   /** The option `partial`. */
   readonly allowsPartial?: boolean | undefined;
   /** @see CheckedOptions */
@@ -56,6 +58,7 @@ export function requestOf(given: unknown, values: unknown, options: OperationOpt
     variables,
     body: { query, operationName, variables, extensions: { trusted } },
     isFresh: options.fresh === true,
+    headers: checkedHeaders(options.headers),
     allowsPartial: checkedPartial(options.partial),
   };
 }

@@ -1,5 +1,6 @@
 /** The operations that the server answers for a device, once it has the device's earlier writes. */
 import { lineLimits } from '../../common/limits/lines.ts';
+import type { RequestOptions } from '../connection/connection.ts';
 import { probes } from '../connection/documents.ts';
 import { RequestError, raise } from '../connection/request-error.ts';
 import { sleep } from '../connection/retry-after.ts';
@@ -84,13 +85,17 @@ export function haveArrived({ store, queue }: Session): () => boolean {
 }
 
 /** @returns undefined if the server does not answer */
-export async function askServer(session: Session, body: object): Promise<Result | undefined> {
+export async function askServer(
+  session: Session,
+  body: object,
+  headers?: RequestOptions['headers'],
+): Promise<Result | undefined> {
   const { connection, user, queue } = session;
   const ended = new AbortController();
   void untilOffline(session, ended.signal).then(() => ended.abort());
   try {
     const signal = anySignal([session.signal, ended.signal]);
-    const options = { user, signal, token: queue.outbox.token, member: 'data', waiting: raise };
+    const options = { user, signal, token: queue.outbox.token, member: 'data', waiting: raise, headers };
     return resultFrom('server', (await connection.post('', body, { ...options, failed: afterSecondAttempt })).data);
   } catch (error) {
     return error instanceof RequestError ? resultFrom('server', error.answer ?? { errors: error.errors }) : undefined;

@@ -53,6 +53,8 @@ export interface OperationOptions {
   readonly fresh?: boolean | undefined;
   /** For a query: offline, it answers from the rows that are there. By default, that of the client. */
   readonly partial?: boolean | undefined;
+  /** Sent if the operation has a request of its own: not with a watch, and not with a queued mutation. */
+  readonly headers?: Readonly<Record<string, string | null | undefined>> | undefined;
 }
 
 export interface WatchOptions extends OperationOptions {

@@ -61,6 +61,8 @@ export interface RequestOptions
   /** A causality token: the answer shows at least its state. */
   readonly token?: string | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** Those of the app, from `checkedHeaders`. */
+  readonly headers?: Readonly<Record<string, string>> | undefined;
   /** A member that the answer has. An answer without it is not Tideline's. */
   readonly member?: string;
   /** Each attempt waits for it. It returns the causality token, in the place of `token`. */
@@ -224,6 +226,7 @@ export class BaseConnection {
           const accessToken = user === nobody ? undefined : signedIn.accessToken;
           const since = options.idempotencySince?.();
           const headers = {
+            ...options.headers,
             'idempotency-key': idempotencyKey,
             ...(since && { 'idempotency-since': since }),
             ...(token && { 'causality-token': token }),

@@ -1,18 +1,23 @@
 import type { Connection } from '../connection/connection.ts';
 import { isContainer } from './data.ts';
 
+function warningOf(name: string): string {
+  if (name === 'authorization') return 'Tideline does not send this token: return it from accessToken of createClient';
+  const remedy = 'put its value into the token or a variable, or add it in the option fetch if only a proxy reads it';
+  return `Tideline does not send the header ${name} with a live query or a queued mutation: ${remedy}`;
+}
+
 /**
- * An operation has no request of its own: the device answers it, or it shares a socket or a batch with others.
- * @returns a function that warns once of each header that an app sets for an operation
+ * Live queries share a socket, and queued mutations a batch.
+ * @returns a function that warns once of each header that an app sets in vain
  */
-export function headerCheck({ hasUsers }: Connection): (headers: unknown) => void {
+export function headerCheck({ hasUsers }: Connection): (headers: unknown, hasOwnRequest?: boolean) => void {
   const known = new Set(hasUsers ? ['authorization'] : []);
-  return (headers) => {
-    for (const given of Object.keys(isContainer(headers) ? headers : {})) {
+  return (headers, hasOwnRequest = false) => {
+    for (const [given, value] of Object.entries(isContainer(headers) ? headers : {})) {
       const name = given.toLowerCase();
-      const remedy = name === 'authorization' ? 'return the token from accessToken' : 'add it in the option fetch';
-      if (!known.has(name))
-        console.warn(`Tideline does not send an operation's header ${name}: ${remedy} of createClient`);
+      if (value == null || known.has(name) || (hasOwnRequest && name !== 'authorization')) continue;
+      console.warn(warningOf(name));
       known.add(name);
     }
   };

@@ -7,6 +7,7 @@ import type { ClientOptions } from '../../../../clients/client/types.ts';
 import { partsOf, valueAt, withValueAt } from '../../../../clients/libraries/data.ts';
 import { tokenOf } from '../../../server/identity/tokens.ts';
 import { root } from '../../../tidy/source-files.ts';
+import type { Tab } from '../../../world/device.ts';
 import { type Bundle, bundle } from '../../../world/platform/bundles.ts';
 import { World } from '../../../world/world.ts';
 import { idOf, messageOf, openChat, writeAt } from '../differential/chat.ts';
@@ -51,7 +52,15 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     const site = await openChat(world);
     const user = { token: await tokenOf({ sub: 'ann' }) };
     const device = await world.openDevice({ name: 'ann', token: user.token, server: site.at(0) });
-    const { client, page } = device.openTab({ ...options, accessToken: () => user.token });
+    const requests: Headers[] = [];
+    const { client, page }: Tab = device.openTab({
+      ...options,
+      accessToken: () => user.token,
+      async fetch(url, init) {
+        requests.push(new Headers(init?.headers));
+        return await page.globals.fetch(url, init);
+      },
+    });
     const warnings: string[] = [];
     const logger = { ...console, warn: (text: string) => warnings.push(text) };
     const library = load({ ...page.globals, console: logger });
@@ -90,7 +99,21 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
           cache.updateQuery({ query: top }, (list) => withRow(list, valueAt(data, ['createMessage', 'message'])));
         },
       });
-    return { world, site, device, client, library, apollo, user, warnings, mount, addElsewhere, goOffline, send };
+    return {
+      world,
+      site,
+      device,
+      client,
+      library,
+      apollo,
+      user,
+      warnings,
+      requests,
+      mount,
+      addElsewhere,
+      goOffline,
+      send,
+    };
   }
 
   it("W58: passes each operation once through the app's links, with its live results, and warns of headers", async () => {
@@ -114,6 +137,30 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     expect(frames).toEqual(['10+', '11 10+']);
     expect(seen).toEqual(['Top', 'Top']);
     expect(app.warnings).toEqual([expect.stringContaining('x-tenant')]);
+  });
+
+  it('W58: sends the headers of an operation that has a request of its own, but never another token', async () => {
+    const app = await open();
+    const contextOf = (proof: string) => ({
+      headers: { 'X-Proof': proof, Authorization: 'Bearer x', none: undefined },
+    });
+
+    await app.apollo.mutate({ mutation: cheer, context: contextOf('direct') });
+    await app.apollo.query({ query: loud, context: contextOf('query') });
+    expect(await app.apollo.mutate({ mutation: cheer, context: contextOf('a\nb') }).catch(codeIn)).toBe(
+      'BAD_USER_INPUT',
+    );
+    expect(app.warnings).toEqual([]);
+    await app.send('add', 11, contextOf('queued'));
+    await app.world.settled();
+
+    const token = `Bearer ${app.user.token}`;
+    const sent = app.requests.filter((one) => one.has('x-proof'));
+    expect(sent.map((one) => [one.get('x-proof'), one.get('authorization')])).toEqual([
+      ['direct', token],
+      ['query', token],
+    ]);
+    expect(app.warnings).toEqual([expect.stringContaining('x-proof')]);
   });
 
   it('W58: leaves the queries of another API to Apollo, and passes on the error of a link', async () => {
