@@ -46,7 +46,7 @@ export class OpenLists {
     if (this.#news.push(data) === 1) setTimeout(() => this.#news.splice(0), 0);
   }
 
-  /** Code that adds a row unless the list has it writes nothing if the live result came first. But it reads the list. */
+  /** After the live result, code that adds only a missing row writes nothing. But it reads the list. */
   noteRead(data: unknown): void {
     if (this.#news.length === 0) return;
     const told = new Set(partsOf(this.#news).map(({ value }) => idOf(value)));

@@ -1,6 +1,6 @@
 /**
- * W63. A list in a first page to which the app adds rows. Under its library alone, no new row pushes another out. The
- * app has not shown how to get a next page, so the page is watched with a larger size.
+ * W63. A list that keeps its rows within one page. Under a library alone, no new row pushes another out. The way to a
+ * next page is unknown, so the page is watched with a larger size.
  */
 import { libraryLimits } from '../../common/limits/libraries.ts';
 import { rowsAt, type Size } from './sizes.ts';

@@ -1,12 +1,11 @@
 /** A query that is in use, with the pages that the app has loaded for it. */
-import { parse } from 'graphql';
 import type { Result } from '../client/types.ts';
 import { continuationOf } from './continuation.ts';
-import { GrowingList } from './growing-list.ts';
+import { GrowingPages } from './growing-pages.ts';
 import { keyOf, type Page, type Request } from './page.ts';
-import { loadedOf, PagedList, type ShownPage, shownOf } from './paged-list.ts';
+import { loadedOf, PagedList, type ShownPage } from './paged-list.ts';
 import { isLocal } from './results.ts';
-import { resized, type Size } from './sizes.ts';
+import type { Size } from './sizes.ts';
 
 export class LiveQuery<Sent extends Request> {
   /** What the cache is to show, page by page. Empty before the first result. Each change makes a new array. */
@@ -21,8 +20,7 @@ export class LiveQuery<Sent extends Request> {
   readonly #loading = new Set<Page<Sent>>();
   /** The results from which `shown` was made. */
   #results: readonly (Result | undefined)[] = [];
-  /** The lists of the first page that keep their rows. */
-  #growing: GrowingList[] = [];
+  readonly #growing = new GrowingPages<Sent>();
 
   constructor(request: Sent, newPage: (request: Sent) => Page<Sent>) {
     this.#first = newPage(request);
@@ -71,8 +69,7 @@ export class LiveQuery<Sent extends Request> {
   reset(): void {
     this.stop();
     this.#later = [];
-    this.#growing = [];
-    this.#first.resized = undefined;
+    this.#growing.clear();
     this.#first.start();
   }
 
@@ -95,22 +92,23 @@ export class LiveQuery<Sent extends Request> {
       if (!this.#loading.delete(page) || !isLoaded || isRepeated) return page.stop();
       list?.add(page);
       if (continued === undefined) this.#later.push(list ?? page);
+      if (list === undefined) this.#growing.addLater(this.#first, page);
     };
   }
 
-  keepsRows({ key }: Size): boolean {
-    return this.#growing.some(({ size }) => size.key === key);
+  keepsRows(size: Size): boolean {
+    return this.#growing.has(this.#first, size);
   }
 
   /** The app may add a row only after the result in which that row has pushed another out. */
   keepRows(size: Size): void {
-    this.#growing.push(new GrowingList(size, (this.formerFirst ?? this.shown[0])?.result.data));
+    this.#growing.add(this.#first, size, (this.formerFirst ?? this.shown[0])?.result.data);
     this.#results = [];
   }
 
   follow(): void {
     if (!this.#hasNews()) return;
-    this.#grow();
+    this.#growing.follow(this.#lists().map(({ head }) => head));
     for (const list of this.#lists()) list.follow();
   }
 
@@ -119,23 +117,9 @@ export class LiveQuery<Sent extends Request> {
     if (!this.#hasNews() || this.pages.some(({ isPending }) => isPending)) return false;
     this.formerFirst = this.shown[0];
     const parts = [this.#first, ...this.#later];
-    this.shown = parts.flatMap((part) => (part instanceof PagedList ? part.advance() : shownOf(part)));
+    this.shown = parts.flatMap((part) => (part instanceof PagedList ? part.advance() : this.#growing.shownOf(part)));
     this.#results = this.pages.map(({ result }) => result);
     return true;
-  }
-
-  /** From the second page on, the paged list keeps the rows. */
-  #grow(): void {
-    const first = this.#first;
-    if (first.isPending) return;
-    const growing = this.#growing.filter(({ isSearching }) => isSearching || this.#later.length === 0);
-    if (growing.filter((list) => list.take(first.result?.data)).length === 0) return;
-    const { document, variables } = first.request;
-    const own = { document: typeof document === 'string' ? parse(document) : document, variables };
-    const grown = this.#growing.filter(({ size, count }) => count !== size.count);
-    const larger = grown.reduce((sized, { size, count }) => resized(sized, size, count), own);
-    first.resized = larger === own ? undefined : larger;
-    first.start();
   }
 
   #hasNews(): boolean {

@@ -28,7 +28,7 @@ export const loadedOf = ({ request, result }: Page<Request> | ShownPage<Request>
 export class PagedList<Sent extends Request> {
   /** Without the head. */
   readonly pages: Page<Sent>[] = [];
-  readonly #head: Page<Sent>;
+  readonly head: Page<Sent>;
   readonly #continuation: Continuation;
   readonly #newPage: (request: Sent) => Page<Sent>;
   /** How many pages the app has loaded. Those show whole. */
@@ -41,7 +41,7 @@ export class PagedList<Sent extends Request> {
   #direction = 0;
 
   constructor(head: Page<Sent>, continuation: Continuation, newPage: (request: Sent) => Page<Sent>) {
-    this.#head = head;
+    this.head = head;
     this.#continuation = continuation;
     this.#newPage = newPage;
     this.#shown = shownOf(head);
@@ -62,7 +62,7 @@ export class PagedList<Sent extends Request> {
 
   /** Moves the first page that is out of place, or adds a page. */
   follow(): void {
-    let before = this.#head;
+    let before = this.head;
     for (const page of this.pages) {
       if (before.isPending) return;
       const request = this.#requestAfter(before, page.request);
@@ -79,7 +79,7 @@ export class PagedList<Sent extends Request> {
 
   /** What to show behind the head, once no page is pending. Drops the added pages that have no row to show. */
   advance(): readonly ShownPage<Sent>[] {
-    if (!this.#head.result?.data || this.#lacksList(this.#head.result)) return [];
+    if (!this.head.result?.data || this.#lacksList(this.head.result)) return [];
     const former = this.#shown.at(-1);
     const kept = this.#keptOffline();
     if (kept) {
@@ -91,7 +91,7 @@ export class PagedList<Sent extends Request> {
     const isKept = (row: unknown) => wasWhole || known.has(row);
     const needed = this.pages.findLastIndex((page) => this.#rowsOf(page).some(isKept)) + 1;
     for (const page of this.pages.splice(Math.max(this.#loaded, needed))) page.stop();
-    const shown = [this.#head, ...this.pages].flatMap(shownOf).filter(({ result }) => result.data);
+    const shown = [this.head, ...this.pages].flatMap(shownOf).filter(({ result }) => result.data);
     this.#learnDirection(shown);
     const last = this.pages.length > this.#loaded ? shown.pop() : undefined;
     if (last) shown.push(this.#cut(last, isKept, former));
@@ -106,7 +106,7 @@ export class PagedList<Sent extends Request> {
     const failed = this.pages[place];
     const former = this.#shown.at(-1);
     if (failed === undefined || former === undefined) return undefined;
-    const answered = [this.#head, ...this.pages.slice(0, place)].flatMap(shownOf);
+    const answered = [this.head, ...this.pages.slice(0, place)].flatMap(shownOf);
     const present = new Set(answered.flatMap((page) => this.#rowsOf(page)));
     const reached = this.#shown.findLastIndex((page) => this.#rowsOf(page).some((row) => present.has(row)));
     const pages = this.#shown.slice(Math.max(reached, 0)).map(({ result }) => this.#continuation.rowsIn(result.data));
@@ -139,7 +139,7 @@ export class PagedList<Sent extends Request> {
     const isFull = this.pages.length >= this.#loaded + libraryLimits.addedPages;
     if (former === undefined || isFull || this.#continuation.isEnd(last.result?.data)) return false;
     if (this.#continuation.isEnd(former.result.data)) return true;
-    const present = new Set([this.#head, ...this.pages].flatMap((page) => this.#rowsOf(page)));
+    const present = new Set([this.head, ...this.pages].flatMap((page) => this.#rowsOf(page)));
     const missing = this.#rowsOf(former).filter((row) => !present.has(row));
     const known = this.#knownRows();
     const searched = this.pages.slice(this.#shown.length - 1);

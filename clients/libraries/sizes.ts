@@ -1,7 +1,7 @@
 /** The arguments by which a query limits its lists, such as `first: 20`. */
 import { type DocumentNode, type FieldNode, getOperationAST, Kind, type ValueNode, visit } from 'graphql';
 import { memoized } from '../../common/memoized.ts';
-import { idOf, isContainer, jsonOf, partsOf } from './data.ts';
+import { idOf, isContainer, jsonOf, partsOf, withValueAt } from './data.ts';
 import type { Variables } from './page.ts';
 
 export const sizeName = /^(first|last|limit|take|count|size|page_?size|per_?page)$/i;
@@ -55,10 +55,20 @@ export function sizesOf(sized: Sized): Size[] {
   });
 }
 
-/** The identities of a field's rows. Undefined if it has none, or is within another list. */
-export function rowsAt(data: unknown, { key }: Size): unknown[] | undefined {
-  const list = partsOf(data, 'skip lists').find(({ path, value }) => path.slice(-2).includes(key) && isRows(value));
-  return isRows(list?.value) ? list.value.map(identityOf) : undefined;
+/** The field itself, or its `edges` and `nodes`. None if it is within another list. */
+function listsAt(data: unknown, { key }: Size) {
+  return partsOf(data, 'skip lists').flatMap(({ path, value }) =>
+    path.slice(-2).includes(key) && isRows(value) ? { path, rows: value } : [],
+  );
+}
+
+/** The identities of a field's rows. Undefined if it has none. */
+export const rowsAt = (data: unknown, size: Size): unknown[] | undefined =>
+  listsAt(data, size)[0]?.rows.map(identityOf);
+
+export function withoutRows<Data>(data: Data, size: Size, unwanted: ReadonlySet<unknown>): Data {
+  const isWanted = (row: unknown) => !unwanted.has(identityOf(row));
+  return listsAt(data, size).reduce((rest, { path, rows }) => withValueAt(rest, path, rows.filter(isWanted)), data);
 }
 
 /** The query with another size for one list. If a variable can do that, the document stays, and so stays trusted. */

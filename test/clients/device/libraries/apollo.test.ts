@@ -182,6 +182,29 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     expect(warnings).toEqual([expect.stringContaining('HttpLink')]);
   });
 
+  it('W58: lets a link of the app send the mutations that have a file', async () => {
+    const file = new Blob(['text']);
+    const sent: unknown[] = [];
+    const { apollo, mount, send, world } = await open(everything, ({ ApolloLink, Observable }) => {
+      const upload = new ApolloLink(({ variables }) => {
+        sent.push(variables.file);
+        return new Observable((observer) => {
+          observer.next({ data: { uploadAttachment: true } });
+          observer.complete();
+        });
+      });
+      return ApolloLink.split(({ variables }) => variables.file instanceof Blob, upload);
+    });
+    const { frames } = await mount();
+    const mutation = parse('mutation ($file: Upload!) { uploadAttachment(file: $file) }');
+
+    const { data } = await apollo.mutate({ mutation, variables: { file } });
+    await send('add', 11);
+    await world.settled();
+
+    expect([data, sent, frames]).toEqual([{ uploadAttachment: true }, [file], ['10 9', '11 10 9']]);
+  });
+
   it("W59: keeps the app's own write until the next result", async () => {
     const { apollo, mount, addElsewhere, world } = await open();
     const { frames } = await mount();
@@ -306,6 +329,31 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
 
         expect(frames.at(-1)).toBe('11 10 9');
       });
+    });
+
+    it('W63: has no gap and no row twice between pages whose cursor the app computes', async () => {
+      const { mount, addElsewhere, site, world } = await open(options);
+      const query = parse(`query ($most: Int = 99) {
+        messages(where: { rank: { lte: $most } }, orderBy: { rank: DESC }, first: 3) { nodes { id rank votes } } }`);
+      const { frames, observable } = await mount({ query });
+      for (const most of [7, 4]) {
+        await observable.fetchMore({
+          variables: { most },
+          updateQuery: (list, { fetchMoreResult }) => withRow(fetchMoreResult, valueAt(list, nodes)),
+        });
+        await world.settled();
+      }
+      expect(frames.splice(0).at(-1)).toBe('10 9 8 7 6 5 4 3 2');
+
+      await addElsewhere(11);
+      for (const rank of [9, 6]) {
+        await writeAt(site, { action: 'remove', rank });
+        await world.settled();
+      }
+      await addElsewhere(6);
+
+      const texts = ['11 10 9 8 7 6 5 4 3 2', '11 10 8 7 6 5 4 3 2', '11 10 8 7 5 4 3 2', '11 10 8 7 6 5 4 3 2'];
+      expect(frames).toEqual(texts);
     });
 
     it('W61: answers a cached query anew, and offline from the cache', async () => {
