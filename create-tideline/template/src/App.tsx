@@ -14,8 +14,10 @@ export function App() {
   function submit(event: FormEvent<HTMLFormElement>) {
     event.preventDefault();
     const form = event.currentTarget;
-    const text = String(new FormData(form).get('text'));
-    add({ variables: { text }, onCompleted: () => form.reset() });
+    const typed = () => String(new FormData(form).get('text'));
+    const text = typed();
+    // On a slow line, the user may be typing the next note by then.
+    add({ variables: { text }, onCompleted: () => typed() === text && form.reset() });
   }
 
   return (
