@@ -7,6 +7,7 @@ import { asError } from '../../common/as-error.ts';
 import type { Connection } from '../connection/connection.ts';
 import { RequestError } from '../connection/request-error.ts';
 import { WritableStore } from '../connection/store.ts';
+import { contentOf } from './content.ts';
 
 export interface DraftClient {
   readonly connection: Connection;
@@ -32,6 +33,8 @@ async function failureOf({ save, basedOn }: Edit): Promise<Error | undefined> {
     const result = await save({ basedOn, waitFor: 'device' });
     if (typeof result !== 'object' || result === null) return undefined;
     if ('error' in result && result.error) return asError(result.error);
+    // A queued mutation has errors for the values that only the server knows.
+    if ('extensions' in result && Object(result.extensions).pending) return undefined;
     const errors = 'errors' in result && Array.isArray(result.errors) ? result.errors : [];
     return errors.length > 0 ? new RequestError(errors) : undefined;
   } catch (error) {
@@ -70,10 +73,10 @@ export class Drafts {
     this.#put(key, undefined);
   }
 
-  /** The document no longer has this value. */
-  replaced(key: string, former: unknown): void {
+  /** The document no longer has the value with this content. */
+  replaced(key: string, former: string): void {
     const edit = this.#editAt(key);
-    if (edit?.phase === 'saved' && Object.is(edit.value, former)) this.discard(key);
+    if (edit?.phase === 'saved' && contentOf(edit.value) === former) this.discard(key);
   }
 
   async #save(key: string): Promise<void> {

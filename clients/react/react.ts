@@ -2,12 +2,12 @@
 import { useEffect, useMemo, useRef, useSyncExternalStore } from 'react';
 import type { WithAdded } from '../../common/added-members.ts';
 import type { Connection } from '../connection/connection.ts';
-import { jsonFieldsOf } from '../connection/json.ts';
 import type { RequestError } from '../connection/request-error.ts';
 import type { Conflict, ConflictsById, SyncStatus } from '../connection/status.ts';
 import { type Store, WritableStore } from '../connection/store.ts';
 import { joinRoom, type Room, type RoomAddress } from '../presence/room.ts';
 import { type Member, noMembers } from '../presence/seat.ts';
+import { contentOf } from './content.ts';
 
 export type { Conflict, RefusedWrite, Synced, SyncStatus, Variant } from '../connection/status.ts';
 export type { RoomAddress } from '../presence/room.ts';
@@ -107,13 +107,4 @@ export function usePresence<Value = unknown>(
   });
 
   return useSyncExternalStore(place.state.subscribe, place.state.get, () => nobodyThere);
-}
-
-/** Of a value that JSON cannot hold, the reason. The room reports it. */
-function contentOf(value: unknown): string {
-  try {
-    return JSON.stringify(jsonFieldsOf({ value }, []));
-  } catch (error) {
-    return String(error);
-  }
 }

@@ -1,6 +1,7 @@
 /** The hook for a field that saves itself. */
 import { useEffect, useSyncExternalStore } from 'react';
 import { memoized } from '../../common/memoized.ts';
+import { contentOf } from './content.ts';
 import { type DraftClient, Drafts, type SaveOptions } from './drafts.ts';
 
 export interface DraftOptions<Value> {
@@ -36,10 +37,11 @@ export function useDraft<Value>(client: DraftClient, options: DraftOptions<Value
   const { collection, id, field, value, save, pauseMilliseconds = 500 } = options;
   const drafts = draftsOf(client);
   const key = JSON.stringify([collection, id, field]);
+  const content = contentOf(value);
   const getEdit = () => drafts.edits.get().get(key);
   const edit = useSyncExternalStore(drafts.edits.subscribe, getEdit, () => undefined);
   useEffect(() => () => drafts.finish(key), [drafts, key]);
-  useEffect(() => () => drafts.replaced(key, value), [drafts, key, value]);
+  useEffect(() => () => drafts.replaced(key, content), [drafts, key, content]);
   return {
     // Only `set` below writes under this key.
     value: edit ? (edit.value as Value) : value,

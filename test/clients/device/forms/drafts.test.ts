@@ -49,6 +49,27 @@ describe('V96: a draft', () => {
     expect(editor).toMatchObject({ draft: { value: 'theirs!' }, conflicts: [] });
   });
 
+  it('of a list follows the document, too', async () => {
+    const { world, editor, changeElsewhere } = await openEditor();
+    editor.words?.set(['my', 'words']);
+    await world.pass(1_000);
+
+    await changeElsewhere({ text: 'their words' });
+
+    expect(editor.words?.value).toEqual(['their', 'words']);
+  });
+
+  it("is saved if its mutation is queued, and only the server's values are missing", async () => {
+    const { editor, type, finish } = await openEditor();
+    const errors = [{ message: 'the field loud needs the server', extensions: { code: 'NOT_SYNCED' } }];
+    editor.fail = () => ({ data: {}, errors, extensions: { pending: true } });
+
+    await type('new', 1_000);
+    await finish();
+
+    expect(editor).toMatchObject({ saves: ['a: new'], draft: { isSaved: true, error: undefined } });
+  });
+
   it('keeps a space that the save trims, until the field is left', async () => {
     const { editor, type, finish } = await openEditor();
     await type('one ', 1_000);

@@ -15,6 +15,8 @@ const setText = 'mutation ($id: ID!, $text: String) { updateNote(id: $id, set: {
 
 export interface Editor {
   draft?: Draft<string>;
+  /** Of the same text, as a list. */
+  words?: Draft<readonly string[]>;
   conflicts?: readonly Conflict[];
   /** Takes the place of the mutation. */
   fail?: (() => unknown) | undefined;
@@ -43,7 +45,14 @@ export function start(client: Client): Editor {
         return editor.fail?.() ?? client.execute(setText, { id, text: text.trim() }, options);
       },
     });
-    useLayoutEffect(() => void Object.assign(editor, { draft, conflicts }));
+    const words = useDraft<readonly string[]>(client, {
+      collection: 'notes',
+      id,
+      field: 'words',
+      value: note?.text.split(' ') ?? [],
+      save: (list, options) => client.execute(setText, { id, text: list.join(' ') }, options),
+    });
+    useLayoutEffect(() => void Object.assign(editor, { draft, words, conflicts }));
     return null;
   }
   return editor;
