@@ -3,6 +3,7 @@
  * V86. The server's live answer shows as it is, unless it may lack the user's own writes. Otherwise the device answers,
  *      with the server's last values.
  * V87. Online, a result with a new hole waits for the server, unless the user's own write has caused the hole.
+ *      Then too it waits in a program that names no option for holes.
  */
 import { patchBetween, patched } from '../../../common/json-patch.ts';
 import type { LocalAnswer, Uncovered } from '../../../device/engine-types.ts';
@@ -141,6 +142,7 @@ export class QueryView implements View {
   #offer(local: Result, showsHoles: boolean): void {
     const { shown, autoSync, connection } = this.#session;
     const isUnreached = this.#server === 'unreached';
+    const takesHoles = this.#request.takesHoles || isUnreached || !connection.status.get().isConnected;
     const holes = this.#uncovered?.merged?.unfilled ?? [];
     if (!local.data) {
       const isCausedByWrite = this.#last?.data && shown.operationCount > 0;
@@ -150,14 +152,25 @@ export class QueryView implements View {
     } else if (this.#last === undefined && this.#server === 'awaited') {
       const isPrompt = (autoSync !== undefined && !this.#request.isFresh) || this.#uncovered?.offline.data;
       if (isPrompt && holes.length === 0) this.#show(local, holes);
-    } else if (showsHoles || this.#last === undefined || holes.every((hole) => this.#shownHoles.has(hole))) {
+    } else if (
+      (showsHoles && takesHoles) ||
+      this.#last === undefined ||
+      holes.every((hole) => this.#shownHoles.has(hole))
+    ) {
       this.#show(local, holes);
     } else {
-      this.#hold ??= setTimeout(() => {
-        this.#hold = undefined;
-        this.#choose(!connection.status.get().isConnected || shown.operationCount > 0);
-      }, holdMilliseconds);
+      this.#hold ??= setTimeout(() => this.#stopHolding(), holdMilliseconds);
     }
+  }
+
+  /** A write may wait for long, as behind an upload. The changes of others must show meanwhile. */
+  #stopHolding(): void {
+    const { shown, connection } = this.#session;
+    const { isConnected } = connection.status.get();
+    const served = this.#server === 'live' && this.#answer?.result;
+    this.#hold = undefined;
+    if (served && isConnected && !this.#request.takesHoles) this.#show(resultFrom('server', served), []);
+    this.#choose(!isConnected || shown.operationCount > 0);
   }
 
   /** Equal data shows again only to lose a mark, or to gain that of a partial result. */

@@ -48,7 +48,7 @@ describe('V83: a field that needs the server', () => {
   });
 
   it('V86: shows a typed message at once, and then with its value', async () => {
-    const { client } = await (await openChat()).openTab({ sync });
+    const { client } = await (await openChat()).openTab({ sync, resolvers: {} });
     const { lines } = await watch(client, list);
 
     await client.execute(say);
@@ -60,6 +60,32 @@ describe('V83: a field that needs the server', () => {
       'typed null one ONE two TWO three THREE NOT_SYNCED@messages.nodes.0.loud (stale)',
       'typed TYPED one ONE two TWO three THREE',
     ]);
+  });
+
+  it('V87: is never a hole online, for a program that names no option for it', async () => {
+    const { client } = await (await openChat()).openTab({ sync });
+    const texts = await watch(client, list);
+    const names = await watch(client, authors);
+
+    await client.execute(say);
+    await client.execute(edit('m1', 'author: "Cy"'));
+
+    await settled();
+    expect([...texts.lines, ...names.lines].join()).not.toContain('NOT_SYNCED');
+    expect(texts.lines.at(-1)).toBe('typed TYPED one ONE two TWO three THREE');
+    expect(names.lines.at(-1)).toBe('null Cy Bob Ann');
+  });
+
+  it('V87: is a hole for such a program once the line is lost', async () => {
+    const { openTab, device } = await openChat();
+    const { client } = await openTab({ sync });
+    const { lines } = await watch(client, list);
+
+    device.goOffline();
+    await client.execute(say);
+
+    await settled();
+    expect(lines.at(-1)).toBe('typed null one ONE two TWO three THREE NOT_SYNCED@messages.nodes.0.loud (stale)');
   });
 
   it.each(['leads', 'follows'])('V86: never goes back while the user types in a tab that %s', async (role) => {
