@@ -227,7 +227,9 @@ export class Mutations {
     queue.answers.set(key, undefined);
     if (!isRetry) this.#unlisted.add(key);
     try {
-      await (guess.errors ? session.until(isOver) : awaitVerdict(session, isOver));
+      const { pending } = guess.extensions;
+      // A form must get its answer, even if the device has no result to give.
+      await (guess.errors && !pending ? session.until(isOver) : awaitVerdict(session, isOver));
       const hasVerdict = isOver();
       // W55. Another tab may have cancelled and deleted the operation, which must not be repeated below.
       const isGone = hasVerdict && !queue.store.writes.has(key) && !session.signal.aborted;
@@ -250,7 +252,9 @@ export class Mutations {
       // W36. A fence has the key, so the guess must not pass for a success.
       if (isGone && repeated?.errors && isKeyTaken(new RequestError(repeated.errors)))
         return resultFrom('device', { errors: temporaryErrors('OUTCOME_UNKNOWN', dismissed) });
-      return guess.errors ? resultFrom('device', { errors: temporaryErrors('OUTCOME_UNKNOWN', unanswered) }) : guess;
+      if (!guess.errors) return guess;
+      const unknown = resultFrom('device', { errors: temporaryErrors('OUTCOME_UNKNOWN', unanswered) });
+      return pending ? asPending(unknown) : unknown;
     } finally {
       queue.answers.delete(key);
       this.#unlisted.delete(key);

@@ -4,6 +4,7 @@ import type { OperationOptions } from '../../../../clients/client/types.ts';
 import { optionsIn } from '../../../../clients/libraries/context.ts';
 import { openWorld } from '../../../world/present.ts';
 import { World } from '../../../world/world.ts';
+import { asAdmin, upsert } from '../../adapters/members.ts';
 import { addPhoto, app, crewSite, imagesAt, newCrew, photoOf } from '../files/crew.ts';
 import { openField, shownBy, write } from '../lines/field.ts';
 import { codeOf } from '../shop.ts';
@@ -81,6 +82,25 @@ describe.each(['sends', 'follows'])("V94: in the tab that %s, a mutation with wa
     line.heal();
     expect((await write(client, 'c')).extensions.source).toBe('server');
     expect(await stored()).toEqual({ notes: ['a', 'b', 'c'], visits: 3 });
+  });
+
+  it('is pending after a cut, also if the device lacks its row and so has no result', async () => {
+    const { world, site, device, line, client } = await openTabs();
+    await upsert(site.at(0), 'reports', { _id: 'r', job: 'roof' });
+    await world.settled();
+    line.delay(200);
+    const result = client.execute('mutation { updateReport(id: "r", set: { text: "new" }) { report { text } } }');
+    await world.until(() => client.status.get().waiting === 1);
+    device.goOffline();
+
+    expect(await world.within(8_000, result)).toMatchObject({
+      errors: [{ extensions: { code: 'OUTCOME_UNKNOWN' } }],
+      extensions: pending,
+    });
+    device.goOnline();
+    await client.synced();
+    await world.settled();
+    expect(await asAdmin(site.at(0), '{ report(id: "r") { text } }')).toEqual({ report: { text: 'new' } });
   });
 
   it('is pending after 15 seconds without a verdict', async () => {
