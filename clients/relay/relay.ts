@@ -68,7 +68,9 @@ class LiveEnvironment extends relay.Environment {
       config: CacheConfig,
       files?: UploadableMap | null,
     ) => this.#answer(params, variables, config, files);
-    super({ ...options, scheduler: null, network: relay.Network.create(answer, answer) });
+    const subscribe = (params: RequestParameters, variables: Variables, config: CacheConfig) =>
+      answer(params, variables, config);
+    super({ ...options, scheduler: null, network: relay.Network.create(answer, subscribe) });
     this.#client = client;
     this.#queries = new LiveQueries(client, {
       show: (changed) => this.#writer.show(changed),
