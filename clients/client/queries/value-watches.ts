@@ -1,6 +1,6 @@
 /**
- * V91. Only the server knows from which documents a value was computed. So the tab that syncs keeps the latest unmounted
- *      queries with stored values live there, and a value loses a removed or hidden document as a row would.
+ * V91. Only the server knows from which documents a value was computed. So the tab that syncs keeps the latest
+ *      unmounted queries with stored values live there, and a value loses a removed or hidden document at once.
  */
 import { serverValueLimits } from '../../../common/limits/server-values.ts';
 import { ServerAnswer } from '../../../device/values/server-answer.ts';
