@@ -116,7 +116,7 @@ export class QueryExecution extends Execution {
     }
     const lacking = own.find(({ isShort }) => !isShort);
     if (lacking === undefined) {
-      if (own.some(({ isTold }) => !isTold)) this.#marks.partial = true;
+      this.#marks.partial = true;
       return value;
     }
     if (lacking.isTold && this.#valueAt(this.#address()) === undefined) return value;

@@ -96,7 +96,7 @@ export class AutoSync {
     this.kept.follow(key, documents);
   }
 
-  /** @param listener hears of each kept query whose result may have changed */
+  /** @param listener hears of each kept query that is new, or whose result may have changed */
   onChange(listener: (key: string) => void): void {
     this.changeListener = listener;
   }

@@ -40,7 +40,7 @@ export class Derivation implements DerivedScopes {
     this.#autoSync = autoSync;
     this.#kept = kept;
     this.#surveys = new Surveys(session.shown, () => this.changed());
-    this.#surveys.onRepeat = (key) => autoSync.changeListener(key);
+    this.#surveys.onSurvey = (key) => autoSync.changeListener(key);
     this.#planner = new Planner({ session, kept, surveys: this.#surveys, budget, bytesOf });
     autoSync.derived = this;
     signal.addEventListener('abort', () => clearTimeout(this.#timer));

@@ -127,10 +127,11 @@ export class KeptQueries {
       else this.#uses.delete(key);
       this.#lastUse = Math.max(Date.now(), this.#lastUse + 1);
       const query = this.all.get(key) ?? { request, body: request.body, documents: [], wasSynced: false };
-      const isAdmitted = this.all.has(key) && this.failures[key] === undefined;
+      // While a query does not fit, the end of any use may make room.
+      const needsPlan = !this.all.has(key) || Object.keys(this.failures).length > 0;
       this.all.set(key, { ...query, usedAt: this.#lastUse });
-      if (isAdmitted) this.#saveQuietly(key);
-      else this.#save(key);
+      if (needsPlan) this.#save(key);
+      else this.#saveQuietly(key);
     };
     count(1);
     return () => count(-1);

@@ -42,8 +42,11 @@ export class Planner {
   #wanted = new Map<ScopeName, Need>();
   /** These get no further scope until the next connection. */
   readonly #refused = new Map<FamilyName, Errors>();
-  /** The keys of the queries that do not fit. Each stays until its use ends, or it would load again and again. */
-  readonly #unfit = new Set<string>();
+  /**
+   * By the key of a query that does not fit, those in use that have crowded it out. The query stays out until its own
+   * use or one of theirs ends, or it would load again and again.
+   */
+  readonly #unfit = new Map<string, readonly string[]>();
 
   constructor(options: PlannerOptions) {
     this.#options = options;
@@ -84,7 +87,7 @@ export class Planner {
     if (code !== 'PAYLOAD_TOO_LARGE' || lost.families.size === 0) this.#refused.set(refused.family, errors);
     else
       for (const [key, { needs }] of this.#options.surveys.known)
-        if (needs.some((family, member, size) => lost.sizeOf(family, member) === size)) this.#unfit.add(key);
+        if (needs.some((family, member, size) => lost.sizeOf(family, member) === size)) this.#unfit.set(key, []);
   }
 
   /** The next connection may meet another deploy. */
@@ -100,6 +103,7 @@ export class Planner {
     const { kept, surveys, budget, session } = this.#options;
     const { held } = this;
     const room = Math.max(0, syncLimits.scopes - session.declaredScopes.length);
+    for (const [key, rivals] of this.#unfit) if (!rivals.every((rival) => kept.isInUse(rival))) this.#unfit.delete(key);
     const candidates = this.#candidates();
     const { admitted, needs } = admit(candidates, held, budget, room);
     const isAsked = ({ family }: Need) => !this.#refused.has(family);
@@ -109,7 +113,7 @@ export class Planner {
     const hasAll = !additions(loaded, needs).some(isAsked);
     const added = additions(held, needs).filter(isAsked);
     const isCrowded = held.length + added.length > crowdedShare * room;
-    if (isComplete) this.#leaveOut(candidates, admitted);
+    if (isComplete) this.#leaveOut(candidates, admitted, (one) => admit([one], held, budget, room).admitted.length > 0);
     const mustShrink = isComplete && this.exceedsBudget(added);
     // A query that lacks a page does not know yet which of the present scopes it needs below that page.
     const mayTidy = isComplete && ((hasAll && isCurrent) || isCrowded || mustShrink);
@@ -121,7 +125,7 @@ export class Planner {
     const fitting = asked.slice(0, Math.max(0, room - this.#wanted.size));
     for (const need of fitting) this.#wanted.set(nameOf(scopeFor(need)), need);
     const isStuck = this.#wanted.size > room || (isQuiet && added.length > 0 && fitting.length === 0);
-    if (isComplete && isStuck) this.#leaveOut(admitted.slice(-1), []);
+    if (isComplete && isStuck) this.#leaveOut(admitted, admitted.slice(0, -1), () => true);
     this.#report(admitted);
     const oversized = mustShrink && this.exceedsBudget() ? scopes.filter(hasUnused) : [];
     this.isSettled = isCurrent && hasAll && isQuiet && fitting.length + oversized.length === 0;
@@ -140,11 +144,18 @@ export class Planner {
     });
   }
 
-  #leaveOut(candidates: readonly Candidate[], admitted: readonly Candidate[]): void {
+  #leaveOut(
+    candidates: readonly Candidate[],
+    admitted: readonly Candidate[],
+    fitsAlone: (one: Candidate) => boolean,
+  ): void {
     const { kept } = this.#options;
     const fitting = new Set(admitted);
-    for (const candidate of candidates) if (!fitting.has(candidate)) this.#unfit.add(candidate.key);
-    const unused = [...this.#unfit].filter((key) => !kept.isInUse(key));
+    const rivals = admitted.filter(({ isInUse }) => isInUse).map(({ key }) => key);
+    for (const candidate of candidates)
+      if (!fitting.has(candidate))
+        this.#unfit.set(candidate.key, candidate.isInUse && fitsAlone(candidate) ? rivals : []);
+    const unused = [...this.#unfit.keys()].filter((key) => !kept.isInUse(key));
     for (const key of unused) this.#unfit.delete(key);
     kept.drop(unused);
   }
@@ -165,7 +176,7 @@ export class Planner {
     for (const [family, errors] of this.#refused)
       for (const { key, needs } of admitted)
         if (needs.families.has(family) && !surveys.known.get(key)?.isMet) failures[key] = errors;
-    for (const key of this.#unfit) failures[key] = overBudget;
+    for (const key of this.#unfit.keys()) failures[key] = overBudget;
     kept.setFailures(failures);
   }
 }

@@ -16,8 +16,8 @@ export interface KnownSurvey extends Survey {
 export class Surveys {
   /** By key, the last survey. */
   readonly known = new Map<string, KnownSurvey>();
-  /** Hears of each query whose result may have changed. */
-  onRepeat: (key: string) => void = () => {};
+  /** Hears of each query that is new, or whose result may have changed. */
+  onSurvey: (key: string) => void = () => {};
   readonly #shown: ShownState;
   readonly #changed: () => void;
   /** The keys whose surveys still hold. */
@@ -44,7 +44,7 @@ export class Surveys {
       const isMet = this.#met.hasAll(needs);
       this.known.set(key, { ...survey, documents, isMet });
       this.#current.add(key);
-      if (former) this.onRepeat(key);
+      this.onSurvey(key);
       if (former?.isMet !== isMet || !former.needs.hasAll(needs) || !needs.hasAll(former.needs)) this.#changed();
     }
     return this.known.get(key);

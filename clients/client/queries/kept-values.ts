@@ -137,8 +137,9 @@ export class KeptValues {
     this.wake();
   }
 
-  /** Another tab has stored values. */
-  heard(): void {
+  /** Another tab has stored or dropped values. Its drop may have come after this tab's refresh. */
+  heard(keys: readonly string[]): void {
+    this.#refresh.check(keys);
     this.#autoSync.derived?.changed();
     this.#checkRows();
   }

@@ -27,7 +27,7 @@ export class Queries implements ReadContext {
     const { autoSync, user } = session;
     // Node warns of more than ten listeners on one signal.
     const signal = anySignal([(autoSync ?? session).signal]);
-    const heard = () => (this.kept ? this.kept.heard() : this.wake());
+    const heard = (keys: readonly string[]) => (this.kept ? this.kept.heard(keys) : this.wake());
     this.session = session;
     this.warnings = new Warnings(session, chunk);
     this.#chunk = chunk;

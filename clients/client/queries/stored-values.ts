@@ -34,9 +34,10 @@ export class StoredValues {
   readonly #tell: TellTabs<readonly string[]>;
   readonly #unsaved = new Set<string>();
 
-  /** @param heard another tab has changed values */
-  constructor(storage: DeviceStorage, device: string, signal: AbortSignal, heard: () => void) {
-    const hear = (keys: readonly string[]) => void Promise.all(keys.map((key) => this.load(key))).then(heard);
+  /** @param heard another tab has changed the values of these queries */
+  constructor(storage: DeviceStorage, device: string, signal: AbortSignal, heard: (keys: readonly string[]) => void) {
+    const hear = (keys: readonly string[]) =>
+      void Promise.all(keys.map((key) => this.load(key))).then(() => heard(keys));
     this.#storage = storage;
     this.#ended = signal;
     this.#tell = joinTabs(`tideline values ${device}`, hear, signal);

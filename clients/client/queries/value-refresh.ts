@@ -38,7 +38,7 @@ function isRefusal({ data, errors }: Result): boolean {
 export class ValueRefresh {
   /** The keys of queries, in the order in which they are due. */
   readonly outdated = new Set<string>();
-  /** The keys of queries whose rows have changed. */
+  /** The keys of queries whose rows or stored values have changed. */
   readonly #changed = new Set<string>();
   readonly #session: Session;
   readonly #autoSync: AutoSync;
@@ -51,10 +51,13 @@ export class ValueRefresh {
     this.#session = session;
     this.#autoSync = autoSync;
     this.#keeper = keeper;
-    autoSync.onChange((key) => {
-      this.#changed.add(key);
-      this.wake();
-    });
+    autoSync.onChange((key) => this.check([key]));
+  }
+
+  /** Refreshes those of these queries that turn out to need it. */
+  check(keys: readonly string[]): void {
+    for (const key of keys) this.#changed.add(key);
+    this.wake();
   }
 
   outdateAll(): void {

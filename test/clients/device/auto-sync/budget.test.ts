@@ -138,3 +138,18 @@ it('names what is wrong with a budget, a preload or an eviction', async () => {
   await client.close();
   await expect(openTab({ autoSync: false }).client.preload(chatList)).rejects.toThrow('set the option autoSync');
 });
+
+it('V68: keeps a mounted query again once the queries that crowded it out have ended', async () => {
+  const { world, openTab, restartOffline, expectOnDevice } = await openChats(3, 15);
+  const tab = openTab({ autoSync: { queries: 2 } });
+  const mount = (id: string) => tab.client.watch(chatScreen, { id }, () => {});
+  mount('c0');
+  await world.settled();
+  const stops = ['c1', 'c2'].map(mount);
+  await world.settled();
+
+  for (const stop of stops) stop();
+  await world.settled();
+
+  await expectOnDevice(restartOffline(tab).client, chatScreen, { id: 'c0' });
+});

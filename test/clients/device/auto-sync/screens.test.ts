@@ -246,3 +246,17 @@ it('drops the rows of a chat that the user has left', async () => {
   expect(await stored()).not.toMatch(/<1\.|Chat 1/);
   await expectOnDevice(client, chatScreen, { id: 'c1' });
 });
+
+it('V88: marks a page as partial that unsent removals have made short, though it tells that more follows', async () => {
+  const { openTab, restartOffline } = await openChats(1, 15);
+  const tab = openTab();
+  await tab.client.preload(chatScreen, { id: 'c0' });
+  const { client } = restartOffline(tab);
+
+  for (const number of [14, 13, 12])
+    await client.execute(`mutation { removeMessage(id: "m0-${number}") { __typename } }`);
+
+  const { data, extensions } = await client.execute(chatScreen, { id: 'c0' });
+  expect(data).toMatchObject({ chat: { messages: { nodes: { length: 9 }, pageInfo: { hasNextPage: true } } } });
+  expect(extensions).toEqual({ source: 'device', partial: true });
+});

@@ -50,6 +50,36 @@ describe("V89: with autoSync, the server's values", () => {
     expect(lines).toEqual(['one ONE two TWO three THREE (stale)', 'one ONE two TWO three THREE']);
   });
 
+  it('come for a screen that the user has left before its answer, and whose rows were there', async () => {
+    const { client, device } = await visit('{ messages(orderBy: { n: ASC }) { nodes { text } } }');
+    const stop = client.watch(list, {}, () => {});
+    await pass(1);
+    stop();
+    await settled(5_000);
+    device.goOffline();
+
+    expect(lineOf(await client.execute(list))).toBe('one ONE two TWO three THREE (stale)');
+  });
+
+  it('come again if another tab drops them late', async () => {
+    const { client, device, openTab, put, admin, tab } = await visit();
+    await put('memberships', { _id: 'guest', chat: 'theirs', user: 'ann' });
+    const leader = await openTab(options);
+    await watch(client, digest);
+    // A tab that has just stored values rests before it stores their loss.
+    await admin(edit('m1', 'text: "new"'));
+    await pass(30);
+    await admin('mutation { removeMembership(id: "guest") { __typename } }');
+    await pass(30);
+    await leader.client.synced();
+    await settled(15_000);
+    device.goOffline();
+    tab.kill();
+    leader.kill();
+
+    expect(lineOf(await (await openTab(options)).client.execute(digest))).toBe('new+two+three (stale)');
+  });
+
   it('include the count beside a window', async () => {
     const page = '{ messages(orderBy: { n: ASC }, first: 2) { totalCount nodes { text } } }';
     const { client, put, device } = await visit();
