@@ -2,6 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import type { OperationOptions } from '../../../../clients/client/types.ts';
 import { optionsIn } from '../../../../clients/libraries/context.ts';
+import { invariant } from '../../../../common/invariant.ts';
+import { Line } from '../../../world/network/line.ts';
 import { openWorld } from '../../../world/present.ts';
 import { World } from '../../../world/world.ts';
 import { asAdmin, upsert } from '../../adapters/members.ts';
@@ -193,7 +195,9 @@ describe('V94: a waiting mutation with a file', () => {
 
   it('is pending during a long upload', async () => {
     const { world, site, ann, job, client, image } = await openCrew();
-    ann.http.links[0]?.limit(4_000);
+    const [line] = ann.http.links;
+    invariant(line instanceof Line, 'the site is in the world');
+    line.limit(4_000);
 
     expect((await world.within(15_100, client.execute(addPhoto, { job, image }))).extensions).toMatchObject(pending);
     await client.synced();
