@@ -335,7 +335,6 @@ export class DeviceClient {
       },
       // The next call opens an empty store.
       cleared: () => {
-        session.autoSync?.end();
         if (this.#user !== user) return;
         this.#switchTo(undefined);
         this.#emptyWatches();

@@ -39,6 +39,7 @@ const showMilliseconds = 3_000;
 
 const outboxFull = `the device has ${syncLimits.operations} unsent mutations, which is its limit: go online first`;
 const dismissed = 'another tab may have dismissed a refusal of this mutation: check whether its change shows';
+const cleared = 'the app has cleared the storage before the server answered: check whether the change shows';
 const unanswered = 'the mutation is stored on the device and counts once, but the server has not given its result';
 
 /** V31. The alias stands where the server's result has the id of the transaction. */
@@ -231,6 +232,8 @@ export class Mutations {
       // A form must get its answer, even if the device has no result to give.
       await (guess.errors && !pending ? session.until(isOver) : awaitVerdict(session, isOver));
       const hasVerdict = isOver();
+      if (pending && session.isCleared)
+        return resultFrom('device', { errors: temporaryErrors('OUTCOME_UNKNOWN', cleared) });
       // W55. Another tab may have cancelled and deleted the operation, which must not be repeated below.
       const isGone = hasVerdict && !queue.store.writes.has(key) && !session.signal.aborted;
       if (isCancelled(last) || (isGone && (await queue.store.hasReceipt(receiptOfCancelled(key)))))

@@ -23,6 +23,7 @@ import { ShownState } from './shown-state.ts';
 import { TabLead } from './tab-lead.ts';
 import type { TabMessage } from './tab-messages.ts';
 import { storageOf } from './user-storage.ts';
+import { Waiters } from './waiters.ts';
 
 export interface SessionOptions {
   readonly connection: Connection;
@@ -53,11 +54,13 @@ export class Session {
   readonly autoSync: AutoSync | undefined;
   /** Whether the first attempt to sync has brought a manifest, or has failed. */
   hasTried = false;
+  /** Whether this tab or another has cleared the user's storage. */
+  isCleared = false;
   readonly #options: SessionOptions;
   readonly #ended = new AbortController();
   readonly #scopes: WantedScopes;
   readonly #tabs: TabLead<TabMessage>;
-  readonly #waiters = new Set<() => void>();
+  readonly #waiters = new Waiters(this.#ended.signal);
   readonly #storage: DeviceStorage;
   #openReader: OpenReader | undefined;
   #chunkError: RequestError | undefined;
@@ -134,7 +137,7 @@ export class Session {
       }
       this.#check();
     });
-    storage.onEnd((end) => (end === 'deleted' ? options.cleared() : void this.store.inTurn(() => this.#restore())));
+    storage.onEnd((end) => (end === 'deleted' ? this.#cleared() : void this.store.inTurn(() => this.#restore())));
   }
 
   get reader(): SyncReader | undefined {
@@ -181,6 +184,7 @@ export class Session {
 
   /** @param isCleared whether the other tabs must stop, too */
   async close(isCleared = false): Promise<void> {
+    this.isCleared ||= isCleared;
     if (isCleared) this.#tabs.tell({ kind: 'cleared' });
     this.status.close();
     await this.store.settled();
@@ -239,24 +243,13 @@ export class Session {
     return this.store.inTurn(() => this.#playRole());
   }
 
-  /** @returns false if the session or the signal ends before the condition holds */
+  /** @see Waiters.until */
   until(holds: () => boolean, signal?: AbortSignal): Promise<boolean> {
-    return new Promise((resolve) => {
-      const check = () => {
-        const isMet = holds();
-        if (!isMet && !this.signal.aborted && !signal?.aborted) return;
-        this.#waiters.delete(check);
-        signal?.removeEventListener('abort', check);
-        resolve(isMet);
-      };
-      this.#waiters.add(check);
-      signal?.addEventListener('abort', check);
-      check();
-    });
+    return this.#waiters.until(holds, signal);
   }
 
   checkWaiters(): void {
-    for (const check of this.#waiters) check();
+    this.#waiters.check();
   }
 
   #check(): void {
@@ -386,8 +379,14 @@ export class Session {
           this.#playRole();
         });
       case 'cleared':
-        return this.#options.cleared();
+        return this.#cleared();
     }
+  }
+
+  #cleared(): void {
+    this.isCleared = true;
+    this.autoSync?.end();
+    this.#options.cleared();
   }
 
   async #restore(): Promise<void> {

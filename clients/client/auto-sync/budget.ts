@@ -69,7 +69,7 @@ export function admit(all: readonly Candidate[], held: readonly HeldScope[], bud
   const needs = new Needs();
   const groups = new Set<string>();
   let total = new Cost();
-  for (const candidate of ranked(all)) {
+  for (const candidate of ranked(all, budget)) {
     const cost = Object.assign(new Cost(), total);
     const added = new Set<string>();
     cost.bytes += candidate.bytes;
@@ -111,13 +111,17 @@ class Outline {
   textFilters = 0;
 }
 
+/** Of a small budget, the variants of one query take no more. */
+const variantShare = 0.1;
+
 const filtersText = (family: FamilyName): boolean => /"(contains|startsWith)":"/.test(family);
 
 /**
  * V69. Queries in use come first, and then the most recently used. A query that reads a further member, such as another
  *      chat, is a screen. Any other is a variant, such as a filter for one keystroke, and only a few keep their rank.
  */
-function ranked(candidates: readonly Candidate[]): readonly Candidate[] {
+function ranked(candidates: readonly Candidate[], { queries }: Budget): readonly Candidate[] {
+  const variants = Math.min(autoSyncLimits.variants, Math.ceil(variantShare * queries));
   const recent = [...candidates].sort((a, b) => Number(b.isInUse) - Number(a.isInUse) || b.usedAt - a.usedAt);
   const outlines = new Map<string, Outline>();
   const front: Candidate[] = [];
@@ -130,7 +134,7 @@ function ranked(candidates: readonly Candidate[]): readonly Candidate[] {
     outline.needs.addAll(candidate.needs);
     if (isRetyped) outline.textFilters += 1;
     else if (!isScreen) outline.variants += 1;
-    const keepsRank = isScreen || (!isRetyped && outline.variants <= autoSyncLimits.variants);
+    const keepsRank = isScreen || (!isRetyped && outline.variants <= variants);
     if (candidate.isInUse || keepsRank) front.push(candidate);
     else if (!isRetyped || outline.textFilters <= autoSyncLimits.variants) back.push(candidate);
   }

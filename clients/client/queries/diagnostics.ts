@@ -14,7 +14,7 @@ const nameOf = ({ document, operationName }: ClientRequest): string | undefined 
 function reasonsOf({ autoSync }: Session, request: ClientRequest, answer: LocalAnswer | undefined): readonly string[] {
   if (answer?.kind !== 'uncovered') return [];
   const keeping = autoSync ? 'autoSync keeps its last value' : 'set autoSync to keep its last value';
-  const remedy = `${keeping}. The device can run a custom field that is in the option resolvers`;
+  const remedy = `${keeping}. The device runs a custom field that is in the option resolvers, and a generated query once its collection has access.read`;
   const messages = answer.reasons ?? answer.offline.errors?.map(({ message }) => message) ?? [];
   const reasons = messages.map((message) => message.replace('try again online', remedy));
   const verdict = autoSync?.verdictOn(request) ?? 'synced';

@@ -153,3 +153,15 @@ it('V68: keeps a mounted query again once the queries that crowded it out have e
 
   await expectOnDevice(restartOffline(tab).client, chatScreen, { id: 'c0' });
 });
+
+it('V69: keeps the screens within a small budget while several filters change with each key', async () => {
+  const { openTab, visit, restartOffline, expectOnDevice } = await openChats(3, 15);
+  const above = 'query ($n: Int) { messages(where: { number: { gt: $n } }, first: 2) { nodes { text } } }';
+  const tab = openTab({ autoSync: { queries: 10 } });
+  for (const at of range(3)) await visit(tab.client, chatScreen, { id: `c${at}` });
+  for (const n of range(6))
+    for (const query of [above, above.replace('gt', 'lt')]) await visit(tab.client, query, { n });
+
+  const { client } = restartOffline(tab);
+  for (const at of range(3)) await expectOnDevice(client, chatScreen, { id: `c${at}` });
+});

@@ -7,6 +7,7 @@ import {
   dateTime,
   defineCollections,
   now,
+  type Resolvers,
   reference,
   signedIn,
   string,
@@ -18,7 +19,12 @@ import { upsert } from '../../adapters/members.ts';
 
 beforeEach(openWorld);
 
-const collections = defineCollections({
+const resolvers = {
+  Mutation: { say: (_, __, { upsert, principal }) => upsert('notes', { author: principal.subject ?? null }) },
+} satisfies Resolvers<typeof model>;
+
+const model = {
+  notes: collection('Note', { author: reference('users') }, { access: { read: signedIn, create: signedIn } }),
   users: collection('User', { name: string() }, { access: { read: signedIn } }),
   posts: collection(
     'Post',
@@ -29,18 +35,24 @@ const collections = defineCollections({
     },
     { access: { read: signedIn, create: signedIn } },
   ),
+};
+
+const collections = defineCollections(model, {
+  extend(builder, { shared }) {
+    builder.mutationField('say', (t) => t.field({ type: 'Note', resolve: shared(resolvers.Mutation.say) }));
+  },
 });
 
 const post = 'mutation ($text: String) { createPost(post: { text: $text }) { __typename } }';
 
-async function open() {
+async function open(options = {}) {
   const settings = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
   const site = await World.present.openSite({ collections, settings });
   await upsert(site.at(0), 'users', { _id: 'ann', name: 'Ann' });
   const token = await tokenOf({ sub: 'ann' });
   const device = await World.present.openDevice({ name: 'ann', token, server: site.at(0) });
   device.line.delay(100);
-  return { device, client: device.openTab({ autoSync: true }).client };
+  return { device, client: device.openTab({ autoSync: true, ...options }).client };
 }
 
 it("V65: has the author of a user's first post offline", async () => {
@@ -55,6 +67,17 @@ it("V65: has the author of a user's first post offline", async () => {
     data: { posts: { nodes: [{ text: 'first', writer: { name: 'Ann' } }] } },
     extensions: { source: 'device' },
   });
+});
+
+it('V65: has the author whom a shared mutation names offline', async () => {
+  const { device, client } = await open({ resolvers });
+  const feed = '{ notes { nodes { author { name } } } }';
+  await client.preload(feed);
+  device.goOffline();
+
+  await client.execute('mutation { say { __typename } }');
+
+  expect((await client.execute(feed)).data).toEqual({ notes: { nodes: [{ author: { name: 'Ann' } }] } });
 });
 
 it.each([0, -3_600_000])(

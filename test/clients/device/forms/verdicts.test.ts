@@ -123,6 +123,17 @@ describe.each(['sends', 'follows'])("V94: in the tab that %s, a mutation with wa
     await other.synced();
     expect(other.status.get().refused).toMatchObject([{ error: { code: 'FORBIDDEN' } }]);
   });
+
+  it.each(['client', 'other'] as const)('is not pending if the %s tab clears the storage', async (who) => {
+    const tabs = await openTabs();
+    tabs.line.delay(200);
+    const result = tabs.client.execute(forbidden);
+    await tabs.world.pass(50);
+    await tabs[who].clear();
+
+    expect(codeOf(await result)).toBe('OUTCOME_UNKNOWN');
+    expect((await result).extensions.pending).toBeUndefined();
+  });
 });
 
 it.each([
