@@ -4,7 +4,7 @@ import { libraryLimits } from '../../common/limits/libraries.ts';
 import type { OperationClient, Result } from '../client/types.ts';
 import { guarded } from '../connection/store.ts';
 import { continuationOf } from '../libraries/continuation.ts';
-import { asSuccess } from '../libraries/holes.ts';
+import { asSuccess, withGuessedValues } from '../libraries/holes.ts';
 import { LiveQueries } from '../libraries/live-queries.ts';
 import { keyOf, type Request } from '../libraries/page.ts';
 import { isHole, isUnreachable } from '../libraries/results.ts';
@@ -149,7 +149,8 @@ export class Adapter {
   #mutate(operation: Operation, request: Request, observer: Observer): void {
     const before = new Map(this.queries.all().map((query) => [query, query.shown]));
     const guess = { hasEffect: false, hasChanged: (query: ApolloQuery) => before.get(query) !== query.shown };
-    if (operation.getContext().optimisticResponse) this.cache.guesses.add(guess);
+    const { optimisticResponse } = operation.getContext();
+    if (optimisticResponse) this.cache.guesses.add(guess);
     const onShown = () => {
       guess.hasEffect = true;
     };
@@ -158,7 +159,8 @@ export class Adapter {
       if (!hasAllWrites) this.cache.holdEdits();
       const isEcho: EchoTest = (query) => guess.hasChanged(query) && (isOnDevice(query) || hasAllWrites);
       this.lists.noteNews(result.data);
-      this.cache.echoForThisTask(isEcho, () => finish(observer, asSuccess(this.#usable(operation, result))));
+      const filled = withGuessedValues(result, optimisticResponse);
+      this.cache.echoForThisTask(isEcho, () => finish(observer, asSuccess(this.#usable(operation, filled))));
       this.cache.guesses.delete(guess);
       void this.#awaitVerdict(result);
     });

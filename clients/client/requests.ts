@@ -5,7 +5,7 @@ import type { LocalRequest, Variables } from '../../device/engine-types.ts';
 import { jsonFieldsOf } from '../connection/json.ts';
 import { checkedHeaders } from '../connection/own-headers.ts';
 import { badInput, finalErrors, RequestError } from '../connection/request-error.ts';
-import type { OperationOptions, Result, WaitFor } from './types.ts';
+import type { Result, WaitFor, WatchOptions } from './types.ts';
 
 export interface RequestBody {
   readonly query: string;
@@ -23,6 +23,14 @@ export interface ClientRequest extends LocalRequest {
   readonly allowsPartial?: boolean | undefined;
   /** @see CheckedOptions */
   readonly takesHoles?: boolean;
+  /** @see LibraryOptions */
+  readonly awaitsValues?: boolean;
+}
+
+/** What only the adapters of the libraries pass. */
+export interface LibraryOptions extends WatchOptions {
+  /** V87. Online, a watch shows no new hole, as a library's components rely on the schema's types. */
+  readonly awaitsValues?: boolean;
 }
 
 /** Apps have fewer documents, unless they put values into the text. */
@@ -43,7 +51,7 @@ const printed = memoized((document: DocumentNode) => print(document));
 const isNode = (document: unknown): document is DocumentNode => Array.isArray(Object(document).definitions);
 
 /** Copies the variables, as the app may change them later. @throws {RequestError} @throws {GraphQLError} */
-export function requestOf(given: unknown, values: unknown, options: OperationOptions = {}): ClientRequest {
+export function requestOf(given: unknown, values: unknown, options: LibraryOptions = {}): ClientRequest {
   const query = isNode(given) ? printed(given) : String(given);
   const [document, operationName] = [documentOf(query), options.operationName || undefined];
   const kind = getOperationAST(document, operationName)?.operation;
@@ -60,6 +68,7 @@ export function requestOf(given: unknown, values: unknown, options: OperationOpt
     isFresh: options.fresh === true,
     headers: checkedHeaders(options.headers),
     allowsPartial: checkedPartial(options.partial),
+    awaitsValues: options.awaitsValues,
   };
 }
 

@@ -1,6 +1,6 @@
 /** W66. Offline, a field whose value the device lacks keeps the value that the library has. */
 import type { Result } from '../client/types.ts';
-import { withValueAt } from './data.ts';
+import { valueAt, withValueAt } from './data.ts';
 import { isHole } from './results.ts';
 
 export type ErrorPath = readonly (string | number)[];
@@ -18,6 +18,10 @@ export function withKnownValues(result: Result, knownAt: (path: ErrorPath) => un
   if (data === result.data) return result;
   return { data, ...(errors.length > 0 && { errors }), extensions: { ...result.extensions, stale: true } };
 }
+
+/** A mutation's result, with the values of its optimistic response for the fields that the device lacks. */
+export const withGuessedValues = (result: Result, guess: unknown): Result =>
+  withKnownValues(result, (path) => valueAt(guess, path));
 
 /** An app shows an error in the place of all data, so the values that single rows lack must not count as one. */
 export function withoutRowErrors(result: Result): Result {

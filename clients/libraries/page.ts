@@ -1,5 +1,6 @@
 /** One watch of a live query: its first page, or a page that has been loaded since. */
 import type { DocumentNode } from 'graphql';
+import type { LibraryOptions } from '../client/requests.ts';
 import type { OperationOptions, Result, WatchOptions } from '../client/types.ts';
 import { jsonOf } from './data.ts';
 import { isUnreachable } from './results.ts';
@@ -80,7 +81,8 @@ export class Page<Sent extends Request> {
     this.#stops.push(stop);
     this.answer = undefined;
     this.isFresh = isFresh;
-    const stopWatch = source.watch(document, variables, take, { ...options, fresh: isFresh || undefined });
+    const watchOptions: LibraryOptions = { ...options, fresh: isFresh || undefined, awaitsValues: true };
+    const stopWatch = source.watch(document, variables, take, watchOptions);
   }
 
   stop(): void {

@@ -15,7 +15,7 @@ import type {
 import relay from 'relay-runtime';
 import type { OperationClient, Result } from '../client/types.ts';
 import { typesWithoutIdentity } from '../libraries/context.ts';
-import { asSuccess } from '../libraries/holes.ts';
+import { asSuccess, withGuessedValues } from '../libraries/holes.ts';
 import { LiveQueries } from '../libraries/live-queries.ts';
 import { keyOf, type Request } from '../libraries/page.ts';
 import { isLocal, isUnreachable } from '../libraries/results.ts';
@@ -213,7 +213,7 @@ class LiveEnvironment extends relay.Environment {
       // A value that only the server has is best guessed by the app, so it is read before the guess ends.
       const filled = layer ? this.#writer.filled(layer.operation.request, result) : result;
       guess?.end();
-      sink.next(responseOf(asSuccess(filled)));
+      sink.next(responseOf(asSuccess(withGuessedValues(filled, layer?.response))));
       correct(result);
       sink.complete();
     });

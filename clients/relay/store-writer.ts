@@ -2,7 +2,7 @@
 import type { Environment, EnvironmentConfig } from 'relay-runtime';
 import relay from 'relay-runtime';
 import type { OperationClient, Result } from '../client/types.ts';
-import { isContainer } from '../libraries/data.ts';
+import { isContainer, partsOf } from '../libraries/data.ts';
 import { withKnownValues } from '../libraries/holes.ts';
 import type { LiveQueries } from '../libraries/live-queries.ts';
 import type { LiveQuery } from '../libraries/live-query.ts';
@@ -20,6 +20,8 @@ type GetDataID = NonNullable<EnvironmentConfig['getDataID']>;
 const writesPerCollection = 100;
 
 const isOnDevice = ({ shown }: Query) => isLocal(shown[0]?.result);
+const hasEmptyList = ({ data }: Result) =>
+  partsOf(data, 'skip lists').some(({ value }) => Array.isArray(value) && value.length === 0);
 const operationOf = ({ node, variables }: Operation) => relay.createOperationDescriptor(node, variables);
 
 export class StoreWriter {
@@ -105,7 +107,10 @@ export class StoreWriter {
   /** W66. The device may have added a row to a list that this query shares, before the server has sent its values. */
   #lacksValues(query: Query): boolean {
     const result = query.shown[0]?.result;
-    if (!result?.data || (isOnDevice(query) && !result.extensions.stale && !result.errors)) return false;
+    if (!result?.data) return false;
+    // The device answers an empty list even if its rows would need the server.
+    const mayNeedServer = !isOnDevice(query) || result.extensions.stale || result.errors || hasEmptyList(result);
+    if (!mayNeedServer) return false;
     return this.#environment.check(operationOf(query.request)).status === 'missing';
   }
 

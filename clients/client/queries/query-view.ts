@@ -3,7 +3,7 @@
  * V86. The server's live answer shows as it is, unless it may lack the user's own writes. Otherwise the device answers,
  *      with the server's last values.
  * V87. Online, a result with a new hole waits for the server, unless the user's own write has caused the hole.
- *      Then too it waits in a program that names no option for holes.
+ *      Then too it waits under a library, and in a program that names no option for holes.
  */
 import { patchBetween, patched } from '../../../common/json-patch.ts';
 import type { LocalAnswer, Uncovered } from '../../../device/engine-types.ts';
@@ -142,7 +142,8 @@ export class QueryView implements View {
   #offer(local: Result, showsHoles: boolean): void {
     const { shown, autoSync, connection } = this.#session;
     const isUnreached = this.#server === 'unreached';
-    const takesHoles = this.#request.takesHoles || isUnreached || !connection.status.get().isConnected;
+    const isOffline = isUnreached || !connection.status.get().isConnected;
+    const takesHoles = isOffline || this.#takesHolesOnline();
     const holes = this.#uncovered?.merged?.unfilled ?? [];
     if (!local.data) {
       const isCausedByWrite = this.#last?.data && shown.operationCount > 0;
@@ -154,7 +155,7 @@ export class QueryView implements View {
       if (isPrompt && holes.length === 0) this.#show(local, holes);
     } else if (
       (showsHoles && takesHoles) ||
-      this.#last === undefined ||
+      (this.#last === undefined && (isOffline || !this.#request.awaitsValues)) ||
       holes.every((hole) => this.#shownHoles.has(hole))
     ) {
       this.#show(local, holes);
@@ -163,13 +164,17 @@ export class QueryView implements View {
     }
   }
 
+  #takesHolesOnline(): boolean {
+    return this.#request.takesHoles === true && !this.#request.awaitsValues;
+  }
+
   /** A write may wait for long, as behind an upload. The changes of others must show meanwhile. */
   #stopHolding(): void {
     const { shown, connection } = this.#session;
     const { isConnected } = connection.status.get();
     const served = this.#server === 'live' && this.#answer?.result;
     this.#hold = undefined;
-    if (served && isConnected && !this.#request.takesHoles) this.#show(resultFrom('server', served), []);
+    if (served && isConnected && !this.#takesHolesOnline()) this.#show(resultFrom('server', served), []);
     this.#choose(!isConnected || shown.operationCount > 0);
   }
 

@@ -49,6 +49,9 @@ const add = gql(
 const mutations = {
   add,
   spam: add,
+  shout: gql(
+    `mutation Shout($message: MessageCreateInput!) { done: createMessage(message: $message) { message { ${fields} loud } } }`,
+  ),
   vote: gql(
     'mutation Vote($id: ID!) { done: updateMessage(id: $id, increment: { votes: 1 }) { message { id votes } } }',
   ),
@@ -92,15 +95,18 @@ const views = {
   byKey: (props: ViewProps) => useRows(byKey, props, (data) => ({ last: rowsOf(data)?.at(-1)?.rank })),
 };
 
-function editList(cache: ApolloCache, edit: (edges: readonly Edge[]) => readonly Edge[]): void {
+function editList(cache: ApolloCache, edit: (edges: readonly Edge[]) => readonly Edge[], query = list): void {
   cache.updateQuery(
-    { query: list },
+    { query },
     (data) => data?.messages && { messages: { ...data.messages, edges: edit(data.messages.edges) } },
   );
 }
 
-function guessOf({ action, id, rank, votes }: Mutation): object {
-  const message = { __typename: 'Message', id: mutations[action] === add ? 'guess' : id, rank, votes };
+const creates = ({ action }: Mutation) => action === 'shout' || mutations[action] === add;
+
+function guessOf(mutation: Mutation): object {
+  const { action, id, rank, votes } = mutation;
+  const message = { __typename: 'Message', id: creates(mutation) ? 'guess' : id, rank, votes, loud: `${votes}!` };
   return action === 'cheer' ? message : { __typename: 'Payload', message, deletedIds: [id] };
 }
 
@@ -133,12 +139,14 @@ export function start({ client, url, token }: Setup) {
       const { action, id, rank, message, context } = mutation;
       return apollo.mutate<{ done: Data }>({
         mutation: mutations[action],
-        variables: mutations[action] === add ? { message } : { id },
+        variables: creates(mutation) ? { message } : { id },
         context,
         optimisticResponse: { done: guessOf(mutation) },
         update(cache, { data }) {
-          const node = mutations[action] === add && data?.done.message;
+          const node = creates(mutation) && data?.done.message;
           if (node) editList(cache, (edges) => [{ __typename: 'MessageEdge', node }, ...edges]);
+          if (node && action === 'shout')
+            editList(cache, (edges) => [{ __typename: 'MessageEdge', node }, ...edges], loud);
           if (action === 'remove') editList(cache, (edges) => edges.filter(({ node }) => node.rank !== rank));
         },
       });

@@ -1,5 +1,5 @@
 import { describeDifferences } from './differential.ts';
-import { pagingStory, returningStory } from './story.ts';
+import { pagingStory, returningStory, shoutingStory } from './story.ts';
 
 const packages = { '3.14': 'apollo-client-3', '4.0': 'apollo-client-4', newest: '@apollo/client' };
 
@@ -17,10 +17,12 @@ for (const [version, name] of Object.entries(packages)) {
       byKey: 'pages',
     },
     hasGrowingPages: true,
+    keepsGuesses: true,
     seeds: 1,
     stories: {
       'W62: pages by a field policy': pagingStory('byPolicy', 'cache-first'),
       'W62: pages by a key': pagingStory('byKey', 'network-only'),
+      'V87: new rows with a value of the server': shoutingStory('cache-first'),
       'W61: views that come back': returningStory('cache-first'),
     },
     policies: ['cache-first', 'cache-first', 'cache-and-network', 'network-only', 'no-cache'],

@@ -44,7 +44,7 @@ export interface Setup {
 
 export interface Mutation extends Write {
   readonly id: string;
-  /** The input of `createMessage`, for `add` and `spam`. */
+  /** The input of `createMessage`, for `add`, `shout` and `spam`. */
   readonly message: Readonly<Record<string, unknown>>;
   /** For an optimistic response: the votes after the mutation. */
   readonly votes: number;

@@ -63,7 +63,7 @@ export const messageOf = ({ action, rank }: Write) => ({ _id: `m${rank}`, chat: 
 
 export function writeAt(site: Site, write: Write): Promise<unknown> {
   const id = `id: "m${write.rank}"`;
-  if (write.action === 'add') return upsert(site.at(0), 'messages', messageOf(write));
+  if (write.action === 'add' || write.action === 'shout') return upsert(site.at(0), 'messages', messageOf(write));
   const field = write.action === 'remove' ? `removeMessage(${id})` : `updateMessage(${id}, increment: { votes: 1 })`;
   return asAdmin(site.at(0), `mutation { ${field} { __typename } }`);
 }

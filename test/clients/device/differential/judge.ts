@@ -32,6 +32,9 @@ function* faultsOnTheWay(view: string, plain: Scene, ours: Scene): Iterable<stri
     if (rows.some(({ rank, votes }) => votes > (known.get(rank) ?? votes) + Number(rank === failedRank)))
       yield 'counts a vote twice';
   }
+  // A row that was added offline lacks the value until the server has answered.
+  const hasHole = frames.some(({ rows }) => rows?.some(({ loud }) => loud === null));
+  if (ours.isOnline && step.kind !== 'heal' && hasHole) yield 'lacks a value of the server';
   const plainFrames = framesOf(plain, view);
   if (plainFrames.every(({ rows }) => rows) && frames.some(({ rows }) => !rows)) yield 'is blank for a moment';
   const texts = new Set(frames.flatMap(({ rows }) => (rows ? textOf(rows.slice(0, pageRows)) : [])));
@@ -66,6 +69,9 @@ function* faultsAtRest(view: string, repertoire: Repertoire, plain: Scene, ours:
     const row = rows.find((row) => row.rank === rank);
     if (row && (row.votes < votes || (loud && !row.loud))) yield `has less of the row ${rank}`;
   }
+  const { step } = ours;
+  const isShouted = step.kind === 'own' && step.action === 'shout' && repertoire.keepsGuesses;
+  if (isShouted && rows.some(({ rank, loud }) => rank === step.rank && loud === null)) yield 'lacks the guessed value';
   if (!ours.isOnline) return;
   const expected = knownRows(ours, shape).slice(0, shape === 'pages' ? rows.length : undefined);
   if (textOf(rows) !== textOf(expected)) yield `differs from the server's [${textOf(expected)}]`;

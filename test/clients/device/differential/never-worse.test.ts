@@ -111,6 +111,38 @@ describe('urql', () => {
     expect(ranksIn(results.at(-1)?.data)).toEqual([7]);
   });
 
+  it('V87: shows a new row without its value once the line is lost', async () => {
+    const { device, client } = await open({ autoSync: true });
+    const urql = urqlOn(client);
+    let data: unknown;
+    urql.query(loud, {}).subscribe((result) => {
+      data = result.data;
+    });
+    await settled();
+
+    await urql.mutation(add, {});
+    await pass(50);
+    expect(ranksIn(data)).not.toContain(7);
+    device.goOffline();
+    await pass(5_000);
+
+    expect(valueAt(data, ['posts', 'nodes', -1])).toMatchObject({ rank: 7, loud: null });
+  });
+
+  it('V87: gives no hole to a query that is mounted while a new row is on its way', async () => {
+    const { client } = await open({ autoSync: true, sync: [{ collection: 'posts' }] });
+    const urql = urqlOn(client);
+    const results: unknown[] = [];
+    urql.query(loud, {}).subscribe(({ data }) => results.push(data));
+
+    await pass(150);
+    await urql.mutation(add, {});
+    await settled();
+
+    expect(JSON.stringify(results)).not.toContain('"loud":null');
+    expect(ranksIn(results.at(-1))).toContain(7);
+  });
+
   it('W68: loses no row between the pages of simplePagination', async () => {
     const { server, client } = await open({});
     const urql = urqlOn(client, graphcache({ resolvers: { Query: { feed: simplePagination() } } }));
@@ -157,6 +189,24 @@ describe('Relay', () => {
       for (const snapshot of snapshots) expect(ranksIn(snapshot().data)).toEqual([1, 2, 3, 4, 5, 6, 7]);
     },
   );
+
+  it('V87: gives an empty shared list no new row that lacks fields', async () => {
+    const { server, client } = await open({ autoSync: true, sync: [{ collection: 'posts' }] });
+    for (const rank of [1, 2, 3, 4, 5, 6])
+      await asAdmin(server, `mutation { removePost(id: "p${rank}") { __typename } }`);
+    await settled();
+    const environment = createRelayEnvironment(client);
+    const snapshot = mount(environment, 'AppLoudQuery');
+    mount(environment, 'AppPlainQuery');
+    await settled();
+
+    await client.execute(add);
+    await pass(50);
+    expect(snapshot().isMissingData).toBe(false);
+
+    await settled();
+    expect(valueAt(snapshot().data, ['posts', 'nodes'])).toMatchObject([{ rank: 7, loud: '7!' }]);
+  });
 
   it('V25: fails a mounted query that the server refuses to the next user', async () => {
     const { device, client } = await open({});

@@ -91,6 +91,14 @@ const views = {
   backward: Backward,
 };
 
+function prependLoud(store: RecordSourceSelectorProxy): void {
+  const list = store.getRoot().getLinkedRecord('messages', { orderBy: [{ rank: 'DESC' }] });
+  const node = store.getRootField('createMessage')?.getLinkedRecord('message');
+  if (!list || !node) return;
+  const edge = ConnectionHandler.createEdge(store, list, node, 'MessageEdge');
+  list.setLinkedRecords([edge, ...(list.getLinkedRecords('edges') ?? [])], 'edges');
+}
+
 function configOf(environment: Environment, { action, id, rank, votes, message }: Mutation) {
   const isStored = (id: string) => environment.getStore().getSource().has(id);
   const rootIds = ['List_messages', 'Forward_messages'].map((key) =>
@@ -120,6 +128,15 @@ function configOf(environment: Environment, { action, id, rank, votes, message }
       mutation: artefacts.AppRemoveMutation,
       variables,
       optimisticResponse: { removeMessage: { deletedIds: [id] } },
+    };
+  }
+  if (action === 'shout') {
+    return {
+      mutation: artefacts.AppShoutMutation,
+      variables: { message },
+      optimisticResponse: { createMessage: { message: { id: `guess ${rank}`, rank, votes, loud: `${votes}!` } } },
+      optimisticUpdater: prependLoud,
+      updater: prependLoud,
     };
   }
   const updater = (store: RecordSourceSelectorProxy) => {

@@ -22,6 +22,8 @@ const operations = {
   AppAddMutation: `mutation AppAddMutation($message: MessageCreateInput!, $lists: [ID!]!) {
     createMessage(message: $message) {
       message @prependNode(connections: $lists, edgeTypeName: "MessageEdge") { rank votes } } }`,
+  AppShoutMutation: `mutation AppShoutMutation($message: MessageCreateInput!) {
+    createMessage(message: $message) { message { rank votes loud } } }`,
   AppVoteMutation: `mutation AppVoteMutation($id: ID!) {
     updateMessage(id: $id, increment: { votes: 1 }) { message { votes } } }`,
   AppLoudMutation: `mutation AppLoudMutation($id: ID!) {

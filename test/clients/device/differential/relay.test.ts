@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe } from 'vitest';
 import type { Artefacts } from '../../relay-artefacts.ts';
 import { describeDifferences } from './differential.ts';
 import { compileOperations } from './relay-operations.ts';
-import { pagingStory, returningStory, storyOf } from './story.ts';
+import { pagingStory, returningStory, shoutingStory, storyOf } from './story.ts';
 
 let artefacts: Artefacts;
 beforeAll(async () => {
@@ -19,6 +19,7 @@ describe('W64: optimistic updates, updaters and policies', () => {
     describeDifferences(`the ${alias ? 'lowest' : 'newest'} Relay, StrictMode ${isStrict}`, {
       app: 'relay-app.ts',
       alias,
+      keepsGuesses: true,
       seeds: 1,
       stories: isStrict
         ? {
@@ -29,6 +30,7 @@ describe('W64: optimistic updates, updaters and policies', () => {
           }
         : {
             'W65: shows each write once in a paged connection': pagingStory('forward', 'store-or-network'),
+            'V87: new rows with a value of the server': shoutingStory('store-or-network'),
             'W66: comes back to what the store has': returningStory('store-or-network'),
           },
       options: () => ({ compiled: artefacts.all, isStrict }),

@@ -1,9 +1,12 @@
 /** What a user and the world do to an app, whatever its library is. */
 import { Random } from '../../../simulation/random.ts';
 
-/** A message is known by its rank. `cheer` is a vote that only the server can run, and `spam` is a refused `add`. */
+/**
+ * A message is known by its rank. `cheer` is a vote that only the server can run, and `spam` is a refused `add`.
+ * `shout` is an `add` that selects and guesses a value of the server.
+ */
 export interface Write {
-  readonly action: 'add' | 'vote' | 'remove' | 'cheer' | 'spam';
+  readonly action: 'add' | 'vote' | 'remove' | 'cheer' | 'spam' | 'shout';
   readonly rank: number;
 }
 
@@ -19,6 +22,8 @@ export type Shape = 'list' | 'one' | 'pages';
 export interface Repertoire {
   readonly shapesByView: Readonly<Record<string, Shape>>;
   readonly policies: readonly string[];
+  /** W66. Whether a new row has the values of the optimistic response offline. */
+  readonly keepsGuesses?: boolean;
   /** W63. Whether the first pages of the app keep their rows, too. */
   readonly hasGrowingPages?: boolean;
 }
@@ -115,6 +120,11 @@ export const pagingStory = (view: string, policy: string): Step[] =>
   storyOf(`mount ${view} ${policy}, more ${view}, other add 11, own add 12, other remove 8, own vote 9, more ${view},
     other add 13, other add 14, own remove 7, own spam 15, unmount ${view}, other vote 9, mount ${view} ${policy},
     more ${view}, other add 16, cut, own add 17, more ${view}, heal, refetch ${view}, more ${view}, other add 18`);
+
+/** The user adds rows to a list with a value of the server. */
+export const shoutingStory = (policy: string): Step[] =>
+  storyOf(`mount loud ${policy}, own shout 11, own add 12, mount list ${policy}, own shout 13, own vote 13, cut,
+    own shout 14, heal, own shout 15`);
 
 /** Views come back from the library's cache, online and offline. */
 export const returningStory = (policy: string): Step[] =>

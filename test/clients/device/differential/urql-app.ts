@@ -5,6 +5,7 @@ import { relayPagination } from '@urql/exchange-graphcache/extras';
 import { retryExchange } from '@urql/exchange-retry';
 import { createElement, type ReactNode, useState } from 'react';
 import { Client, cacheExchange, fetchExchange, gql, mapExchange, Provider, type RequestPolicy, useQuery } from 'urql';
+import { valueAt } from '../../../../clients/libraries/data.ts';
 import { tidelineExchange } from '../../../../clients/urql/urql.ts';
 import { type Row, type Setup, startApp, useShown, type ViewProps } from './app.ts';
 
@@ -35,6 +36,7 @@ const add = `mutation Add($message: MessageCreateInput!) { createMessage(message
 const mutations = {
   add,
   spam: add,
+  shout: `mutation Shout($message: MessageCreateInput!) { createMessage(message: $message) { message { ${fields} loud } } }`,
   vote: 'mutation Vote($id: ID!) { updateMessage(id: $id, increment: { votes: 1 }) { message { id votes } } }',
   cheer: 'mutation Cheer($id: ID!) { cheer(id: $id) { id votes } }',
   remove: 'mutation Remove($id: ID!) { removeMessage(id: $id) { deletedIds } }',
@@ -92,8 +94,8 @@ const views = {
   stacked: Stacked,
 };
 
-function editList(cache: Cache, edit: (edges: { node: Row }[]) => { node: Row }[]): void {
-  cache.updateQuery({ query: list }, (data) =>
+function editList(cache: Cache, edit: (edges: { node: Row }[]) => { node: Row }[], query = list): void {
+  cache.updateQuery({ query }, (data) =>
     data?.messages ? { ...data, messages: { ...data.messages, edges: edit(data.messages.edges) } } : null,
   );
 }
@@ -116,14 +118,16 @@ function normalizedCache() {
       updateMessage: ({ id }, cache) => ({ __typename: 'MessagePayload', message: voted(id, cache) }),
       createMessage: (_, __, { variables: { id, rank } }) => ({
         __typename: 'MessagePayload',
-        message: { __typename: 'Message', id: String(id), rank: Number(rank), votes: 0 },
+        message: { __typename: 'Message', id: String(id), rank: Number(rank), votes: 0, loud: '0!' },
       }),
     },
     updates: {
       Mutation: {
-        createMessage({ createMessage }, _, cache) {
+        createMessage({ createMessage }, { message }, cache) {
           const node = (createMessage as Data | null)?.message;
           if (node) editList(cache, (edges) => [{ __typename: 'MessageEdge', node }, ...edges]);
+          const isShouted = valueAt(message, ['text']) === 'shout';
+          if (node && isShouted) editList(cache, (edges) => [{ __typename: 'MessageEdge', node }, ...edges], loud);
         },
         removeMessage: (_, __, cache, { variables }) =>
           editList(cache, (edges) => edges.filter(({ node }) => node.rank !== variables.rank)),
