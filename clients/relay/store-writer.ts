@@ -8,6 +8,7 @@ import type { LiveQueries } from '../libraries/live-queries.ts';
 import type { LiveQuery } from '../libraries/live-query.ts';
 import { isLocal } from '../libraries/results.ts';
 import { afterVerdicts } from '../libraries/verdicts.ts';
+import { fullConnectionsOf } from './connections.ts';
 import { Guesses } from './guesses.ts';
 import { type RelayRequest, responseOf } from './requests.ts';
 import { storedValueAt } from './stored-values.ts';
@@ -49,7 +50,10 @@ export class StoreWriter {
   }
 
   show(changed: ReadonlySet<Query>): void {
-    for (const query of changed) this.#unwritten.add(query);
+    for (const query of changed) {
+      this.#unwritten.add(query);
+      for (const size of fullConnectionsOf(query)) this.#queries.keepRows(query, size);
+    }
     if (this.guesses.needCover) for (const query of changed) this.#covering.add(query);
     const due = new Set([...changed].filter((query) => !this.guesses.holdsBack(isOnDevice(query))));
     this.#write((query) => due.has(query));

@@ -1,5 +1,5 @@
 /** Keeps urql's queries live, and tells urql their results. */
-import type { Operation, OperationResult } from '@urql/core';
+import type { Client, Operation, OperationResult } from '@urql/core';
 import { libraryLimits } from '../../common/limits/libraries.ts';
 import type { OperationClient, Result } from '../client/types.ts';
 import { guarded } from '../connection/store.ts';
@@ -10,12 +10,14 @@ import { isLocal } from '../libraries/results.ts';
 import { afterVerdicts } from '../libraries/verdicts.ts';
 import { type CacheKind, cacheBefore } from './caches.ts';
 import { expiring } from './expiring.ts';
+import { keepAddedRows } from './open-lists.ts';
 import { requestOf, resultOf } from './operations.ts';
 import { Query } from './query.ts';
 import { differByOffset, linkBetween, Seam } from './seam.ts';
 
 export class Queries {
   readonly #client: OperationClient;
+  readonly #urql: Client;
   readonly #emit: (result: OperationResult) => void;
   /** The least recently used comes first. */
   readonly #queriesByKey = new Map<number, Query>();
@@ -25,8 +27,9 @@ export class Queries {
   #userChanges = 0;
   #isScheduled = false;
 
-  constructor(client: OperationClient, emit: (result: OperationResult) => void) {
+  constructor(client: OperationClient, urql: Client, emit: (result: OperationResult) => void) {
     this.#client = client;
+    this.#urql = urql;
     this.#emit = emit;
     this.#rewriteLater = afterVerdicts(client, () => this.#rewrite(() => true));
     client.onClear(() => this.#forget());
@@ -82,7 +85,10 @@ export class Queries {
   beforeUpdate(): (result: Result) => void {
     if (this.#cache !== 'normalized') return () => this.#flush();
     const earlier = new Set([...this.#watched].map(({ taken }) => taken));
+    const dataByQuery = new Map([...this.#watched].map((query) => [query, query.latest]));
     return (result) => {
+      for (const query of this.#watched)
+        guarded(() => keepAddedRows(this.#urql, query, result.data, dataByQuery.get(query)));
       this.#rewrite(({ taken }) => isLocal(taken) || !earlier.has(taken));
       if ([...this.#watched].some(({ taken }) => !isLocal(taken))) void this.#rewriteLater(result);
     };
@@ -161,7 +167,8 @@ export class Queries {
   #flush(): void {
     this.#isScheduled = false;
     this.#watchUsed();
-    for (const { next } of this.#watched) {
+    for (const { page, growing, next } of this.#watched) {
+      growing.follow(next?.query.isWatched ? [page] : []);
       if (next?.query.isWatched) next.seam?.follow();
       else next?.seam?.stop();
     }
@@ -240,6 +247,7 @@ export class Queries {
     for (const query of this.#queriesByKey.values()) {
       query.known = undefined;
       query.isSeen = false;
+      query.growing.clear();
       query.endList();
     }
   }

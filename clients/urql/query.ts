@@ -2,6 +2,7 @@
 import type { Operation } from '@urql/core';
 import type { Result } from '../client/types.ts';
 import { idOf, valueAt } from '../libraries/data.ts';
+import { GrowingPages } from '../libraries/growing-pages.ts';
 import { type ErrorPath, withKnownValues } from '../libraries/holes.ts';
 import type { Page, Request } from '../libraries/page.ts';
 import { isUnreachable } from '../libraries/results.ts';
@@ -11,6 +12,7 @@ import type { Seam } from './seam.ts';
 export class Query {
   operation: Operation;
   readonly page: Page<Request>;
+  readonly growing = new GrowingPages<Request>();
   isMounted = false;
   /** False while only earlier exchanges have answered the query. */
   hasArrived = false;
@@ -26,6 +28,9 @@ export class Query {
   known: Result | undefined;
   /** The result of the present watch that urql has had last. */
   taken: Result | undefined;
+  /** The data of the present watch that urql has had last, and those before them. */
+  latest: Result['data'];
+  former: Result['data'];
   /** If the query is a page of a list: its neighbours. Pages by offset need no seam. */
   previous: Query | undefined;
   next: { readonly query: Query; readonly seam: Seam | undefined } | undefined;
@@ -60,7 +65,11 @@ export class Query {
     const result = this.next?.seam && this.next.query.isWatched ? this.next.seam.result : own;
     const isAnswer = this.isAsked && answer !== undefined;
     if (result === undefined || (result === this.taken && !isAnswer)) return undefined;
+    // W63. The page is looking for a row that this result has pushed out.
+    if (this.page.isPending && result.data !== this.latest) return undefined;
     this.taken = result;
+    if (result.data !== this.latest) this.former = this.latest;
+    this.latest = result.data;
     if (isAnswer) this.isAsked = false;
     if (isAnswer && isUnreachable(answer)) return this.#offline(answer, cache);
     // The app's own exchanges may have answered a query of another API.
@@ -75,6 +84,8 @@ export class Query {
     this.page.stop();
     this.next?.seam?.stop();
     this.taken = undefined;
+    this.latest = undefined;
+    this.former = undefined;
   }
 
   /** Makes this page the last of its list. */

@@ -24,7 +24,7 @@ export function tidelineExchange(client: OperationClient): Exchange {
     // urql marks this member as internal, so a later version may lack it.
     if (!('operations$' in urql)) throw new UnsupportedVersionError('@urql/core');
     const results = makeSubject<OperationResult>();
-    const queries = new Queries(client, results.next);
+    const queries = new Queries(client, urql, results.next);
     const stopsByKey = new Map<number, () => void>();
     onCacheHit(
       urql,

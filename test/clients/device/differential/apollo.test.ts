@@ -16,7 +16,6 @@ for (const [version, name] of Object.entries(packages)) {
       byAlias: 'pages',
       byKey: 'pages',
     },
-    hasGrowingPages: true,
     keepsGuesses: true,
     seeds: 1,
     stories: {

@@ -63,8 +63,7 @@ function* faultsAtRest(view: string, repertoire: Repertoire, plain: Scene, ours:
     return;
   }
   const remaining = theirs.rows?.filter(({ rank }) => ours.known.has(rank)) ?? [];
-  const displaced = shape === 'pages' && !repertoire.hasGrowingPages ? (ours.displacedByView.get(view) ?? 0) : 0;
-  if (rows.length + displaced < remaining.length) yield 'has fewer rows';
+  if (rows.length < remaining.length) yield 'has fewer rows';
   for (const { rank, votes, loud } of remaining) {
     const row = rows.find((row) => row.rank === rank);
     if (row && (row.votes < votes || (loud && !row.loud))) yield `has less of the row ${rank}`;

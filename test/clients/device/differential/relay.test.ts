@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe } from 'vitest';
 import type { Artefacts } from '../../relay-artefacts.ts';
 import { describeDifferences } from './differential.ts';
 import { compileOperations } from './relay-operations.ts';
-import { pagingStory, returningStory, shoutingStory, storyOf } from './story.ts';
+import { growingStory, pagingStory, returningStory, shoutingStory, storyOf } from './story.ts';
 
 let artefacts: Artefacts;
 beforeAll(async () => {
@@ -24,12 +24,14 @@ describe('W64: optimistic updates, updaters and policies', () => {
       stories: isStrict
         ? {
             'W62: keeps earlier pages live': pagingStory('backward', 'store-or-network'),
+            'W63: keeps the rows of a last page': growingStory('backward', 'store-or-network'),
             'keeps a refetched list short during a mutation': storyOf(
               'mount forward store-or-network, more forward, refetch forward, own vote 5',
             ),
           }
         : {
             'W65: shows each write once in a paged connection': pagingStory('forward', 'store-or-network'),
+            'W63: keeps the rows of a first page': growingStory('forward', 'store-or-network'),
             'V87: new rows with a value of the server': shoutingStory('store-or-network'),
             'W66: comes back to what the store has': returningStory('store-or-network'),
           },

@@ -6,7 +6,7 @@ import { Page } from '../../../world/platform/page.ts';
 import { World } from '../../../world/world.ts';
 import type { App, Frame, Setup } from './app.ts';
 import { idOf, messageOf, openChat, writeAt } from './chat.ts';
-import { firstRanks, pageRows, pinnedRank, type Step, type Write } from './story.ts';
+import { firstRanks, pinnedRank, type Step, type Write } from './story.ts';
 
 export interface Program {
   readonly load: Bundle<{ start(setup: Setup): App }>;
@@ -21,8 +21,6 @@ export interface Scene {
   /** The frames of each view before any answer of the server can have come, and from then on. */
   readonly early: ReadonlyMap<string, readonly Frame[]>;
   readonly late: ReadonlyMap<string, readonly Frame[]>;
-  /** The user's new rows while a view had only its first page. That page keeps its size, as the server's does. */
-  readonly displacedByView: ReadonlyMap<string, number>;
   /** The error of the step's mutation. */
   readonly refusal: string | undefined;
   readonly logged: readonly string[];
@@ -98,20 +96,13 @@ export async function play(
   }
 
   const scenes: Scene[] = [];
-  const displacedByView = new Map<string, number>();
-  const lengthsByView = new Map<string, number>();
   for (const step of story) {
-    for (const [view, length] of lengthsByView) {
-      const displaces = step.kind === 'own' && step.action === 'add' && length <= pageRows;
-      if (displaces) displacedByView.set(view, (displacedByView.get(view) ?? 0) + 1);
-    }
     const taken = take(step);
     await world.pass(delayMilliseconds - 1);
     const early = app.takeFrames();
     const refusal = await world.within(60_000, taken);
     await world.settled();
     const late = app.takeFrames();
-    for (const [view, frames] of late) lengthsByView.set(view, frames.at(-1)?.rows?.length ?? 0);
     const logged = world.errors.splice(0);
     scenes.push({
       step,
@@ -119,7 +110,6 @@ export async function play(
       known: new Map(known),
       early,
       late,
-      displacedByView: new Map(displacedByView),
       refusal,
       logged,
     });

@@ -24,8 +24,6 @@ export interface Repertoire {
   readonly policies: readonly string[];
   /** W66. Whether a new row has the values of the optimistic response offline. */
   readonly keepsGuesses?: boolean;
-  /** W63. Whether the first pages of the app keep their rows, too. */
-  readonly hasGrowingPages?: boolean;
 }
 
 export const pageRows = 3;
@@ -120,6 +118,11 @@ export const pagingStory = (view: string, policy: string): Step[] =>
   storyOf(`mount ${view} ${policy}, more ${view}, other add 11, own add 12, other remove 8, own vote 9, more ${view},
     other add 13, other add 14, own remove 7, own spam 15, unmount ${view}, other vote 9, mount ${view} ${policy},
     more ${view}, other add 16, cut, own add 17, more ${view}, heal, refetch ${view}, more ${view}, other add 18`);
+
+/** The user adds rows to a first page. */
+export const growingStory = (view: string, policy: string): Step[] =>
+  storyOf(`mount ${view} ${policy}, own add 11, own add 12, own vote 8, own spam 13, cut, own add 14, heal, more ${view},
+    own add 15`);
 
 /** The user adds rows to a list with a value of the server. */
 export const shoutingStory = (policy: string): Step[] =>

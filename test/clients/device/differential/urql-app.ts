@@ -125,9 +125,10 @@ function normalizedCache() {
       Mutation: {
         createMessage({ createMessage }, { message }, cache) {
           const node = (createMessage as Data | null)?.message;
-          if (node) editList(cache, (edges) => [{ __typename: 'MessageEdge', node }, ...edges]);
-          const isShouted = valueAt(message, ['text']) === 'shout';
-          if (node && isShouted) editList(cache, (edges) => [{ __typename: 'MessageEdge', node }, ...edges], loud);
+          if (!node) return;
+          const queries = valueAt(message, ['text']) === 'shout' ? [list, page, loud] : [list, page];
+          for (const query of queries)
+            editList(cache, (edges) => [{ __typename: 'MessageEdge', node }, ...edges], query);
         },
         removeMessage: (_, __, cache, { variables }) =>
           editList(cache, (edges) => edges.filter(({ node }) => node.rank !== variables.rank)),
