@@ -1,5 +1,5 @@
 import { Button, TextInput } from '@mantine/core';
-import { newId } from 'tideline/client';
+import { newId } from 'tideline/client/lazy';
 import { useLocation } from 'wouter';
 import { createWorkspace } from '../../api/workspaces.ts';
 import { needsText, submitted } from '../common/form.ts';
@@ -10,7 +10,9 @@ export function NewWorkspaceForm() {
   const [create, isSaving] = useWrite(createWorkspace);
   const submit = submitted(async (field) => {
     const id = newId();
-    if (await create({ id, fields: { _id: id, name: field('name').trim() } })) navigate(`~/w/${id}`);
+    const isCreated = await create({ id, fields: { _id: id, name: field('name').trim() } });
+    // The start page opens a first workspace as soon as it shows, and the user may have gone on from there.
+    if (isCreated && !location.pathname.startsWith(`/w/${id}`)) navigate(`~/w/${id}`);
   });
   return (
     <form onSubmit={submit}>
