@@ -61,7 +61,7 @@ export class Queries implements ReadContext {
 
   run(request: ClientRequest): Promise<Result> {
     const release = this.session.autoSync?.use(request);
-    return runFreshQuery(this, this.#withDefaults(request)).finally(release);
+    return runFreshQuery(this, this.#withDefaults(request)).finally(() => release?.());
   }
 
   watch(watch: Watch, signal: AbortSignal): void {
