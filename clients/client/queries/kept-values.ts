@@ -123,13 +123,17 @@ export class KeptValues {
 
   rowsChanged(changes: readonly RowUpdate[]): void {
     const left = changes.flatMap(([collection, id, row]) => (row ? [] : { collection, id }));
-    if (left.length === 0) return;
     for (const [key, answer] of this.#answers) {
-      if (!left.some((row) => answer.contains(row))) continue;
-      this.#forget(key);
-      this.#refresh.outdated.add(key);
+      if (left.some((row) => answer.contains(row))) {
+        this.#forget(key);
+        this.#refresh.outdated.add(key);
+      } else if (!this.#due.has(key) && changes.some(([collection, id]) => answer.contains({ collection, id }))) {
+        // The answer may have come before the confirmation of a row that the user has created.
+        this.#due.add(key);
+        this.wake();
+      }
     }
-    this.#checkRows();
+    if (left.length > 0) this.#checkRows();
   }
 
   dropStored(key: string): void {
@@ -190,7 +194,7 @@ export class KeptValues {
     if (autoSync.bytesOf(key) > formerBytes) autoSync.derived?.changed();
     this.#due.delete(key);
     if (fits && storable.length === values?.length) this.#answers.delete(key);
-    else if (verdict === 'synced') this.#reads.unstorable(request);
+    else if (verdict === 'synced' && this.#session.shown.operationCount === 0) this.#reads.unstorable(request);
     this.wake();
   }
 

@@ -132,8 +132,9 @@ export class ValueRefresh {
 
   async #refresh(key: string, request: ClientRequest): Promise<void> {
     const result = await askServer(this.#session, identifying(request).body);
+    if (result === undefined) return this.check([key]);
     // If the user has lost rights meanwhile, the query is outdated again.
-    if (result === undefined || this.outdated.has(key)) return;
+    if (this.outdated.has(key)) return;
     if (isRefusal(result)) this.#keeper.dropStored(key);
     else this.#keeper.take(request, new ServerAnswer(result, request));
   }

@@ -5,7 +5,7 @@ import { serverValueLimits } from '../../../../common/limits/server-values.ts';
 import { temporaryFolder } from '../../../replica/replicas.ts';
 import { tokenOf } from '../../../server/identity/tokens.ts';
 import { openWorld, pass, settled } from '../../../world/present.ts';
-import { edit, lineOf, list, openChat, remove, watch } from './chat.ts';
+import { edit, lineOf, list, openChat, remove, say, watch } from './chat.ts';
 
 beforeEach(openWorld);
 
@@ -59,6 +59,18 @@ describe("V89: with autoSync, the server's values", () => {
     device.goOffline();
 
     expect(lineOf(await client.execute(list))).toBe('one ONE two TWO three THREE (stale)');
+  });
+
+  it("of the user's new row are stored once that row is confirmed", async () => {
+    const { client, device, tab, openTab } = await visit(list);
+    await settled(5_000);
+    await client.execute(say);
+    await settled(15_000);
+    device.goOffline();
+    tab.kill();
+
+    const next = (await openTab(options)).client;
+    expect(lineOf(await next.execute(list))).toBe('typed TYPED one ONE two TWO three THREE (stale)');
   });
 
   it('come again if another tab drops them late', async () => {
