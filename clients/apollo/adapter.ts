@@ -7,7 +7,7 @@ import { continuationOf } from '../libraries/continuation.ts';
 import { asSuccess, withGuessedValues } from '../libraries/holes.ts';
 import { LiveQueries } from '../libraries/live-queries.ts';
 import { keyOf, type Request } from '../libraries/page.ts';
-import { isHole, isUnreachable } from '../libraries/results.ts';
+import { isHole, isLocal, isUnreachable } from '../libraries/results.ts';
 import { afterVerdicts } from '../libraries/verdicts.ts';
 import { lacksObject, withCachedValues } from './cached-values.ts';
 import { ApolloLink, Observable } from './library.ts';
@@ -162,6 +162,7 @@ export class Adapter {
       const filled = withGuessedValues(result, optimisticResponse);
       this.cache.echoForThisTask(isEcho, () => finish(observer, asSuccess(this.#usable(operation, filled))));
       this.cache.guesses.delete(guess);
+      if (this.isVersion3 && optimisticResponse && isLocal(result)) this.#showGuessed();
       void this.#awaitVerdict(result);
     });
   }
@@ -251,6 +252,16 @@ export class Adapter {
         this.#pushed = undefined;
       },
     );
+  }
+
+  /** Apollo 3 shows a `network-only` query no result that equals its guess, and offline no live result follows. */
+  #showGuessed(): void {
+    for (const query of this.queries.all()) {
+      const result = query.shown[0]?.result;
+      if (!result?.data || result.errors || isOnDevice(query)) continue;
+      for (const observable of this.mounted.observablesOf(query))
+        if (observable.options.fetchPolicy === 'network-only') this.#push(observable, query);
+    }
   }
 
   /** An `update` function may have shown a mutation that the server has refused since. */

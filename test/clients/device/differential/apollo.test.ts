@@ -1,5 +1,5 @@
 import { describeDifferences } from './differential.ts';
-import { pagingStory, returningStory, shoutingStory } from './story.ts';
+import { pagingStory, returningStory, shoutingStory, storyOf } from './story.ts';
 
 const packages = { '3.14': 'apollo-client-3', '4.0': 'apollo-client-4', newest: '@apollo/client' };
 
@@ -22,6 +22,9 @@ for (const [version, name] of Object.entries(packages)) {
       'W62: pages by a field policy': pagingStory('byPolicy', 'cache-first'),
       'W62: pages by a key': pagingStory('byKey', 'network-only'),
       'V87: new rows with a value of the server': shoutingStory('cache-first'),
+      'loses the error of a refetch with the next write': storyOf(
+        'mount loud network-only, cut, refetch loud, own vote 10',
+      ),
       'W61: views that come back': returningStory('cache-first'),
     },
     policies: ['cache-first', 'cache-first', 'cache-and-network', 'network-only', 'no-cache'],
