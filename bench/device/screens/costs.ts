@@ -3,6 +3,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createClient as createSocket } from 'graphql-ws';
 import { WebSocket } from 'ws';
 import { createClient } from '../../../clients/client/client.ts';
+import { memoryStorage } from '../../../clients/storage/memory-storage.ts';
+import type { DeviceStorage } from '../../../clients/storage/storage.ts';
+import { entryOf } from '../../../device/keyed.ts';
 import { dataOf, idle } from '../../app/server.ts';
 import type { Tideline } from '../../app/tideline.ts';
 import { formatNumber } from '../../results.ts';
@@ -14,7 +17,7 @@ export const members = 30;
 const writes = 50;
 
 /** @returns a function by which the member leaves */
-type Join = (url: string, token: string) => Promise<() => unknown>;
+type Join = (url: string, token: string, user: string) => Promise<() => unknown>;
 
 function withLiveQueries({ id }: Screen): Join {
   return async (url, token) => {
@@ -29,9 +32,12 @@ function withLiveQueries({ id }: Screen): Join {
   };
 }
 
+/** A member who joins again has the rows of their last visit. */
 function withDevice(screens: readonly Screen[]): Join {
-  return async (url, token) => {
-    const client = createClient({ url, accessToken: () => token, webSocketImpl: WebSocket, autoSync: true });
+  const storagesByUser = new Map<string, DeviceStorage>();
+  return async (url, token, user) => {
+    const storage = entryOf(storagesByUser, user, memoryStorage);
+    const client = createClient({ url, accessToken: () => token, webSocketImpl: WebSocket, storage, autoSync: true });
     const app = new App(() => mountOn(client));
     for (const screen of screens) await app.navigate(screen);
     await client.synced();
@@ -57,7 +63,10 @@ async function editTopCard(server: Tideline, board: Screen): Promise<void> {
 }
 
 async function costsOf(server: Tideline, board: Screen, join: Join): Promise<string[]> {
-  const joinAs = async (number: number) => await join(server.url, await server.tokenOf(userAt(100 + number)));
+  const joinAs = async (number: number) => {
+    const user = userAt(100 + number);
+    return await join(server.url, await server.tokenOf(user), user);
+  };
   // The first member warms the server up, and pays for what colleagues share.
   const leaves = [await joinAs(members)];
   await editTopCard(server, board);
@@ -77,10 +86,12 @@ async function costsOf(server: Tideline, board: Screen, join: Join): Promise<str
 export async function measureCosts(server: Tideline, issues: number): Promise<string[][]> {
   const board = boardAt(0, issues);
   const tenScreens = times(10, (number) => screenAt(number, issues)).reverse();
+  const device = withDevice([board]);
   return [
     ["the server's cost", 'a member joins (ms)', "a member's heap (kB)", 'an edit of a card (ms)'],
     ['a board of live queries', ...(await costsOf(server, board, withLiveQueries(board)))],
-    ['a device with that board', ...(await costsOf(server, board, withDevice([board])))],
-    ['a device that keeps nine more screens', ...(await costsOf(server, board, withDevice(tenScreens)))],
+    ['a new device with that board', ...(await costsOf(server, board, device))],
+    ['the same device when it returns', ...(await costsOf(server, board, device))],
+    ['a new device that keeps nine more screens', ...(await costsOf(server, board, withDevice(tenScreens)))],
   ];
 }

@@ -64,7 +64,7 @@ messages of each. A time runs from the navigation until the listener has the rig
 A first screen includes the creation of the client in a new profile, but not the download of scripts. Its figures are ${runs === 1 ? 'of one run' : `medians of ${runs} runs`}.
 Bytes are all that pass a TCP proxy in both directions. Heap is measured after a garbage collection.
 
-The server's costs are processor time and heap, with ${members} members who join a colleague on one board. Their devices run in Node, and start empty.`;
+The server's costs are processor time and heap, with ${members} members who join a colleague on one board. Their devices run in Node.`;
 
 export async function measureScreens(options: Options): Promise<string[]> {
   const ours = await measureOurs(options);
