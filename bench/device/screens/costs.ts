@@ -67,7 +67,7 @@ async function costsOf(server: Tideline, board: Screen, join: Join): Promise<str
     const user = userAt(100 + number);
     return await join(server.url, await server.tokenOf(user), user);
   };
-  // The first member warms the server up, and pays for what colleagues share.
+  // The first member pays for what colleagues share.
   const leaves = [await joinAs(members)];
   await editTopCard(server, board);
   const joining = await timeAt(server, async () => {
@@ -86,6 +86,8 @@ async function costsOf(server: Tideline, board: Screen, join: Join): Promise<str
 export async function measureCosts(server: Tideline, issues: number): Promise<string[][]> {
   const board = boardAt(0, issues);
   const tenScreens = times(10, (number) => screenAt(number, issues)).reverse();
+  // Otherwise the first row of each kind would pay for compiling the server's code.
+  for (const join of [withLiveQueries(board), withDevice([board])]) await costsOf(server, board, join);
   const device = withDevice([board]);
   return [
     ["the server's cost", 'a member joins (ms)', "a member's heap (kB)", 'an edit of a card (ms)'],
