@@ -18,6 +18,7 @@ import { CatchUps } from './catch-ups.ts';
 import { DeviceStore } from './device-store.ts';
 import type { OpenReader } from './open-reader.ts';
 import { OperationQueue } from './operation-queue.ts';
+import { ProvisionalTimes } from './provisional-times.ts';
 import { type KeyedScope, nameOf, type ScopeName, WantedScopes, type WindowSizes, withoutFiles } from './scopes.ts';
 import { ShownState } from './shown-state.ts';
 import { TabLead } from './tab-lead.ts';
@@ -86,7 +87,7 @@ export class Session {
     const storage = storageOf(options.storage, user, device, signal);
     const store = new WriteStore(storage, (keys) => this.#tabs.tell({ kind: 'stored', keys }, { mustArrive: true }));
     this.#storage = storage;
-    this.shown = new ShownState(options.resolvers, outbox.clock);
+    this.shown = new ShownState(options.resolvers, new ProvisionalTimes(outbox));
     this.queue = new OperationQueue({
       outbox,
       store,

@@ -5,7 +5,6 @@ import type { LocalAnswer, LocalRequest, QueuedOperation, RowUpdate, Uncovered }
 import { rowsPerStep } from '../../device/pace.ts';
 import type { Steps } from '../../replica/environment/turns.ts';
 import { temporaryErrors } from '../connection/request-error.ts';
-import type { SiteClock } from '../connection/site-clock.ts';
 import { nothingSeen, type OutboxWrite } from '../outbox/outbox-write.ts';
 import { inOrder } from '../outbox/write-queue.ts';
 import type { HashedManifest } from '../sync/batch.ts';
@@ -13,7 +12,7 @@ import { inSlices } from '../sync/slices.ts';
 import type { AppResolvers } from './app-resolvers.ts';
 import type { ConfirmedCopy } from './confirmed-copy.ts';
 import { type OperationWrite, operationIn } from './operation-queue.ts';
-import { ProvisionalTimes } from './provisional-times.ts';
+import type { ProvisionalTimes } from './provisional-times.ts';
 import { documentOf } from './requests.ts';
 import { RowAttachments } from './row-attachments.ts';
 import type { KeyedScope } from './scopes.ts';
@@ -98,8 +97,8 @@ export class ShownState {
   /** Those of the version that `show` is preparing, or else the same. */
   #nextOperations = this.#operations;
 
-  constructor(resolvers: AppResolvers, clock: SiteClock) {
-    this.#times = new ProvisionalTimes(clock);
+  constructor(resolvers: AppResolvers, times: ProvisionalTimes) {
+    this.#times = times;
     this.#resolvers = resolvers;
   }
 
@@ -191,7 +190,7 @@ export class ShownState {
     const known = this.#operations;
     const hasConfirmed = writes.filter(({ key }) => known.has(key)).length < known.size;
     const areRetimed = hasConfirmed && writes.length <= mostAtOnce.operations;
-    if (areRetimed) this.#times.confirmed();
+    if (areRetimed) this.#times.confirmed(writes.length);
     const kept = areRetimed ? undefined : known;
     return new Map(writes.map((write) => [write.key, kept?.get(write.key) ?? operationOf(write, this.#times)]));
   }

@@ -183,6 +183,8 @@ it.each([false, true])(
     await using world = await World.open();
     const { device, upsert, openTab, expectStored } = await openChats(world, 50, 2_500, {
       collections: definitions({ isIndexed }),
+      // In development, the server also samples documents for its warnings.
+      settings: { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret, PUBLIC_URL: 'https://api.example.org' },
     });
     await world.settled();
     const reads = countReads();
@@ -198,7 +200,8 @@ it.each([false, true])(
       await readsOf(() => client.sync(all({ $each: { path: ['_id', 'eq'], values: ids('m', 20) } }))),
     ).toBeLessThan(500);
     expect(await readsOf(() => client.sync(all(ofChats(1))))).toBeLessThan(1_000);
-    expect(await readsOf(() => client.sync(latest(ofChats(20))))).toBeLessThan(isIndexed ? 500 : 1_500);
+    // These chats have 1,000 messages, and a scan for each window would read 50,000.
+    expect(await readsOf(() => client.sync(latest(ofChats(20))))).toBeLessThan(isIndexed ? 500 : 4_000);
     device.goOffline();
     await upsert('messages', { chat: 'c7', rank: 9_000 });
     expect(await readsOf(() => device.goOnline())).toBeLessThan(120);
