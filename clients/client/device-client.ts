@@ -16,6 +16,7 @@ import { AppResolvers, type ResolverOptions } from './app-resolvers.ts';
 import type { ChunkLoader } from './chunk-loader.ts';
 import { ClientFiles } from './client-files.ts';
 import { conflictsIn } from './conflicts.ts';
+import { whileDialing } from './early-socket.ts';
 import { formerWritesAdopter } from './former-writes.ts';
 import { LaterParts } from './later-parts.ts';
 import { likelyUser } from './likely-user.ts';
@@ -303,7 +304,7 @@ export class DeviceClient {
     const opened: Promise<Opened | undefined> = this.#opened.then(async (former) => {
       await closeSession(former, false);
       if (user === undefined) return undefined;
-      const next = await this.#open(user, lastSignedIn);
+      const next = await whileDialing(this.connection, user, this.#open(user, lastSignedIn));
       if (this.#opened !== opened) return next;
       this.#session = next.session;
       this.#queries = next.queries;
