@@ -3,7 +3,7 @@
  * and from this code.
  */
 import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 
 const matches = (text: string, pattern: RegExp): readonly string[] =>
   Array.from(text.matchAll(pattern), (match) => match[1] ?? '');
@@ -27,7 +27,7 @@ export function surfaceOfFiles(root: string): readonly string[] {
   const read = (path: string) => readFileSync(join(root, path), 'utf8');
   const { scripts } = packageIn(root);
   const exported = entriesOf(root).flatMap(({ entry, source }) =>
-    exportedNames(read(source)).map((name) => `export ${entry} ${name}`),
+    exportedNames(join(root, source)).map((name) => `export ${entry} ${name}`),
   );
   // Releases have these files in different places.
   const readFirst = (...paths: readonly string[]) => read(paths.find((path) => existsSync(join(root, path))) ?? '');
@@ -41,10 +41,14 @@ export function surfaceOfFiles(root: string): readonly string[] {
   ];
 }
 
-const exportedNames = (source: string): readonly string[] => [
-  ...matches(source, /^export (?:async )?(?:const|function\*?|class|interface|type) (\w+)/gm),
-  ...matches(source, /^export (?:type )?\{([^}]*)\}/gm).flatMap((list) => matches(list, /(\w+)\s*(?:,|$)/g)),
-];
+function exportedNames(path: string): readonly string[] {
+  const source = readFileSync(path, 'utf8');
+  return [
+    ...matches(source, /^export (?:async )?(?:const|function\*?|class|interface|type) (\w+)/gm),
+    ...matches(source, /^export (?:type )?\{([^}]*)\}/gm).flatMap((list) => matches(list, /(\w+)\s*(?:,|$)/g)),
+    ...matches(source, /^export \* from '(\.[^']+)'/gm).flatMap((file) => exportedNames(join(dirname(path), file))),
+  ];
+}
 
 /** @param help the output of `--help` */
 export const surfaceOfCommand = (name: string, help: string): readonly string[] => [
