@@ -10,7 +10,7 @@ const validValue = /^[\t -~\xa0-\xff]*$/;
 /** `fetch` would throw at an invalid header, which looks like a lost network. @throws {RequestError} */
 export function checkedHeaders(given: unknown): Record<string, string> {
   const headers: Record<string, string> = {};
-  for (const [key, value] of Object.entries(Object(given))) {
+  for (const [key, value] of Object.entries(given ?? {})) {
     const name = key.toLowerCase();
     if (value == null || reserved.test(name)) continue;
     if (!validName.test(name) || !validValue.test(String(value)))

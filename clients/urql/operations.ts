@@ -15,5 +15,12 @@ export function requestOf({ query, variables, context }: Operation): Request {
   return { document, text: textOf(document), variables: { ...variables }, options };
 }
 
+export function headersOf({ context: { fetchOptions } }: Operation): Record<string, string> {
+  const { headers } = (typeof fetchOptions === 'function' ? fetchOptions() : fetchOptions) ?? {};
+  const pairs: Iterable<readonly string[]> =
+    headers && Symbol.iterator in headers ? headers : Object.entries(headers ?? {});
+  return Object.fromEntries(pairs);
+}
+
 export const resultOf = (operation: Operation, { data, errors, extensions }: Partial<Result>): OperationResult =>
   makeResult(operation, { data, errors: errors && [...errors], extensions });

@@ -8,7 +8,7 @@ import { asSuccess } from '../libraries/holes.ts';
 import { sourceFor } from '../libraries/uploads.ts';
 import { UnsupportedVersionError } from '../libraries/versions.ts';
 import { onCacheHit } from './caches.ts';
-import { requestOf, resultOf } from './operations.ts';
+import { headersOf, requestOf, resultOf } from './operations.ts';
 import { Queries } from './queries.ts';
 
 /**
@@ -35,7 +35,10 @@ export function tidelineExchange(client: OperationClient): Exchange {
     async function mutate(operation: Operation): Promise<void> {
       const { document, variables, options } = requestOf(operation);
       const correct = queries.beforeUpdate();
-      const result = await sourceFor(client, variables).execute(document, variables, options);
+      const headers = headersOf(operation);
+      const source = sourceFor(client, variables);
+      const result = await source.execute(document, variables, { ...options, headers });
+      checkHeaders(headers, source === client && result.extensions.id === undefined);
       results.next(resultOf(operation, asSuccess(queries.filled(result))));
       correct(result);
     }
@@ -61,8 +64,7 @@ export function tidelineExchange(client: OperationClient): Exchange {
     }
 
     function run(operation: Operation): void {
-      const { fetchOptions } = operation.context;
-      checkHeaders((typeof fetchOptions === 'function' ? fetchOptions() : fetchOptions)?.headers);
+      if (operation.kind !== 'mutation') checkHeaders(headersOf(operation));
       if (operation.kind === 'query') queries.run(operation);
       else if (operation.kind === 'mutation') void mutate(operation);
       else if (operation.kind === 'subscription') subscribe(operation);
