@@ -15,13 +15,15 @@ interface Mounted {
   release?: () => void;
 }
 
+type CurrentResult = ObservableQuery.Result<unknown>;
+
 /** Without the argument, Apollo 3 takes the result as one that the observers have had. */
-export const currentOf = (observable: { getCurrentResult(saves: boolean): ObservableQuery.Result<unknown> }) =>
+export const currentOf = (observable: { getCurrentResult(saves: boolean): CurrentResult }): CurrentResult =>
   observable.getCurrentResult(false);
 
 export class MountedQueries {
   /** Lazy queries that the adapter has changed from `cache-first` to `network-only`. */
-  readonly lazy = new WeakSet<ObservableQuery>();
+  readonly lazy: WeakSet<ObservableQuery> = new WeakSet();
   readonly #apollo: ApolloClient;
   readonly #queries: LiveQueries<ApolloRequest>;
   readonly #isHydrated: (observable: ObservableQuery) => boolean;

@@ -181,6 +181,9 @@ describe('The inspections app', { timeout: 240_000 }, () => {
     for (const check of checks.slice(0, 3)) await tick(page, check);
     await button(page, 'Use one Safety valve').click();
     await button(page, 'Complete job').click();
+    // A form that is still waiting would get its refusal itself.
+    await storedIn(page).toContain('CompleteJob');
+    await page.reload();
     await page.getByText('Completed').waitFor();
     await stage.asAdmin(
       'a',
