@@ -24,7 +24,7 @@ import { implies } from './implication.ts';
 import { entryOf } from './keyed.ts';
 import { isMemberTest, LoadedFamily, type LoadedMember, type MemberTests } from './needs/loaded-family.ts';
 import { type FamilyName, type Member, type Need, needMetBy } from './needs/needs.ts';
-import { NotSyncedError, needsServer } from './results.ts';
+import { LackingRowsError, type NotSyncedError, needsServer } from './results.ts';
 import { isGenerated, type Row, type Slot } from './row.ts';
 import { Edge, edgeIdOf, edges, Window } from './window.ts';
 
@@ -137,7 +137,7 @@ export class Coverage {
     const where = this.#filters.has(collection) && this.#conditionOf(collection, filter);
     const scopes = [window, where && `{ collection: '${collection}', where: { ${where} } }`];
     const named = [...scopes.filter(Boolean), `{ collection: '${collection}' }`].join(' or ');
-    return new NotSyncedError(`this device may lack documents of ${collection}: add the scope ${named}`);
+    return new LackingRowsError(`this device may lack documents of ${collection}: add the scope ${named}`);
   }
 
   /** A window that would cover a first page, if it is easy to spell. */

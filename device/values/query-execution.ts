@@ -17,7 +17,7 @@ import { Execution, type Hole, type Memory } from '../execution.ts';
 import type { Plan, PlannedField } from '../plan.ts';
 import type { Shortage } from '../reader.ts';
 import type { IdRead } from '../reads.ts';
-import { type NotSyncedError, needsServer, plainError } from '../results.ts';
+import { LackingRowsError, type NotSyncedError, needsServer, plainError } from '../results.ts';
 import { ConfirmedRow, rowOf, type Slot } from '../row.ts';
 import type { QueryReader } from './query-reader.ts';
 import type { Selection } from './selection.ts';
@@ -72,6 +72,8 @@ export class QueryExecution extends Execution {
   /** The document within a server's value whose fields are being resolved. */
   #overlaid: TypedDocument | undefined;
   #isMergeable = true;
+  /** Why each root field is a hole, for those that are. */
+  readonly #rootReasons: NotSyncedError[] = [];
 
   constructor(reader: QueryReader, query: Query) {
     super(reader, query.memory);
@@ -84,9 +86,12 @@ export class QueryExecution extends Execution {
     if (!this.#isMergeable) return undefined;
     const isUnfilled = (key: string) =>
       this.#unfilled.includes(keyOfAddress({ owner: undefined, place: '', path: [key] }));
-    const hasData = fields.some(({ key, name }) => name !== '__typename' && !isUnfilled(key));
+    const roots = fields.filter(({ name }) => name !== '__typename');
+    const hasData = roots.some(({ key }) => !isUnfilled(key));
+    const lacksRows = this.#rootReasons.some((reason) => reason instanceof LackingRowsError);
+    const mixesVersions = lacksRows && this.#rootReasons.length < roots.length;
     const result = { ...(hasData && { data }), ...(errors && { errors }), extensions: this.#marks };
-    return { result, unfilled: this.#unfilled, kept: this.#kept };
+    return { result, unfilled: this.#unfilled, kept: this.#kept, mixesVersions };
   }
 
   protected override document(fields: readonly PlannedField[], typed: TypedDocument): Data | null {
@@ -157,6 +162,7 @@ export class QueryExecution extends Execution {
   /** Undefined stands for a null that does not bubble. */
   #filled(field: PlannedField, parent: unknown, reason: NotSyncedError): unknown {
     const { request } = this.#query;
+    if (this.path.length === 1) this.#rootReasons.push(reason);
     const address = this.#address();
     const selection = this.#query.selection.at(this.path);
     const value = selection && this.#serverValue(field, address, selection);

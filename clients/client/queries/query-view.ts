@@ -125,7 +125,10 @@ export class QueryView implements View {
   #choose(showsHoles = false): void {
     const { shown } = this.#session;
     const takesHoles = this.#request.takesHoles || Boolean(this.#last?.data);
-    const local = this.#uncovered && offlineResult(this.#uncovered, this.#local?.values, takesHoles);
+    // V86. A program that names no option for holes counts on whole transactions, so the server's answer stands.
+    const isTorn = !this.#request.takesHoles && this.#answer?.result.data && this.#uncovered?.merged?.mixesVersions;
+    const uncovered = isTorn ? undefined : this.#uncovered;
+    const local = uncovered && offlineResult(uncovered, this.#local?.values, takesHoles);
     const served = this.#answer && resultFrom('server', this.#answer.result);
     const differs = local === undefined || (Boolean(local.data) && !sameJson(local.data, served?.data));
     if (local && differs && shown.operationCount > 0) this.#writes.note();

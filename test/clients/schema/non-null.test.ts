@@ -19,7 +19,11 @@ it('D12: required fields are non-null, unless a rule, a missing target or a devi
       .filter(({ name, type }) => String(type).endsWith('!') && !['id', '_id', 'conflicts', 'document'].includes(name))
       .map(({ name }) => name);
 
-  expect(['Job', 'JobPlace', 'Bill'].map(nonNull)).toEqual([['crewId', 'title', 'state', 'author'], ['street'], []]);
+  expect(['Job', 'JobPlace', 'Bill'].map(nonNull)).toEqual([
+    ['crewId', 'title', 'state', 'author', '_pending'],
+    ['street'],
+    ['_pending'],
+  ]);
 });
 
 it('D12: a list has exactly the documents whose required fields would show a value', async () => {

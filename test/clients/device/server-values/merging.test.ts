@@ -32,6 +32,20 @@ describe('V83: a field that needs the server', () => {
     expect((await watch(client, list)).lines).toEqual(['NOT_SYNCED@']);
   });
 
+  it.each([
+    [{}, ['one Ann Bob Cy']],
+    [{ resolvers: {} }, ['one Ann Bob Cy', 'new Ann Bob Cy (stale)']],
+  ])('V86: shows stored rows beside a list of the server only with an option for it: %j', async (options, expected) => {
+    const { device, openTab } = await openChat();
+    const { client } = await openTab({ sync, ...options });
+    const { lines } = await watch(client, '{ message(id: "m1") { text } people { nodes { name } } }');
+    device.goOffline();
+
+    await client.execute(edit('m1', 'text: "new"'));
+
+    expect(lines).toEqual(expected);
+  });
+
   it('V84: stays with its document without a selected id, as do its errors', async () => {
     const { device, openTab, ask } = await openChat();
     const { client } = await openTab({ sync });
