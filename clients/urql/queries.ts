@@ -208,7 +208,9 @@ export class Queries {
     const shown = query.isSeen || status.get().waiting > 0 ? withoutRowErrors(result) : result;
     const madeAt = this.#userChanges;
     const isOutdated = () => madeAt !== this.#userChanges || connection.glance() === 'other';
-    this.#send(query, { ...resultOf(query.operation, shown), stale: query.isAsked }, isOutdated);
+    // Rows may share an object, such as their author. Graphcache would then give them the same author for good.
+    const data = this.#cache === 'normalized' ? shown.data && JSON.parse(JSON.stringify(shown.data)) : shown.data;
+    this.#send(query, { ...resultOf(query.operation, { ...shown, data }), stale: query.isAsked }, isOutdated);
   }
 
   /**
