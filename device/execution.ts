@@ -153,7 +153,8 @@ export class Execution {
       if (known.reads) outer.parts.push(known.reads);
       return known.data;
     }
-    const [reads, { length }] = [new Reads(outer.round), this.errors];
+    const reads = new Reads(outer.round);
+    const { length } = this.errors;
     const shortages = this.#reader.shortages?.length;
     this.#reader.reads = reads;
     const holes = this.holes?.length;

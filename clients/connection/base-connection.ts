@@ -268,7 +268,8 @@ export class BaseConnection {
   async fetchAs(user: User, path: string, init: RequestInit & { headers?: Record<string, string> }): Promise<Response> {
     const signedIn = await this.#users.lookFor({ user, signal: init.signal ?? undefined });
     if (signedIn.user !== user) throw notSignedIn();
-    const [address, cut] = [this.#endpoint.address, new AbortController()];
+    const address = this.#endpoint.address;
+    const cut = new AbortController();
     const ended = this.#reachability.watch(() => cut.abort());
     try {
       const headers = { ...init.headers, ...authorizationOf(signedIn.accessToken) };
