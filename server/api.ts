@@ -235,6 +235,14 @@ function restartSubscriptions({ subscriptions }: Execution, dismissals: Dismissa
   dismissals.dismiss(1);
 }
 
-function policyOf({ corsOrigins, publicUrl, trustedHops, hasTls, isOnLoopback }: Configuration): AccessPolicy {
-  return { corsOrigins, publicUrl, trustedHops, hasTls, loopback: isOnLoopback };
+function policyOf({
+  corsOrigins,
+  publicUrl,
+  trustedHops,
+  hasTls,
+  isOnLoopback,
+  identity,
+}: Configuration): AccessPolicy {
+  const takesCookies = identity.authenticate !== undefined;
+  return { corsOrigins, publicUrl, trustedHops, hasTls, loopback: isOnLoopback, takesCookies };
 }

@@ -11,17 +11,22 @@ import type { CollectionSources } from '../definitions/language.ts';
 import type { SettingOptions } from './config/option-types.ts';
 import { asOption, readOptions, unknownOptions } from './config/options.ts';
 import { answerFetch } from './http/fetch.ts';
+import type { Authenticate } from './identity/settings.ts';
 import { openSystem } from './system.ts';
 import { openTideline } from './tideline.ts';
+
+export type { Authenticate, CookieClaims } from './identity/settings.ts';
 
 export interface TidelineOptions extends SettingOptions {
   /** What `defineCollections` returns. Without it, the server has only the generic API. */
   readonly collections?: CollectionSources | undefined;
+  /** Says whose cookie a request has: docs/guide/cookies.md. */
+  readonly authenticate?: Authenticate | undefined;
   /** Receives the log, as pino's loggers do; without it, the log goes to standard error. */
   readonly logger?: Logger | undefined;
 }
 
-export interface EmbeddedTideline extends WithAdded<OpenedTideline, 'drain'> {}
+export interface EmbeddedTideline extends WithAdded<OpenedTideline, 'drain' | 'reauthenticate'> {}
 
 interface OpenedTideline {
   /** Answers requests of node:http, and of what is built on it. Nothing may have read their bodies. */
@@ -37,6 +42,8 @@ interface OpenedTideline {
    * Resolves after `shutdownDelaySeconds`, or once `close` is called.
    */
   readonly drain: () => Promise<void>;
+  /** Passes the cookies of this user's open connections to `authenticate` at once, as after a sign-out. */
+  readonly reauthenticate: (subject: string) => void;
   /** Refuses new requests, finishes the running ones, flushes, and releases everything. Idempotent. */
   readonly close: () => Promise<void>;
 }
@@ -58,7 +65,7 @@ export async function createTideline({
     for (const line of unknownOptions(options)) system.logger.warn({}, line);
     const definitions = checkDefinitions(collections);
     const tideline = await openTideline(configuration, definitions, system);
-    const { ready, drain, close } = tideline;
+    const { ready, drain, reauthenticate, close } = tideline;
     const mountPath = configuration.publicUrl?.pathname.replace(/\/$/, '') ?? '';
     const handler: EmbeddedTideline['handler'] = (request, response) => {
       request.url = ownUrl(request, mountPath);
@@ -69,7 +76,7 @@ export async function createTideline({
       request.url = ownUrl(request, mountPath);
       tideline.upgrade(request, socket, head);
     };
-    return { handler, upgrade, fetch: answerFetch(handler), ready, drain, close };
+    return { handler, upgrade, fetch: answerFetch(handler), ready, drain, reauthenticate, close };
   } catch (error) {
     throw error instanceof ConfigurationError || error instanceof FolderInUseError ? error.naming(asOption) : error;
   }

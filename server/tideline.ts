@@ -53,6 +53,8 @@ export interface Tideline extends RequestHandler {
   readonly ready: Promise<void>;
   /** Hands the work to other replicas: see drain.ts. Resolves after the shutdown delay, or at `close`. Idempotent. */
   drain(): Promise<void>;
+  /** @see Identity.reauthenticate */
+  reauthenticate(subject: string): void;
   /** Refuses new requests, finishes the running ones, flushes, and releases everything. Idempotent. */
   close(): Promise<void>;
 }
@@ -115,7 +117,8 @@ async function open(configuration: Configuration, given: Definitions, system: Sy
   const draining = { milliseconds, router: http, dismissals, handOver, timers, elapsed };
   const handler: Tideline['handler'] = (request, response) => http.answer(request, response);
   const upgrade: Tideline['upgrade'] = (request, socket, head) => http.upgrade(request, socket, head);
-  return { handler, upgrade, replica, jobs, ready, drain: drainOnce(draining, replica, closers) };
+  const reauthenticate = (subject: string) => identity.reauthenticate(subject);
+  return { handler, upgrade, replica, jobs, ready, reauthenticate, drain: drainOnce(draining, replica, closers) };
 }
 
 function drainOnce(options: DrainOptions, replica: Replica, closers: Closers): Tideline['drain'] {

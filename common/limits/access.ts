@@ -22,6 +22,16 @@ export const accessLimits = {
   keySetPauseMilliseconds: 10_000,
   /** The interval at which the tokens of open connections are checked for their expiry. */
   tokenLookMilliseconds: 500,
+  /** How long `authenticate` may take: longer than a slow database, and shorter than clients wait. */
+  authenticateMilliseconds: 10_000,
+  /** The cookie of an open connection is checked again after this time, so a sign-out ends it soon. */
+  cookieAgeMilliseconds: 5_000,
+  /** Such checks at each look. The application gets at most 200 a second, so 10,000 sockets take 50 s. */
+  cookieChecksAtOnce: 100,
+  /** Connections outlast a failing `authenticate` so long, as all would come back at once. */
+  cookieGraceMilliseconds: 60_000,
+  /** The shortest time between two lines about a failing `authenticate`, which fails for every request. */
+  cookieLogMilliseconds: 10_000,
   /** One line of the audit log: documents that it lists, and characters of a name that a client chose. */
   auditedDocuments: 100,
   auditedNameCharacters: 200,

@@ -66,7 +66,7 @@ export function readCommonSettings(source: Source, listening: Listening, faults:
   const isExposed = !listening.isOnLoopback || isSet(source, 'PUBLIC_URL');
   faults.push(...nearMisses(source), ...conflicts(source, values, isExposed));
   if (values === undefined || faults.length > 0) throw new ConfigurationError(faults);
-  return configurationOf(values, listening, isExposed);
+  return configurationOf(values, source, listening, isExposed);
 }
 
 /**
@@ -104,12 +104,18 @@ function problemsOf(error: unknown, { name }: Source): readonly string[] {
 }
 
 /** Combines the settings that belong together. All others keep their names in the table. */
-function configurationOf(values: Values<typeof commonSettings>, listening: Listening, isExposed: boolean) {
+function configurationOf(
+  values: Values<typeof commonSettings>,
+  source: Source,
+  listening: Listening,
+  isExposed: boolean,
+) {
   const { sharedSecret, keysFile, keysUrl, introspection, access, hubUrl, hubToken, hubProxy, adopts, ...others } =
     values;
   const { issuer, audience, requiredClaims, rolesClaim, clockToleranceSeconds, adminSecret, spokeSecret, ...plain } =
     others;
   const identity: IdentitySettings = {
+    authenticate: source.authenticate,
     keys: keySourceOf(sharedSecret, keysFile, keysUrl),
     issuer,
     audience,

@@ -68,8 +68,12 @@ function* identityConflicts(source: Source, isExposed: boolean): Generator<strin
   const has = (variable: string) => isSet(source, variable);
   const anyKey = keyVariables.map((variable) => name(variable)).join(', ');
   const [key, ...otherKeys] = keyVariables.filter(has);
+  const { authenticate } = source;
+  if (authenticate !== undefined && typeof authenticate !== 'function') {
+    yield 'authenticate: give a function that takes a request, and returns the claims of its user or undefined';
+  }
   if (key === undefined) {
-    for (const variable of tokenVariables.filter(has)) {
+    for (const variable of (authenticate ? tokenChecks : tokenVariables).filter(has)) {
       yield `${name(variable)}: has no effect without a key that verifies tokens: set one of ${anyKey}`;
     }
   } else {
@@ -80,7 +84,7 @@ function* identityConflicts(source: Source, isExposed: boolean): Generator<strin
   if (has('JWT_JWKS_URL') && !has('JWT_ISSUER')) {
     yield `${name('JWT_ISSUER')}: is needed with ${name('JWT_JWKS_URL')}, as some services sign the tokens of all their customers with the same keys: give the \`iss\` of your tokens`;
   }
-  const secret = has('ADMIN_SECRET') ? 'ADMIN_SECRET' : key;
+  const secret = has('ADMIN_SECRET') ? 'ADMIN_SECRET' : (key ?? (authenticate && 'AUTHENTICATE'));
   if (has('ACCESS') && secret !== undefined) {
     yield `${name('ACCESS')}: lets everybody do everything, so it cannot be combined with ${name(secret)}: unset one`;
   }

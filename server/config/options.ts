@@ -7,6 +7,7 @@ import { stringifyClaims } from '../identity/claims-json.ts';
 import { type Configuration, readCommonSettings } from './configuration.ts';
 import type { SettingOptions } from './option-types.ts';
 import { commonSettings } from './settings.ts';
+import type { Source } from './source.ts';
 
 export const asOption: SettingName = (variable, value) => {
   const option = variable.toLowerCase().replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());
@@ -16,20 +17,24 @@ export const asOption: SettingName = (variable, value) => {
 const variableOf = (option: string): string => option.replace(/[A-Z]/g, '_$&').toUpperCase();
 
 /** @throws {ConfigurationError} lists every fault, one per line */
-export function readOptions(options: SettingOptions, folder: string, exists: (path: string) => boolean): Configuration {
+export function readOptions(
+  { authenticate, ...options }: SettingOptions & Pick<Source, 'authenticate'>,
+  folder: string,
+  exists: (path: string) => boolean,
+): Configuration {
   const given = Object.entries(options).filter(([, value]) => value !== undefined);
   const environment = Object.fromEntries([
     ...variablesOfAws(),
     ...given.map(([name, value]) => [variableOf(name), textOf(value, name)]),
   ]);
-  const source = { environment, hostName: hostname(), folder, exists, name: asOption };
+  const source = { environment, hostName: hostname(), folder, exists, name: asOption, authenticate };
   // The application decides where it listens, so everybody may be able to reach it.
   return readCommonSettings(source, { isOnLoopback: false, hasTls: false });
 }
 
 /** A line for each option that does not exist. They are no faults, as released programs may pass any. */
 export function unknownOptions(options: object): readonly string[] {
-  const known = Object.values(commonSettings).map(({ variable }) => asOption(variable));
+  const known = ['authenticate', ...Object.values(commonSettings).map(({ variable }) => asOption(variable))];
   return Object.entries(options).flatMap(([name, value]) => {
     if (value === undefined || known.includes(name)) return [];
     const nearest = closest(name, known);

@@ -1,11 +1,14 @@
 /** Where settings come from: the variables of a process, or the options of `createTideline` as such variables. */
 import type { SettingName } from '../../common/errors.ts';
+import type { Authenticate } from '../identity/settings.ts';
 import type { Surroundings } from './kinds.ts';
 import type { Setting } from './settings.ts';
 
 export interface Source extends Surroundings {
   /** Names a setting as its user wrote it. */
   readonly name: SettingName;
+  /** The option of this name, which no variable can hold. */
+  readonly authenticate?: Authenticate | undefined;
 }
 
 /** An empty variable counts as unset. */

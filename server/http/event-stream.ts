@@ -3,6 +3,7 @@
  * result, then `complete`. A device may ask for compressed frames instead (V46).
  * L42. It shares executions and serialised events with all other transports, and the same limits apply.
  */
+
 import type { ServerResponse } from 'node:http';
 import type { GraphQLError } from 'graphql';
 import { bulkType } from '../../common/bulk-format.ts';
@@ -22,6 +23,7 @@ import type { SocketBuffer, SocketBuffers } from '../traffic/socket-buffers.ts';
 import { takenBytes } from '../traffic/taken-bytes.ts';
 import { acceptedTypes } from './accept.ts';
 import { BulkFrames } from './bulk-frames.ts';
+import { cookiesByRequest } from './credentials.ts';
 import type { StreamFormat } from './stream-format.ts';
 
 export const ping = ':\n\n';
@@ -134,7 +136,7 @@ export async function streamEvents(
   }, socketLimits.signOfLifeMilliseconds);
   const looks = setInterval(() => connection.look(), socketLimits.lookMilliseconds);
   // Clients reconnect after a stream that breaks off, and then send a new token.
-  using _ = identity.hold({ principal, refused: () => response.destroy() });
+  using _ = identity.hold({ principal, cookie: cookiesByRequest.get(response.req), refused: () => response.destroy() });
   const stream = {
     async dismiss() {
       connection.renewToken(subscription);

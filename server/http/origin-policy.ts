@@ -6,6 +6,7 @@
  * section 7.2 (Host).
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { cookieUserHeader } from '../../common/cookie-user.ts';
 import type { Origins } from './origins.ts';
 
 export interface AccessPolicy {
@@ -19,6 +20,8 @@ export interface AccessPolicy {
   readonly hasTls: boolean;
   /** True if the server listens on this machine only; the Host header is then checked too, against DNS rebinding. */
   readonly loopback: boolean;
+  /** Whether a cookie can identify a user. */
+  readonly takesCookies?: boolean;
 }
 
 /** Whether only the developer's machine can reach the server. Pages on its other ports may then use it. */
@@ -28,6 +31,13 @@ export const isDevelopment = ({ loopback, publicUrl }: Pick<AccessPolicy, 'loopb
 const safeMethods: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS']);
 const exposedHeaders =
   'Causality-Token, Content-Disposition, Content-Range, Date, ETag, Event-Cursor, Retry-After, WWW-Authenticate';
+const corsHeaders: HeaderList = ['Access-Control-Expose-Headers', exposedHeaders];
+const corsHeadersWithCookies: HeaderList = [
+  'Access-Control-Expose-Headers',
+  `${exposedHeaders}, ${cookieUserHeader}`,
+  'Access-Control-Allow-Credentials',
+  'true',
+];
 const preflightSeconds = 7_200;
 
 /** 127.0.0.0/8 mapped to IPv6, as URL formats it. */
@@ -69,7 +79,7 @@ export function clientAddress(
 }
 
 /** The scheme that the client used; undefined if a proxy may have changed it, and none is trusted to report it. */
-const schemeOf = (request: IncomingMessage, { trustedHops, hasTls }: AccessPolicy): string | undefined =>
+export const schemeOf = (request: IncomingMessage, { trustedHops, hasTls }: AccessPolicy): string | undefined =>
   forwarded(request, 'x-forwarded-proto', trustedHops) ?? (hasTls ? 'https' : undefined);
 
 /** Whether pages of this origin may read and write here: the server's own origin, or one that a setting allows. */
@@ -164,6 +174,22 @@ export function authorizationOf(request: IncomingMessage): string | undefined {
   return isOwn ? authorization : undefined;
 }
 
+/**
+ * A44. A browser adds a cookie to the requests of any page, so the cookie counts only for pages of allowed origins.
+ * A request that names no page comes from the address bar or from a program, such as a server that renders pages.
+ */
+export function mayUseCookie(request: IncomingMessage, policy: AccessPolicy): boolean {
+  const { origin, referer, 'sec-fetch-site': site } = request.headers;
+  if (origin === undefined && (site === 'same-origin' || site === 'none')) return true;
+  // Links and images send no Origin.
+  const page = origin ?? (referer && parseUrl(referer)?.origin);
+  if (page === undefined) return site === undefined;
+  if (policy.corsOrigins.has(page)) return true;
+  // Anybody on the network can forge the unencrypted twin of this server's pages.
+  const isDowngraded = policy.publicUrl?.protocol === 'https:' && !page.startsWith('https:');
+  return !isDowngraded && isOriginAllowed(page, request, policy);
+}
+
 /** Headers in the form of `writeHead`: name, value, name, value, … */
 export type HeaderList = readonly string[];
 
@@ -190,7 +216,12 @@ export function accessHeaders(request: IncomingMessage, policy: AccessPolicy): H
   const isStrict = schemeOf(request, policy) === 'https' && !isLoopback(host.replace(/:\d*$/, ''));
   const headers = isStrict ? varyingOverTls : varyingHeaders;
   if (origin === undefined || !isOriginAllowed(origin, request, policy)) return headers;
-  return [...headers, 'Access-Control-Allow-Origin', origin, 'Access-Control-Expose-Headers', exposedHeaders];
+  return [
+    ...headers,
+    'Access-Control-Allow-Origin',
+    origin,
+    ...(policy.takesCookies ? corsHeadersWithCookies : corsHeaders),
+  ];
 }
 
 export function setHeaders(response: ServerResponse, headers: HeaderList): void {

@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { GraphQLSchema } from 'graphql';
 import { anonymous, type Principal } from '../../access/principal.ts';
+import { cookieUserHeader } from '../../common/cookie-user.ts';
 import { hiddenMessage, StoreUnavailableError, TidelineError, UnauthenticatedError } from '../../common/errors.ts';
 import { heapBytes } from '../../common/heap.ts';
 import { answerError, answerThrown, errorCodes } from '../../common/http/answers.ts';
@@ -16,6 +17,7 @@ import type { Presence } from '../../replica/presence/presence.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { consoleHandler } from '../console/console.ts';
 import { graphiqlHandler } from '../graphiql/graphiql.ts';
+import type { Identification } from '../identity/identity.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
 import type { FailedRequests } from '../operation/failed-requests.ts';
 import { healthOf } from '../telemetry/health.ts';
@@ -24,6 +26,7 @@ import { LeastRate, type Pace } from '../traffic/least-rate.ts';
 import { Slowdown } from '../traffic/slowdown.ts';
 import { SocketBuffers } from '../traffic/socket-buffers.ts';
 import { refuseUpgrade, WebSockets, type WebSocketsOptions } from '../websocket/websocket.ts';
+import { cookiesByRequest, credentialsOf } from './credentials.ts';
 import { type GraphQLHandler, type GraphQLHandlerOptions, graphqlHandler } from './graphql-http.ts';
 import { declineOffer, offersWebSocket } from './offered-protocol.ts';
 import {
@@ -245,7 +248,7 @@ export class Router {
       setHeaders(response, headers);
       answerThrown(response, error, logger);
     };
-    const begin = (sender: Sender) => {
+    const begin = (sender: Sender, cookieUser: string | undefined) => {
       try {
         // Before its body is read and parsed.
         costs.spend(sender.client, 0);
@@ -255,15 +258,16 @@ export class Router {
       if (route.identity === 'admin' && !identity.isOpen && !sender.principal.isAdmin) {
         return refuse(new UnauthenticatedError(route.refusal), sender);
       }
-      return route.answer(request, response, sender, headers);
+      return route.answer(request, response, sender, cookieUser ? [...headers, cookieUserHeader, cookieUser] : headers);
     };
-    const admit = (principal: Principal) => {
+    const admit = ({ principal, cookie, cookieUser }: Identification) => {
       identified.principal = principal;
+      if (cookie) cookiesByRequest.set(request, cookie);
       const sender = senderOf(principal, clientAddress(request, this.#policy));
-      return this.#slowdown.before(sender.client)?.then(() => begin(sender)) ?? begin(sender);
+      return this.#slowdown.before(sender.client)?.then(() => begin(sender, cookieUser)) ?? begin(sender, cookieUser);
     };
-    const principal = identity.identify(authorizationOf(request));
-    return principal instanceof Promise ? principal.then(admit, refuse) : admit(principal);
+    const found = identity.identifySender(credentialsOf(request, this.#policy));
+    return found instanceof Promise ? found.then(admit, refuse) : admit(found);
   }
 
   /** Serves GraphiQL. If only the admin may open it, browsers ask their user for the password. */
@@ -333,7 +337,7 @@ export class Router {
     } else if (webSockets === undefined) {
       refuseUpgrade(socket, 404, `WebSockets are at ${routes.flatMap(({ listedAs }) => listedAs ?? []).join(' and ')}`);
     } else {
-      const client = { address: clientAddress(request, this.#policy), authorization: authorizationOf(request) };
+      const client = { address: clientAddress(request, this.#policy), ...credentialsOf(request, this.#policy) };
       webSockets.upgrade(request, socket, head, client);
     }
   }

@@ -1,14 +1,19 @@
 /**
- * Authenticates requests: finds the principal behind an `Authorization` header, and ends connections whose token is no
- * longer valid. The signature of a token is verified once and the result is cached. Each use checks whether the token
- * has expired, whether its key was withdrawn, and whether its sessions were ended.
+ * Authenticates requests: finds the principal behind an `Authorization` header or a cookie, and ends connections whose
+ * token or cookie is no longer valid. The signature of a token is verified once and the result is cached. Each use
+ * checks whether the token has expired, whether its key was withdrawn, and whether its sessions were ended.
  */
 import { timingSafeEqual } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import { anonymous, type Principal } from '../../access/principal.ts';
+import { cookieAuthorization, cookieUserOf, isCookieAuthorization } from '../../common/cookie-user.ts';
 import { UnauthenticatedError } from '../../common/errors.ts';
 import { accessLimits } from '../../common/limits/access.ts';
 import type { Logger } from '../../common/logger.ts';
+import type { MaybePromise } from '../../replica/environment/turns.ts';
+import { CookieWatch } from './cookie-watch.ts';
+import { type CookieRequest, Cookies } from './cookies.ts';
+import type { Holder } from './holder.ts';
 import { type KeyName, type Keys, openKeys } from './keys.ts';
 import { type IdentitySettings, isOpen } from './settings.ts';
 import { expired, verifyToken } from './tokens.ts';
@@ -23,12 +28,22 @@ export interface IdentityOptions {
   readonly elapsed: () => number;
 }
 
-/** An open connection. It lasts no longer than the latest token that its client sent. */
-export interface Holder {
-  readonly principal: Principal;
-  /** Must end the connection. */
-  refused(error: UnauthenticatedError): void;
+export interface Credentials {
+  /** The header. */
+  readonly authorization: string | undefined;
+  readonly cookie?: CookieRequest | undefined;
+  /** A45. Whether the client acts for nobody, whatever its cookie says. */
+  readonly isVisitor?: boolean;
 }
+
+export interface Identification extends Pick<Holder, 'principal' | 'cookie'> {
+  /** A45. What the client is told of its cookie. Undefined if it has sent a token, or if no cookies are accepted. */
+  readonly cookieUser?: string;
+}
+
+const otherUser = "the request has no cookie of its user: sign in again, or add the page's origin to corsOrigins";
+
+const byToken = (principal: Principal): Identification => ({ principal });
 
 const admin: Principal = { ...anonymous, isAdmin: true };
 
@@ -60,12 +75,16 @@ export class Identity {
   /** When the sessions of each subject were ended, in milliseconds since 1970. */
   #endedSessions: ReadonlyMap<string, number> = new Map();
   readonly #holders = new Set<Holder>();
+  readonly #cookies: Cookies | undefined;
+  readonly #cookieWatch: CookieWatch | undefined;
   readonly #looks: NodeJS.Timeout;
 
   constructor(options: IdentityOptions, keys: Keys | undefined) {
     this.#options = options;
     this.#keys = keys;
-    const { adminSecret } = options.settings;
+    const { adminSecret, authenticate } = options.settings;
+    this.#cookies = authenticate && new Cookies(authenticate, options);
+    this.#cookieWatch = this.#cookies && new CookieWatch(this.#cookies, options.elapsed);
     this.#adminSecret = adminSecret === undefined ? undefined : Buffer.from(adminSecret);
     this.isOpen = isOpen(options.settings);
     this.#looks = setInterval(() => this.#look(), accessLimits.tokenLookMilliseconds);
@@ -91,16 +110,34 @@ export class Identity {
     return refusal === undefined ? known : Promise.reject(refusal);
   }
 
+  /** The sender of a request. A token counts before a cookie. Rejects as `identify` does. */
+  identifySender(credentials: Credentials): MaybePromise<Identification> {
+    const { authorization, cookie } = credentials;
+    if (this.#cookies === undefined || (authorization && !isCookieAuthorization(authorization))) {
+      const principal = this.identify(authorization);
+      return principal instanceof Promise ? principal.then(byToken) : byToken(principal);
+    }
+    const user = cookie ? this.#cookies.userOf(cookie) : anonymous;
+    const byCookie = (found: Principal) => this.#byCookie(found, credentials);
+    return user instanceof Promise ? user.then(byCookie) : byCookie(user);
+  }
+
+  /** Checks the cookies of this subject's connections at once. */
+  reauthenticate(subject: string): void {
+    this.#cookieWatch?.hurry(subject);
+  }
+
   /** The principal that `extensions.viewAs` describes. @throws {BadUserInputError} */
   viewedAs(described: unknown): Principal {
     return viewedPrincipal(described, this.#options.settings);
   }
 
-  /** Ends the connection when its token is no longer valid. Disposing the handle stops that. */
+  /** Ends the connection when its token or cookie is no longer valid. Disposing the handle stops that. */
   hold(holder: Holder): Disposable {
     // A25. Its sender is the admin, whose secret does not expire.
     if (!holder.principal.viewed) this.#holders.add(holder);
-    return { [Symbol.dispose]: () => this.#holders.delete(holder) };
+    this.#cookieWatch?.add(holder);
+    return { [Symbol.dispose]: () => this.#release(holder) };
   }
 
   /** @param endedAt by subject, in milliseconds since 1970: tokens issued until then are refused */
@@ -131,6 +168,21 @@ export class Identity {
 
   close(): void {
     clearInterval(this.#looks);
+  }
+
+  #byCookie(found: Principal, { authorization, cookie, isVisitor }: Credentials): MaybePromise<Identification> {
+    // A page cannot leave out an ended session's cookie, and must still get what visitors get.
+    const principal = this.refusalOf(found) === undefined ? found : anonymous;
+    const cookieUser = cookieUserOf(principal.subject);
+    if (authorization && authorization !== cookieAuthorization(cookieUser))
+      return Promise.reject(new UnauthenticatedError(otherUser, true));
+    if (isVisitor || principal === anonymous) return { principal: anonymous, cookieUser };
+    return { principal, cookie, cookieUser };
+  }
+
+  #release(holder: Holder): void {
+    this.#holders.delete(holder);
+    this.#cookieWatch?.delete(holder);
   }
 
   async #verify(authorization: string): Promise<Principal> {
@@ -166,10 +218,11 @@ export class Identity {
 
   #look(): void {
     void this.#keys?.refresh();
+    this.#cookieWatch?.look();
     for (const holder of this.#holders) {
       const refusal = this.#isWithdrawn(holder.principal) ? withdrawn() : this.refusalOf(holder.principal);
       if (refusal === undefined) continue;
-      this.#holders.delete(holder);
+      this.#release(holder);
       holder.refused(refusal);
     }
   }

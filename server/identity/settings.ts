@@ -12,7 +12,25 @@ export type KeySource =
   | { readonly kind: 'FILE'; readonly path: string }
   | { readonly kind: 'URL'; readonly url: URL };
 
+/** What rules know of a cookie's user, as they would from a token. */
+export interface CookieClaims {
+  /** The user's id. */
+  readonly sub: string;
+  /** When the user signed in, in seconds since 1970. Without it, `endSessions` ends all later sessions too. */
+  readonly iat?: number | undefined;
+  /** When the session expires, in seconds since 1970. */
+  readonly exp?: number | undefined;
+  readonly [claim: string]: unknown;
+}
+
+/** @param request has no body @returns nothing if nobody is signed in. A failure is no sign-out */
+export type Authenticate = (
+  request: Request,
+) => CookieClaims | null | undefined | PromiseLike<CookieClaims | null | undefined>;
+
 export interface IdentitySettings {
+  /** Undefined if no cookies are accepted. */
+  readonly authenticate?: Authenticate | undefined;
   /** Undefined if no tokens are accepted. */
   readonly keys: KeySource | undefined;
   /** The required `iss` and `aud`; undefined for any. */
@@ -28,8 +46,8 @@ export interface IdentitySettings {
 }
 
 /** Whether everybody may do everything, because the server cannot identify anybody. */
-export const isOpen = ({ keys, adminSecret }: IdentitySettings): boolean =>
-  keys === undefined && adminSecret === undefined;
+export const isOpen = ({ keys, adminSecret, authenticate }: IdentitySettings): boolean =>
+  keys === undefined && adminSecret === undefined && authenticate === undefined;
 
 export const secretRemedy = `give at least ${accessLimits.secretBytes} characters, such as \`openssl rand -hex 32\` prints`;
 const isLongSecret = (text: string): boolean => Buffer.byteLength(text) >= accessLimits.secretBytes;

@@ -28,6 +28,7 @@ import type { EventCursor, SinkEvent } from '../../replica/events.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { isOpenTo } from '../../resolvers/open-collections.ts';
 import { acceptedTypes, eventStream } from '../http/accept.ts';
+import { cookiesByRequest } from '../http/credentials.ts';
 import { beginEventStream, ping } from '../http/event-stream.ts';
 import { pathOf, searchOf } from '../http/request-target.ts';
 import type { FeedHandler } from '../http/routes.ts';
@@ -177,7 +178,8 @@ export class Feed implements FeedHandler {
     const { response, sender, alarm, signal } = reading;
     this.#admit(response, sender.client);
     // Clients reconnect after a stream that breaks off, and then send a new token.
-    using _ = identity.hold({ principal: sender.principal, refused: () => response.destroy() });
+    const cookie = cookiesByRequest.get(response.req);
+    using _ = identity.hold({ principal: sender.principal, cookie, refused: () => response.destroy() });
     let [cursor, sentAt] = [after, Number.NEGATIVE_INFINITY];
     while (!signal.aborted) {
       const page = await this.#page(reading, cursor);

@@ -1,5 +1,6 @@
 /** Reads the messages of graphql-transport-ws, as far as a session must before graphql-ws does. */
 import { MessageType, parseMessage } from 'graphql-ws';
+import type { Credentials } from '../identity/identity.ts';
 
 export const namesDocument = (message: string): boolean =>
   message.includes('"documentId"') || message.includes('"persistedQuery"');
@@ -17,6 +18,12 @@ export function authorizationIn(payload: Record<string, unknown> | undefined): s
   const { authorization, Authorization: header = authorization } = payload ?? {};
   return header === undefined || header === null ? undefined : String(header);
 }
+
+export const credentialsIn = (payload: Record<string, unknown> | undefined, ofUpgrade: Credentials): Credentials => ({
+  authorization: authorizationIn(payload) ?? ofUpgrade.authorization,
+  cookie: ofUpgrade.cookie,
+  isVisitor: payload?.isVisitor === true,
+});
 
 export function messageIn(text: string) {
   try {

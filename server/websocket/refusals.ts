@@ -42,3 +42,10 @@ export function closeAfter(err: unknown, message: string, outlet: WebSocketOutle
 
 export const noteFailure = ({ failures, address }: SessionOptions, principal: Principal, code: unknown): void =>
   failures.request({ principal, address }, 'WebSocket', String(code));
+
+/** Counts and lists a client that has its share of the sockets. */
+export function noteTooMany(options: SessionOptions, principal: Principal): void {
+  options.limited();
+  options.audit?.refused({ principal, address: options.address }, 'RATE_LIMITED');
+  noteFailure(options, principal, 'RATE_LIMITED');
+}

@@ -2,7 +2,7 @@ import type { Logger } from '../../common/logger.ts';
 import type { Presence } from '../../replica/presence/presence.ts';
 import type { Execution } from '../execution/execution.ts';
 import type { Intercept } from '../execution/interceptor.ts';
-import type { Identity } from '../identity/identity.ts';
+import type { Credentials, Identity } from '../identity/identity.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
 import type { FailedRequests } from '../operation/failed-requests.ts';
 import type { Admissions } from '../subscriptions/admissions.ts';
@@ -10,11 +10,9 @@ import type { ClientBudget } from '../traffic/client-budget.ts';
 import type { ClientShares } from '../traffic/client-shares.ts';
 import type { SocketBuffers } from '../traffic/socket-buffers.ts';
 
-/** The client, as far as the upgrade request tells. */
-export interface Upgraded {
+/** The client, as far as the upgrade request tells. Its credentials count if connection_init brings no token. */
+export interface Upgraded extends Credentials {
   readonly address: string | undefined;
-  /** The header. It counts if connection_init brings no token. */
-  readonly authorization: string | undefined;
   /** A tunnel always gets pieces, which bound what passes between replicas. */
   readonly isTunnel?: boolean;
 }

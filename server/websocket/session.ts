@@ -14,7 +14,8 @@ import type { Visitor } from '../../replica/presence/visitor.ts';
 import { hasManyDigits } from '../../replica/values/json-text.ts';
 import type { Intercept, Transport } from '../execution/interceptor.ts';
 import { hasEvents } from '../execution/watched-queries.ts';
-import type { Holder } from '../identity/identity.ts';
+import type { Holder } from '../identity/holder.ts';
+import type { Identification } from '../identity/identity.ts';
 import { requestError } from '../operation/graphql-errors.ts';
 import { type OperationRequest, Prepared } from '../operation/request.ts';
 import { type Answer, codeOf, type Result, type SecretFinder } from '../operation/result.ts';
@@ -26,6 +27,7 @@ import { type Dismissible, untilIdle } from '../traffic/dismissals.ts';
 import {
   answeredId,
   authorizationIn,
+  credentialsIn,
   mayHaveEvents,
   messageIn,
   namesDocument,
@@ -34,7 +36,7 @@ import {
 } from './messages.ts';
 import { requestIn, sendAnswer } from './operations.ts';
 import { serviceRestart, tryAgainLater, WebSocketOutlet } from './outlet.ts';
-import { closeAfter, noteFailure, refusalOf } from './refusals.ts';
+import { closeAfter, noteFailure, noteTooMany, refusalOf } from './refusals.ts';
 import type { SessionOptions } from './session-options.ts';
 import { SignsOfLife } from './signs-of-life.ts';
 
@@ -53,8 +55,8 @@ export class WebSocketSession implements Holder, Dismissible {
   readonly #options: SessionOptions;
   readonly #signsOfLife: SignsOfLife;
   readonly #connection: Connection;
-  /** Of the token in connection_init, and later of the one in the last ping. */
-  principal: Principal = anonymous;
+  /** By connection_init, and later by the token in the last ping. */
+  identification: Identification = { principal: anonymous };
   /** The newest token that was sent. */
   #authorization: string | undefined;
   /** The number of tokens that came in pings. */
@@ -99,6 +101,14 @@ export class WebSocketSession implements Holder, Dismissible {
     this.#connection = new Connection({ outlet: this.outlet, client: clientOf(anonymous, address), elapsed });
     this.outlet.connection = this.#connection;
     this.#signsOfLife = new SignsOfLife(this.outlet, elapsed);
+  }
+
+  get principal(): Principal {
+    return this.identification.principal;
+  }
+
+  get cookie(): Holder['cookie'] {
+    return this.identification.cookie;
   }
 
   /** The client to which the socket is counted: at first its address. */
@@ -187,16 +197,15 @@ export class WebSocketSession implements Holder, Dismissible {
       this.outlet.close(tryAgainLater, crowded);
       return false;
     }
-    const principal = await this.#identify(authorizationIn(context.connectionParams) ?? this.#options.authorization);
-    if (principal === undefined || !this.outlet.isOpen) return false;
+    const found = await this.#identify(context.connectionParams);
+    if (found === undefined || !this.outlet.isOpen) return false;
+    const { principal } = found;
     if (!this.#belongsTo(clientOf(principal, this.#options.address))) {
-      this.#options.limited();
-      this.#options.audit?.refused({ principal, address: this.#options.address }, 'RATE_LIMITED');
-      noteFailure(this.#options, principal, 'RATE_LIMITED');
+      noteTooMany(this.#options, principal);
       this.outlet.close(tryAgainLater, 'you have too many connections open here: close some');
       return false;
     }
-    this.principal = principal;
+    this.identification = found;
     this.context = context;
     this.outlet.sendsPieces = this.#options.isTunnel || context.connectionParams?.wantsPieces === true;
     return true;
@@ -216,21 +225,20 @@ export class WebSocketSession implements Holder, Dismissible {
   /** Called by graphql-ws for a ping: a token in it takes the place of the former one. */
   async pinged(payload: Record<string, unknown> | undefined): Promise<void> {
     if (!this.checkPlain()) return;
-    const authorization = authorizationIn(payload);
-    if (authorization === undefined) {
+    if (authorizationIn(payload) === undefined) {
       this.outlet.send(JSON.stringify({ type: MessageType.Pong, payload: payload ?? undefined }));
       return;
     }
-    this.#renewals += 1;
-    const renewal = this.#renewals;
-    const principal = await this.#identify(authorization);
-    if (principal === undefined) return;
+    const renewal = ++this.#renewals;
+    const found = await this.#identify(payload);
+    if (found === undefined) return;
+    const { principal } = found;
     if (principal.subject !== this.principal.subject || !this.#options.execution.isAlike(principal, this.principal)) {
       this.outlet.close(CloseCode.Forbidden, 'the new token gives other rights: connect again with it');
       return;
     }
     // An earlier token may take longer to verify.
-    if (renewal === this.#renewals) this.principal = principal;
+    if (renewal === this.#renewals) this.identification = found;
     this.outlet.send(JSON.stringify({ type: MessageType.Pong, payload: { authorization: 'accepted' } }));
   }
 
@@ -241,11 +249,12 @@ export class WebSocketSession implements Holder, Dismissible {
   }
 
   /** Closes the connection if the token is refused. */
-  async #identify(authorization: string | undefined): Promise<Principal | undefined> {
+  async #identify(payload: Record<string, unknown> | undefined): Promise<Identification | undefined> {
     try {
-      const principal = await this.#options.identity.identify(authorization);
-      this.#authorization = authorization;
-      return principal;
+      const credentials = credentialsIn(payload, this.#options);
+      const found = await this.#options.identity.identifySender(credentials);
+      this.#authorization = credentials.authorization;
+      return found;
     } catch (error) {
       if (error instanceof UnauthenticatedError) {
         this.#options.audit?.refused({ principal: anonymous, address: this.#options.address }, error.code);

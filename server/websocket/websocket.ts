@@ -74,7 +74,10 @@ export class WebSockets {
         if (!isAccepted) return false;
         // W41. A page cannot read the `Date` header of an upgrade.
         const time = context.connectionParams?.wantsTime === true ? { time: options.now() } : undefined;
-        return context.extra.outlet.sendsPieces ? { ...time, sendsPieces: true } : (time ?? true);
+        const { outlet, identification } = context.extra;
+        return outlet.sendsPieces
+          ? { ...time, sendsPieces: true, cookieUser: identification.cookieUser }
+          : (time ?? true);
       },
       onSubscribe: ({ extra: session }, id, payload) => {
         const asked = session.begin(id, payload);

@@ -4,6 +4,7 @@ import { awaitExpectation } from '../../common/http/expectation.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
+import type { Authenticate } from '../../server/identity/settings.ts';
 import type { System } from '../../server/system.ts';
 import { HeapWatch } from '../../server/telemetry/heap-watch.ts';
 import type { Tideline } from '../../server/tideline.ts';
@@ -22,6 +23,7 @@ export interface Deployment {
   readonly collections?: unknown;
   /** Environment variables. The world sets DATA_DIR and REDIS_URL. A HUB_URL replaces `lineToHub`. */
   readonly settings?: Environment;
+  readonly authenticate?: Authenticate | undefined;
   readonly system?: Partial<System>;
   /** Small caches and turns, with which a few documents take the ways of millions. */
   readonly sizes?: Sizes;
@@ -141,7 +143,7 @@ export class WorldServer extends Host implements EmbeddedServer {
 
   async #open({ process, openStore }: HostProcess): Promise<Tideline> {
     const { network, scheduler } = this.#world;
-    const { collections, settings, system, lineToHub } = this.#deployment;
+    const { collections, settings, system, lineToHub, authenticate } = this.#deployment;
     const { readConfiguration, checkDefinitions, openTideline } = this.#deployment.program ?? presentProgram;
     const environment = {
       REPLICA_ID: this.name,
@@ -150,7 +152,8 @@ export class WorldServer extends Host implements EmbeddedServer {
       DATA_DIR: '',
       REDIS_URL: 'redis://127.0.0.1',
     };
-    const configuration = readConfiguration(environment, this.name, root);
+    const read = readConfiguration(environment, this.name, root);
+    const configuration = { ...read, identity: { ...read.identity, authenticate } };
     const definitions = await this.#world.outside(async () => {
       const loaded = collections ? checkDefinitions(collections) : await definitionsIn(configuration.definitionsFile);
       // Time would run on while the server loads this module.

@@ -10,6 +10,7 @@ import type { OpenPresenceChannel } from '../../../replica/gossip/presence-chann
 import type { Sender } from '../../traffic/clients.ts';
 import type { SocketBuffers } from '../../traffic/socket-buffers.ts';
 import type { WebSockets } from '../../websocket/websocket.ts';
+import { cookiesByRequest } from '../credentials.ts';
 import { authorizationOf, type HeaderList, setHeaders } from '../origin-policy.ts';
 import { bodySchema, type Call, type Reply } from './calls.ts';
 import { openMemorySocket } from './memory-socket.ts';
@@ -85,7 +86,8 @@ export class Tunnels {
   /** @returns the id of the new tunnel; undefined if the server takes no further socket */
   async #open(request: IncomingMessage, { address, principal }: Sender): Promise<string | undefined> {
     const { webSockets, socketBuffers, elapsed } = this.#options;
-    const client = { address, authorization: authorizationOf(request), isTunnel: true };
+    const cookie = cookiesByRequest.get(request);
+    const client = { address, authorization: authorizationOf(request), cookie, isTunnel: true };
     const socket = await openMemorySocket(webSockets, request, client);
     if (socket === undefined) return undefined;
     const id = `${this.#name}.${this.#randomName()}`;

@@ -1,0 +1,27 @@
+/**
+ * A45. A page cannot read its session cookie, which any tab may replace at any time. So the server names the cookie's
+ * user in its answers, and a device names the user for whom it makes a request.
+ */
+
+/** Of an answer. Its value comes from `cookieUserOf`. */
+export const cookieUserHeader = 'Cookie-User';
+
+/** Of a visitor's request, which stays a visitor's whatever cookie the browser adds. */
+export const visitorHeader = 'tideline-visitor';
+
+export const noCookieUser = 'none';
+
+const subjectPrefix = 'sub=';
+const scheme = 'Cookie ';
+
+export const cookieUserOf = (subject: string | undefined): string =>
+  subject === undefined ? noCookieUser : subjectPrefix + encodeURIComponent(subject);
+
+/** The `Authorization` header of a request that must fail unless its cookie is this user's. It proves nothing. */
+export const cookieAuthorization = (cookieUser: string): string => scheme + cookieUser;
+
+export const isCookieAuthorization = (authorization: string): boolean =>
+  authorization.startsWith(scheme + subjectPrefix);
+
+export const subjectIn = (authorization: string): string =>
+  decodeURIComponent(authorization.slice(scheme.length + subjectPrefix.length));

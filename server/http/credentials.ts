@@ -1,0 +1,22 @@
+/** What a request shows to identify its sender. */
+import type { IncomingMessage } from 'node:http';
+import { visitorHeader } from '../../common/cookie-user.ts';
+import type { CookieRequest } from '../identity/cookies.ts';
+import type { Credentials } from '../identity/identity.ts';
+import { type AccessPolicy, authorizationOf, mayUseCookie, schemeOf } from './origin-policy.ts';
+
+/** The cookies of requests, for the streams and tunnels that outlast the first check. */
+export const cookiesByRequest = new WeakMap<IncomingMessage, CookieRequest>();
+
+export const credentialsOf = (request: IncomingMessage, policy: AccessPolicy): Credentials => ({
+  authorization: authorizationOf(request),
+  cookie: policy.takesCookies ? cookieOf(request, policy) : undefined,
+  isVisitor: request.headers[visitorHeader] !== undefined,
+});
+
+function cookieOf(request: IncomingMessage, policy: AccessPolicy): CookieRequest | undefined {
+  const { headers, url = '/', method = 'GET' } = request;
+  if (headers.cookie === undefined || !mayUseCookie(request, policy)) return undefined;
+  const base = policy.publicUrl?.href.replace(/\/$/, '') ?? `${schemeOf(request, policy) ?? 'http'}://${headers.host}`;
+  return { url: base + url, method, headers };
+}
