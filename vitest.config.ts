@@ -2,6 +2,7 @@
 import { randomInt, randomUUID } from 'node:crypto';
 import { createRequire } from 'node:module';
 import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { plainExports } from './test/suites/plain-exports.ts';
 import { Sequencer } from './test/suites/sequencer.ts';
@@ -24,12 +25,20 @@ const onlyNode = { PATH: '/only-node' };
 /** Tells this run from earlier ones, whose installation of the package may be stale. */
 const run = randomUUID();
 
+/** The server imports this optional peer, which only test/clients installs. */
+const betterAuth = Object.fromEntries(
+  ['adapters', 'api', 'db'].map((entry) => [
+    `better-auth/${entry}`,
+    join(import.meta.dirname, `test/clients/node_modules/better-auth/dist/${entry}/index.mjs`),
+  ]),
+);
+
 const files = [...sortIntoSuites(projectFiles())];
 
 function project(suite: Suite, isolate: boolean): TestProjectInlineConfiguration {
   return {
     // Pothos and the tests would otherwise load two copies of graphql, one ESM and one CommonJS.
-    resolve: { alias: { graphql: createRequire(import.meta.url).resolve('graphql') } },
+    resolve: { alias: { ...betterAuth, graphql: createRequire(import.meta.url).resolve('graphql') } },
     plugins: [plainExports],
     test: {
       name: isolate ? `${suite}-isolated` : suite,

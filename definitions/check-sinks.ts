@@ -1,6 +1,7 @@
 /** Checks the option `sinks`. */
 import { DefinitionError } from '../common/errors.ts';
 import { eventLimits, sinkLimits } from '../common/limits/sinks.ts';
+import { isSecretCollection } from '../replica/values/collections.ts';
 import { isRecord, type Members, suggestion } from './check-conditions.ts';
 import { checkGrantee } from './check-rules.ts';
 import type { Grantee } from './rules.ts';
@@ -80,6 +81,7 @@ function checkCollections(source: unknown, defined: readonly string[]): readonly
   for (const name of names) {
     if (typeof name !== 'string' || !defined.includes(name))
       refuse(`the collection ${String(name)} is not defined: ${suggestion(String(name), defined)}`);
+    if (isSecretCollection(name)) refuse(`the collection ${name} has secrets, and makes no events: leave it out`);
   }
   return [...new Set(names.map(String))];
 }

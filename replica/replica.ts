@@ -236,6 +236,9 @@ export interface WholeReplica {
    */
   waitFor(token: string, maximumMilliseconds: number): Promise<void>;
 
+  /** Applies all that the site's log has now. @throws {LogUnavailableError} @throws {StoreUnavailableError} */
+  catchUp(): Promise<void>;
+
   /** V39. As `waitFor`, but a spoke takes a token of another site for unreachable unless its hub vouches for it. */
   verifyToken(token: string, maximumMilliseconds: number): Promise<void>;
 

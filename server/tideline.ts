@@ -19,6 +19,7 @@ import { indexesOfShadows } from '../resolvers/constraints/shadows.ts';
 import { buildSchema } from '../schema/schema.ts';
 import { contentPath } from '../uploads/records/attachments.ts';
 import { createApi } from './api.ts';
+import { attach, type Host, isAttachable } from './attached.ts';
 import { openAttachments } from './attachments.ts';
 import { seedSourceOf } from './backup/seed.ts';
 import type { Configuration } from './config/configuration.ts';
@@ -107,6 +108,8 @@ async function open(configuration: Configuration, given: Definitions, system: Sy
   const dismissals = new Dismissals();
   const sites = openSites(parts, jobs, dismissals, closers);
   const ready = startOnceReady(parts, sites, jobs.start, closers);
+  const reauthenticate = (subject: string) => identity.reauthenticate(subject);
+  attachAuthenticate(parts, { access: jobs.access, ready, reauthenticate }, closers);
   const presence = openPresence(store, system, closers);
   const { sinks, schedules } = jobs;
   const http = createApi({ ...parts, sinks, schedules, presence, dismissals, sites, plug }, jobs.figures, closers);
@@ -117,8 +120,18 @@ async function open(configuration: Configuration, given: Definitions, system: Sy
   const draining = { milliseconds, router: http, dismissals, handOver, timers, elapsed };
   const handler: Tideline['handler'] = (request, response) => http.answer(request, response);
   const upgrade: Tideline['upgrade'] = (request, socket, head) => http.upgrade(request, socket, head);
-  const reauthenticate = (subject: string) => identity.reauthenticate(subject);
   return { handler, upgrade, replica, jobs, ready, reauthenticate, drain: drainOnce(draining, replica, closers) };
+}
+
+function attachAuthenticate(
+  { configuration, definitions, store, system }: JobParts,
+  running: Pick<Host, 'access' | 'ready' | 'reauthenticate'>,
+  closers: Closers,
+): void {
+  const { authenticate } = configuration.identity;
+  if (!isAttachable(authenticate)) return;
+  const attached = authenticate[attach]({ ...running, definitions, replica: store.replica, timers: system.timers });
+  closers.push(async () => attached[Symbol.dispose]());
 }
 
 function drainOnce(options: DrainOptions, replica: Replica, closers: Closers): Tideline['drain'] {

@@ -44,7 +44,7 @@ export class Server {
 
   /** @throws {ConfigurationError} @throws {BadUserInputError} */
   constructor(options: TestSiteOptions, dataDir: string, clock: Clock) {
-    const { settings = {} } = options;
+    const { settings = {}, authenticate } = options;
     const other = Object.keys(settings).find((name) => !settingNames.some((known) => known === name));
     if (other !== undefined)
       throw new BadUserInputError(
@@ -54,7 +54,11 @@ export class Server {
     this.#options = options;
     this.#clock = clock;
     const own = { dataDir, replicaId: 'test', jwtSecret: this.#jwtSecret, adminSecret: this.adminSecret };
-    this.#configuration = readOptions({ ...noRateLimits, ...settings, ...own }, process.cwd(), existsSync);
+    this.#configuration = readOptions(
+      { ...noRateLimits, ...settings, ...own, authenticate },
+      process.cwd(),
+      existsSync,
+    );
   }
 
   /** Undefined during a deploy, and once it is closed. */

@@ -4,6 +4,7 @@ import type { Client, ClientOptions, Document, OperationOptions } from '../clien
 import type { Logger } from '../common/logger.ts';
 import type { CollectionSources, SiteOptions } from '../definitions/language.ts';
 import type { SettingOptions } from '../server/config/option-types.ts';
+import type { Authenticate } from '../server/identity/settings.ts';
 
 type Fields = Record<string, unknown>;
 
@@ -30,6 +31,8 @@ export const settingNames = [
 export interface TestSiteOptions<Collections = CollectionSources> {
   /** What `defineCollections` returns. */
   readonly collections: Collections;
+  /** As for `createTideline`. With that of `tideline/better-auth`, Better Auth uses this site. */
+  readonly authenticate?: Authenticate | undefined;
   /** Replaces the site option `history` of the definitions, also after a deploy. */
   readonly history?: SiteOptions['history'];
   /** The time at which the clock starts. By default, the present. */

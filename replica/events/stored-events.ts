@@ -17,7 +17,7 @@ import type { DocumentRecord } from '../log/log.ts';
 import { nameOf } from '../names/event-id.ts';
 import type { ImpliedValues } from '../query/implied-values.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
-import { isSystemCollection } from '../values/collections.ts';
+import { isSecretCollection, isSystemCollection } from '../values/collections.ts';
 import { emptyUndoKey } from '../versions.ts';
 import { commandsIn } from './commands.ts';
 import { type AppliedChange, encodeEvent, eventOf, isIdle } from './event-codec.ts';
@@ -229,7 +229,7 @@ export class StoredEvents {
 function changesOf({ delta, after: records }: Applied): readonly AppliedChange[] {
   const changes: AppliedChange[] = [];
   delta.operations.forEach(({ collection, id, operations }, index) => {
-    if (isSystemCollection(collection)) return;
+    if (isSystemCollection(collection) || isSecretCollection(collection)) return;
     const record = records[index];
     const isErased = record?.isErased ?? false;
     // One refresh may bring both an erasure and a new document with the same id.

@@ -183,6 +183,10 @@ class RunningReplica implements WholeReplica {
     await this.#check().waits.until(decodeToken(token, 'token'), maximumMilliseconds);
   }
 
+  async catchUp(): Promise<void> {
+    await this.#check().follower.catchUp();
+  }
+
   async verifyToken(token: string, maximumMilliseconds: number): Promise<void> {
     await this.#check().waits.untilVerified(decodeToken(token, 'token'), maximumMilliseconds);
   }

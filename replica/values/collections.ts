@@ -5,6 +5,11 @@ export const systemPrefix = '__';
 
 export const isSystemCollection = (name: string): boolean => name.startsWith(systemPrefix);
 
+/** The prefix of defined collections with secrets, such as sessions. They have no versions and no events. */
+export const secretPrefix = '_tideline_';
+
+export const isSecretCollection = (name: string): boolean => name.startsWith(secretPrefix);
+
 export const attachmentsCollection = '__attachments';
 export const sinksCollection = '__sinks';
 export const eventsCollection = '__events';
