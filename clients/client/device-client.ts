@@ -3,7 +3,7 @@
 import { memoized } from '../../common/memoized.ts';
 import { BaseConnection } from '../connection/base-connection.ts';
 import type { Connection } from '../connection/connection.ts';
-import { badInput, finalErrors, RequestError, temporaryErrors } from '../connection/request-error.ts';
+import { badInput, RequestError } from '../connection/request-error.ts';
 import { type RefusedWrite, type Status, statusOf } from '../connection/status.ts';
 import { guarded, WritableStore } from '../connection/store.ts';
 import { isSomebody, nobody, type User } from '../connection/users.ts';
@@ -16,6 +16,7 @@ import { AppResolvers, type ResolverOptions } from './app-resolvers.ts';
 import type { ChunkLoader } from './chunk-loader.ts';
 import { ClientFiles } from './client-files.ts';
 import { conflictsIn } from './conflicts.ts';
+import { CookieUser } from './cookie-user.ts';
 import { whileDialing } from './early-socket.ts';
 import { formerWritesAdopter } from './former-writes.ts';
 import { LaterParts } from './later-parts.ts';
@@ -31,21 +32,12 @@ import type { Watch } from './reads.ts';
 import { type ClientRequest, failure, requestOf, resultFrom } from './requests.ts';
 import { checkedName, nameOf, withoutFiles } from './scopes.ts';
 import { Session } from './session.ts';
+import { cleared, closed, unknownUser } from './session-errors.ts';
 import type { ClientOptions, ClientStatus, OperationOptions, RefusedOperation, Result, WatchOptions } from './types.ts';
 import { clearUser, deviceNameOf } from './user-storage.ts';
 
 type Options = Omit<ClientOptions, 'sync' | keyof ResolverOptions> &
   ResolverOptions & { readonly sync?: readonly unknown[] | undefined };
-
-const closed = () => new RequestError(finalErrors('BAD_USER_INPUT', 'the client is closed: create another'));
-
-const cleared = temporaryErrors('NOT_SYNCED', 'the app has cleared the data of this user: reload the page');
-
-function unknownUser(cause: unknown): RequestError {
-  if (cause instanceof RequestError) return cause;
-  const problem = `the device cannot tell who is signed in${cause === undefined ? '' : ` (${String(cause)})`}`;
-  return new RequestError(temporaryErrors('NOT_SYNCED', `${problem}: go online, or check accessToken`));
-}
 
 /** So often a read begins anew, as a token may name another user at each call. */
 const mostReads = 3;
@@ -66,6 +58,7 @@ export class DeviceClient {
   readonly #adopt: (collections: readonly string[]) => void;
   readonly #absence: Absence;
   readonly #storage: DeviceStorage;
+  readonly #cookieUser: CookieUser | undefined;
   readonly #checked: CheckedOptions;
   readonly #resolvers: AppResolvers;
   /** Loading while no session is open. */
@@ -95,10 +88,12 @@ export class DeviceClient {
     this.#storage = options.storage ?? memoryStorage();
     this.#resolvers = new AppResolvers(options, () => chunk.loaded?.engineExtension);
     this.#absence = new Absence(this.#storage, this.#resolvers);
-    const connection = new BaseConnection(options, chunk);
+    this.#cookieUser = options.accessToken ? undefined : new CookieUser(this.#storage);
+    const connection = new BaseConnection(options, chunk, this.#cookieUser);
     if (!connection.lastAddress?.startsWith('http'))
       throw badInput('url: give the GraphQL endpoint, such as http://127.0.0.1:4000/graphql');
     this.connection = connection;
+    this.#cookieUser?.start(connection);
     this.#adopt = formerWritesAdopter(connection, chunk);
     this.#adopt((options.sync ?? []).map((scope) => String(Object(scope).collection)));
     this.#opening = statusOf(connection).part();
@@ -183,6 +178,11 @@ export class DeviceClient {
   };
 
   readonly inspect = async (): Promise<Inspection> => await (await this.#present('latest')).queries.inspect();
+
+  readonly checkUser = async (): Promise<void> => {
+    this.#cookieUser?.check();
+    await this.#present('latest').catch(ignore);
+  };
 
   readonly synced = async (): Promise<void> => {
     while (!(await syncOnce(await this.#onceKnown())));

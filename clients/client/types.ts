@@ -147,12 +147,14 @@ interface AddedMembers<Collections> {
    * @returns false if a declared scope, a watch or an unsent mutation needs the document
    */
   evict(collection: Scope<Collections>['collection'], id: string): Promise<boolean>;
+  /** Call it after a sign-in or sign-out. Resolves once the device has changed over. Offline, the user stays. */
+  checkUser(): Promise<void>;
   /** Tells what the device holds, and why the server answers a watch. */
   inspect(): Promise<Inspection>;
 }
 
 export interface Client<Collections = AnyCollections>
-  extends WithAdded<AddedMembers<Collections>, 'conflicts' | 'preload' | 'evict' | 'inspect'> {
+  extends WithAdded<AddedMembers<Collections>, 'conflicts' | 'preload' | 'evict' | 'inspect' | 'checkUser'> {
   /** For presence and Yjs. */
   readonly connection: Connection;
   readonly status: Store<ClientStatus>;
@@ -185,4 +187,4 @@ export interface Client<Collections = AnyCollections>
 }
 
 /** What the adapters of GraphQL libraries need, whatever the collections are. */
-export type OperationClient = Omit<Client, 'sync' | 'files' | 'preload' | 'evict' | 'inspect'>;
+export type OperationClient = Omit<Client, 'sync' | 'files' | 'preload' | 'evict' | 'inspect' | 'checkUser'>;

@@ -7,6 +7,7 @@
 import { lineLimits } from '../../common/limits/lines.ts';
 import { addressOf } from './address.ts';
 import type { BulkParts } from './bulk.ts';
+import { type CookieFollower, markVisitor } from './cookies.ts';
 import { clockOf } from './device-clock.ts';
 import { naming, type Query } from './documents.ts';
 import { Endpoint } from './endpoint.ts';
@@ -79,7 +80,8 @@ function unknownMaker(): RequestError {
 export class BaseConnection {
   /** Of all collections and texts of the connection together. */
   readonly status: Store<SyncStatus> = statusOf(this);
-  readonly fetch: Fetch = (url, init) => (this.#options.fetch ?? fetch)(url, init);
+  readonly fetch: Fetch;
+  readonly #cookies: CookieFollower | undefined;
   readonly #options: ConnectionOptions;
   readonly #reachability = new Reachability((isConnected) => {
     if (isConnected) this.watchdog.alive();
@@ -92,11 +94,14 @@ export class BaseConnection {
   readonly #subscriptions: Subscriptions;
   #lifetime = new AbortController();
 
-  constructor(options: ConnectionOptions, socketCode: SocketCode) {
+  constructor(options: ConnectionOptions, socketCode: SocketCode, cookies?: CookieFollower) {
+    const send: Fetch = (url, init) => (options.fetch ?? fetch)(url, markVisitor(url, init));
+    this.fetch = cookies?.watching(send) ?? send;
+    this.#cookies = cookies;
     this.#options = options;
     this.#endpoint = new Endpoint(options.url, () => this.#users.latest?.accessToken, this.#reachability, this.fetch);
     this.#users = new Users({
-      accessToken: options.accessToken,
+      accessToken: options.accessToken ?? cookies?.token,
       identify: (accessToken) => this.#endpoint.identify(accessToken),
       changed: () => {
         this.#rateLimit.lift();
@@ -111,6 +116,7 @@ export class BaseConnection {
       reachability: this.#reachability,
       fetch: this.fetch,
       clock: clockOf(this),
+      cookies,
       socketCode,
       webSocketImpl: options.webSocketImpl,
     });
@@ -137,7 +143,7 @@ export class BaseConnection {
 
   /** Whether the app has users who sign in. */
   get hasUsers(): boolean {
-    return this.#options.accessToken !== undefined;
+    return this.#options.accessToken !== undefined || this.#cookies?.isUsed === true;
   }
 
   /**
@@ -145,6 +151,8 @@ export class BaseConnection {
    * @returns undefined if that is not known after so many milliseconds
    */
   user(milliseconds = longestLook.usual, failed?: (error: unknown) => void): Promise<User | undefined> {
+    const pending = this.#cookies?.pending;
+    if (pending) return pending.then(() => this.user(milliseconds, failed));
     return new Promise((resolve) => {
       const timer = setTimeout(() => resolve(undefined), milliseconds);
       const looked = this.#users.look().catch((error: unknown) => void failed?.(error));

@@ -1,5 +1,6 @@
 /** One request over HTTP, and what its answer means. It may come from a proxy, or from the app's own server. */
 
+import { isCookieAuthorization } from '../../common/cookie-user.ts';
 import { lineLimits } from '../../common/limits/lines.ts';
 import { utf8Length } from '../../common/utf8.ts';
 import type { Address } from './address.ts';
@@ -65,8 +66,10 @@ const admissionCodes: ReadonlySet<unknown> = new Set([
   'UNTRUSTED_DOCUMENT',
 ]);
 
-export const authorizationOf = (accessToken: string | undefined): Record<string, string> =>
-  accessToken === undefined ? {} : { authorization: `Bearer ${accessToken}` };
+export function authorizationOf(accessToken: string | undefined): Record<string, string> {
+  if (accessToken === undefined) return {};
+  return { authorization: isCookieAuthorization(accessToken) ? accessToken : `Bearer ${accessToken}` };
+}
 
 export function post({ fetch, url, body, accessToken, headers, signal }: Post): Promise<Response> {
   return fetch(url.href, {

@@ -7,6 +7,7 @@ import type { FormattedExecutionResult } from 'graphql';
 import { CloseCode, type Message, MessageType } from 'graphql-ws/client';
 import { brokenOff } from '../../common/tunnel-format.ts';
 import type { Address } from './address.ts';
+import type { CookieFollower } from './cookies.ts';
 import type { Reachability } from './reachability.ts';
 import { BlockedError, finalErrors, RequestError, temporaryErrors, WireRefusedError } from './request-error.ts';
 import type { Dialer, Target } from './wires/dialer.ts';
@@ -20,6 +21,7 @@ export interface SocketOptions {
   /** The server has acknowledged a wire. */
   opened(): void;
   accessToken(): string | undefined;
+  readonly cookies?: CookieFollower | undefined;
   readonly reachability: Reachability;
   readonly dialer: Dialer;
 }
@@ -145,7 +147,10 @@ export class Socket {
     this.hasOpened = false;
     const unwatch = reachability.watch(() => this.#lose(target, brokenOff));
     const race = dialer.dial(target, {
-      won: (wire) => this.#open(wire, target, unwatch),
+      won: (wire, { payload }) => {
+        this.#options.cookies?.heard(payload?.cookieUser);
+        this.#open(wire, target, unwatch);
+      },
       failed: (ending) => this.#lose(target, ending),
     });
     const stop = () => {
@@ -204,6 +209,7 @@ export class Socket {
     const wasOpen = this.#state.kind === 'open';
     this.hasOpened = wasOpen || isVerdict(ending);
     this.#options.lost(address);
+    if (ending.code === CloseCode.Unauthorized || ending.code === CloseCode.Forbidden) this.#options.cookies?.doubt();
     this.close(errorOf(ending, wasOpen));
     // A wire that never opened may have been stopped by a proxy that passes other requests on.
     if (this.hasOpened && !isAnswer(ending)) this.#options.reachability.lost();

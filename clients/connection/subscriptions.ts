@@ -1,6 +1,7 @@
 /** The subscriptions of a connection, over one socket. They go on after lost connections, at any replica. */
 
 import { lineLimits } from '../../common/limits/lines.ts';
+import type { CookieFollower } from './cookies.ts';
 import { naming, probes, type Query } from './documents.ts';
 import type { Endpoint, Waiting } from './endpoint.ts';
 import { jsonFieldsOf } from './json.ts';
@@ -45,6 +46,7 @@ export interface SubscriptionsOptions extends DialerOptions {
   readonly socketCode: SocketCode;
   readonly endpoint: Endpoint;
   readonly users: Users;
+  readonly cookies?: CookieFollower | undefined;
   readonly rateLimit: RateLimit;
   readonly reachability: Reachability;
 }
@@ -252,6 +254,7 @@ export class Subscriptions {
         this.#claims = claimsOf(accessToken);
         return accessToken;
       },
+      cookies: this.#options.cookies,
       reachability: this.#options.reachability,
     });
     return this.#socket;

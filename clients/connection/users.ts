@@ -1,4 +1,5 @@
 /** Who is signed in. An app only gives tokens, and does not say when its user changes. */
+import { isCookieAuthorization, subjectIn } from '../../common/cookie-user.ts';
 import { handled } from '../../common/handled.ts';
 import { textOfBase64Url } from '../../common/utf8.ts';
 import { raise } from './request-error.ts';
@@ -13,6 +14,8 @@ export const nobody: User = 'nobody';
 export const isSomebody = (user: User | undefined): user is User => user !== undefined && user !== nobody;
 
 export const userOf = (subject: unknown): User => (typeof subject === 'string' ? `subject ${subject}` : 'token');
+
+export const subjectOf = (user: User): string | undefined => /^subject (.*)$/s.exec(user)?.[1];
 
 export interface SignedIn {
   readonly accessToken: string | undefined;
@@ -236,8 +239,9 @@ export class Users {
   }
 }
 
-/** The user that a JSON Web Token names. @returns undefined for other tokens */
+/** The user that a JSON Web Token or a cookie's stand-in names. @returns undefined for other tokens */
 function userIn(accessToken: string): User | undefined {
+  if (isCookieAuthorization(accessToken)) return userOf(subjectIn(accessToken));
   const { sub } = payloadOf(accessToken) ?? {};
   return typeof sub === 'string' ? userOf(sub) : undefined;
 }

@@ -119,7 +119,11 @@ export class Dialer {
 
 const greetingWith = (accessToken: string | undefined): Message => ({
   type: MessageType.ConnectionInit,
-  payload: { ...authorizationOf(accessToken), wantsTime: true, wantsPieces: true },
+  payload: {
+    ...(accessToken ? authorizationOf(accessToken) : { isVisitor: true }),
+    wantsTime: true,
+    wantsPieces: true,
+  },
 });
 
 const isClass = (value: unknown): value is typeof WebSocket => typeof value === 'function';

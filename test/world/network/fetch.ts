@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream';
 import { fetchOver } from '../../../server/http/fetch.ts';
 
 export const fetchThrough =
-  (connect: (port: number) => Duplex) =>
+  (connect: (port: number) => Duplex, jar?: { readonly cookie: string | undefined }) =>
   async (input: string | URL | Request, init?: RequestInit): Promise<Response> => {
     // A request with a signal would stay in memory until the garbage collector has run twice.
     const request = new Request(input, { ...init, signal: null });
@@ -12,6 +12,7 @@ export const fetchThrough =
     const isStreamed = init?.body instanceof ReadableStream;
     const body = isStreamed || request.body === null ? request.body : await request.arrayBuffer();
     if (body instanceof ArrayBuffer) headers.set('content-length', String(body.byteLength));
+    if (jar?.cookie) headers.set('cookie', jar.cookie);
     if (!headers.has('accept')) headers.set('accept', '*/*');
     if (!headers.has('accept-encoding')) headers.set('accept-encoding', 'gzip');
     signal.throwIfAborted();

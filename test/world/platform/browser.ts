@@ -12,6 +12,8 @@ export class Browser {
   readonly clock: MachineClock;
   readonly pages = new Set<BrowserPage>();
   readonly localItems: Record<string, string> = {};
+  /** The header that the browser adds to each request and upgrade. */
+  cookie: string | undefined;
   /** Pages over plain http have none. */
   hasLocks = true;
   /** React Native has no web streams, so its `fetch` gives whole responses. */
@@ -24,7 +26,7 @@ export class Browser {
     this.clock = new MachineClock(scheduler, 1);
   }
 
-  announce(type: 'online' | 'offline'): void {
+  announce(type: 'online' | 'offline' | 'focus'): void {
     for (const page of this.pages) page.process.deliver(() => page.dispatchEvent(new Event(type)));
   }
 

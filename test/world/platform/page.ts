@@ -56,7 +56,7 @@ function globalsOf(page: Page, browser: Browser, world: Surroundings) {
   const timeout = (milliseconds: number) => timeoutSignal(timers, milliseconds);
   const log = (...parts: unknown[]) => world.trace.add(name, () => `logs ${parts.join(' ')}`);
   const error = (...parts: unknown[]) => world.report(name, parts.join(' '));
-  const fetch = fetchThrough((port) => page.connect(port));
+  const fetch = fetchThrough((port) => page.connect(port), browser);
   return {
     ...timerFunctions(timers),
     setImmediate: undefined,
@@ -81,7 +81,7 @@ function globalsOf(page: Page, browser: Browser, world: Surroundings) {
     dispatchEvent: (event: Event): boolean => page.dispatchEvent(event),
     ...(browser.hasStreams ? streams : noStreams),
     fetch: browser.hasStreams ? fetch : withoutStreams(fetch),
-    WebSocket: webSocketClassOf(page),
+    WebSocket: webSocketClassOf(page, browser),
   };
 }
 
@@ -117,10 +117,11 @@ function anySignal(signals: Iterable<AbortSignal>): AbortSignal {
   return controller.signal;
 }
 
-function webSocketClassOf(page: Page): new (url: string, protocols?: string | string[]) => WebSocket {
+function webSocketClassOf(page: Page, browser: Browser): new (url: string, protocols?: string | string[]) => WebSocket {
   return class extends WebSocket {
     constructor(url: string, protocols?: string | string[]) {
       const options: ClientRequestArgs = { createConnection: () => page.connect(Number(new URL(url).port)) };
+      if (browser.cookie) options.headers = { cookie: browser.cookie };
       super(url, protocols, options);
       // A browser throws nothing if nobody listens.
       this.on('error', () => {});
