@@ -1,5 +1,6 @@
 /** The client: it passes each call to the session of the user who is signed in. */
 
+import { handled } from '../../common/handled.ts';
 import { memoized } from '../../common/memoized.ts';
 import { BaseConnection } from '../connection/base-connection.ts';
 import type { Connection } from '../connection/connection.ts';
@@ -9,8 +10,8 @@ import { guarded, WritableStore } from '../connection/store.ts';
 import { isSomebody, nobody, type User } from '../connection/users.ts';
 import { Outbox } from '../outbox/outbox.ts';
 import { nothingSeen } from '../outbox/outbox-write.ts';
+import { isLocked } from '../storage/encryption-port.ts';
 import { memoryStorage } from '../storage/memory-storage.ts';
-import type { DeviceStorage } from '../storage/storage.ts';
 import { Absence, mayLackToken } from './absence.ts';
 import { AppResolvers, type ResolverOptions } from './app-resolvers.ts';
 import type { ChunkLoader } from './chunk-loader.ts';
@@ -33,6 +34,7 @@ import { type ClientRequest, failure, requestOf, resultFrom } from './requests.t
 import { checkedName, nameOf, withoutFiles } from './scopes.ts';
 import { Session } from './session.ts';
 import { cleared, closed, unknownUser } from './session-errors.ts';
+import { StorageGate } from './storage-gate.ts';
 import type { ClientOptions, ClientStatus, OperationOptions, RefusedOperation, Result, WatchOptions } from './types.ts';
 import { clearUser, deviceNameOf } from './user-storage.ts';
 
@@ -57,7 +59,7 @@ export class DeviceClient {
   readonly #chunk: ChunkLoader;
   readonly #adopt: (collections: readonly string[]) => void;
   readonly #absence: Absence;
-  readonly #storage: DeviceStorage;
+  readonly #storage: StorageGate;
   readonly #cookieUser: CookieUser | undefined;
   readonly #checked: CheckedOptions;
   readonly #resolvers: AppResolvers;
@@ -85,7 +87,7 @@ export class DeviceClient {
   constructor(options: Options, chunk: ChunkLoader) {
     this.#chunk = chunk;
     this.#checked = checkedOptions(options);
-    this.#storage = options.storage ?? memoryStorage();
+    this.#storage = new StorageGate(options.storage ?? memoryStorage());
     this.#resolvers = new AppResolvers(options, () => chunk.loaded?.engineExtension);
     this.#absence = new Absence(this.#storage, this.#resolvers);
     this.#cookieUser = options.accessToken ? undefined : new CookieUser(this.#storage);
@@ -93,6 +95,7 @@ export class DeviceClient {
     if (!connection.lastAddress?.startsWith('http'))
       throw badInput('url: give the GraphQL endpoint, such as http://127.0.0.1:4000/graphql');
     this.connection = connection;
+    this.#storage.serve(connection);
     this.#cookieUser?.start(connection);
     this.#adopt = formerWritesAdopter(connection, chunk);
     this.#adopt((options.sync ?? []).map((scope) => String(Object(scope).collection)));
@@ -155,7 +158,8 @@ export class DeviceClient {
 
   readonly sync = (scope: unknown): { evict(): Promise<void> } => {
     const name = checkedName(scope);
-    const set = async (isAdded: boolean) => await (await this.#onceKnown()).session.setScope(name, isAdded);
+    const set = async (isAdded: boolean) =>
+      await (await this.#storage.pass(() => this.#onceKnown())).session.setScope(name, isAdded);
     // The sync reports its load only once the scope is stored.
     const adding = statusOf(this.connection).part();
     if (!this.#session?.shown.scopes.some((one) => nameOf(one) === withoutFiles(name)))
@@ -199,6 +203,7 @@ export class DeviceClient {
     this.#closing ??= this.#close(true);
     for (const listener of this.#clearListeners.splice(0)) guarded(listener);
     await this.#closing;
+    await this.#storage.unlock();
     if (this.#user !== undefined) await clearUser(this.#storage, this.#user);
     await this.#storage.close?.();
   };
@@ -213,6 +218,7 @@ export class DeviceClient {
     this.#showStored();
     this.#watches.clear();
     this.#userKnown();
+    this.#storage.end();
     await this.#line;
     await closeSession(await this.#opened, isCleared);
     await this.connection.dispose();
@@ -269,7 +275,9 @@ export class DeviceClient {
     const look = this.connection.presentUser((error) => {
       cause = error;
     });
+    const unlocked = handled(this.#storage.unlock());
     const present = this.#line.then(async () => {
+      await unlocked;
       const user = await look;
       if (this.#user === undefined) {
         const likely = user ?? (await likelyUser(this.connection, this.#storage));
@@ -286,7 +294,8 @@ export class DeviceClient {
   }
 
   #onceKnown(): Promise<Opened> {
-    return this.#present().catch(() => this.#hasUser.then(() => this.#present()));
+    const again = () => this.#hasUser.then(() => this.#present());
+    return this.#present().catch((error: unknown) => (isLocked(error) ? Promise.reject(error) : again()));
   }
 
   #switchTo(user: User | undefined): void {

@@ -227,7 +227,9 @@ export class Session {
           this.#reader?.evict(name);
           await this.store.evict(name);
         }
-        this.#tabs.tell({ kind: 'scopes', declared: this.#options.scopes, changed: name }, { mustArrive: true });
+        this.#tabs.tell({ kind: 'scopes', declared: this.#options.scopes, changed: name });
+        // V705. This one may pass through `localStorage`, so it names no filter.
+        this.#tabs.tell({ kind: 'scopes', declared: [] }, { mustArrive: true });
         this.#playRole();
       }
     });

@@ -1,20 +1,29 @@
 /** W40. Who was signed in last. A write without a token may be that user's, as a token endpoint can fail. */
 import type { Connection } from '../connection/connection.ts';
 import type { User } from '../connection/users.ts';
-import { localItems, setLocalItem } from '../storage/local-items.ts';
+import { encryptions } from '../storage/encryption-port.ts';
+import { readableItems, setLocalItem, setSealedItem } from '../storage/local-items.ts';
+import type { Encryption } from '../storage/storage.ts';
 
 const keyOf = (name: string): string => `tideline user ${name}`;
 
 /** @param name under which the browser stores writes, if it does @returns undefined for a visitor */
 export function lastUserOf(connection: Connection, name: string | undefined): User | undefined {
-  if (connection.lastSignedIn !== undefined || name === undefined) return connection.lastSignedIn;
-  const items = new Map(localItems<{ readonly user?: User }>(keyOf(name)));
+  return connection.lastSignedIn ?? storedUserOf(connection, name);
+}
+
+/** Beside an encrypted client, it is undefined until the client has its key. */
+export function storedUserOf(connection: Connection, name: string | undefined): User | undefined {
+  if (name === undefined) return undefined;
+  const items = readableItems<{ readonly user?: User }>(keyOf(name), encryptions.get(connection));
   return items.get(keyOf(name))?.user;
 }
 
 /** For later pages that start without a token. @param user undefined removes the entry */
-export function storeLastUser(name: string | undefined, user: User | undefined): void {
-  if (name !== undefined) setLocalItem(keyOf(name), user === undefined ? undefined : { user });
+export function storeLastUser(name: string | undefined, user: User | undefined, encryption?: Encryption): void {
+  if (name === undefined) return;
+  if (encryption && user !== undefined) setSealedItem(keyOf(name), { user }, encryption);
+  else setLocalItem(keyOf(name), user === undefined ? undefined : { user });
 }
 
 /** Whether a user may have what was made without a token. */

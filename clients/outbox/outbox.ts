@@ -14,6 +14,7 @@ import { mostSeen } from '../connection/shown-tokens.ts';
 import { SiteClock } from '../connection/site-clock.ts';
 import { statusOf } from '../connection/status.ts';
 import { isSomebody, type User } from '../connection/users.ts';
+import { encryptions } from '../storage/encryption-port.ts';
 import type { Claim } from './delivery.ts';
 import { mayInherit } from './last-user.ts';
 import { isJudged, isOperation, type OutboxWrite } from './outbox-write.ts';
@@ -35,7 +36,10 @@ export class Outbox implements SenderHost {
   readonly clock: SiteClock;
   readonly tab = newKey();
   readonly sources = new Set<WriteSource>();
-  readonly #stores = new WriteStores((opened) => this.#watch(opened));
+  readonly #stores = new WriteStores(
+    (opened) => this.#watch(opened),
+    () => encryptions.get(this.connection),
+  );
   /** Those that sources of this page have asked for. */
   readonly #ownStores = new Set([this.#stores.memory]);
   readonly #storeByKey = new Map<string, WriteStore>();

@@ -3,7 +3,16 @@
  * when it is left, as the browser drops waiting transactions, and while its storage fails, as it may be killed.
  */
 import { newKey } from '../connection/random.ts';
-import { flashLocalItem, isPage, localItems, setLocalItem } from '../storage/local-items.ts';
+import {
+  flashLocalItem,
+  isPage,
+  localItems,
+  readableItems,
+  type SealedItem,
+  setLocalItem,
+  setSealedItem,
+} from '../storage/local-items.ts';
+import type { Encryption } from '../storage/storage.ts';
 import { exclusively, hasLocks, onLeaving } from '../storage/tabs.ts';
 import type { OutboxWrite } from './outbox-write.ts';
 import type { StoreOptions, WriteStore } from './write-store.ts';
@@ -21,8 +30,8 @@ const prefix = 'tideline parked ';
 /** A lock that is not granted by then belongs to a living page. */
 const grantMilliseconds = 200;
 
-const parkedIn = (store: string): readonly Parked[] =>
-  localItems<Parked>(prefix).flatMap(([, parked]) => (parked.store === store ? [parked] : []));
+const parkedIn = (store: string, encryption?: Encryption): readonly Parked[] =>
+  [...readableItems<Parked>(prefix, encryption).values()].filter((parked) => parked.store === store);
 
 const unpark = ({ write }: Parked) => void setLocalItem(prefix + write.key, undefined);
 
@@ -32,6 +41,7 @@ const clearedEvent = (store: string) => `tideline cleared ${store}`;
 export function clearParked(store: string): void {
   globalThis.dispatchEvent?.(new Event(clearedEvent(store)));
   parkedIn(store).forEach(unpark);
+  for (const [name, { label }] of localItems<SealedItem>(prefix)) if (label === store) setLocalItem(name, undefined);
   // Only the other tabs hear of this item, so this tab's next writes are safe.
   flashLocalItem(clearedEvent(store), {});
 }
@@ -39,13 +49,15 @@ export function clearParked(store: string): void {
 export class ParkedWrites {
   readonly #name: string;
   readonly #store: WriteStore;
+  readonly #encryption: Encryption | undefined;
   readonly #own = new Map<string, Parked>();
   #isLeaving = false;
   #takeover: ReturnType<typeof setTimeout> | undefined;
   /** Has `release` once it is granted. */
   #lock: { readonly name: string; release?: () => void } | undefined;
 
-  constructor(name: string, store: WriteStore) {
+  constructor(name: string, store: WriteStore, encryption?: Encryption) {
+    this.#encryption = encryption;
     this.#name = name;
     this.#store = store;
     onLeaving((isLeaving) => {
@@ -67,7 +79,7 @@ export class ParkedWrites {
   async adopt(): Promise<void> {
     // Node has no later page.
     if (!isPage()) return;
-    const locks = new Set(parkedIn(this.#name).flatMap(({ lock }) => lock ?? []));
+    const locks = new Set(parkedIn(this.#name, this.#encryption).flatMap(({ lock }) => lock ?? []));
     await this.#take(undefined);
     if (locks.size === 0) return;
     const taken = Promise.allSettled(Array.from(locks, (lock) => exclusively(lock, () => this.#take(lock))));
@@ -86,7 +98,7 @@ export class ParkedWrites {
   }
 
   #take(freedLock: string | undefined, options?: StoreOptions): Promise<void> {
-    const left = parkedIn(this.#name).filter(({ lock }) => lock === undefined || lock === freedLock);
+    const left = parkedIn(this.#name, this.#encryption).filter(({ lock }) => lock === undefined || lock === freedLock);
     const release = () => left.filter(({ write }) => !this.#own.has(write.key)).forEach(unpark);
     const writes = left.map(({ write }) => write);
     return this.#store.adopt(writes, release, options);
@@ -118,8 +130,12 @@ export class ParkedWrites {
     for (const write of writes) {
       const [former, parked] = [this.#own.get(write.key), { store: this.#name, write, lock }];
       if (former?.write === write && former.lock === lock) continue;
+      const name = prefix + write.key;
+      const isParked = this.#encryption
+        ? setSealedItem(name, parked, this.#encryption, this.#name)
+        : setLocalItem(name, parked);
       // Later writes may build on a write that does not fit.
-      if (!setLocalItem(prefix + write.key, parked)) return;
+      if (!isParked) return;
       this.#own.set(write.key, parked);
     }
   }

@@ -1,8 +1,10 @@
 /** The stores that a page knows: one in memory, and one for each name under which the browser has stored writes. */
 import { databaseNames, hasIndexedDb, noIndexedDb } from '../storage/database.ts';
+import type { ClientEncryption } from '../storage/encryption-port.ts';
 import { indexedDbStorage } from '../storage/indexed-db-storage.ts';
 import { memoryStorage } from '../storage/memory-storage.ts';
 import { joinTabs, type TellTabs } from '../storage/tabs.ts';
+import { FoundStorage } from './found-storage.ts';
 import type { OutboxWrite } from './outbox-write.ts';
 import { ParkedWrites } from './parked-writes.ts';
 import { WriteStore } from './write-store.ts';
@@ -35,6 +37,8 @@ export interface OpenedStore {
   /** Resolves once the stored writes are read, or cannot be. */
   readonly loaded: Promise<void>;
   readonly parked?: ParkedWrites;
+  /** Only beside an encrypted client. */
+  readonly found?: FoundStorage | undefined;
 }
 
 export class WriteStores {
@@ -43,12 +47,14 @@ export class WriteStores {
   readonly given = new Set<WriteStore>();
   readonly #byName = new Map<string, OpenedStore>();
   readonly #opened: (opened: OpenedStore) => void;
+  readonly #encryption: () => ClientEncryption | undefined;
   /** By the key of a placeholder for another tab's write. */
   readonly #expiries = new Map<string, ReturnType<typeof setTimeout>>();
   #tell: TellTabs<TabMessage> = () => {};
 
-  constructor(opened: (opened: OpenedStore) => void) {
+  constructor(opened: (opened: OpenedStore) => void, encryption: () => ClientEncryption | undefined) {
     this.#opened = opened;
+    this.#encryption = encryption;
   }
 
   get all(): readonly WriteStore[] {
@@ -61,31 +67,41 @@ export class WriteStores {
     this.#tell = joinTabs('tideline outbox', (message: TabMessage) => void this.#hear(message), signal);
     const reloads = Array.from(this.#byName.values(), ({ store }) => store.load());
     for (const name of await databaseNames().catch(() => []))
-      if (name.startsWith(databasePrefix)) this.open(name.slice(databasePrefix.length));
+      if (name.startsWith(databasePrefix)) this.#find(name.slice(databasePrefix.length));
     await Promise.all(reloads);
   }
 
   /** @param name undefined for writes that need not outlive the page */
   open(name: string | undefined): OpenedStore {
     if (name === undefined) return { store: this.memory, loaded: Promise.resolve() };
+    const opened = this.#find(name);
+    if (!opened.found?.encrypt()) return opened;
+    const encrypted = { ...opened, loaded: opened.loaded.then(() => opened.store.load()) };
+    this.#byName.set(name, encrypted);
+    return encrypted;
+  }
+
+  #find(name: string): OpenedStore {
     const known = this.#byName.get(name);
     if (known !== undefined) return known;
     const storage = hasIndexedDb() ? indexedDbStorage(databasePrefix + name) : memoryStorage();
+    const encryption = this.#encryption();
+    const found = encryption && new FoundStorage(storage, encryption);
     const tell = (keys: readonly string[]) => {
       parked.update();
       if (keys.length > 0) this.#tell({ name, keys }, { mustArrive: true });
       else this.#tell({ name, keys, unsaved: placeholdersOf(store.unsaved) });
     };
-    const store: WriteStore = new WriteStore(storage, tell, hasIndexedDb() ? undefined : noIndexedDb());
-    const parked = new ParkedWrites(name, store);
-    const opened = { store, parked, loaded: store.load().then(() => parked.adopt()) };
+    const store: WriteStore = new WriteStore(found ?? storage, tell, hasIndexedDb() ? undefined : noIndexedDb());
+    const parked = new ParkedWrites(name, store, encryption);
+    const opened = { store, parked, found, loaded: store.load().then(() => parked.adopt()) };
     this.#byName.set(name, opened);
     this.#opened(opened);
     return opened;
   }
 
   async #hear({ name, keys, unsaved = [] }: TabMessage): Promise<void> {
-    const { store, parked } = this.open(name);
+    const { store, parked } = this.#find(name);
     const forget = (key: string) => {
       clearTimeout(this.#expiries.get(key));
       if (this.#expiries.delete(key)) this.memory.put([], [key]);

@@ -47,6 +47,7 @@ export function fileStorage(folder: string): DeviceStorage {
   return {
     read: (prefix) => withFolder((folder) => folder.table.transactionSync(() => readRange(folder, prefix))),
     update: (keys, change) => withFolder((folder) => commit(folder, () => change(readKeys(folder, keys)))),
+    listKeys: () => withFolder((folder) => folder.table.transactionSync(() => listKeys(folder))),
     onEnd: () => undefined,
     async close() {
       const folder = opened;
@@ -147,6 +148,13 @@ function readRange({ table, values }: Folder, prefix: string): Entries {
     if (entry[0].startsWith(prefix)) entries.push(entry);
   }
   return new Map(entries.sort(([one], [other]) => (one < other ? -1 : 1)));
+}
+
+function listKeys({ table, values }: Folder): readonly string[] {
+  return Array.from(table.getRange({ start: stemOf(''), end: spaceKey }), ({ key, value }) => {
+    const stem = Buffer.from(key).swap16().toString('utf16le').slice(1);
+    return stem.length > longestStem ? entryOf(values.read(extentOf(value)))[0] : stem;
+  });
 }
 
 function readKeys({ table, values }: Folder, keys: readonly string[]): Entries {

@@ -43,6 +43,11 @@ export function indexedDbStorage(name: string): DeviceStorage {
         },
         options,
       ),
+    listKeys: () =>
+      database.transact('readonly', async (transaction) => {
+        const keys = await transaction.objectStore('entries').getAllKeys();
+        return keys.map(String);
+      }),
     onEnd: (listener) => database.onEnd(listener),
   };
 }

@@ -13,6 +13,7 @@ export function memoryStorage(): DeviceStorage {
         else values.set(key, withOwnBytes(value));
       }
     },
+    listKeys: async () => [...values.keys()],
     onEnd: () => undefined,
   };
 }

@@ -58,6 +58,7 @@ export function sqliteStorage(handle: SqliteHandle): DeviceStorage {
         withSettings(prepare, settings, () => transact(prepare, work));
         checkpointSoon();
       }),
+    listKeys: () => inTurn(() => listKeys(prepare)),
     onEnd: ignore,
     close: () =>
       inTurn(() => {
@@ -149,6 +150,12 @@ function readRange(prepare: Prepare, prefix: string): Entries {
   const start = storedKeyOf(prefix);
   const rows = prepare('SELECT key, value FROM tideline_entries WHERE key >= ? AND key < ?').all(start, `${start}\x7f`);
   return new Map(rows.map(entryOf).sort(([one], [other]) => (one < other ? -1 : 1)));
+}
+
+function listKeys(prepare: Prepare): readonly string[] {
+  prepare(createTable).run();
+  const rows = prepare('SELECT key FROM tideline_entries').all();
+  return rows.map((row) => entryOf(row)[0]);
 }
 
 function readKeys(prepare: Prepare, keys: readonly string[]): Entries {

@@ -1,6 +1,6 @@
 import { RequestError, temporaryErrors } from '../connection/request-error.ts';
 
-/** Values by key. In a change, `undefined` deletes the key. A `Uint8Array` of up to 1 MB is stored as its bytes. */
+/** Values by key. In a change, `undefined` deletes the key. A `Uint8Array` is stored as its bytes. */
 export type Entries = ReadonlyMap<string, unknown>;
 
 /** `deleted`: the app has deleted the data. `lost`: the device has, and the storage goes on empty. */
@@ -27,6 +27,19 @@ export interface DeviceStorage {
   onEnd(listener: (end: StorageEnd) => void): void;
   /** Frees what the storage holds open. A later call opens it again. */
   close?(): Promise<void>;
+  /** All keys, in any order. Without it, a move into encryption reads the whole store into memory. */
+  listKeys?(): Promise<readonly string[]>;
+  /** Only `encryptedStorage` sets it. A wrapper of such a storage passes it on. */
+  readonly encryption?: Encryption;
+}
+
+/** Encrypts other data with the key of a storage. */
+export interface Encryption {
+  wrap(storage: DeviceStorage): DeviceStorage;
+  /** For an item of `localStorage`. @returns undefined until the storage has opened */
+  seal(name: string, item: object): string | undefined;
+  /** @returns undefined unless the storage has opened, and its key has sealed this text under this name */
+  unseal(name: string, sealed: string): unknown;
 }
 
 /** A view of a larger buffer would keep, or store, all of that buffer. */

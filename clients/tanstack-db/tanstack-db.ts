@@ -7,8 +7,10 @@ import { BasicIndex, type CollectionConfig, type Transaction } from '@tanstack/d
 import type { Connection } from '../connection/connection.ts';
 import type { Filter } from '../connection/filter.ts';
 import type { Renamed } from '../connection/renamed.ts';
+import { badInput } from '../connection/request-error.ts';
 import type { Synced } from '../connection/status.ts';
 import { Outbox } from '../outbox/outbox.ts';
+import { encryptions } from '../storage/encryption-port.ts';
 import { CollectionWrites } from './collection-writes.ts';
 import { Copies } from './copies.ts';
 import { type Listeners, Reports } from './reports.ts';
@@ -66,6 +68,10 @@ export function tidelineCollectionOptions<Row extends Identified>(
   source: TidelineCollection<NoInfer<Row>>,
 ): TidelineConfig<Row> {
   const { connection, collection, offline, syncMode = 'eager', counters } = source;
+  if (offline !== undefined && encryptions.has(connection))
+    throw badInput(
+      'offline would store rows unencrypted beside an encrypted client: leave it out, or use a Connection of its own',
+    );
   const place = offline === undefined ? undefined : `${collection} ${offline}`;
   const reports = new Reports<Row>(collection, source);
   const copies: Copies = new Copies(place, (error) => reports.storage(copies, error));

@@ -6,9 +6,9 @@ import { isSomebody, type User } from '../connection/users.ts';
 import { CacheDatabase, type StorageReport } from '../storage/cache-database.ts';
 import { SharedMark } from '../storage/shared-mark.ts';
 
-export interface Copy<Position> {
+export interface Copy {
   /** How far the documents are; undefined if the text was never loaded. */
-  readonly position: Position | undefined;
+  readonly position: Tokens | undefined;
   /** The field `update` of the server's documents, by `_id`. */
   readonly documents: ReadonlyMap<string, unknown>;
   /** What the server has taken, and has perhaps not delivered yet, by `_id`. */
@@ -21,13 +21,22 @@ const allOf = (user: User, text: string) => IDBKeyRange.bound([user, text], [use
 /** Only released adapters add to `edits`. */
 const layout = { edits: {}, sent: {}, documents: {}, state: {} };
 
+/** In their order, beginning after one of them. */
+export function afterLast(texts: readonly string[], last: string): readonly string[] {
+  const sorted = [...new Set(texts)].sort();
+  return [...sorted.filter((text) => text > last), ...sorted.filter((text) => text <= last)];
+}
+
+/** What the provider needs, of plain and of encrypted copies. */
+export type TextStore = Omit<StoredTexts, 'mark' | 'places' | 'clear'>;
+
 export class StoredTexts {
   readonly database: CacheDatabase;
-  readonly #mark: SharedMark;
+  readonly mark: SharedMark;
 
   constructor(name: string, report: StorageReport) {
     this.database = new CacheDatabase(name, layout, report);
-    this.#mark = new SharedMark(name, this.database.deleted);
+    this.mark = new SharedMark(name, this.database.deleted);
   }
 
   /** The user of a page that starts without a token. Null if several have used the name. */
@@ -35,12 +44,12 @@ export class StoredTexts {
     const resident: User | null | undefined = await this.database.transact('readonly', (transaction) =>
       transaction.objectStore('state').get('resident'),
     );
-    this.#mark.meet(resident ?? undefined);
-    return this.#mark.isSet ? null : resident;
+    this.mark.meet(resident ?? undefined);
+    return this.mark.isSet ? null : resident;
   }
 
   async claim(user: User): Promise<void> {
-    this.#mark.meet(user);
+    this.mark.meet(user);
     const isShared = await this.database.transact('readwrite', async (transaction) => {
       const state = transaction.objectStore('state');
       const resident: User | null | undefined = await state.get('resident');
@@ -48,7 +57,7 @@ export class StoredTexts {
       await state.put(resident === undefined ? user : null, 'resident');
       return resident !== undefined;
     });
-    if (isShared) this.#mark.remove();
+    if (isShared) this.mark.remove();
   }
 
   /** Keeps a document that the server has taken, until a copy has it. */
@@ -63,10 +72,25 @@ export class StoredTexts {
     return this.database.transact('readonly', async (transaction) => {
       const keysOf = (name: string) => transaction.objectStore(name).getAllKeys(IDBKeyRange.bound([user], [user, []]));
       const keys = [...(await keysOf('state')), ...(await keysOf('sent'))];
-      const texts = [...new Set(keys.map((key) => String(Object(key)[1])))].sort();
+      const texts = keys.flatMap((key) => (Array.isArray(key) ? [String(key[1])] : []));
       const last: string = (await transaction.objectStore('state').get(`swept ${user}`)) ?? '';
-      return [...texts.filter((text) => text > last), ...texts.filter((text) => text <= last)];
+      return afterLast(texts, last);
     });
+  }
+
+  /** The texts of all users. One may come several times. */
+  places(): Promise<readonly (readonly [user: User, text: string])[] | undefined> {
+    return this.database.transact('readonly', async (transaction) => {
+      const keys = await Promise.all(['state', 'sent'].map((name) => transaction.objectStore(name).getAllKeys()));
+      return keys.flat().flatMap((key) => (Array.isArray(key) ? [[String(key[0]), String(key[1])] as const] : []));
+    });
+  }
+
+  /** Deletes the copies of all users, and no edit. */
+  async clear(): Promise<void> {
+    await this.database.transact('readwrite', (transaction) =>
+      Promise.all(['documents', 'sent', 'state'].map((name) => transaction.objectStore(name).clear())),
+    );
   }
 
   /**
@@ -92,7 +116,7 @@ export class StoredTexts {
     return isKept;
   }
 
-  read<Position>(user: User, text: string): Promise<Copy<Position> | undefined> {
+  read(user: User, text: string): Promise<Copy | undefined> {
     return this.database.transact('readonly', async (transaction) => {
       const entriesOf = async <Value>(name: string) => {
         const [store, range] = [transaction.objectStore(name), allOf(user, text)];
@@ -113,10 +137,10 @@ export class StoredTexts {
    * @param changed ids of documents to store even if they are there
    * @param delivered ids of sent documents whose content this state has, whether or not it has them
    */
-  async save<Position>(
+  async save(
     user: User,
     text: string,
-    { position, documents }: Omit<Copy<Position>, 'sent'>,
+    { position, documents }: Omit<Copy, 'sent'>,
     changed: ReadonlySet<string>,
     delivered: ReadonlySet<string>,
   ): Promise<void> {

@@ -2,13 +2,13 @@
 import { collectionDocuments } from '../connection/collection-documents.ts';
 import { BlockedError, RequestError, raise } from '../connection/request-error.ts';
 import { inRounds } from '../connection/rounds.ts';
-import type { StoredTexts } from './stored-texts.ts';
+import type { TextStore } from './stored-texts.ts';
 import { type Texts, TextWrites } from './text-writes.ts';
 
 /** A round ends after so many texts that stay. The next one goes on from there, also in a later page. */
 const textsPerRound = 25;
 
-const swept = new WeakSet<StoredTexts>();
+const swept = new WeakSet<TextStore>();
 
 /**
  * Sends the edits that earlier pages have stored, counts them in `connection.status`, and deletes texts that the user
@@ -19,14 +19,14 @@ export async function sendStoredTexts(texts: Texts & { readonly offline: string 
   keepSwept(texts, await TextWrites.of(texts).stored);
 }
 
-export function keepSwept({ connection, collection }: Texts, stored: StoredTexts | undefined): void {
+export function keepSwept({ connection, collection }: Texts, stored: TextStore | undefined): void {
   if (stored === undefined || swept.has(stored)) return;
   swept.add(stored);
   inRounds(connection, (round) => sweep({ connection, collection }, stored, round), connection.lifetime);
   connection.lifetime.addEventListener('abort', () => swept.delete(stored));
 }
 
-async function sweep({ connection, collection }: Texts, stored: StoredTexts, signal: AbortSignal): Promise<void> {
+async function sweep({ connection, collection }: Texts, stored: TextStore, signal: AbortSignal): Promise<void> {
   const user = await connection.user();
   if (user === undefined) return;
   let left = textsPerRound;

@@ -4,7 +4,7 @@ import { Reader, type Tokens } from '../connection/reader.ts';
 import type { RowChange } from '../connection/row-change.ts';
 import type { Status } from '../connection/status.ts';
 import type { User } from '../connection/users.ts';
-import type { StoredTexts } from './stored-texts.ts';
+import type { TextStore } from './stored-texts.ts';
 import { keepSwept } from './sweep.ts';
 import type { Texts } from './text-writes.ts';
 import { updateIn } from './updates.ts';
@@ -28,7 +28,7 @@ export interface TextChange {
 export interface TextCopyOptions extends Texts {
   readonly text: string;
   readonly user: User;
-  readonly stored: Promise<StoredTexts | undefined>;
+  readonly stored: Promise<TextStore | undefined>;
   readonly status: Status;
   readonly signal: AbortSignal;
 }
@@ -39,7 +39,7 @@ export class TextCopy {
   readonly #options: TextCopyOptions;
   /** The field `update` of all documents. */
   readonly #documents = new Map<string, unknown>();
-  #stored: StoredTexts | undefined;
+  #stored: TextStore | undefined;
   #tokens: Tokens | undefined;
   /** The ids of documents that the server had taken before this copy began to read. */
   #sent: ReadonlySet<string> = new Set();
@@ -57,7 +57,7 @@ export class TextCopy {
   async open(): Promise<TextChange> {
     const { stored, user, text } = this.#options;
     this.#stored = await stored;
-    const copy = await this.#stored?.read<Tokens>(user, text);
+    const copy = await this.#stored?.read(user, text);
     this.#tokens = copy?.position;
     this.#sent = new Set(copy?.sent.keys());
     const change = this.#take(Array.from(copy?.documents ?? [], ([_id, update]) => [_id, { _id, update }]));

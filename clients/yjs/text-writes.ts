@@ -13,14 +13,17 @@ import { RequestError } from '../connection/request-error.ts';
 import { sleep } from '../connection/retry-after.ts';
 import { type RefusedWrite, type Status, type SyncStatus, statusOf } from '../connection/status.ts';
 import { isSomebody, nobody, type User } from '../connection/users.ts';
-import { lastUserOf, mayInherit, storeLastUser } from '../outbox/last-user.ts';
+import { lastUserOf, mayInherit, storedUserOf, storeLastUser } from '../outbox/last-user.ts';
 import { Outbox } from '../outbox/outbox.ts';
 import type { OutboxWrite } from '../outbox/outbox-write.ts';
 import { leasedFor, type Verdict } from '../outbox/transitions.ts';
 import type { Turn, WriteSource } from '../outbox/write-source.ts';
 import type { WriteStore } from '../outbox/write-store.ts';
+import type { StorageReport } from '../storage/cache-database.ts';
+import { type ClientEncryption, encryptions } from '../storage/encryption-port.ts';
+import { EncryptedTexts } from './encrypted-texts.ts';
 import { adoptReleasedEdits } from './released-edits.ts';
-import { StoredTexts } from './stored-texts.ts';
+import { StoredTexts, type TextStore } from './stored-texts.ts';
 import {
   type Edit,
   type EditContent,
@@ -72,6 +75,7 @@ export class TextWrites implements WriteSource {
   readonly writer = newKey().slice(0, 12);
   readonly #texts: Texts;
   readonly #outbox: Outbox;
+  readonly #encryption: ClientEncryption | undefined;
   readonly #store: WriteStore;
   readonly #started: Promise<void>;
   /** By user. */
@@ -80,7 +84,7 @@ export class TextWrites implements WriteSource {
   /** The parts of `connection.status`: by text, and for the storage. */
   readonly #statuses = new Map<string, Status>();
   readonly #storageStatus: Status;
-  #stored: StoredTexts | undefined;
+  #stored: TextStore | undefined;
   #user: User = nobody;
   #mergedKey: string | undefined;
   #lastSent = { text: '', at: 0 };
@@ -97,6 +101,7 @@ export class TextWrites implements WriteSource {
     this.name = offline === undefined ? newKey() : `texts:${encodeURIComponent(collection)} ${offline}`;
     this.#texts = { connection, collection, offline };
     this.#outbox = Outbox.of(connection);
+    this.#encryption = encryptions.get(connection);
     const { store, loaded } = this.#outbox.open(offline);
     this.#store = store;
     this.#storageStatus = statusOf(connection).part();
@@ -110,14 +115,15 @@ export class TextWrites implements WriteSource {
   }
 
   /** Resolves once the stored edits are read. After `clearStored`, the texts that are opened are stored anew. */
-  get stored(): Promise<StoredTexts | undefined> {
+  get stored(): Promise<TextStore | undefined> {
     return this.#started.then(() => this.#openStored());
   }
 
   /** To whom new edits belong. With stored texts, that is the last user while there is no token. */
   async user(): Promise<User> {
-    const lastUser = this.#lastUser;
-    const [seen] = await Promise.all([this.#texts.connection.user(), this.#started]);
+    const { connection, offline } = this.#texts;
+    const recalled = this.#lastUser ?? this.#encryption?.unlocked.then(() => storedUserOf(connection, offline));
+    const [seen, lastUser] = await Promise.all([connection.user(), recalled, this.#started]);
     // W40. Another user may have signed in since the look.
     return isSomebody(seen) || mayInherit(this.#user, lastUser) ? this.#user : visitorAfter(lastUser);
   }
@@ -197,13 +203,16 @@ export class TextWrites implements WriteSource {
 
   #claim(user: User): void {
     if (this.#stored === undefined || ownerOf(user) === null) return;
-    storeLastUser(this.#texts.offline, user);
+    storeLastUser(this.#texts.offline, user, this.#encryption);
     void this.#stored.claim(user);
   }
 
-  #openStored(): StoredTexts | undefined {
+  #openStored(): TextStore | undefined {
     if (this.#stored !== undefined || this.#texts.offline === undefined) return this.#stored;
-    this.#stored = new StoredTexts(this.name, (error) => this.#storageStatus.set({ error }));
+    const report: StorageReport = (error) => this.#storageStatus.set({ error });
+    this.#stored = this.#encryption
+      ? new EncryptedTexts(this.name, report, this.#encryption)
+      : new StoredTexts(this.name, report);
     void this.#stored.database.deleted.then(() => {
       this.#stored = undefined;
     });
@@ -213,6 +222,7 @@ export class TextWrites implements WriteSource {
 
   async #start(loaded: Promise<void>): Promise<void> {
     const { connection, collection } = this.#texts;
+    if (this.#encryption) await this.#encryption.unlocked;
     const stored = this.#openStored();
     const common = { source: this.name, collection, address: connection.lastAddress };
     const adopted = stored && adoptReleasedEdits(stored.database, this.#store, common);

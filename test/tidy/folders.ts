@@ -114,7 +114,7 @@ export const folders: readonly Folder[] = [
   { path: 'resolvers/sync/', packages: ['graphql', 'zod'] },
   { path: 'device/', packages: ['graphql'], seenBy: ['device/', 'clients/sync/', 'clients/client/'] },
   { path: 'clients/client/scopes.ts', seenBy: ['clients/'] },
-  { path: 'clients/sync/', seenBy: ['clients/sync/', 'clients/client/'] },
+  { path: 'clients/sync/', seenBy: ['clients/sync/', 'clients/client/', 'clients/encryption/'] },
   { path: 'clients/files/', packages: ['@noble/hashes'], seenBy: ['clients/'] },
   { path: 'clients/react/', seenBy: nothing },
   { path: 'clients/client/', packages: ['graphql'], seenBy: ['clients/', 'testing/'] },

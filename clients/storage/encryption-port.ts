@@ -1,0 +1,26 @@
+/** What the client and the adapters know of encryption. The cipher is in clients/encryption/, which none of them imports. */
+import { type DeviceStorage, type Encryption, StorageError } from './storage.ts';
+
+/** The one readable entry of an encrypted store. */
+export const headerKey = '~encrypted';
+
+/** @throws {StorageError} */
+export const hasHeader = async (storage: DeviceStorage): Promise<boolean> =>
+  (await storage.read(headerKey)).has(headerKey);
+
+/** The store is encrypted, and the right key is not at hand. */
+export class LockedStorageError extends StorageError {
+  /** An app may bundle this file twice, so `instanceof` cannot tell. */
+  readonly isLocked = true;
+}
+
+export const isLocked = (error: unknown): error is LockedStorageError =>
+  typeof error === 'object' && error !== null && 'isLocked' in error;
+
+export interface ClientEncryption extends Encryption {
+  /** Resolves once the client has its key, or is closed. */
+  readonly unlocked: Promise<void>;
+}
+
+/** V705. By the connection of a client. What shares the connection encrypts its own data with the client's key. */
+export const encryptions = new WeakMap<object, ClientEncryption>();
