@@ -75,11 +75,17 @@ export class Database implements Statements {
     const isCurrent = await this.#catchUp();
     let ended: { readonly result: Result } | undefined;
     await this.#host.access.write(actor, undefined, async (context) => {
-      const result = await work({
+      let statements: Statements = {
         read: async (read) => repeatable(context, ({ writer }) => atOnce(read(writer, isCurrent))),
         write: async (write) => repeatable(context, write),
-      });
-      ended = { result };
+      };
+      try {
+        const result = await work({ read: (read) => statements.read(read), write: (write) => statements.write(write) });
+        ended = { result };
+      } finally {
+        // Work that a hook has not awaited keeps the transaction's adapter.
+        statements = this;
+      }
     });
     invariant(ended !== undefined, 'a transaction without a key runs its request');
     return ended.result;

@@ -48,7 +48,9 @@ export class SessionCache {
     this.#changesOfLookUps.add(changed);
     try {
       const claims = await this.#lookUp(cookie);
-      if (claims === undefined || changed.has(claims.sub) || changed.has(everybody)) return claims;
+      if (claims === undefined) return undefined;
+      // The change may be a sign-out, which could not end the connection that waits for these claims.
+      if (changed.has(claims.sub) || changed.has(everybody)) return await this.#lookUp(cookie);
       this.#claimsByCookie.set(cookie, claims);
       const cookies = this.#cookiesBySubject.get(claims.sub) ?? new Set<string>();
       this.#cookiesBySubject.set(claims.sub, cookies.add(cookie));
