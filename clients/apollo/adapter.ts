@@ -7,7 +7,7 @@ import { continuationOf } from '../libraries/continuation.ts';
 import { asSuccess, withGuessedValues } from '../libraries/holes.ts';
 import { LiveQueries } from '../libraries/live-queries.ts';
 import { keyOf, type Request } from '../libraries/page.ts';
-import { isHole, isLocal, isUnreachable } from '../libraries/results.ts';
+import { isHole, isLocal, isSuperseded, isUnreachable } from '../libraries/results.ts';
 import { afterVerdicts } from '../libraries/verdicts.ts';
 import { lacksObject, withCachedValues } from './cached-values.ts';
 import { ApolloLink, Observable } from './library.ts';
@@ -141,7 +141,8 @@ export class Adapter {
       const result = cached ? { data: cached, extensions: { source: 'device' } as const } : answer;
       const usable = this.#usable(operation, result, hints.errorPolicy ?? (takesErrors ? 'all' : 'none'));
       if (own === undefined) this.#noteAnswer(operation, result);
-      const isEcho: EchoTest = (query, isComplete) => query === own || isEchoOfQuery(query, isComplete);
+      const isEcho: EchoTest = (query, isComplete) =>
+        query === own || isSuperseded(result) || isEchoOfQuery(query, isComplete);
       this.cache.echo(isEcho, () => finish(observer, usable));
     });
   }

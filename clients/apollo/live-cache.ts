@@ -11,7 +11,7 @@ import { guarded } from '../connection/store.ts';
 import { typesWithoutIdentity } from '../libraries/context.ts';
 import { jsonOf, repeatedRows } from '../libraries/data.ts';
 import type { LiveQueries } from '../libraries/live-queries.ts';
-import { isLocal, isUnreachable } from '../libraries/results.ts';
+import { isLocal, isSuperseded, isUnreachable } from '../libraries/results.ts';
 import { withCachedValues } from './cached-values.ts';
 import type { ApolloQuery, ApolloRequest, Selection } from './requests.ts';
 
@@ -152,9 +152,11 @@ export class LiveCache {
     };
     each((query) => this.#review(query) && due.add(query));
     if (due.size === 0 && !this.#mustTellAgain) return;
+    const hasSuperseded = [...due].some(({ shown }) => isSuperseded(shown[0]?.result));
+    const mustWin = (query: ApolloQuery) => (hasSuperseded || isOnDevice(query)) && this.#isOverwritten(query);
     const update = () => {
       // The device's results come last, and win over the server's, which lack unsent writes.
-      each((query) => (due.has(query) || this.#isOverwritten(query)) && this.#write(query));
+      each((query) => (due.has(query) || mustWin(query)) && this.#write(query));
       if (this.#mustTellAgain) cache.modify({ fields: (_, { INVALIDATE }) => INVALIDATE });
       this.#mustTellAgain = false;
       each((query) => this.#note(query));
@@ -207,7 +209,7 @@ export class LiveCache {
 
   #isOverwritten(query: ApolloQuery): boolean {
     const entry = this.#entries.get(query);
-    return entry?.shown === query.shown && isOnDevice(query) && this.stored(query.request).result !== entry.seen;
+    return entry?.shown === query.shown && this.stored(query.request).result !== entry.seen;
   }
 
   #write(query: ApolloQuery): void {

@@ -9,7 +9,7 @@ import type { OperationClient, Result } from '../client/types.ts';
 import { guarded } from '../connection/store.ts';
 import { LiveQuery } from './live-query.ts';
 import { keyOf, Page, type Request, type Source } from './page.ts';
-import { isLocal, isNotSynced } from './results.ts';
+import { isLocal, isNotSynced, isSuperseded } from './results.ts';
 import type { Size } from './sizes.ts';
 
 interface LibraryCache<Sent extends Request> {
@@ -67,7 +67,8 @@ export class LiveQueries<Sent extends Request> {
 
   /** In the order in which to write them. The server's results lack unsent writes, so the device's come last. */
   all(): readonly LiveQuery<Sent>[] {
-    const rank = ({ shown }: LiveQuery<Sent>) => Number(shown.every(({ result }) => isLocal(result)));
+    const rank = ({ shown }: LiveQuery<Sent>) =>
+      isSuperseded(shown[0]?.result) ? -1 : Number(shown.every(({ result }) => isLocal(result)));
     return [...this.#queriesByKey.values()].sort((one, other) => rank(one) - rank(other));
   }
 

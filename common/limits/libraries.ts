@@ -10,6 +10,10 @@ export const libraryLimits = {
   searchedPages: 10,
   /** Of so many queries, an adapter remembers where their data came from. */
   rememberedQueries: 1_000,
+  /** A tab keeps so many results of a server's render, until the device has caught up with them. */
+  renderedResults: 100,
+  /** So long, a server's render waits for one operation. The browser then asks the device instead. */
+  renderMilliseconds: 10_000,
   /** So long, a live result waits for the result of a mutation whose optimistic response it might double. */
   heldMilliseconds: 1_000,
   /** So long, a mutation with a file waits for the server to have the earlier mutations. */

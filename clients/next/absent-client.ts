@@ -1,0 +1,37 @@
+/** W80. What `useTideline` gives at the server: a client that opens nothing, and that hooks can render. */
+import { ClientFiles } from '../client/client-files.ts';
+import { failure } from '../client/requests.ts';
+import type { Client } from '../client/types.ts';
+import { BaseConnection } from '../connection/base-connection.ts';
+import { badInput, raise } from '../connection/request-error.ts';
+import { WritableStore } from '../connection/store.ts';
+import { nothingSeen } from '../outbox/outbox-write.ts';
+
+const absence = () => badInput('the device client runs only in the browser: call it in an effect or an event handler');
+const refuse = () => raise(absence());
+const reject = () => Promise.reject(absence());
+
+export function absentClient(): Client {
+  const connection = new BaseConnection({ url: refuse }, { loaded: undefined, load: reject });
+  return {
+    connection,
+    status: new WritableStore({ ...connection.status.get(), refused: [], unsent: [], lost: [] }),
+    conflicts: new WritableStore(new Map()),
+    files: new ClientFiles(reject, reject),
+    basedOn: () => nothingSeen,
+    onClear() {},
+    async execute() {
+      const { errors, extensions } = failure(absence());
+      return { errors, extensions };
+    },
+    watch: refuse,
+    sync: refuse,
+    synced: reject,
+    preload: reject,
+    evict: reject,
+    inspect: reject,
+    checkUser: reject,
+    close: reject,
+    clear: reject,
+  };
+}
