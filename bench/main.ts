@@ -20,6 +20,7 @@ const benches: Readonly<Record<string, Needs>> = {
   device: { programs: ['chromium', 'redis-server'], folders: ['test/clients'] },
   history: { programs: ['redis-server'] },
   live: {},
+  next: { folders: ['test/clients'] },
   plans: {},
   presence: {},
   requests: {},
