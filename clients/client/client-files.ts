@@ -1,10 +1,12 @@
 /** `client.files`: it passes each call to the files of the user who is signed in. */
 import { isAttachmentId } from '../../uploads/records/attachments.ts';
 import { badInput } from '../connection/request-error.ts';
+import { throwIfAborted, unlessAborted } from '../connection/signals.ts';
 import { guarded, type Store, WritableStore } from '../connection/store.ts';
 import type { FileContent } from '../files/download.ts';
 import type { AddOptions, FileInfo, FileState, Files, FilesStatus, GetOptions } from '../files/file-types.ts';
 import { joined } from '../files/joined.ts';
+import type { PauseChoice } from '../files/transfer-gate.ts';
 import type { UserFiles } from '../files/user-files.ts';
 
 const quiet: FilesStatus = { uploads: [], downloads: [], error: undefined };
@@ -16,6 +18,8 @@ type ReadAsPresent = (read: (files: UserFiles) => Promise<FileContent>) => Promi
 
 export class ClientFiles implements Files {
   readonly status: Store<FilesStatus>;
+  /** A pause is about the line, so it outlasts a change of the user. */
+  readonly pauseChoice = new WritableStore<PauseChoice>({ isPaused: false, at: 0 });
   readonly #present: () => Promise<UserFiles>;
   readonly #readAsPresent: ReadAsPresent;
   /** Counts the changes, so that the lists of the status are made only for a reader. */
@@ -32,10 +36,11 @@ export class ClientFiles implements Files {
     this.#readAsPresent = readAsPresent;
     this.#present = present;
     const get = () => {
-      this.#status ??= this.#files?.status ?? quiet;
+      this.#status ??= this.#newStatus();
       return this.#status;
     };
     this.status = { get, subscribe: this.#changes.subscribe };
+    this.pauseChoice.subscribe(() => this.#changed([]));
   }
 
   /** @param files those of the user who is signed in now; undefined while nobody's are open */
@@ -64,6 +69,10 @@ export class ClientFiles implements Files {
     const { chunks } = await this.#read(id, options);
     return joined(chunks);
   };
+
+  readonly pause = (): void => this.#choose(true);
+
+  readonly resume = (): void => this.#choose(false);
 
   readonly state = async (id: string): Promise<FileState> => await (await this.#present()).state(id);
 
@@ -94,10 +103,22 @@ export class ClientFiles implements Files {
     };
   };
 
-  async #read(id: string, { width }: GetOptions = {}): Promise<FileContent> {
+  async #read(id: string, { width, signal }: GetOptions = {}): Promise<FileContent> {
     if (!isAttachmentId(id)) throw badInput('files: pass the id of an attachment, which begins with attachment_');
     if (width !== undefined && !(Number.isFinite(width) && width > 0)) throw badInput('width: pass a number of pixels');
-    return await this.#readAsPresent(({ reads }) => reads.read(id, width && Math.ceil(width)));
+    if (signal && typeof signal.aborted !== 'boolean') throw badInput('signal: pass the signal of an AbortController');
+    throwIfAborted(signal);
+    const read = this.#readAsPresent(({ reads }) => reads.read(id, width && Math.ceil(width), signal));
+    return await (signal ? unlessAborted(read, signal) : read);
+  }
+
+  #choose(isPaused: boolean): void {
+    this.pauseChoice.set({ isPaused, at: Math.max(Date.now(), this.pauseChoice.get().at + 1) });
+  }
+
+  #newStatus(): FilesStatus {
+    const status = this.#files?.status ?? quiet;
+    return this.pauseChoice.get().isPaused ? { ...status, isPaused: true } : status;
   }
 
   #changed(ids: readonly string[]): void {

@@ -350,11 +350,11 @@ export class DeviceClient {
         this.#emptyWatches();
       },
     });
-    const { fileCacheBytes } = this.#checked;
+    const { fileCacheBytes, sha256 } = this.#checked;
     const later: LaterParts = new LaterParts(session, this.#chunk, {
       storage,
       device,
-      fileCacheBytes,
+      fileSettings: { cacheBytes: fileCacheBytes, sha256, pauseChoice: this.files.pauseChoice },
       absence: this.#absence,
     });
     const mutations = new Mutations(session, later, formerUser, this.#checked.waitFor);

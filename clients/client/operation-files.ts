@@ -44,6 +44,10 @@ export class OperationFiles implements Uploads {
     files.subscribe((id) => files.cache.named.has(id) && this.#fileChanged(id));
   }
 
+  get isPaused(): boolean {
+    return this.#files.isPaused;
+  }
+
   /** The records of the files that a request names, as far as the device knows them. Refused uploads begin anew. */
   async recordsFor(body: object): Promise<Readonly<Record<string, RecordFields>> | undefined> {
     const [{ store, cache }, records] = [this.#files, new Map<string, RecordFields>()];

@@ -40,6 +40,7 @@ export type OperationWrite = OutboxWrite & FileUse;
 export const fileIdsOf = (write: OperationWrite | undefined): readonly string[] => Object.keys(write?.files ?? {});
 
 export interface Uploads {
+  readonly isPaused?: boolean;
   isAside(write: OutboxWrite): boolean;
   /** Lets the outbox's token include the uploads of these files. @returns false if one has to be made again */
   join(ids: readonly string[], signal: AbortSignal): Promise<boolean>;

@@ -1,6 +1,7 @@
 /** Checks the options of `createClient`. */
 import { deviceFileLimits, syncLimits } from '../../common/limits/devices.ts';
 import { badInput } from '../connection/request-error.ts';
+import type { NativeSha256 } from '../files/file-types.ts';
 import { type Budget, checkedBudget } from './auto-sync/options.ts';
 import { checkedPartial, checkedWaitFor } from './requests.ts';
 import { checkedName, type ScopeName, tooManyScopes } from './scopes.ts';
@@ -9,6 +10,7 @@ import type { WaitFor } from './types.ts';
 export interface CheckedOptions {
   readonly scopes: readonly ScopeName[];
   readonly fileCacheBytes: number;
+  readonly sha256: NativeSha256 | undefined;
   /** Undefined without `autoSync`. */
   readonly budget: Budget | undefined;
   readonly allowsPartial: boolean;
@@ -22,6 +24,7 @@ interface GivenOptions {
   readonly webSocketImpl?: unknown;
   readonly accessToken?: unknown;
   readonly fileCacheBytes?: unknown;
+  readonly sha256?: NativeSha256 | undefined;
   readonly autoSync?: unknown;
   readonly resolvers?: unknown;
   readonly partial?: unknown;
@@ -39,9 +42,12 @@ export function checkedOptions(options: GivenOptions): CheckedOptions {
   const fileCacheBytes = options.fileCacheBytes ?? deviceFileLimits.cacheBytes;
   if (typeof fileCacheBytes !== 'number' || !(fileCacheBytes >= 0))
     throw badInput('fileCacheBytes: pass a number of bytes');
+  if (options.sha256 !== undefined && typeof options.sha256 !== 'function')
+    throw badInput('sha256: pass a function that hashes bytes');
   return {
     scopes,
     fileCacheBytes,
+    sha256: options.sha256,
     budget: checkedBudget(options.autoSync),
     allowsPartial: checkedPartial(options.partial) ?? false,
     takesHoles: Boolean(options.autoSync || options.resolvers),

@@ -5,6 +5,7 @@
 
 import type { IdRead } from '../../device/reads.ts';
 import { nobody } from '../connection/users.ts';
+import type { FileSettings } from '../files/user-files.ts';
 import type { DeviceStorage } from '../storage/storage.ts';
 import { StoredLoad } from '../sync/stored-load.ts';
 import { SyncReader } from '../sync/sync-reader.ts';
@@ -31,7 +32,7 @@ export interface PartsOptions {
   readonly absence: Absence;
   /** @see deviceNameOf */
   readonly device: string;
-  readonly fileCacheBytes: number;
+  readonly fileSettings: FileSettings;
 }
 
 export interface Parts {
@@ -47,8 +48,8 @@ export interface Parts {
 
 /** Call it in a task of the session's store, so that no row changes meanwhile. */
 export async function openParts(session: Session, options: PartsOptions): Promise<Parts> {
-  const { storage, absence, device, fileCacheBytes } = options;
-  const files = new SessionFiles(session, storage, device, fileCacheBytes);
+  const { storage, absence, device, fileSettings } = options;
+  const files = new SessionFiles(session, storage, device, fileSettings);
   const lost = new LostList(session, files.operations, device);
   await files.open();
   const handBack = session.user === nobody ? undefined : new HandBack(session, files.userFiles.store, storage, absence);

@@ -80,7 +80,7 @@ const uploadPatienceMilliseconds = 3_000;
 export function haveArrived({ store, queue }: Session): () => boolean {
   const [now, begun] = [queue.outbox.now(), performance.now()];
   const isGivenUp = (write: OutboxWrite) =>
-    performance.now() - begun > uploadPatienceMilliseconds && queue.isAside(write);
+    (queue.uploads?.isPaused || performance.now() - begun > uploadPatienceMilliseconds) && queue.isAside(write);
   return () => !store.findPending((write) => write.state !== 'accepted' && write.made.last <= now && !isGivenUp(write));
 }
 

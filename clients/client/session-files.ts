@@ -3,7 +3,7 @@ import type { RowUpdate } from '../../device/engine-types.ts';
 import { attachmentsCollection } from '../../replica/values/collections.ts';
 import type { RecordFields } from '../../uploads/records/attachments.ts';
 import { anySignal, timeoutSignal } from '../connection/signals.ts';
-import { UserFiles } from '../files/user-files.ts';
+import { type FileSettings, UserFiles } from '../files/user-files.ts';
 import type { DeviceStorage } from '../storage/storage.ts';
 import { OperationFiles } from './operation-files.ts';
 import { isOnline, patienceMilliseconds } from './server-operations.ts';
@@ -20,13 +20,14 @@ export class SessionFiles {
   /** Until then, a sweep would take the files of rows for unused. */
   #isOpen = false;
 
-  constructor(session: Session, storage: DeviceStorage, name: string, cacheBytes: number) {
+  constructor(session: Session, storage: DeviceStorage, name: string, settings: FileSettings) {
     const { connection, user, status, queue, shown } = session;
     // Node warns of more than ten listeners on one signal.
     const signal = anySignal([session.signal]);
     this.#session = session;
     this.userFiles = new UserFiles({
-      ...{ connection, user, signal, status, name, cacheBytes },
+      ...{ connection, user, signal, status, name },
+      ...settings,
       storage: storageOf(storage, user, name, signal),
       isLeader: () => this.#isOpen && queue.isReady(),
       token: () => shown.basedOn || undefined,

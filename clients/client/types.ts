@@ -4,7 +4,7 @@ import type { WithAdded } from '../../common/added-members.ts';
 import type { Connection, ConnectionOptions } from '../connection/connection.ts';
 import type { ConflictsById, RefusedWrite, SyncStatus, UnsentOperation } from '../connection/status.ts';
 import type { Store } from '../connection/store.ts';
-import type { Files } from '../files/file-types.ts';
+import type { Files, NativeSha256 } from '../files/file-types.ts';
 import type { DeviceStorage } from '../storage/storage.ts';
 import type { AnyCollections, Optimistic, Resolvers, Scope } from './collection-types.ts';
 import type { Inspection } from './queries/inspection.ts';
@@ -131,6 +131,8 @@ export interface ClientOptions<Collections = AnyCollections> extends ConnectionO
   readonly partial?: boolean | undefined;
   /** How many bytes of files a user's device keeps, unless the server lacks more. By default, 1 GiB. */
   readonly fileCacheBytes?: number | undefined;
+  /** A native hash for files, where `crypto.subtle` is missing, as in React Native. */
+  readonly sha256?: NativeSha256 | undefined;
 }
 
 interface AddedMembers<Collections> {

@@ -1,12 +1,12 @@
 /** V61. Reads a file: from the store as far as that has it, and then from the server, piece by piece. */
-import { sha256 } from '@noble/hashes/sha2.js';
-import { bytesToHex } from '@noble/hashes/utils.js';
 import { deviceFileLimits } from '../../common/limits/devices.ts';
 import { RequestError, temporaryErrors } from '../connection/request-error.ts';
 import { type FileDetails, fetchPiece, type WantedFile } from './fetch-piece.ts';
 import type { FileRoute } from './file-route.ts';
 import { type FileStore, isWhole, storedBytes } from './file-store.ts';
+import type { Hash, Hasher } from './hasher.ts';
 import { joined } from './joined.ts';
+import { PausedError } from './transfer-gate.ts';
 
 const { chunkBytes } = deviceFileLimits;
 
@@ -18,10 +18,11 @@ export interface FileContent {
 }
 
 export interface Reading extends WantedFile {
+  readonly hasher: Hasher;
   /** Whether only the store needs the bytes. The content then has no chunks. */
   readonly isForStore: boolean;
-  /** Undefined if the store may not keep the file. @returns whether there is room for it */
-  readonly makeRoom: ((bytes: number) => Promise<boolean>) | undefined;
+  /** @returns whether the store may keep the file, and has room for it */
+  makeRoom(bytes: number): Promise<boolean>;
   progressed(loaded: number, size: number): void;
 }
 
@@ -44,16 +45,16 @@ export async function readStored(store: FileStore, key: string): Promise<FileCon
 interface Received {
   /** Of the whole file. */
   readonly size: number;
-  readonly hash: ReturnType<typeof sha256.create>;
+  readonly hash: Hash;
   readonly chunks: Chunk[];
   length: number;
   /** The bytes behind the last whole chunk. */
   rest: Chunk;
 }
 
-const nothingOf = (size: number): Received => ({
+const nothingOf = (size: number, hasher: Hasher): Received => ({
   size,
-  hash: sha256.create(),
+  hash: hasher.begin(size),
   chunks: [],
   length: 0,
   rest: new Uint8Array(),
@@ -67,27 +68,27 @@ export class Download {
   readonly #reading: Reading;
   readonly #key: string;
   #received: Received | undefined;
-  #isKept: boolean;
+  #isKept = true;
 
   constructor(store: FileStore, route: FileRoute, reading: Reading) {
     this.#store = store;
     this.#route = route;
     this.#reading = reading;
     this.#key = keyOf(reading.id, reading.width);
-    this.#isKept = reading.makeRoom !== undefined;
   }
 
-  /** Goes on where the last attempt has ended. @throws {RequestError} @throws {Error} there is no answer */
+  /** Goes on where the last attempt has ended. @throws {RequestError | PausedError} @throws {Error} there is no answer */
   async attempt(): Promise<FileContent> {
+    if (this.#route.gate.isPaused) throw new PausedError();
     this.#received ??= await this.#restore().catch(() => undefined);
     for (;;) {
       const { file, bytes } = await fetchPiece(this.#route, this.#reading, this.#received?.length ?? 0);
-      this.#received ??= nothingOf(file.size);
+      this.#received ??= nothingOf(file.size, this.#reading.hasher);
       const received = this.#received;
       const place = Math.floor(received.length / chunkBytes);
-      const chunks = this.#add(received, bytes);
+      const chunks = await this.#add(received, bytes);
       const isOver = received.length >= file.size;
-      const isDamaged = isOver && file.sha256 !== undefined && file.sha256 !== bytesToHex(received.hash.digest());
+      const isDamaged = isOver && file.sha256 !== undefined && file.sha256 !== (await received.hash.hex());
       // Two replicas may make different thumbnails.
       if (isDamaged || file.size !== received.size) return await this.#discard();
       // A storage that fails only costs the copy.
@@ -101,20 +102,19 @@ export class Download {
   async #restore(): Promise<Received | undefined> {
     const entry = await this.#store.refresh(this.#key);
     if (entry === undefined) return undefined;
-    const received = nothingOf(entry.size);
+    const received = nothingOf(entry.size, this.#reading.hasher);
     // The last byte comes from the server, which checks the user's right and names the hash.
     const length = Math.min(storedBytes(entry), entry.size - 1);
     for (let place = 0; place * chunkBytes < length; place += 1) {
       const chunk = await this.#store.chunk(this.#key, place);
       if (chunk === undefined || received.rest.length > 0) return undefined;
-      this.#add(received, chunk.subarray(0, length - received.length));
+      await this.#add(received, chunk.subarray(0, length - received.length));
     }
     return received;
   }
 
   /** @returns the chunks that these bytes complete */
-  #add(received: Received, bytes: Uint8Array): readonly Chunk[] {
-    received.hash.update(bytes);
+  async #add(received: Received, bytes: Uint8Array): Promise<readonly Chunk[]> {
     received.length += bytes.length;
     const open = joined([received.rest, bytes]);
     const end = received.length < received.size ? open.length - (open.length % chunkBytes) : open.length;
@@ -122,6 +122,7 @@ export class Download {
     for (let start = 0; start < end; start += chunkBytes) chunks.push(open.slice(start, start + chunkBytes));
     received.rest = open.slice(end);
     if (!this.#reading.isForStore) received.chunks.push(...chunks);
+    for (const chunk of chunks) await received.hash.update(chunk);
     return chunks;
   }
 
@@ -130,7 +131,7 @@ export class Download {
     const { id, makeRoom } = this.#reading;
     const store = this.#store;
     if (!store.entries.has(this.#key)) {
-      if (place > 0 || !(await makeRoom?.(size))) return false;
+      if (place > 0 || !(await makeRoom(size))) return false;
       await store.change(this.#key, (entry) => entry ?? { id, type, size, chunks: 0, usedAt: Date.now() });
     }
     for (const [at, chunk] of chunks.entries()) if (!(await store.append(this.#key, place + at, chunk))) return false;

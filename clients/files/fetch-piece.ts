@@ -5,6 +5,7 @@ import type { FileRoute } from './file-route.ts';
 export interface WantedFile {
   readonly id: string;
   readonly width: number | undefined;
+  readonly signal: AbortSignal | undefined;
   /** What the replica must have, for the user's right to the file. */
   token(): string | undefined;
 }
@@ -24,7 +25,7 @@ export interface Piece {
 
 /** @throws {RequestError} @throws {Error} no byte has come */
 export async function fetchPiece(route: FileRoute, wanted: WantedFile, start: number): Promise<Piece> {
-  const { id, width } = wanted;
+  const { id, width, signal } = wanted;
   const token = wanted.token();
   const pieceBytes = route.pieceBytes('down');
   const range = `bytes=${start}-${start + pieceBytes - 1}`;
@@ -33,7 +34,7 @@ export async function fetchPiece(route: FileRoute, wanted: WantedFile, start: nu
     path: width === undefined ? id : `${id}?width=${width}`,
     // With If-Match, the server redirects to no bucket, which may not allow the page's origin.
     headers: { range, [rangeHeader]: range, 'if-match': '*', ...(token && { 'causality-token': token }) },
-    piece: { direction: 'down', bytes: pieceBytes },
+    piece: { direction: 'down', bytes: pieceBytes, signal },
   });
   const type = headers.get('content-type') ?? '';
   const [, hash, resized] = /"([0-9a-f]{64})(\?)?/.exec(headers.get('etag') ?? '') ?? [];

@@ -1,18 +1,22 @@
 /** Gives the bytes of a file or of its thumbnail: from the device if it has them, and otherwise from the server. */
 import { pause } from '../connection/pause.ts';
 import { RequestError, temporaryErrors } from '../connection/request-error.ts';
-import { type Chunk, Download, type FileContent, keyOf, readStored } from './download.ts';
+import { throwIfAborted } from '../connection/signals.ts';
+import { type Chunk, Download, type FileContent, keyOf, type Reading, readStored } from './download.ts';
 import type { FileCache } from './file-cache.ts';
 import type { FileRoute } from './file-route.ts';
 import { type FileStore, isWhole } from './file-store.ts';
 import type { FileTransfer } from './file-types.ts';
+import type { Hasher } from './hasher.ts';
 import { chunksOf } from './new-file.ts';
 import { thumbnailOf } from './thumbnail.ts';
+import { PausedError } from './transfer-gate.ts';
 
 export interface FileReadsOptions {
   readonly store: FileStore;
   readonly cache: FileCache;
   readonly route: FileRoute;
+  readonly hasher: Hasher;
   readonly signal: AbortSignal;
   /** Of the rows that are shown. */
   token(): string | undefined;
@@ -23,15 +27,19 @@ export interface FileReadsOptions {
 const mostAttempts = 3;
 
 /** Makes attempts until so many in a row have brought no byte. */
-async function persist(download: Download, attempts: number, signal: AbortSignal): Promise<FileContent> {
-  for (let fruitless = 0; ; await pause(0, signal)) {
+async function persist(
+  download: Download,
+  attempts: number,
+  ...signals: readonly (AbortSignal | undefined)[]
+): Promise<FileContent> {
+  for (let fruitless = 0; ; await pause(0, ...signals)) {
     const { furthest } = download;
     try {
       return await download.attempt();
     } catch (error) {
       fruitless = download.furthest > furthest ? 0 : fruitless + 1;
-      const isFinal = error instanceof RequestError && !error.isTemporary;
-      if (isFinal || fruitless === attempts || signal.aborted) throw error;
+      const isFinal = error instanceof PausedError || (error instanceof RequestError && !error.isTemporary);
+      if (isFinal || fruitless === attempts || signals.some((signal) => signal?.aborted)) throw error;
     }
   }
 }
@@ -47,22 +55,37 @@ export class FileReads {
     this.#options = options;
   }
 
-  /** @throws {RequestError} */
-  read(id: string, wantedWidth: number | undefined): Promise<FileContent> {
+  /** @param signal ends only this call: the next in turn goes on from the stored bytes @throws {RequestError} */
+  async read(id: string, wantedWidth: number | undefined, signal: AbortSignal | undefined): Promise<FileContent> {
     const { store, cache } = this.#options;
     const record = cache.inRows.get(id);
     const type = record?.detectedType ?? record?.contentType ?? store.entries.get(id)?.type ?? 'image/';
     const width = type.startsWith('image/') ? wantedWidth : undefined;
-    return this.inTurn(keyOf(id, width), async () => {
-      const stored = await this.#stored(id, width);
-      return stored ?? (width === undefined ? undefined : await this.#scaled(id, width)) ?? this.#fetched(id, width);
-    });
+    const inTurn = (download: Download) =>
+      this.inTurn(keyOf(id, width), async () => {
+        throwIfAborted(signal);
+        const stored = await this.#stored(id, width);
+        const local = stored ?? (width === undefined ? undefined : await this.#scaled(id, width));
+        throwIfAborted(signal);
+        return local ?? (await persist(download, mostAttempts, this.#options.signal, signal));
+      });
+    try {
+      const wanted = { id, width, signal, isForStore: false };
+      return await this.#withDownload(wanted, (download) => this.#throughPauses(() => inTurn(download), signal));
+    } catch (error) {
+      if (error instanceof RequestError) throw error;
+      const problem = `the device lacks the file ${id}, and the server does not answer: to have it offline, give its scope \`files: true\``;
+      throw new RequestError(temporaryErrors('NOT_SYNCED', problem));
+    }
   }
 
-  /** Brings a file into the store. @throws {RequestError} @throws {Error} there is no answer */
+  /** Brings a file into the store. @throws {RequestError | PausedError} @throws {Error} there is no answer */
   fetch(id: string): Promise<unknown> {
-    const { store } = this.#options;
-    return this.inTurn(id, async () => isWhole(store.entries.get(id)) || this.#download(id, undefined, true));
+    const { store, signal } = this.#options;
+    const wanted = { id, width: undefined, signal: undefined, isForStore: true };
+    // The prefetcher has its own backoff.
+    const once = (download: Download) => persist(download, 1, signal);
+    return this.inTurn(id, async () => isWhole(store.entries.get(id)) || this.#withDownload(wanted, once));
   }
 
   /** Runs work on a file after this tab's earlier work on it. */
@@ -109,30 +132,37 @@ export class FileReads {
     for (const [place, chunk] of chunks.entries()) await store.append(key, place, chunk);
   }
 
-  async #fetched(id: string, width: number | undefined): Promise<FileContent> {
-    try {
-      return await this.#download(id, width, false);
-    } catch (error) {
-      if (error instanceof RequestError) throw error;
-      const problem = `the device lacks the file ${id}, and the server does not answer: to have it offline, give its scope \`files: true\``;
-      throw new RequestError(temporaryErrors('NOT_SYNCED', problem));
+  /** V110. A read waits outside its turn, so that a pause holds up no other work on the file. */
+  async #throughPauses(read: () => Promise<FileContent>, signal: AbortSignal | undefined): Promise<FileContent> {
+    for (;;) {
+      try {
+        return await read();
+      } catch (error) {
+        if (!(error instanceof PausedError)) throw error;
+      }
+      await this.#options.route.gate.opened(signal);
     }
   }
 
-  async #download(id: string, width: number | undefined, isForStore: boolean): Promise<FileContent> {
-    const { store, cache, route, token, changed, signal } = this.#options;
+  /** Lists the download's progress until the work ends. */
+  async #withDownload(
+    wanted: Pick<Reading, 'id' | 'width' | 'signal' | 'isForStore'>,
+    work: (download: Download) => Promise<FileContent>,
+  ): Promise<FileContent> {
+    const { store, cache, route, hasher, token, changed } = this.#options;
+    const { id, width } = wanted;
     const key = keyOf(id, width);
+    let listed: FileTransfer | undefined;
     const progressed = (loaded: number, size: number) => {
-      this.running.set(key, { id, loaded, size });
+      listed = { id, loaded, size };
+      this.running.set(key, listed);
       changed(id);
     };
-    const makeRoom = cache.mayKeep(id) ? (bytes: number) => cache.makeRoom(bytes) : undefined;
-    const download = new Download(store, route, { id, width, token, isForStore, makeRoom, progressed });
+    const makeRoom = async (bytes: number) => cache.mayKeep(id) && (await cache.makeRoom(bytes));
     try {
-      // The prefetcher has its own pauses.
-      return await persist(download, isForStore ? 1 : mostAttempts, signal);
+      return await work(new Download(store, route, { ...wanted, hasher, token, makeRoom, progressed }));
     } finally {
-      if (this.running.delete(key)) changed(id);
+      if (this.running.get(key) === listed && this.running.delete(key)) changed(id);
     }
   }
 }

@@ -6,10 +6,11 @@ import type { Connection } from '../connection/connection.ts';
 import { probes } from '../connection/documents.ts';
 import { failureOf, parsed, SilenceError } from '../connection/http.ts';
 import { BlockedError, finalErrors, RequestError, raise } from '../connection/request-error.ts';
-import { anySignal, unlessAborted } from '../connection/signals.ts';
+import { anySignal, throwIfAborted, unlessAborted } from '../connection/signals.ts';
 import type { User } from '../connection/users.ts';
 import type { WatchedRequest } from '../connection/watchdog.ts';
 import { joined } from './joined.ts';
+import { PausedError, type TransferGate } from './transfer-gate.ts';
 
 type Direction = 'up' | 'down';
 
@@ -19,8 +20,8 @@ export interface FileRequest {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array<ArrayBuffer>;
-  /** The bytes of a file that the request sends or asks for. */
-  readonly piece?: { readonly direction: Direction; readonly bytes: number };
+  /** The bytes of a file that the request sends or asks for. A pause or the signal cuts such a request. */
+  readonly piece?: { readonly direction: Direction; readonly bytes: number; readonly signal?: AbortSignal | undefined };
 }
 
 export interface FileAnswer {
@@ -47,6 +48,7 @@ const notPassedOn = (status: number) =>
   );
 
 export class FileRoute {
+  readonly gate: TransferGate;
   readonly #connection: Connection;
   readonly #user: User;
   readonly #signal: AbortSignal;
@@ -56,7 +58,8 @@ export class FileRoute {
   readonly #stalls = new Map<string, number>();
   #running = 0;
 
-  constructor(connection: Connection, user: User, signal: AbortSignal) {
+  constructor(connection: Connection, user: User, signal: AbortSignal, gate: TransferGate) {
+    this.gate = gate;
     this.#connection = connection;
     this.#user = user;
     this.#signal = signal;
@@ -77,7 +80,7 @@ export class FileRoute {
     return this.#connection.request(probes.typename, {}, options);
   }
 
-  /** @throws {RequestError} another user is signed in @throws {Error} there is no answer */
+  /** @throws {RequestError} another user is signed in @throws {PausedError} @throws {Error} there is no answer */
   async send(request: FileRequest): Promise<FileAnswer> {
     if (this.#running < requestsAtOnce) this.#running += 1;
     else await new Promise<void>((resolve) => this.#waiting.push(resolve));
@@ -91,29 +94,36 @@ export class FileRoute {
   }
 
   async #measure({ piece, ...request }: FileRequest): Promise<FileAnswer> {
-    if (piece === undefined) return await this.#watch(request);
+    if (piece === undefined) return await this.#watch(request, []);
+    const passage = this.gate.signal;
+    const throwIfCut = () => {
+      throwIfAborted(piece.signal);
+      if (passage.aborted) throw new PausedError();
+    };
+    throwIfCut();
     const size = this.#sizes[piece.direction];
     const shrink = () => size.failed(Math.max(piece.bytes, 2 * leastPieceBytes));
     const sentAt = performance.now();
     try {
-      const answer = await this.#watch(request);
+      const answer = await this.#watch(request, piece.signal ? [passage, piece.signal] : [passage]);
       if (answer.status < 300) size.answered((request.body ?? answer.bytes).length, sentAt, performance.now());
       // Firewalls refuse a large body with all kinds of statuses.
       else if (request.body && !isOfTideline(answer)) shrink();
       return answer;
     } catch (error) {
+      throwIfCut();
       if (request.body || error instanceof SilenceError) shrink();
       throw error;
     }
   }
 
-  async #watch(request: FileRequest): Promise<FileAnswer> {
+  async #watch(request: FileRequest, cuts: readonly AbortSignal[]): Promise<FileAnswer> {
     const key = `${request.method} ${request.path}`;
     const stalls = this.#stalls.get(key) ?? 0;
     const mostMilliseconds = silenceMilliseconds * (1 + stalls);
     const watched = this.#connection.watchdog.watch({ bytes: request.body?.length, stalls, mostMilliseconds });
     try {
-      const answer = await this.#exchange(request, watched);
+      const answer = await this.#exchange(request, watched, anySignal([this.#signal, watched.signal, ...cuts]));
       this.#stalls.delete(key);
       return answer;
     } catch (error) {
@@ -125,8 +135,7 @@ export class FileRoute {
     }
   }
 
-  async #exchange({ path, ...init }: FileRequest, watched: WatchedRequest): Promise<FileAnswer> {
-    const signal = anySignal([this.#signal, watched.signal]);
+  async #exchange({ path, ...init }: FileRequest, watched: WatchedRequest, signal: AbortSignal): Promise<FileAnswer> {
     // V22. The browser's cache would keep a file after the right to read it has ended.
     const response = await this.#connection.fetchAs(this.#user, `attachments/${path}`, {
       ...init,
@@ -137,7 +146,7 @@ export class FileRoute {
     const { ok, status, headers } = response;
     const isFile = ok && !path.startsWith('uploads');
     const bytes = isFile ? await bytesOf(response, watched, signal) : new Uint8Array();
-    const json = isFile ? undefined : parsed<Record<string, unknown>>(await response.text());
+    const json = isFile ? undefined : parsed<Record<string, unknown>>(await unlessAborted(response.text(), signal));
     const failure = () => {
       const error = failureOf(address, response, json);
       return error instanceof RequestError && error.code === 'NOT_FOUND' ? notPassedOn(status) : error;

@@ -1,4 +1,5 @@
 /** The public types of `client.files`. docs/clients/files.md */
+import type { WithAdded } from '../../common/added-members.ts';
 import type { RequestError } from '../connection/request-error.ts';
 import type { Store } from '../connection/store.ts';
 
@@ -17,7 +18,14 @@ export interface AddOptions {
 export interface GetOptions {
   /** Asks for a thumbnail of an image, at most so many pixels wide. */
   readonly width?: number | undefined;
+  /** Cancels this call, which then rejects with the signal's reason, as `fetch` does. */
+  readonly signal?: AbortSignal | undefined;
 }
+
+/** Gives the 32 bytes of the SHA-256 of a whole file. */
+export type NativeSha256 = (
+  bytes: Uint8Array<ArrayBuffer>,
+) => ArrayBuffer | Uint8Array | Promise<ArrayBuffer | Uint8Array>;
 
 export interface FileTransfer {
   readonly id: string;
@@ -33,6 +41,8 @@ export interface FilesStatus {
   readonly downloads: readonly FileTransfer[];
   /** Why a scope's files are not all fetched. */
   readonly error: RequestError | undefined;
+  /** True from `pause` until `resume`, and absent otherwise. */
+  readonly isPaused?: boolean;
 }
 
 export interface FileInfo {
@@ -43,8 +53,15 @@ export interface FileInfo {
   readonly error: RequestError | undefined;
 }
 
-/** Each method rejects with a RequestError. */
-export interface Files {
+interface AddedMembers {
+  /** Holds all uploads and downloads in all tabs, until `resume` or until the last tab closes. */
+  pause(): void;
+  /** Lets the transfers go on from where they were. */
+  resume(): void;
+}
+
+/** Each method rejects with a RequestError, unless a signal has cancelled it. */
+export interface Files extends WithAdded<AddedMembers, 'pause' | 'resume'> {
   readonly status: Store<FilesStatus>;
   /** Stores a file on the device, and uploads it when it can. @returns the id for an attachment field */
   add(content: Blob | Uint8Array, options?: AddOptions): Promise<{ readonly id: string }>;

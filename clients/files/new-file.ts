@@ -1,5 +1,4 @@
 /** V20. Names a file as the server will, so that a mutation can refer to it before its upload. */
-import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 import { TidelineError } from '../../common/errors.ts';
 import { deviceFileLimits } from '../../common/limits/devices.ts';
@@ -10,6 +9,7 @@ import { contentTypeOf, filenameOf, unknownContentType } from '../../uploads/rec
 import { jsonFieldsOf } from '../connection/json.ts';
 import { badInput, finalErrors, RequestError } from '../connection/request-error.ts';
 import type { AddOptions } from './file-types.ts';
+import type { Hasher } from './hasher.ts';
 
 type Content = Blob | Uint8Array;
 
@@ -27,8 +27,10 @@ const signatures: ReadonlyMap<string, RegExp> = new Map([
   ['application/pdf', /^255044462d/],
 ]);
 
+const headBytes = 12;
+
 function likelyType(head: Uint8Array, claimed: string): string {
-  const hex = bytesToHex(head.subarray(0, 12));
+  const hex = bytesToHex(head);
   if (claimed.startsWith('text/') || claimed === 'image/apng') return claimed;
   for (const [type, signature] of signatures) if (signature.test(hex)) return type;
   return signatures.has(claimed) && claimed.startsWith('image/') ? unknownContentType : claimed;
@@ -37,10 +39,12 @@ function likelyType(head: Uint8Array, claimed: string): string {
 const isBytes = (content: unknown): content is Uint8Array =>
   ArrayBuffer.isView(content) && Reflect.get(content, 'BYTES_PER_ELEMENT') === 1;
 
+const sizeOf = (content: Content): number => (isBytes(content) ? content.length : content.size);
+
 /** Reads a file piece by piece, so that its size takes no memory. @throws {RequestError} */
 export async function* chunksOf(content: Content): AsyncGenerator<Uint8Array<ArrayBuffer>, void> {
   const { chunkBytes } = deviceFileLimits;
-  for (let start = 0; start < (isBytes(content) ? content.length : content.size); start += chunkBytes)
+  for (let start = 0; start < sizeOf(content); start += chunkBytes)
     yield isBytes(content)
       ? new Uint8Array(content.subarray(start, start + chunkBytes))
       : await bytesOf(content.slice(start, start + chunkBytes));
@@ -56,7 +60,7 @@ async function bytesOf(blob: Blob): Promise<Uint8Array<ArrayBuffer>> {
 }
 
 /** @throws {RequestError} */
-export async function describe(content: Content, options: AddOptions): Promise<NewFile> {
+export async function describe(content: Content, options: AddOptions, hasher: Hasher): Promise<NewFile> {
   const { name, type, size: blobSize } = Object(content);
   if (!isBytes(content) && typeof blobSize !== 'number')
     throw badInput('files.add: pass a Blob, a File or a Uint8Array');
@@ -70,15 +74,14 @@ export async function describe(content: Content, options: AddOptions): Promise<N
     const problem = `metadata: a file of a device may have ${metadataBytes} bytes of it: put the rest into the document`;
     throw new RequestError(finalErrors('PAYLOAD_TOO_LARGE', problem));
   }
-  const hash = sha256.create();
-  let [size, likely] = [0, likelyType(new Uint8Array(), contentTypeOf(contentType))];
-  for await (const chunk of chunksOf(content)) {
-    if (size === 0) likely = likelyType(chunk, contentTypeOf(contentType));
-    size += chunk.length;
-    hash.update(chunk);
-  }
+  const size = sizeOf(content);
+  const head = isBytes(content)
+    ? content.subarray(0, headBytes)
+    : await bytesOf(content.slice(0, Math.min(size, headBytes)));
+  const likely = likelyType(head, contentTypeOf(contentType));
+  const sha256 = await hasher.hash(size, chunksOf(content));
   try {
-    const file = new UploadedFile(bytesToHex(hash.digest()), size, filenameOf(filename, 'filename'), likely);
+    const file = new UploadedFile(sha256, size, filenameOf(filename, 'filename'), likely);
     const { record, fields } = attachmentOf(file, metadata);
     return { id: record.id, fields };
   } catch (error) {

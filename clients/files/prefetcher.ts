@@ -6,6 +6,7 @@ import { type FileRoute, isRefusal } from './file-route.ts';
 import { type FileStore, isWhole, storedBytes } from './file-store.ts';
 import type { FileTransfer } from './file-types.ts';
 import { Obstacles } from './obstacles.ts';
+import { PausedError } from './transfer-gate.ts';
 
 export interface PrefetcherOptions {
   readonly store: FileStore;
@@ -92,15 +93,17 @@ export class Prefetcher {
   }
 
   async #run(): Promise<void> {
-    const { signal, isLeader } = this.#options;
+    const { signal, isLeader, route } = this.#options;
+    const mayRun = () => isLeader() && !signal.aborted && !route.gate.isPaused;
     this.#isRunning = true;
-    for (let [id] = this.due; id !== undefined && isLeader() && !signal.aborted; [id] = this.due) {
+    for (let [id] = this.due; id !== undefined && mayRun(); [id] = this.due) {
       try {
         this.#obstacles.sending(id);
         await this.#step(id);
         this.backoff.succeeded();
       } catch (error) {
-        if (isAboutFile(error)) this.#putOff([id], error);
+        if (error instanceof PausedError) this.#obstacles.forget(id);
+        else if (isAboutFile(error)) this.#putOff([id], error);
         else await this.#interrupted(id, error);
       }
     }

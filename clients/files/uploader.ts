@@ -16,6 +16,7 @@ import type { FileCache } from './file-cache.ts';
 import { type FileAnswer, type FileRequest, type FileRoute, isOfTideline, isRefusal } from './file-route.ts';
 import { type FileEntry, type FileStore, isOnlyHere, type OwnFile } from './file-store.ts';
 import { Obstacles } from './obstacles.ts';
+import { PausedError } from './transfer-gate.ts';
 
 type Upload = FileEntry & { readonly own: OwnFile };
 
@@ -113,10 +114,11 @@ export class Uploader {
   }
 
   #next(): Upload | undefined {
-    const { signal, isLeader } = this.#options;
+    const { signal, isLeader, route } = this.#options;
     const costOf = ({ id, size, own }: Upload) =>
       (this.#faults.get(id) ?? 0) * 2 ** 40 + size - (own.upload?.sent ?? 0);
     if (signal.aborted || !isLeader()) return undefined;
+    if (route.gate.isPaused) return this.nextDiscarded;
     let next: Upload | undefined;
     for (const one of this.due) if (!next || costOf(one) < costOf(next)) next = one;
     return next ?? this.nextDiscarded;
@@ -153,6 +155,7 @@ export class Uploader {
   async #failed(upload: Upload, error: unknown): Promise<void> {
     const { id, size, own } = upload;
     this.#inStep.delete(id);
+    if (error instanceof PausedError) return this.#obstacles.forget(id);
     const verdict = this.#obstacles.judge({ id, size, loaded: own.upload?.sent ?? 0 }, error);
     if (isRefusal(verdict) && (await this.#refuse(upload, verdict))) return;
     if (verdict) this.#faults.set(id, (this.#faults.get(id) ?? 0) + 1);

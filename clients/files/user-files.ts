@@ -7,6 +7,7 @@ import type { Connection } from '../connection/connection.ts';
 import { badInput, RequestError } from '../connection/request-error.ts';
 import { inRounds } from '../connection/rounds.ts';
 import type { Status } from '../connection/status.ts';
+import type { WritableStore } from '../connection/store.ts';
 import type { User } from '../connection/users.ts';
 import { type DeviceStorage, StorageError, storageErrorOf } from '../storage/storage.ts';
 import { joinTabs, type TellTabs } from '../storage/tabs.ts';
@@ -15,12 +16,21 @@ import { FileCache } from './file-cache.ts';
 import { FileReads } from './file-reads.ts';
 import { FileRoute } from './file-route.ts';
 import { type FileEntry, FileStore, isAdded, isOnlyHere, isWhole } from './file-store.ts';
-import type { AddOptions, FileInfo, FileState, FilesStatus, FileTransfer } from './file-types.ts';
+import type { AddOptions, FileInfo, FileState, FilesStatus, FileTransfer, NativeSha256 } from './file-types.ts';
+import { Hasher } from './hasher.ts';
 import { chunksOf, describe } from './new-file.ts';
 import { Prefetcher } from './prefetcher.ts';
+import { type PauseChoice, TransferGate } from './transfer-gate.ts';
 import { Uploader } from './uploader.ts';
 
-export interface UserFilesOptions {
+/** What the files of all users of a client share. */
+export interface FileSettings {
+  readonly cacheBytes: number;
+  readonly sha256: NativeSha256 | undefined;
+  readonly pauseChoice: WritableStore<PauseChoice>;
+}
+
+export interface UserFilesOptions extends FileSettings {
   readonly connection: Connection;
   readonly user: User;
   /** The user's part. */
@@ -29,7 +39,6 @@ export interface UserFilesOptions {
   readonly name: string;
   readonly status: Status;
   readonly signal: AbortSignal;
-  readonly cacheBytes: number;
   isLeader(): boolean;
   /** Of the rows that are shown. */
   token(): string | undefined;
@@ -44,6 +53,7 @@ export class UserFiles {
   readonly prefetcher: Prefetcher;
   readonly #options: UserFilesOptions;
   readonly #route: FileRoute;
+  readonly #hasher: Hasher;
   readonly #uploader: Uploader;
   readonly #tellTabs: TellTabs<string>;
   readonly #listeners = new Set<(id: string) => void>();
@@ -53,11 +63,16 @@ export class UserFiles {
   constructor(options: UserFilesOptions) {
     const { connection, user, storage, signal, token, isLeader } = options;
     const store = new FileStore(storage, (key, entry, isStoredHere) => this.#entryChanged(key, entry, isStoredHere));
-    const [cache, route] = [new FileCache(store, options.cacheBytes), new FileRoute(connection, user, signal)];
+    const cache = new FileCache(store, options.cacheBytes);
+    const gate = new TransferGate(options.pauseChoice, options.name, signal, () => this.#wake());
+    const route = new FileRoute(connection, user, signal, gate);
     const changed = (id: string) => this.#tell(id);
     this.#options = options;
-    [this.store, this.cache, this.#route] = [store, cache, route];
-    this.reads = new FileReads({ store, cache, route, signal, token, changed });
+    this.store = store;
+    this.cache = cache;
+    this.#route = route;
+    this.#hasher = new Hasher(options.sha256);
+    this.reads = new FileReads({ store, cache, route, hasher: this.#hasher, signal, token, changed });
     this.#uploader = new Uploader({ store, cache, route, signal, isLeader, status: options.status.part() });
     this.prefetcher = new Prefetcher({
       store,
@@ -84,6 +99,10 @@ export class UserFiles {
     };
   }
 
+  get isPaused(): boolean {
+    return this.#route.gate.isPaused;
+  }
+
   /** Whether no file waits for the network. */
   get isIdle(): boolean {
     return this.prefetcher.due.size === 0 && this.#uploader.due.length === 0 && !this.#uploader.nextDiscarded;
@@ -104,9 +123,7 @@ export class UserFiles {
   async resume(): Promise<void> {
     // A process that shares the storage tells nothing.
     await this.store.load().catch(ignore);
-    this.hurry();
-    this.#uploader.wake();
-    this.prefetcher.retry();
+    this.#wake();
     this.sweep(this.cache.ids);
   }
 
@@ -151,7 +168,8 @@ export class UserFiles {
 
   /** @throws {RequestError} */
   async add(content: Blob | Uint8Array, options: AddOptions): Promise<{ readonly id: string }> {
-    const [{ id, fields }, { store }] = [await describe(content, options), this];
+    const { id, fields } = await describe(content, options, this.#hasher);
+    const { store } = this;
     const blank = { id, type: fields.contentType, size: fields.size, chunks: 0 };
     const write = async () => {
       // An earlier upload of the same file may have been refused or erased, or its document removed.
@@ -221,6 +239,12 @@ export class UserFiles {
     if (!mayGo(await this.store.refresh(id)))
       throw badInput(`files.evict: the server lacks ${id}: wait for its upload, or discard it with { force: true }`);
     await this.cache.drop(id, mayGo);
+  }
+
+  #wake(): void {
+    this.hurry();
+    this.#uploader.wake();
+    this.prefetcher.retry();
   }
 
   #downloadOf(id: string): FileTransfer | undefined {

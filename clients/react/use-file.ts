@@ -25,7 +25,11 @@ const harmlessTypes = /^(?:image\/(?!svg)[^+]+|audio\/[^+]+|video\/[^+]+|text\/p
 const retryMilliseconds = 10_000;
 
 /** Fetches a file if the device lacks it, and tries again when the server is back. @param id none shows nothing */
-export function useFile(client: FilesClient, id: string | null | undefined, { width }: GetOptions = {}): ShownFile {
+export function useFile(
+  client: FilesClient,
+  id: string | null | undefined,
+  { width }: Pick<GetOptions, 'width'> = {},
+): ShownFile {
   // Each file has its own state, so no render shows the former one.
   const file = useMemo(() => ({ client, id, width, shown: new WritableStore(nothing) }), [client, id, width]);
   useEffect(() => (file.id ? follow(file.client, file.id, file.width, file.shown) : undefined), [file]);
@@ -39,20 +43,24 @@ function follow(
   width: number | undefined,
   shown: WritableStore<ShownFile>,
 ) {
-  let [info, url, failure]: [FileInfo?, string?, RequestError?] = [];
-  let [loading, retry]: [Promise<Blob>?, ReturnType<typeof setTimeout>?] = [];
+  let info: FileInfo | undefined;
+  let url: string | undefined;
+  let failure: RequestError | undefined;
+  let loading: AbortController | undefined;
+  let retry: ReturnType<typeof setTimeout> | undefined;
   const show = () => shown.set({ ...nothing, ...info, url, error: failure ?? info?.error });
   const drop = () => {
     if (url !== undefined) URL.revokeObjectURL(url);
     clearTimeout(retry);
+    loading?.abort();
     url = loading = failure = undefined;
   };
   const load = async () => {
     if (url !== undefined || loading !== undefined || (info?.state ?? 'NONE') === 'NONE') return;
     drop();
-    const own = files.get(id, { width });
+    const own = new AbortController();
     loading = own;
-    const outcome = await own.catch((error: RequestError) => error);
+    const outcome = await files.get(id, { width, signal: own.signal }).catch((error: RequestError) => error);
     if (loading !== own) return;
     loading = undefined;
     if (outcome instanceof Error) [failure, retry] = [outcome, setTimeout(load, retryMilliseconds)];

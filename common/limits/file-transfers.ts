@@ -13,3 +13,15 @@ export const fileTransferLimits = {
   /** The server is silent while it hashes and stores a whole file, so a large file gets more time. */
   finishedBytesPerSecond: mebibyte,
 } as const;
+
+/** How a device hashes files. */
+export const fileHashLimits = {
+  /** Photos fit. WebCrypto takes only whole files, which are then in memory three times. */
+  webCryptoBytes: 32 * mebibyte,
+  /** For the app's own hash. Memory is the lesser cost there, as Hermes would need minutes. */
+  appBytes: 128 * mebibyte,
+  /** Between two looks at the clock. Hermes needs less than a turn for it. */
+  sliceBytes: 4 * kibibyte,
+  /** A hash in JavaScript pauses after half a frame. */
+  turnMilliseconds: 8,
+} as const;

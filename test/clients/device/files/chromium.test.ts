@@ -1,5 +1,5 @@
 /** `useFile` in a real browser, whose page has another origin than the server. */
-import type { Page } from 'playwright-core';
+import type { Page, Request } from 'playwright-core';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { openBrowser } from '../../../browser/browser.ts';
 import { servePage } from '../../../browser/bundled-page.ts';
@@ -83,4 +83,68 @@ it('gives no URL under which a file could run scripts as the page', async () => 
   await page.waitForSelector('img[src]', { state: 'attached' });
   const type = await page.evaluate(async () => (await (await fetch(document.images[0]?.src ?? '')).blob()).type);
   expect(type).toBe('application/octet-stream');
+});
+
+/** Leaves the page's next such request without an answer. */
+async function holdNext(page: Page, method: string, address: RegExp) {
+  let held: Request | undefined;
+  await page.route(address, async (route) => {
+    if (held || route.request().method() !== method) await route.continue();
+    else held = route.request();
+  });
+  return {
+    sent: () => expect.poll(() => held).toBeDefined(),
+    aborted: () => expect.poll(() => held?.failure()?.errorText).toBe('net::ERR_ABORTED'),
+  };
+}
+
+it('V110: a pause in one tab cuts the upload of the tab that leads, which goes on after resume', async () => {
+  const [ann] = await addJob('roof', 'ann');
+  const follower = await openTab(ann, 'roof');
+  await synced(follower);
+  const leader = await openTab(ann, 'roof');
+  await synced(leader);
+  const piece = await holdNext(leader, 'PATCH', /\/uploads\//);
+  await leader.evaluate(async () => await app.attach(await app.takePhoto()));
+  await piece.sent();
+
+  await follower.evaluate(() => app.client.files.pause());
+
+  await piece.aborted();
+  expect(await leader.evaluate(() => app.client.files.status.get().isPaused)).toBe(true);
+  await imagesOn(follower).toEqual([['LOCAL', 100, 50]]);
+  await follower.evaluate(() => app.client.files.resume());
+  await imagesOn(follower).toEqual([['SYNCED', 100, 50]]);
+});
+
+it('cancels the download of a component that unmounts', async () => {
+  const [ann, bob] = await addJob('shed', 'ann', 'bob');
+  const reader = await openTab(bob, 'shed');
+  const download = await holdNext(reader, 'GET', /width=100/);
+  const writer = await openTab(ann, 'shed');
+  await synced(writer);
+  await writer.evaluate(async () => await app.attach(await app.takePhoto()));
+  await download.sent();
+
+  await reader.evaluate(() => app.unmount());
+
+  await download.aborted();
+});
+
+it('V111: WebCrypto hashes an added file and its download', async () => {
+  const [ann] = await addJob('porch', 'ann');
+  const page = await openTab(ann, 'porch');
+
+  const hashedSizes = await page.evaluate(async () => {
+    const sizes: number[] = [];
+    const digest = crypto.subtle.digest.bind(crypto.subtle);
+    crypto.subtle.digest = (algorithm, bytes) => digest(algorithm, bytes).finally(() => sizes.push(bytes.byteLength));
+    const { id } = await app.client.files.add(new Uint8Array(700_000));
+    await app.client.synced();
+    await app.client.files.evict(id);
+    await app.client.files.get(id);
+    return sizes;
+  });
+
+  expect(hashedSizes).toEqual([700_000, 700_000]);
 });

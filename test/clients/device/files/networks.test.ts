@@ -1,15 +1,13 @@
 /** Files on slow lines, behind proxies and behind firewalls. */
 import type { IncomingMessage } from 'node:http';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Client } from '../../../../clients/client/types.ts';
 import { answerFetch } from '../../../../server/http/fetch.ts';
 import { bearer } from '../../../server/identity/tokens.ts';
 import type { Device } from '../../../world/device.ts';
-import type { ProxyBehaviour } from '../../../world/network/proxy.ts';
 import { World } from '../../../world/world.ts';
-import { upsert } from '../../adapters/members.ts';
-import { admit, expel, newMember } from '../site.ts';
-import { app, crewSite, hashOf, imagesAt, jobAt, photoOf, setJob, snap, withFiles } from './crew.ts';
+import { expel } from '../site.ts';
+import { app, hashOf, imagesAt, jobAt, photoOf, setJob, snap, withFiles } from './crew.ts';
+import { downloadedBy, hashAt, openScene, uploadedBy } from './scene.ts';
 
 let world: World;
 beforeEach(async () => {
@@ -27,36 +25,6 @@ function slowDown({ line }: Device): void {
   line.cutEvery(60_000);
 }
 
-/** A member's device behind a proxy. */
-async function openScene(behaviour: ProxyBehaviour = {}, { replicas = 1, hasStreams = true } = {}) {
-  const site = await world.openSite({ settings: crewSite, replicas });
-  const server = site.at(0);
-  const proxy = world.openProxy(site.replicas, behaviour);
-  await upsert(server, 'boards', { _id: 'board' });
-  for (const _id of ['job', 'other']) await upsert(server, 'jobs', { _id, board: 'board' });
-  const member = await newMember('ann');
-  await admit(server, 'board', member);
-  const device = await world.openDevice({ ...member, server: proxy });
-  device.hasStreams = hasStreams;
-  const tab = device.openTab(app);
-  await tab.client.synced();
-
-  /** Another device adds a photo. */
-  async function share(blob: Blob): Promise<string> {
-    const other = (await world.openDevice({ name: await hashOf(blob), token: member.token, server })).openTab(app);
-    await other.client.synced();
-    const id = await snap(other.client, 'job', blob);
-    await other.client.synced();
-    await other.close();
-    await world.settled();
-    return id;
-  }
-  return { site, server, proxy, member, device, tab, client: tab.client, share };
-}
-
-const uploadedBy = ({ files }: Client) => files.status.get().uploads[0]?.loaded ?? 0;
-const downloadedBy = ({ files }: Client) => files.status.get().downloads[0]?.loaded ?? 0;
-const hashAt = async ({ files }: Client, id: string) => await hashOf(await files.get(id));
 const isUpload = (_: Buffer, { method }: IncomingMessage) => method === 'PATCH';
 
 describe.each([

@@ -42,9 +42,9 @@ export interface App {
   readonly client: Client;
   readonly attach: typeof attach;
   readonly takePhoto: typeof takePhoto;
+  unmount(): void;
 }
 
-Object.assign(globalThis, { app: { client, attach, takePhoto } satisfies App });
-createRoot(document.body.appendChild(document.createElement('main'))).render(
-  createElement(StrictMode, null, createElement(Photos)),
-);
+const root = createRoot(document.body.appendChild(document.createElement('main')));
+Object.assign(globalThis, { app: { client, attach, takePhoto, unmount: () => root.unmount() } satisfies App });
+root.render(createElement(StrictMode, null, createElement(Photos)));
