@@ -15,6 +15,7 @@ const benches: Readonly<Record<string, Needs>> = {
   collation: {},
   compare: {},
   console: { programs: ['chromium'], folders: ['console'], build: 'console' },
+  cookies: { folders: ['test/clients'] },
   crdt: {},
   crowd: {},
   device: { programs: ['chromium', 'redis-server'], folders: ['test/clients'] },
