@@ -2,7 +2,7 @@
 import { isAttachmentId } from '../../uploads/records/attachments.ts';
 import { badInput } from '../connection/request-error.ts';
 import { throwIfAborted, unlessAborted } from '../connection/signals.ts';
-import { guarded, type Store, WritableStore } from '../connection/store.ts';
+import { guarded, type Store, storeOf, WritableStore } from '../connection/store.ts';
 import type { FileContent } from '../files/download.ts';
 import type { AddOptions, FileInfo, FileState, Files, FilesStatus, GetOptions } from '../files/file-types.ts';
 import { joined } from '../files/joined.ts';
@@ -39,7 +39,7 @@ export class ClientFiles implements Files {
       this.#status ??= this.#newStatus();
       return this.#status;
     };
-    this.status = { get, subscribe: this.#changes.subscribe };
+    this.status = storeOf(get, this.#changes.subscribe);
     this.pauseChoice.subscribe(() => this.#changed([]));
   }
 
