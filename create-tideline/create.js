@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * `create-tideline <folder> [tarball] [--template tracker]`: copies a template into a new folder, with the package of
+ * `create-tideline <folder> [tarball] [--template next]`: copies a template into a new folder, with the package of
  * the server. npm has another project by the name tideline, so the package comes from the tarball that `npm pack` makes
  * of the repository. That tarball has this command too, and `npx --package=<tarball>` names it.
  */
@@ -19,8 +19,11 @@ import { basename, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 
+const copy = (source) => cpSync(fileURLToPath(new URL(source, import.meta.url)), folder, { recursive: true });
+
 const templates = {
-  notes: () => cpSync(fileURLToPath(new URL('template', import.meta.url)), folder, { recursive: true }),
+  notes: () => copy('template'),
+  next: () => copy('template-next'),
   // The example in the tarball has none of the data and packages that it may have in a clone.
   tracker: () =>
     // GNU tar would take the drive of a Windows path for a host.
@@ -44,13 +47,14 @@ const settings = JSON.parse(readFileSync(packageFile, 'utf8'));
 settings.dependencies = { ...settings.dependencies, tideline: `file:${basename(tarball)}` };
 writeFileSync(packageFile, `${JSON.stringify(settings, undefined, 2)}\n`);
 
+const port = template === 'next' ? 3000 : 5173;
 console.log(`Your app is in ${shown}. Start its server and its page:
 
   cd ${shown}
   npm install
   npm run dev
 
-Then open http://localhost:5173 in two windows. README.md there says what each file is for.`);
+Then open http://localhost:${port} in two windows. README.md there says what each file is for.`);
 
 function readArguments() {
   const usage = `Name a new folder and the package of the server: create-tideline my-app ./tideline-0.2.0.tgz

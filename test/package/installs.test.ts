@@ -27,7 +27,7 @@ it('Packing and the examples install no packages of the tests', () => {
   expect(scripts.filter(([, command]) => command.includes('test/'))).toEqual([]);
 });
 
-it.each(['create-tideline/template', 'examples/tracker', 'examples/inspections'])(
+it.each(['create-tideline/template', 'create-tideline/template-next', 'examples/tracker', 'examples/inspections'])(
   '%s tells pnpm to skip the install scripts that the repository skips',
   async (app) => {
     const { allowBuilds } = parse(await readFile(join(root, app, 'pnpm-workspace.yaml'), 'utf8'));

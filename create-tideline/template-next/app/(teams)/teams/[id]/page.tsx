@@ -1,0 +1,14 @@
+import { Team } from '@/components/Team.tsx';
+import { teamQuery } from '@/lib/operations.ts';
+import { PreloadQuery, requireUser } from '@/lib/server-client.ts';
+
+/** With `PreloadQuery`, the data come with the page also when the user follows a link to it. */
+export default async function Page({ params }: { readonly params: Promise<{ id: string }> }) {
+  const { id } = await params;
+  await requireUser();
+  return (
+    <PreloadQuery query={teamQuery} variables={{ team: id }}>
+      <Team id={id} />
+    </PreloadQuery>
+  );
+}

@@ -1,0 +1,26 @@
+'use client';
+import { useSuspenseQuery } from '@apollo/client/react';
+import { usePathname } from 'next/navigation';
+import { Suspense } from 'react';
+import { Frame } from '@/components/Frame.tsx';
+import { Home } from '@/components/Home.tsx';
+import { Team } from '@/components/Team.tsx';
+import { viewerQuery } from '@/lib/operations.ts';
+import { useHydrated } from '@/lib/use-hydrated.ts';
+
+/** Offline, public/sw.js answers with this page. Its HTML has no data: the device fills it for the present user. */
+export default function Page() {
+  const isHydrated = useHydrated();
+  return (
+    <Frame>
+      <Suspense>{isHydrated && <Screen />}</Suspense>
+    </Frame>
+  );
+}
+
+function Screen() {
+  const [, section, id] = usePathname().split('/');
+  const user = useSuspenseQuery(viewerQuery, { errorPolicy: 'all' }).data?.viewer?.subject;
+  if (!user) return <a href="/sign-in">Sign in when you are online</a>;
+  return section === 'teams' && id ? <Team key={user} id={id} /> : <Home key={user} user={user} />;
+}

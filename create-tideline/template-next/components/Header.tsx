@@ -1,0 +1,45 @@
+import Link from 'next/link';
+import { useTideline } from 'tideline/next';
+import { useSyncStatus } from 'tideline/react';
+import { authClient, dataOf } from '@/lib/auth-client.ts';
+import { useHydrated } from '@/lib/use-hydrated.ts';
+import { Form } from './Form.tsx';
+
+export function Header() {
+  const client = useTideline();
+  const { isConnected, loading, waiting, error, refused } = useSyncStatus(client);
+  const isHydrated = useHydrated();
+  // Better Auth renews a session only when the page asks for it.
+  authClient.useSession();
+
+  async function signOut() {
+    // Only the server can end a session. Offline, this throws before anything is deleted.
+    await dataOf(authClient.getSession());
+    if (client.status.get().waiting > 0 && !confirm('Some changes are not sent yet. Sign out, and lose them?')) return;
+    // The next person at this browser must find none of the user's data.
+    await client.clear();
+    await dataOf(authClient.signOut()).catch(() => alert('You are still signed in. Try again.'));
+    location.assign('/');
+  }
+
+  return (
+    <header>
+      <nav>
+        <Link href="/">Team tasks</Link>
+        <span role="status" className="hint">
+          {isHydrated && (isConnected ? 'Online' : 'Offline')}
+          {isConnected && loading && ', syncing'}
+          {waiting > 0 && `, ${waiting} waiting`}
+        </span>
+        <Form button="Sign out" look="quiet" submit={signOut} />
+      </nav>
+      {error && <p role="alert">{error.message}</p>}
+      {refused.map(({ id, variables: { title }, error, dismiss }) => (
+        <div key={id} role="alert">
+          {title ? `“${title}”` : 'Your change'} was not saved: {error.message}
+          <Form button="Dismiss" look="quiet" submit={async () => dismiss()} />
+        </div>
+      ))}
+    </header>
+  );
+}

@@ -1,0 +1,48 @@
+import type { ResultOf } from 'gql.tada';
+import { graphql } from './graphql.ts';
+
+export const viewerQuery = graphql('query Viewer { viewer { subject } }');
+
+export const homeQuery = graphql(`
+  query Home($user: ID!) {
+    user(id: $user) {
+      id name email
+      members { nodes { id organization { id _id name } } }
+    }
+    invitations(where: { status: { eq: "pending" } }) {
+      nodes { id _id email organization { id name } }
+    }
+  }
+`);
+
+export const teamQuery = graphql(`
+  query Team($team: ID!) {
+    viewer { subject }
+    organization(id: $team) {
+      id _id name
+      tasks(orderBy: [{ createdAt: DESC }]) { nodes { id _pending title isDone } }
+      members { nodes { id _id role user { id _id name } } }
+      invitations(where: { status: { eq: "pending" } }) { nodes { id _id email } }
+    }
+  }
+`);
+
+export type TeamData = NonNullable<ResultOf<typeof teamQuery>['organization']>;
+
+export const addTask = graphql(`
+  mutation AddTask($team: ID!, $title: String!) {
+    createTask(task: { organization: $team, title: $title }) { task { id } }
+  }
+`);
+
+export const finishTask = graphql(`
+  mutation FinishTask($id: ID!, $isDone: Boolean!) {
+    updateTask(id: $id, set: { isDone: $isDone }) { task { id } }
+  }
+`);
+
+export const removeTask = graphql(`
+  mutation RemoveTask($id: ID!) {
+    removeTask(id: $id) { __typename }
+  }
+`);

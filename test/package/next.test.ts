@@ -1,0 +1,236 @@
+/** The template `next` and the guide's page on Next.js, from the tarball, in real browsers. */
+import { randomUUID } from 'node:crypto';
+import type { Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { type Browser, openBrowser } from '../browser/browser.ts';
+import { installMilliseconds, ownTests } from './installed.ts';
+import {
+  addTask,
+  createTeam,
+  expectStatus,
+  expectTasks,
+  NextApp,
+  openTeam,
+  recordLists,
+  signIn,
+  submit,
+  within,
+} from './next-app.ts';
+
+const patient = { timeout: installMilliseconds };
+const pageErrors: string[] = [];
+
+let app: NextApp;
+beforeAll(async () => {
+  app = await NextApp.create();
+}, 2 * installMilliseconds);
+afterEach(async () => {
+  await app.stop();
+  expect(pageErrors.splice(0)).toEqual([]);
+});
+afterAll(() => app?.[Symbol.asyncDispose]());
+
+async function openTab(browser: Browser, url?: string): Promise<Page> {
+  const tab = await browser.context.newPage();
+  tab.setDefaultTimeout(within.timeout);
+  tab.on('pageerror', (error) => pageErrors.push(error.message));
+  if (url) await tab.goto(url);
+  return tab;
+}
+
+/** A user with a browser, who has a team with one task. */
+async function newUser(name: string) {
+  const browser = await openBrowser();
+  onTestFinished(() => browser[Symbol.asyncDispose]());
+  const tab = await openTab(browser);
+  await app.signUp(tab, name);
+  await createTeam(tab, `Team of ${name}`);
+  await addTask(tab, `Plan of ${name}`);
+  await expectStatus(tab, 'Online');
+  const cookies = await browser.context.cookies();
+  const cookie = cookies.map(({ name, value }) => `${name}=${value}`).join('; ');
+  const session = cookies.find(({ httpOnly }) => httpOnly)?.value.split('.')[0] ?? '';
+  /** The first HTML, or the payload behind a link. Neither may have the session. */
+  async function load(url: string, headers: Record<string, string> = {}): Promise<string> {
+    const response = await fetch(new URL(url, app.url), { headers: { cookie, ...headers } });
+    const text = await response.text();
+    expect(text.includes(session), 'has the session').toBe(false);
+    return text;
+  }
+  return { name, browser, tab, team: tab.url(), load };
+}
+
+/** Resolves once the page's scripts and the team's rows are on the disk. */
+async function untilKept(tab: Page): Promise<void> {
+  await tab.waitForFunction('navigator.serviceWorker.controller');
+  await expectStatus(tab, 'Online');
+}
+
+it('The template passes its type check and its own test', patient, async () => {
+  await app.run('typecheck');
+
+  expect(await ownTests(app.path)).toContain('Tests  1 passed');
+});
+
+describe('The built template', patient, () => {
+  const secret = randomUUID();
+  const start = (name: string) => app.start('start', { BETTER_AUTH_SECRET: secret, DATA_DIR: `data/${name}` });
+  beforeAll(() => app.run('build'), installMilliseconds);
+
+  it('demands a real secret', async () => {
+    await expect(app.start('start', {})).rejects.toThrow('Set BETTER_AUTH_SECRET');
+    await expect(app.start('start', { BETTER_AUTH_SECRET: 'secret' })).rejects.toThrow('Set BETTER_AUTH_SECRET');
+  });
+
+  it('lets two users share a team, and edit offline across a restart', async () => {
+    await start('share');
+    const ann = await newUser('ann');
+    const bob = await newUser('bob');
+    await submit(ann.tab, 'Invite', { 'Email of a new member': 'bob@example.com' });
+    await bob.tab.goto(await app.linkInMail('bob', 'Join Team of ann'));
+    expect(await bob.load(ann.team)).not.toContain('Plan of ann');
+    await submit(bob.tab, 'Accept');
+    await openTeam(bob.tab, 'Team of ann');
+    await addTask(bob.tab, 'Live');
+    await expectTasks(ann.tab, 'Live', 'Plan of ann');
+    for (const { tab } of [ann, bob]) await untilKept(tab);
+
+    await app.stop();
+    for (const user of [ann, bob]) {
+      await addTask(user.tab, `Offline ${user.name}`);
+      await user.browser.restart();
+      user.tab = await openTab(user.browser, app.url);
+      await openTeam(user.tab, 'Team of ann');
+      await expectTasks(user.tab, `Offline ${user.name}`, 'Live', 'Plan of ann');
+    }
+    await submit(ann.tab, 'Remove Live');
+    await bob.tab.getByRole('checkbox', { name: 'Plan of ann' }).click();
+    for (const { tab } of [ann, bob]) await expectStatus(tab, 'Offline, 2 waiting');
+    await start('share');
+
+    for (const { tab } of [ann, bob]) {
+      const titles = async () => (await tab.locator('.task').allTextContents()).sort();
+      await expect.poll(titles, within).toEqual(['Offline ann', 'Offline bob', 'Plan of ann']);
+      await tab.getByRole('checkbox', { name: 'Plan of ann', checked: true }).waitFor();
+    }
+    await submit(ann.tab, 'Remove');
+    await bob.tab.getByText('You are not in this team').waitFor();
+  });
+
+  it("W80: renders each user's own rows and no other's", async () => {
+    await start('html');
+    const ann = await newUser('ann');
+    const bob = await newUser('bob');
+    async function check(user: typeof ann, other: typeof ann) {
+      const pages = await Promise.all(['/', user.team, '/tasks', other.team].map((url) => user.load(url)));
+      const payload = await user.load(user.team, { rsc: '1' });
+      expect(pages[0]).toContain(`>Team of ${user.name}<`);
+      for (const page of pages.slice(1, 3)) expect(page).toContain(`>Plan of ${user.name}<`);
+      expect(payload).toContain(`Plan of ${user.name}`);
+      expect(pages.join() + payload).not.toContain(`of ${other.name}`);
+    }
+
+    await Promise.all(Array.from({ length: 5 }).flatMap(() => [check(ann, bob), check(bob, ann)]));
+
+    const visited = await fetch(ann.team, { redirect: 'manual' });
+    expect(visited.headers.get('location')).toBe('/sign-in');
+    expect(visited.headers.get('cache-control')).toContain('no-store');
+  });
+
+  it('W81: shows neither an older device after the HTML, nor an older page after the device', async () => {
+    await start('order');
+    const ann = await newUser('ann');
+    await using laptop = await openBrowser();
+    await laptop.context.addCookies(await ann.browser.context.cookies());
+    const tab = await openTab(laptop);
+    const lists = await recordLists(tab);
+    const titles = ['Plan of ann'];
+    async function add(): Promise<string> {
+      titles.unshift(`Task ${titles.length}`);
+      await addTask(ann.tab, titles[0] ?? '');
+      await expectStatus(ann.tab, 'Online');
+      return titles.join();
+    }
+
+    for (const url of [`${app.url}/tasks`, `${app.url}/tasks`, ann.team, ann.team]) {
+      await tab.goto('about:blank');
+      const rendered = await add();
+      await tab.goto(url);
+      await expectStatus(tab, 'Online');
+      await expect.poll(lists, within).toEqual([rendered]);
+      const live = await add();
+      await expect.poll(lists, within).toEqual([rendered, live]);
+    }
+    await tab.getByRole('link', { name: 'Team tasks' }).click();
+    await tab.getByText('Hello, ann').waitFor();
+    await tab.goBack();
+    await expectTasks(tab, ...titles);
+    const known = titles.join();
+    const next = await add();
+
+    await expect.poll(async () => (await lists()).slice(2), within).toEqual(['', known, next]);
+  });
+
+  it('W82: shows nothing of a user who has signed out, in any tab and offline', async () => {
+    await start('users');
+    const { browser, tab, team } = await newUser('ann');
+    const second = await openTab(browser, team);
+    await untilKept(second);
+    async function expectNothing(text: string | RegExp) {
+      const visit = await openTab(browser);
+      const lists = await recordLists(visit);
+      await visit.goto(team);
+      await visit.getByText(text).waitFor();
+      expect(await visit.content()).not.toContain('of ann');
+      expect(await lists()).toEqual([]);
+      await visit.close();
+    }
+
+    await submit(tab, 'Sign out');
+    for (const each of [tab, second]) await each.getByRole('heading', { name: 'Sign in' }).waitFor();
+    await app.stop();
+    await expectNothing('Sign in when you are online');
+    await start('users');
+    await app.signUp(tab, 'eve');
+    await expectNothing('You are not in this team');
+    await app.stop();
+    await browser.restart();
+
+    await expectNothing(/You are not in this team|This page did not load/);
+  });
+
+  it('resets a password, which ends the other sessions', async () => {
+    await start('reset');
+    const ann = await newUser('ann');
+    await using phone = await openBrowser();
+    const tab = await openTab(phone, `${app.url}/forgot-password`);
+
+    await submit(tab, 'Send a link', { Email: 'ann@example.com' });
+    await tab.goto(await app.linkInMail('ann', 'Reset your password'));
+    await submit(tab, 'Save', { 'New password': 'another password' });
+
+    await ann.tab.getByRole('heading', { name: 'Sign in' }).waitFor();
+    await signIn(ann.tab, 'ann', 'another password');
+  });
+});
+
+it('npm run dev keeps one client and one socket through strict mode and a fast refresh', patient, async () => {
+  await app.start('dev', { DATA_DIR: 'data/dev' });
+  const { tab, team, load } = await newUser('ann');
+  const sockets: string[] = [];
+  tab.on('websocket', (socket) => sockets.push(new URL(socket.url()).pathname));
+  await tab.reload();
+  await expectStatus(tab, 'Online');
+  await tab.getByLabel('New task').fill('Typed');
+
+  await app.edit('components/Frame.tsx', '<main>', '<main title="Edited">');
+  await tab.getByTitle('Edited').waitFor();
+  await app.edit('app/layout.tsx', 'Team tasks', 'Edited');
+  await expect.poll(() => tab.title(), within).toBe('Edited');
+  await submit(tab, 'Add');
+
+  await expectTasks(tab, 'Typed', 'Plan of ann');
+  await expectStatus(tab, 'Online');
+  expect(sockets.filter((path) => path === '/graphql')).toHaveLength(1);
+  expect(await load(team)).toContain('>Typed<');
+});
