@@ -8,6 +8,7 @@ import { answerError } from '../common/http/answers.ts';
 import type { Logger } from '../common/logger.ts';
 import { checkDefinitions } from '../definitions/check.ts';
 import type { CollectionSources } from '../definitions/language.ts';
+import type { BlobStore } from '../uploads/blobs/blob-store.ts';
 import type { SettingOptions } from './config/option-types.ts';
 import { asOption, readOptions, unknownOptions } from './config/options.ts';
 import { answerFetch } from './http/fetch.ts';
@@ -15,9 +16,13 @@ import type { Authenticate } from './identity/settings.ts';
 import { openSystem } from './system.ts';
 import { openTideline } from './tideline.ts';
 
+export type { BlobInfo, BlobStore, ListedBlob } from '../uploads/blobs/blob-store.ts';
+export type { ByteRange, Presentation } from '../uploads/blobs/blobs.ts';
 export type { Authenticate, CookieClaims } from './identity/settings.ts';
 
-export interface TidelineOptions extends SettingOptions {
+export interface TidelineOptions extends Omit<SettingOptions, 'blobStore'> {
+  /** Keeps files in place of the data folder: `s3://bucket/prefix`, or an object (docs/guide/blob-stores.md). */
+  readonly blobStore?: string | BlobStore | undefined;
   /** What `defineCollections` returns. Without it, the server has only the generic API. */
   readonly collections?: CollectionSources | undefined;
   /** Says whose cookie a request has: docs/guide/cookies.md. */

@@ -8,7 +8,7 @@ import type { FormatRange } from '../replica/log/formats.ts';
 import type { ReplicaTiming } from '../replica/options.ts';
 import { random, timers } from '../replica/store/machine.ts';
 import type { Store, StoreOptions } from '../replica/store/store.ts';
-import type { BlobStore } from '../uploads/blobs/blobs.ts';
+import type { Blobs } from '../uploads/blobs/blobs.ts';
 import type { Environment } from './config/kinds.ts';
 import type { SaveProposal } from './http/proposed-collections.ts';
 import type { JobTimers } from './jobs/waiting.ts';
@@ -34,7 +34,7 @@ export interface System {
   readonly saveProposal?: SaveProposal | undefined;
   /** Override what the configuration names; a simulation has its own Redis, disks and memory. */
   readonly openStore?: (options: StoreOptions) => Promise<Store>;
-  readonly blobs?: BlobStore;
+  readonly blobs?: Blobs;
   readonly heap?: HeapWatch;
   /** Overrides the scheduler of the process; tests hold work back. */
   readonly turns?: Turns;

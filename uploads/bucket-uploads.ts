@@ -5,7 +5,7 @@
  */
 import type { Readable } from 'node:stream';
 import { attachmentLimits } from '../common/limits/attachments.ts';
-import type { BlobStore, PartialBlob, UploadObjects } from './blobs/blobs.ts';
+import type { Blobs, PartialBlob, UploadObjects } from './blobs/blobs.ts';
 import type { ResumableUpload, ResumableUploads, UploadPlan, UploadResult } from './resumable-uploads.ts';
 import type { UploadSession } from './upload-session.ts';
 
@@ -19,9 +19,9 @@ const startOf = (name: string) => Number.MAX_SAFE_INTEGER - Number(name.slice(se
 
 export class BucketUploads implements ResumableUploads {
   readonly #objects: UploadObjects;
-  readonly #blobs: Pick<BlobStore, 'createPartial'>;
+  readonly #blobs: Pick<Blobs, 'createPartial'>;
 
-  constructor(objects: UploadObjects, blobs: Pick<BlobStore, 'createPartial'>) {
+  constructor(objects: UploadObjects, blobs: Pick<Blobs, 'createPartial'>) {
     this.#objects = objects;
     this.#blobs = blobs;
   }

@@ -22,7 +22,7 @@ import type { Replica } from '../replica/replica.ts';
 import type { PeerStatus } from '../replica/status.ts';
 import type { DocumentWriter } from '../replica/transaction.ts';
 import { attachmentsCollection, refusedCollection, uploadsCollection } from '../replica/values/collections.ts';
-import type { BlobStore } from './blobs/blobs.ts';
+import type { Blobs } from './blobs/blobs.ts';
 import { attachmentsWith } from './records/attachments.ts';
 import { recordPages } from './records/record-pages.ts';
 import type { AttachmentService } from './service.ts';
@@ -39,7 +39,7 @@ export interface CollectorCounters {
 
 export interface CollectorOptions {
   readonly replica: Pick<Replica, 'read' | 'begin' | 'commit' | 'status' | 'turns' | 'hub' | 'versions' | 'forgetting'>;
-  readonly blobs: BlobStore;
+  readonly blobs: Blobs;
   readonly attachments: Pick<AttachmentService, 'deleteBlob'>;
   readonly timers: Timers;
   readonly logger: Logger;

@@ -7,13 +7,13 @@
 import { createHash } from 'node:crypto';
 import { text } from 'node:stream/consumers';
 import { erasureLimits } from '../common/limits/erasure.ts';
-import type { BlobStore } from './blobs/blobs.ts';
+import type { Blobs } from './blobs/blobs.ts';
 import type { ResumableUpload, ResumableUploads, UploadNotes, UploadPlan, UploadResult } from './resumable-uploads.ts';
 
 export class FolderUploads implements ResumableUploads {
-  readonly #blobs: Pick<BlobStore, 'openPartial' | 'partialSize'>;
+  readonly #blobs: Pick<Blobs, 'openPartial' | 'partialSize'>;
 
-  constructor(blobs: Pick<BlobStore, 'openPartial' | 'partialSize'>) {
+  constructor(blobs: Pick<Blobs, 'openPartial' | 'partialSize'>) {
     this.#blobs = blobs;
   }
 

@@ -3,7 +3,7 @@
  * attachment is recorded, nothing else protects them from an eviction, or from the cleanup of a failed upload of the
  * same bytes.
  */
-import type { BlobStore, Sha256 } from './blobs/blobs.ts';
+import type { Blobs, Sha256 } from './blobs/blobs.ts';
 
 interface Hold {
   holders: number;
@@ -13,11 +13,11 @@ interface Hold {
 }
 
 export class Holds {
-  readonly #blobs: BlobStore;
+  readonly #blobs: Blobs;
   readonly #holdsByContent = new Map<Sha256, Hold>();
   readonly #deletions = new Map<Sha256, Promise<unknown>>();
 
-  constructor(blobs: BlobStore) {
+  constructor(blobs: Blobs) {
     this.#blobs = blobs;
   }
 
@@ -33,7 +33,7 @@ export class Holds {
     return this.#holdsByContent.has(sha256);
   }
 
-  /** Deletes a content unless a request relies on it. @param keptBefore see BlobStore */
+  /** Deletes a content unless a request relies on it. @param keptBefore see Blobs */
   async delete(sha256: Sha256, keptBefore?: number): Promise<boolean> {
     if (this.#holdsByContent.has(sha256)) return false;
     const deleted = this.#blobs.delete(sha256, keptBefore);

@@ -186,7 +186,7 @@ export class AttachmentService implements Attachments {
     return new AttachmentUnavailableError(id, hub ? 'hub' : hasSpokes ? 'spoke' : undefined);
   }
 
-  /** @see BlobStore.directUrl */
+  /** @see Blobs.directUrl */
   async directUrl({ sha256 }: AttachmentRecord, presentation: Presentation): Promise<string | undefined> {
     return await this.#options.blobs.directUrl?.(sha256, presentation);
   }
@@ -237,7 +237,7 @@ export class AttachmentService implements Attachments {
     if (!blobs.isShared) await this.#holds.delete(sha256);
   }
 
-  /** Deletes bytes unless a request relies on them. @param keptBefore see BlobStore */
+  /** Deletes bytes unless a request relies on them. @param keptBefore see Blobs */
   deleteBlob(sha256: string, keptBefore: number): Promise<boolean> {
     return this.#holds.delete(sha256, keptBefore);
   }

@@ -5,7 +5,7 @@
  */
 import type { Readable } from 'node:stream';
 import { PayloadTooLargeError, StoreUnavailableError } from '../common/errors.ts';
-import type { BlobStore, PartialBlob } from './blobs/blobs.ts';
+import type { Blobs, PartialBlob } from './blobs/blobs.ts';
 import type { Holds } from './holds.ts';
 import { UploadedFile } from './records/attachments.ts';
 import { Examination } from './records/examination.ts';
@@ -17,7 +17,7 @@ interface ReceivedFile {
 }
 
 interface SessionOptions {
-  readonly blobs: BlobStore;
+  readonly blobs: Blobs;
   readonly holds: Holds;
   /** The limit for each file. */
   readonly maximumFileBytes: number;

@@ -32,8 +32,8 @@ export const command = new Command('doctor')
     for (const finding of await diagnose(configuration, definitions, process.env)) show(finding);
     const server = new Server({ url, bearer: adminSecretIn(process.env), patienceMilliseconds: 0 });
     for (const finding of await diagnoseServer(server)) show(finding);
-    if (definitions.api.nonNull || definitions.history)
-      for (const finding of await findingsAbout('document', server)) show(finding);
+    // Only the server knows whether its application gives it a blob store.
+    for (const finding of await findingsAbout('document', server)) show(finding);
     if (configuration.hub || definitions.spokes)
       for (const finding of await findingsAbout('link', server)) show(finding);
     console.log(faults === 0 ? 'No faults' : counted(faults, 'fault'));

@@ -12,7 +12,7 @@ import { attachmentsCollection } from '../../replica/values/collections.ts';
 import type { Value } from '../../replica/values/value.ts';
 import { hashOf } from '../../server/backup/hashes.ts';
 import type { System } from '../../server/system.ts';
-import { type BlobStore, isSha256, type Sha256 } from '../../uploads/blobs/blobs.ts';
+import { type Blobs, isSha256, type Sha256 } from '../../uploads/blobs/blobs.ts';
 import { isAttachmentId } from '../../uploads/records/attachments.ts';
 import type { StorageConfiguration } from './settings.ts';
 
@@ -90,7 +90,7 @@ export function linesOf(gaps: readonly string[]): readonly string[] {
 
 /** @returns false if the bytes have another hash; they are not kept then */
 export async function keepIfWhole(
-  blobs: BlobStore,
+  blobs: Blobs,
   sha256: Sha256,
   bytes: AsyncIterable<Uint8Array>,
   signal: AbortSignal,

@@ -1,5 +1,6 @@
 /** Restores a backup, after checking all of it. A restored folder begins a new history: docs/guide/backup.md. */
 
+import { join } from 'node:path';
 import { ConfigurationError } from '../../common/errors.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
 import { storeFile } from '../../replica/lmdb/store.ts';
@@ -11,7 +12,8 @@ import type { Place } from '../../server/backup/place-port.ts';
 import { openBlobStore } from '../../server/blob-store.ts';
 import { carry } from '../../server/erasure/carried.ts';
 import { SinkRecords } from '../../server/sinks/records.ts';
-import type { BlobStore } from '../../uploads/blobs/blobs.ts';
+import type { Blobs } from '../../uploads/blobs/blobs.ts';
+import { markDetached } from '../../uploads/blobs/outside.ts';
 import { type CopyOptions, checkComplete, definitionsKeyOf, forEachFile, keepIfWhole } from './backup-folder.ts';
 import { openEmbedded } from './embedded-copy.ts';
 import { fillFolder } from './fill-folder.ts';
@@ -83,6 +85,7 @@ export async function restore(
     }));
     try {
       if (isDetached) await checkUnused(blobs);
+      if (isDetached && !blobs.isShared) await markDetached(join(folder, blobsFolder));
       await copyFiles(place, whole, blobs, options);
     } finally {
       await close();
@@ -100,7 +103,7 @@ async function pauseSinks(replica: Replica, { definitionsFile }: StorageConfigur
 }
 
 /** @throws {ConfigurationError} the copy's collector would delete the files that the other site gets from now on */
-async function checkUnused(blobs: BlobStore): Promise<void> {
+async function checkUnused(blobs: Blobs): Promise<void> {
   for await (const _ of blobs.list())
     throw new ConfigurationError([
       'BLOB_STORE: it has files already, and an embedded copy must not share them with the site in Redis: unset it, or name an empty one',
@@ -110,7 +113,7 @@ async function checkUnused(blobs: BlobStore): Promise<void> {
 function copyFiles(
   place: Place,
   files: ReadonlyMap<string, string>,
-  blobs: BlobStore,
+  blobs: Blobs,
   { signal }: CopyOptions,
 ): Promise<void> {
   return forEachFile(files, async (sha256) => {

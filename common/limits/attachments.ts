@@ -57,6 +57,8 @@ export const attachmentLimits = {
   /** A part of a blob that is sent to a bucket: the smallest that Amazon S3 takes. Two at once take 35 MB of memory. */
   bucketPartBytes: 5 * mebibyte,
   bucketPartsAtOnce: 2,
+  /** From the data folder to the store of an application, whose latency would otherwise decide the time. */
+  movedFilesAtOnce: 8,
   /** Connections to a bucket: each download holds one, as long as its client reads. */
   bucketSockets: 2_000,
   bucketConnectMilliseconds: 5_000,

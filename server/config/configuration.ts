@@ -128,7 +128,15 @@ function configurationOf(
   const hub: HubSettings | undefined =
     hubUrl && hubToken ? { ...hubToken, url: hubUrl, proxy: hubProxy, adopts } : undefined;
   const isSchemaPublic = introspection === undefined ? !isExposed || access === 'open' : introspection === 'everyone';
-  return { ...plain, ...listening, ...clientBudgetsOf(values), identity, hub, isSchemaPublic };
+  return {
+    ...plain,
+    ...listening,
+    ...clientBudgetsOf(values),
+    identity,
+    hub,
+    isSchemaPublic,
+    blobStore: source.blobStore,
+  };
 }
 
 /** Whoever sets only the cost may spend all of it on the cheapest operations, at a millisecond each. */

@@ -1,4 +1,5 @@
 /** The faults that concern several settings together, each with its remedy. */
+import { type BlobStore, blobStoreMethods } from '../../uploads/blobs/blob-store.ts';
 import { isSet, type Source } from './source.ts';
 
 export const keyVariables = ['JWT_SECRET', 'JWT_JWKS_FILE', 'JWT_JWKS_URL'];
@@ -32,7 +33,8 @@ export function* conflicts(source: Source, values: Switches | undefined, isExpos
   if (values?.trustedDocumentsOnly && values.trustedDocumentFiles.length + values.trustedCollections.length === 0) {
     yield `${name('TRUSTED_DOCUMENTS_ONLY')}: no document would be accepted: name collections in ${name('TRUSTED_COLLECTIONS')}, or a manifest in ${name('TRUSTED_DOCUMENTS')}`;
   }
-  if (values?.redirectsToBucket && !isSet(source, 'BLOB_STORE')) {
+  if (source.blobStore) yield* blobStoreConflicts(source.blobStore, values);
+  else if (values?.redirectsToBucket && !isSet(source, 'BLOB_STORE')) {
     yield `${name('BLOB_REDIRECT')}: there is no bucket to send clients to: name one in ${name('BLOB_STORE')}`;
   }
   for (const store of ['SNAPSHOT_STORE', 'FORMER_SNAPSHOT_STORE'].filter((variable) => isSet(source, variable))) {
@@ -48,6 +50,17 @@ export function* conflicts(source: Source, values: Switches | undefined, isExpos
   }
   yield* hubConflicts(source, values);
   yield* identityConflicts(source, isExposed);
+}
+
+function* blobStoreConflicts(store: BlobStore, values: Switches | undefined): Generator<string> {
+  const missing = blobStoreMethods.filter((method) => typeof store[method] !== 'function');
+  if (missing.length > 0) {
+    const remedy = store instanceof Promise ? 'await it first' : 'give it each method of docs/guide/blob-stores.md';
+    yield `blobStore: the object lacks ${missing.map((method) => `${method}()`).join(', ')}: ${remedy}`;
+  }
+  if (values?.redirectsToBucket && typeof store.signedUrl !== 'function') {
+    yield 'blobStore: the object lacks signedUrl(): add it, or turn blobRedirect off';
+  }
 }
 
 function* hubConflicts(source: Source, values: Switches | undefined): Generator<string> {

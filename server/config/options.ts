@@ -3,11 +3,20 @@ import { hostname } from 'node:os';
 import { closest, distance } from 'fastest-levenshtein';
 import type { SettingName } from '../../common/errors.ts';
 import { objectFromJson } from '../../replica/values/json.ts';
+import type { BlobStore } from '../../uploads/blobs/blob-store.ts';
 import { stringifyClaims } from '../identity/claims-json.ts';
 import { type Configuration, readCommonSettings } from './configuration.ts';
 import type { SettingOptions } from './option-types.ts';
 import { commonSettings } from './settings.ts';
 import type { Source } from './source.ts';
+
+interface Options extends Omit<SettingOptions, 'blobStore'>, Pick<Source, 'authenticate'> {
+  readonly blobStore?: string | BlobStore | undefined;
+}
+
+/** A URL counts as its text. */
+const isStore = (value: Options['blobStore']): value is BlobStore =>
+  typeof value === 'object' && value !== null && !(value instanceof URL);
 
 export const asOption: SettingName = (variable, value) => {
   const option = variable.toLowerCase().replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());
@@ -18,16 +27,17 @@ const variableOf = (option: string): string => option.replace(/[A-Z]/g, '_$&').t
 
 /** @throws {ConfigurationError} lists every fault, one per line */
 export function readOptions(
-  { authenticate, ...options }: SettingOptions & Pick<Source, 'authenticate'>,
+  { authenticate, ...options }: Options,
   folder: string,
   exists: (path: string) => boolean,
 ): Configuration {
-  const given = Object.entries(options).filter(([, value]) => value !== undefined);
+  const blobStore = isStore(options.blobStore) ? options.blobStore : undefined;
+  const given = Object.entries(options).filter(([, value]) => value !== undefined && value !== blobStore);
   const environment = Object.fromEntries([
     ...variablesOfAws(),
     ...given.map(([name, value]) => [variableOf(name), textOf(value, name)]),
   ]);
-  const source = { environment, hostName: hostname(), folder, exists, name: asOption, authenticate };
+  const source = { environment, hostName: hostname(), folder, exists, name: asOption, authenticate, blobStore };
   // The application decides where it listens, so everybody may be able to reach it.
   return readCommonSettings(source, { isOnLoopback: false, hasTls: false });
 }

@@ -21,7 +21,7 @@ export interface ReportsOptions extends Site {
   readonly timers: Timers;
   readonly collector: { readonly erasedBlobsLeft: number };
   readonly links: Pick<Links, 'spokes'>;
-  readonly configuration: Pick<Configuration, 'redisUrl' | 'auditFile' | 'bucket' | 'snapshotBucket'>;
+  readonly configuration: Pick<Configuration, 'redisUrl' | 'auditFile' | 'blobStore' | 'bucket' | 'snapshotBucket'>;
 }
 
 const atWork = 'The work is under way.';
@@ -166,6 +166,11 @@ export class Reports implements ErasureReports {
         leftSnapshots,
         `the snapshots of another site, or of an earlier log (${leftSnapshots})`,
         'If another site uses them, erase there too. Otherwise delete them.',
+      ],
+      [
+        configuration.blobStore,
+        "old versions and backups of the application's blobStore",
+        'If its service keeps any, delete them there.',
       ],
       [true, 'snapshots of disks', 'If your provider takes any, delete the older ones there.'],
       [configuration.auditFile, 'the audit log', 'It keeps subjects, addresses and ids until you rotate it.'],

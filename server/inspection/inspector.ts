@@ -20,6 +20,7 @@ import type { Execution } from '../execution/execution.ts';
 import { examplesOf } from '../graphiql/collection-examples.ts';
 import type { Sinks } from '../sinks/sinks.ts';
 import { Activity } from './activity.ts';
+import { diagnoseBlobStore } from './blob-store-findings.ts';
 import type { Deprecations } from './deprecations.ts';
 import { diagnose, type Examined, judgeReplica } from './diagnosis.ts';
 import { judgeHistory } from './history-findings.ts';
@@ -197,7 +198,8 @@ export class Inspector implements Inspection, Disposable {
     const { replica, definitions, timers } = this.#options;
     const history = definitions.history && replica.status.ready ? replica.versions.status() : undefined;
     const erasures = replica.status.ready ? await this.erasures.findings() : [];
-    return [...this.#incomplete.findings(), ...judgeHistory(history, timers.now()), ...erasures];
+    const files = await diagnoseBlobStore(this.#options.configuration.blobStore);
+    return [...this.#incomplete.findings(), ...judgeHistory(history, timers.now()), ...erasures, ...files];
   }
 
   async linkFindings(): Promise<readonly Finding[]> {

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { anonymous } from '../../access/principal.ts';
 import { allRights } from '../../access/rights.ts';
 import type { Replica } from '../../replica/replica.ts';
-import type { BlobStore } from '../../uploads/blobs/blobs.ts';
+import type { Blobs } from '../../uploads/blobs/blobs.ts';
 import { attachmentsHandler } from '../../uploads/http/handler.ts';
 import { AttachmentService } from '../../uploads/service.ts';
 import { openEmbedded, quiet, temporaryFolder, timers } from '../replica/replicas.ts';
@@ -60,7 +60,7 @@ async function start() {
   };
 }
 
-async function serviceOf(replica: Replica, blobs: BlobStore) {
+async function serviceOf(replica: Replica, blobs: Blobs) {
   const attachments = new AttachmentService({
     id: () => replica.id,
     channel: undefined,

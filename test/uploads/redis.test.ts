@@ -5,7 +5,7 @@ import { buffer } from 'node:stream/consumers';
 import { describe, expect, it } from 'vitest';
 import { transferLimits } from '../../common/limits/transfers.ts';
 import { openRedisSite } from '../../replica/redis/site.ts';
-import type { BlobStore } from '../../uploads/blobs/blobs.ts';
+import type { Blobs } from '../../uploads/blobs/blobs.ts';
 import { type Attachment, attachmentOf, type FetchEvent, UploadedFile } from '../../uploads/records/attachments.ts';
 import { AttachmentService } from '../../uploads/service.ts';
 import { quiet, timers } from '../replica/replicas.ts';
@@ -18,7 +18,7 @@ const content = patterned(40 * transferLimits.transferChunkBytes + 7);
 const file = new UploadedFile(sha256(content), content.length, 'a', 'a/b');
 const record: Attachment = { ...attachmentOf(file, {}).record, through: undefined };
 
-async function start(redis: RedisServer, id: string, peers: readonly string[], blobs: BlobStore) {
+async function start(redis: RedisServer, id: string, peers: readonly string[], blobs: Blobs) {
   const site = openRedisSite({ url: redis.url, namespace: 'test', logger: quiet });
   const channel = site.channel(id);
   // Others can reach this replica as soon as it receives its own messages.
@@ -53,13 +53,13 @@ async function start(redis: RedisServer, id: string, peers: readonly string[], b
 }
 
 /** A blob store that reads some chunks at once, and the others only after `open()`. */
-function gated(blobs: BlobStore, chunks: number) {
+function gated(blobs: Blobs, chunks: number) {
   let open: () => void = () => {};
   const opened = new Promise<void>((resolve) => {
     open = resolve;
   });
   let served = 0;
-  const store: BlobStore = {
+  const store: Blobs = {
     isShared: false,
     createPartial: () => blobs.createPartial(),
     openPartial: (hash) => blobs.openPartial(hash),

@@ -1,4 +1,4 @@
-/** The port of the blob store: bytes addressed by their content. Specified by test/uploads/blobs/contract.ts. */
+/** Bytes addressed by their content, in a folder or a blob store. Specified by test/uploads/blobs/contract.ts. */
 import type { Readable } from 'node:stream';
 
 /** 64 lower-case hex digits. */
@@ -63,15 +63,15 @@ export interface UploadObjects {
   /** @returns false if the object exists, and stays as it is. A bucket without conditional writes replaces it. */
   create(id: string, name: string, bytes: Buffer): Promise<boolean>;
   read(id: string, name: string): Promise<Uint8Array | undefined>;
-  /** In the order of their names. */
-  list(id: string, pageSize: number): AsyncIterable<{ readonly name: string; readonly size: number }>;
+  /** In the order of their names. The list may end after the limit. */
+  list(id: string, limit: number): AsyncIterable<{ readonly name: string; readonly size: number }>;
   /** Of all uploads. */
   ids?(): Promise<Iterable<string>>;
   /** Deletes those whose names begin with a text. */
   delete(id: string, namePrefix: string): Promise<void>;
 }
 
-export interface BlobStore {
+export interface Blobs {
   /** Whether other replicas use the same blobs. Then no replica may delete a blob for reasons of its own. */
   readonly isShared: boolean;
   /** Undefined unless the store is shared. */

@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { attachmentLimits } from '../../common/limits/attachments.ts';
 import type { Logger } from '../../common/logger.ts';
-import { type BlobStore, type ByteRange, checkedSha256, isSha256, type Sha256, type StoredBlob } from './blobs.ts';
+import { type Blobs, type ByteRange, checkedSha256, isSha256, type Sha256, type StoredBlob } from './blobs.ts';
 import { FileChecks } from './file-checks.ts';
 import { fill } from './fill.ts';
 import { StoreWithPartials, whereThere } from './partials.ts';
@@ -19,13 +19,13 @@ import { StoreWithPartials, whereThere } from './partials.ts';
  * @param nowMilliseconds wall-clock time, to judge the age of partials
  * @param logger hears of damaged files
  */
-export async function openFolderBlobs(folder: string, nowMilliseconds: number, logger?: Logger): Promise<BlobStore> {
+export async function openFolderBlobs(folder: string, nowMilliseconds: number, logger?: Logger): Promise<Blobs> {
   const store = new FolderBlobs(folder, logger);
   await store.prepare(nowMilliseconds);
   return store;
 }
 
-class FolderBlobs extends StoreWithPartials implements BlobStore {
+class FolderBlobs extends StoreWithPartials implements Blobs {
   readonly isShared = false;
   readonly checksHashes = true;
   readonly #folder: string;

@@ -12,7 +12,7 @@ const namedSuffix = '.transfer';
 
 type Place = (path: string, sha256: Sha256) => Promise<boolean>;
 
-/** The part of BlobStore that all stores have in common. */
+/** The part of Blobs that all stores have in common. */
 export abstract class StoreWithPartials {
   readonly #folder: string;
   readonly #place: Place = (path, sha256) => this.place(path, sha256);

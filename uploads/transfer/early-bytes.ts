@@ -5,13 +5,13 @@
  */
 import type { Readable } from 'node:stream';
 import { AttachmentUnavailableError } from '../../common/errors.ts';
-import type { BlobStore, ByteRange } from '../blobs/blobs.ts';
+import type { Blobs, ByteRange } from '../blobs/blobs.ts';
 import type { Download } from './download.ts';
 
 /** Resolves once the first byte can be read. Undefined if no replica has the content. */
 export async function readEarly(
   download: Download,
-  blobs: Pick<BlobStore, 'open'>,
+  blobs: Pick<Blobs, 'open'>,
   range: ByteRange,
 ): Promise<AsyncIterable<Uint8Array> | undefined> {
   const { status } = await download.beyond(range.start);
@@ -20,7 +20,7 @@ export async function readEarly(
 
 async function* bytesOf(
   download: Download,
-  blobs: Pick<BlobStore, 'open'>,
+  blobs: Pick<Blobs, 'open'>,
   { start, end }: ByteRange,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const { attempt } = download;

@@ -3,13 +3,13 @@
 import type { Logger } from '../../common/logger.ts';
 import type { Timers } from '../../replica/environment/timers.ts';
 import type { Channel } from '../../replica/gossip/channel.ts';
-import type { BlobStore } from '../blobs/blobs.ts';
+import type { Blobs } from '../blobs/blobs.ts';
 
 export interface TransferOptions {
   /** This replica's address on the channel. */
   readonly id: string;
   readonly channel: Channel;
-  readonly blobs: BlobStore;
+  readonly blobs: Blobs;
   /** The ids of the other live replicas. */
   readonly peers: () => readonly string[];
   /** When the site was last written to, in milliseconds since 1970; undefined if nobody knows. */

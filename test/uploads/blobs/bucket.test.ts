@@ -8,13 +8,15 @@ import { attachmentLimits } from '../../../common/limits/attachments.ts';
 import { describeBucket } from '../../../replica/contracts/bucket.ts';
 import { type BucketBlobsOptions, openBucketBlobs } from '../../../uploads/blobs/bucket.ts';
 import { parseBucketAddress } from '../../../uploads/blobs/bucket-address.ts';
+import { BucketStore } from '../../../uploads/blobs/bucket-store.ts';
 import { openBucket } from '../../../uploads/blobs/open-bucket.ts';
+import { describeBlobStore } from '../../../uploads/contracts/contracts.ts';
 import { type BucketServer, startBucket } from '../../servers/bucket.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { silentLogger } from '../../servers/silent-logger.ts';
 import { there } from '../../servers/there.ts';
 import { patterned } from '../fixtures.ts';
-import { describeBlobStore, keepBlob, sha256 } from './contract.ts';
+import { describeBlobs, keepBlob, sha256 } from './contract.ts';
 
 let server: BucketServer;
 beforeAll(async () => {
@@ -45,7 +47,14 @@ async function open(options: Partial<BucketBlobsOptions> = {}) {
   };
 }
 
-describeBlobStore('a bucket', open);
+describeBlobs('a bucket', open);
+
+describeBlobStore('a bucket as the port', async () => {
+  opened += 1;
+  // These keys sort last, as `server.keys` reads only one page.
+  const address = parseBucketAddress(`s3://${server.name}/whole-port${opened}`, server.environment);
+  return { store: new BucketStore(server.client, address) };
+});
 
 it('stores a large blob in parts, reads across them, and leaves nothing on the disk', async () => {
   await using store = await open();

@@ -2,19 +2,19 @@
 import { createHash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { describe, expect, it } from 'vitest';
-import type { BlobStore, StoredBlob } from '../../../uploads/blobs/blobs.ts';
+import type { Blobs, StoredBlob } from '../../../uploads/blobs/blobs.ts';
 
-export interface BlobStoreUnderTest extends AsyncDisposable {
-  readonly blobs: BlobStore;
+export interface BlobsUnderTest extends AsyncDisposable {
+  readonly blobs: Blobs;
   /** Opens the same store as a next process would, while this one may still have files open. */
-  reopen(): Promise<BlobStore>;
+  reopen(): Promise<Blobs>;
 }
 
 export function sha256(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex');
 }
 
-export async function keepBlob(blobs: BlobStore, bytes: Uint8Array): Promise<string> {
+export async function keepBlob(blobs: Blobs, bytes: Uint8Array): Promise<string> {
   await using partial = await blobs.createPartial();
   await partial.append(bytes);
   await partial.keep(sha256(bytes));
@@ -25,7 +25,7 @@ const text = (value: string) => new TextEncoder().encode(value);
 const hello = text('hello, world');
 const helloHash = sha256(hello);
 
-export function describeBlobStore(name: string, open: () => Promise<BlobStoreUnderTest>): void {
+export function describeBlobs(name: string, open: () => Promise<BlobsUnderTest>): void {
   describe(`${name} as a blob store`, () => {
     it('returns kept bytes, as a whole and by ranges, even to the next process', async () => {
       await using store = await open();
@@ -177,7 +177,7 @@ export function describeBlobStore(name: string, open: () => Promise<BlobStoreUnd
   });
 }
 
-async function read(blobs: BlobStore, hash: string, range?: { start: number; end: number }): Promise<string> {
+async function read(blobs: Blobs, hash: string, range?: { start: number; end: number }): Promise<string> {
   const stream = await blobs.open(hash, range);
   if (stream === undefined) throw new Error(`no blob ${hash}`);
   return (await buffer(stream)).toString();

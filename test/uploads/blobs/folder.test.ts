@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 import { attachmentLimits } from '../../../common/limits/attachments.ts';
 import { openFolderBlobs } from '../../../uploads/blobs/folder.ts';
-import { describeBlobStore, keepBlob, sha256 } from './contract.ts';
+import { describeBlobs, keepBlob, sha256 } from './contract.ts';
 
 async function temporaryFolder() {
   const folder = await mkdtemp(join(tmpdir(), 'tideline-blobs-'));
   return { folder, [Symbol.asyncDispose]: () => rm(folder, { recursive: true, force: true }) };
 }
 
-describeBlobStore('a folder', async () => {
+describeBlobs('a folder', async () => {
   const temporary = await temporaryFolder();
   const open = () => openFolderBlobs(join(temporary.folder, 'blobs'), Date.now());
   return { blobs: await open(), reopen: open, [Symbol.asyncDispose]: temporary[Symbol.asyncDispose] };

@@ -1,7 +1,7 @@
-import { describeBlobStore } from './contract.ts';
+import { describeBlobs } from './contract.ts';
 import { MemoryBlobs } from './memory.ts';
 
-describeBlobStore('memory, which other tests use,', async () => {
+describeBlobs('memory, which other tests use,', async () => {
   const blobs = new MemoryBlobs();
   return { blobs, reopen: async () => blobs, [Symbol.asyncDispose]: async () => {} };
 });

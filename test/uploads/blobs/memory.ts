@@ -1,8 +1,8 @@
 /** A blob store in memory, for tests in virtual time. As with a folder, its blobs remain when a replica closes. */
 import { Readable } from 'node:stream';
-import { type BlobStore, isSha256, type PartialBlob, type StoredBlob } from '../../../uploads/blobs/blobs.ts';
+import { type Blobs, isSha256, type PartialBlob, type StoredBlob } from '../../../uploads/blobs/blobs.ts';
 
-export class MemoryBlobs implements BlobStore {
+export class MemoryBlobs implements Blobs {
   readonly isShared = false;
   readonly #blobs = new Map<string, Buffer>();
   readonly #keptAt = new Map<string, number>();

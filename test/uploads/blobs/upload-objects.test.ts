@@ -3,9 +3,16 @@ import { buffer } from 'node:stream/consumers';
 import { S3Client } from '@aws-sdk/client-s3';
 import { expect, it, onTestFinished } from 'vitest';
 import { parseBucketAddress } from '../../../uploads/blobs/bucket-address.ts';
-import { BucketUploadObjects } from '../../../uploads/blobs/upload-objects.ts';
+import { BucketStore } from '../../../uploads/blobs/bucket-store.ts';
+import { CheckedStore } from '../../../uploads/blobs/checked-store.ts';
+import { SharedUploadObjects } from '../../../uploads/blobs/upload-objects.ts';
 import { startMockBucket } from '../../servers/mock-bucket.ts';
 import { serve } from '../fixtures.ts';
+
+function objectsIn(client: S3Client, name: string): SharedUploadObjects {
+  const store = new BucketStore(client, parseBucketAddress(`s3://${name}`, {}));
+  return new SharedUploadObjects(new CheckedStore(store, () => {}));
+}
 
 /** Creates two objects in a bucket that refuses every condition in this way. */
 async function createTwice(status: number, code: string) {
@@ -19,8 +26,8 @@ async function createTwice(status: number, code: string) {
   });
   const credentials = { accessKeyId: 'test', secretAccessKey: 'test' };
   const client = new S3Client({ endpoint: server.url, region: 'us-east-1', forcePathStyle: true, credentials });
-  const objects = new BucketUploadObjects(client, parseBucketAddress('s3://files', {}), () => new Error('unavailable'));
-  const create = (name: string) => objects.create('0'.repeat(64), name, Buffer.from('{}')).catch(String);
+  const objects = objectsIn(client, 'files');
+  const create = (name: string) => objects.create('0'.repeat(64), name, Buffer.from('{}')).catch(({ code }) => code);
   const outcomes = [await create('plan'), await create('result')];
   client.destroy();
   return { outcomes, conditions };
@@ -33,7 +40,7 @@ it('writes without conditions once a bucket has said that it has none', async ()
 
 it('takes a conflict for a lost race, and any other refusal for a fault', async () => {
   expect((await createTwice(409, 'ConditionalRequestConflict')).outcomes).toEqual([false, false]);
-  expect((await createTwice(403, 'AccessDenied')).outcomes).toEqual(['Error: unavailable', 'Error: unavailable']);
+  expect((await createTwice(403, 'AccessDenied')).outcomes).toEqual(['STORE_UNAVAILABLE', 'STORE_UNAVAILABLE']);
 });
 
 const [one, other] = ['1'.repeat(64), '2'.repeat(64)];
@@ -47,11 +54,7 @@ async function openObjects(name: string) {
     // The SDK would derive a host at Amazon from the name of a directory bucket.
     endpointProvider: () => ({ url: new URL(`${bucket.url}/${name}`) }),
   });
-  const objects = new BucketUploadObjects(
-    client,
-    parseBucketAddress(`s3://${name}`, {}),
-    (cause) => new Error(`${cause}`),
-  );
+  const objects = objectsIn(client, name);
   return {
     objects,
     put: (id: string, object: string, writtenAt = 1_000) =>

@@ -1,0 +1,91 @@
+/** Calls a blob store, and checks the answers on which deletions rest. Each fault becomes a StoreUnavailableError. */
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { StoreUnavailableError } from '../../common/errors.ts';
+import type { BlobInfo, BlobStore, ListedBlob } from './blob-store.ts';
+import type { ByteRange, Presentation } from './blobs.ts';
+
+/** Without a time, a new file would count as old. */
+function checkedInfo({ size, writtenAt }: BlobInfo, method: string): BlobInfo {
+  if (Number.isFinite(size) && Number.isFinite(writtenAt)) return { size, writtenAt };
+  throw new TypeError(`blobStore.${method}: give size and writtenAt as numbers`);
+}
+
+function streamOf(bytes: AsyncIterable<Uint8Array> | Uint8Array): Readable {
+  if (bytes instanceof Readable && !bytes.readableObjectMode) return bytes;
+  return Readable.from(bytes instanceof Uint8Array ? [bytes] : bytes, { objectMode: false });
+}
+
+export class CheckedStore {
+  readonly #store: BlobStore;
+  readonly #failed: (cause: unknown) => void;
+
+  /** @param failed logs the cause, as the client hears only that it should try again */
+  constructor(store: BlobStore, failed: (cause: unknown) => void) {
+    this.#store = store;
+    this.#failed = failed;
+  }
+
+  put(key: string, path: string): Promise<void> {
+    return this.#ask('write', () => this.#store.put(key, path));
+  }
+
+  create(key: string, bytes: Uint8Array): Promise<boolean> {
+    return this.#ask('write', async () => {
+      const isCreated = await this.#store.create(key, bytes);
+      if (typeof isCreated !== 'boolean') throw new TypeError('blobStore.create: resolve with true or false');
+      return isCreated;
+    });
+  }
+
+  get(key: string, range?: ByteRange): Promise<Readable | undefined> {
+    return this.#ask('read', async () => {
+      const bytes = await this.#store.get(key, range);
+      return bytes ? streamOf(bytes) : undefined;
+    });
+  }
+
+  async bytes(key: string, range?: ByteRange): Promise<Buffer | undefined> {
+    const stream = await this.get(key, range);
+    return stream && (await this.#ask('read', () => buffer(stream)));
+  }
+
+  stat(key: string): Promise<BlobInfo | undefined> {
+    return this.#ask('read', async () => {
+      const found = await this.#store.stat(key);
+      return found ? checkedInfo(found, 'stat') : undefined;
+    });
+  }
+
+  delete(key: string): Promise<void> {
+    return this.#ask('write', () => this.#store.delete(key));
+  }
+
+  async *list(prefix: string, limit?: number): AsyncGenerator<ListedBlob, void, undefined> {
+    try {
+      for await (const found of this.#store.list(prefix, limit)) {
+        if (!found.key.startsWith(prefix)) throw new TypeError('blobStore.list: give whole keys that have the prefix');
+        yield { key: found.key, ...checkedInfo(found, 'list') };
+      }
+    } catch (error) {
+      throw this.#unavailable(error, 'read');
+    }
+  }
+
+  signedUrl(key: string, presentation: Presentation, seconds: number): Promise<string | undefined> {
+    return this.#ask('read', async () => await this.#store.signedUrl?.(key, presentation, seconds));
+  }
+
+  async #ask<Result>(asked: 'read' | 'write', call: () => Promise<Result>): Promise<Result> {
+    try {
+      return await call();
+    } catch (error) {
+      throw this.#unavailable(error, asked);
+    }
+  }
+
+  #unavailable(cause: unknown, asked: 'read' | 'write'): StoreUnavailableError {
+    this.#failed(cause);
+    return new StoreUnavailableError('the store of the attachments cannot be used', { cause }, asked);
+  }
+}
