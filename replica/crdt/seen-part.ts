@@ -160,6 +160,12 @@ export class SeenPart {
     return isUnseen ? counter : undefined;
   }
 
+  /** M33. Whether the reset of a counter with unseen increments takes all that the client had seen of it. */
+  resetsExactly(former: DocumentState | undefined, path: Path): boolean {
+    const presence = nodeAt(former?.root, path)?.counter?.presence ?? [];
+    return this.#sight.stateThen() !== undefined && !presence.some((stamp) => this.#sight.isUnconfirmed?.(stamp));
+  }
+
   /** The value of a counter without the increments after the client's token. */
   valueThen(counter: Counter, path: Path): number {
     const cells = counter.cells.map((cell) => {

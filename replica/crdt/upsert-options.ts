@@ -12,6 +12,8 @@ export interface UpsertOptions {
   readonly isDefault: boolean;
   /** Which of the shown values the upsert keeps: none, equal ones, or all. */
   readonly keeps: 'NOTHING' | 'EQUAL' | 'SHOWN';
+  /** Whether a `set` has cleared the object first. */
+  readonly isReset?: boolean;
 }
 
 export function isKept(node: DocumentNode | undefined, value: Value, { keeps }: UpsertOptions): boolean {

@@ -212,10 +212,11 @@ export class DocumentDraft {
     const node = this.#nodeAt(path);
     const type = node && shownType(node);
     if (options.keeps === 'SHOWN' && type !== undefined) return;
-    const counted = this.#earlier?.countedUnseen(this.#root, path);
-    if (counted) {
+    const counted = this.#earlier?.countedUnseen(options.isReset ? this.former?.root : this.#root, path);
+    const isBase = counted && options.isReset && options.isCounter(path);
+    if (counted && !(isBase && this.#earlier?.resetsExactly(this.former, path))) {
       // M33. The client may have read another number than the counter has now. If that is in doubt, both are kept.
-      const read = [counterValue(counted), this.#earlier?.valueThen(counted, path)];
+      const read = options.isReset ? [] : [counterValue(counted), this.#earlier?.valueThen(counted, path)];
       if (!read.some((number) => equalValues(number, value))) this.#assign(path, node, value, options.isDefault);
       return;
     }
@@ -242,7 +243,7 @@ export class DocumentDraft {
     if (isMap && as !== 'REGISTER') {
       this.#earlier?.checkOriginals(this.#root, path);
       this.#clear(path, node, 'map');
-      this.#upsertObject(path, value, { isCounter, isDefault, keeps: 'NOTHING' });
+      this.#upsertObject(path, value, { isCounter, isDefault, keeps: 'NOTHING', isReset: true });
     } else if (isNumber(value) && as === undefined && isEmpty && isCounter(path)) {
       this.#makeCounter(path, value, isDefault);
     } else {
