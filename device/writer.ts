@@ -17,7 +17,7 @@ import { done, type Steps } from '../replica/environment/turns.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { type CounterPaths, removedAndUpserted } from '../replica/transaction.ts';
-import { isWithin, type Path, parseKeypath } from '../replica/values/keypath.ts';
+import { isWithin, type Path, readKeypath } from '../replica/values/keypath.ts';
 import { attachmentsIn, type Value, type ValueObject } from '../replica/values/value.ts';
 import type { SharedWriter } from '../resolvers/shared-context.ts';
 import { ByDocument } from './keyed.ts';
@@ -222,7 +222,7 @@ export class LocalWriter extends LocalReader implements SharedWriter {
       collection,
       id,
       fields: documentValue(written.state),
-      conflicts: row?.conflicts?.filter(({ path }) => !paths.some((one) => isWithin(parseKeypath(path, 'path'), one))),
+      conflicts: row?.conflicts?.filter(({ path }) => !paths.some((one) => isWithin(readKeypath(path), one))),
       isGenerated: row ? isGenerated(row) : this.#free.in(collection).get(id) === 'generated',
     });
     completion?.written(before, written);

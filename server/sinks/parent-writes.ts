@@ -13,7 +13,7 @@ import { withoutHidden } from '../../replica/query/hidden-fields.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { partitionPoint } from '../../replica/values/binary-search.ts';
-import { parseKeypath } from '../../replica/values/keypath.ts';
+import { readKeypath } from '../../replica/values/keypath.ts';
 import { isUnchanged, precedes } from './unstored-writes.ts';
 
 /** An update of tested fields, or a removal. Neither side is known if the event was too large (O12), or is erased. */
@@ -131,9 +131,7 @@ export class ParentWrites {
   #writesTested({ collection, kind, paths }: EventChange): boolean {
     const tested = this.#tested.get(collection);
     if (tested === undefined || kind === 'created') return false;
-    return (
-      kind === 'removed' || paths.length === 0 || paths.some((path) => tested.has(parseKeypath(path, 'path')[0] ?? ''))
-    );
+    return kind === 'removed' || paths.length === 0 || paths.some((path) => tested.has(readKeypath(path)[0] ?? ''));
   }
 
   #testedPart(document: StoredDocument | undefined): StoredDocument | undefined {

@@ -11,7 +11,7 @@ import { fieldAt } from '../../definitions/values.ts';
 import { mapped, type Steps } from '../../replica/environment/turns.ts';
 import type { EventChange, SinkEvent } from '../../replica/events.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
-import { formatKeypath, parseKeypath } from '../../replica/values/keypath.ts';
+import { formatKeypath, readKeypath } from '../../replica/values/keypath.ts';
 import { resolverDocument } from '../../resolvers/typed/resolver-documents.ts';
 
 /** definitions/sink-language.ts describes these two for users. */
@@ -95,7 +95,7 @@ function shownChange(change: EventChange, definition: CollectionDefinition, hasB
 export function shownPath(text: string, { fields }: CollectionDefinition): string {
   const shown: string[] = [];
   let field: FieldDefinition | undefined = { kind: 'map', fields };
-  for (const key of parseKeypath(text, 'path')) {
+  for (const key of readKeypath(text)) {
     if (field?.kind === 'map') field = fieldAt(field.fields, key);
     else if (field?.kind === 'mapOf') field = field.of;
     else if (field !== undefined && 'of' in field) break;
