@@ -1,20 +1,27 @@
 /** Finds the counters in the schema of a collection: numbers with `$comment: 'counter'`. */
-import type { IsCounter } from './merge.ts';
+import { type IsCounter, ownMember } from './merge.ts';
 
 interface Counters {
-  /** Keypaths, such as `stats.visits`. */
+  /** Keypaths, such as `stats.visits`. The server knows the counters of a mapOf from its definition. */
   readonly counters: readonly string[];
   readonly isCounter: IsCounter;
 }
 
 export function countersIn(schema: object): Counters {
   const paths = [...counterPaths(schema, [])];
-  const known = new Set(paths.map((path) => JSON.stringify(path)));
-  return { counters: paths.map((path) => path.join('.')), isCounter: (path) => known.has(JSON.stringify(path)) };
+  return {
+    counters: paths.map((path) => path.join('.')),
+    isCounter: (path) => isMarked(path.reduce<unknown>(schemaOfMember, schema)),
+  };
 }
 
+const isMarked = (schema: unknown): boolean => ownMember(schema, '$comment') === 'counter';
+
+const schemaOfMember = (schema: unknown, key: string): unknown =>
+  ownMember(ownMember(schema, 'properties'), key) ?? ownMember(schema, 'additionalProperties');
+
 function* counterPaths(schema: object, path: readonly string[]): Generator<readonly string[]> {
-  if ('$comment' in schema && schema.$comment === 'counter') yield path;
+  if (isMarked(schema)) yield path;
   if (!('properties' in schema)) return;
   for (const [name, property] of Object.entries(Object(schema.properties))) {
     if (typeof property === 'object' && property !== null) yield* counterPaths(property, [...path, name]);

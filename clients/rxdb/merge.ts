@@ -30,16 +30,25 @@ function mergedFields(
 ): Fields {
   const result: Record<string, unknown> = { ...newest };
   for (const key of new Set([...Object.keys(local), ...Object.keys(known)])) {
-    const [edited, former, present] = [local[key], known[key], newest[key]];
+    const edited = ownMember(local, key);
+    const former = ownMember(known, key);
+    const present = ownMember(newest, key);
     if (deepEqual(edited, former)) continue;
     const at = [...path, key];
     if (edited === undefined) delete result[key];
     else if (typeof edited === 'number' && isCounter(at)) result[key] = numberOf(present) + edited - numberOf(former);
     else if (isMap(edited) && isMap(present)) {
       result[key] = mergedFields(edited, isMap(former) ? former : {}, present, at, isCounter);
+    } else if (isMap(edited) && isMap(former) && present == null) {
+      // Somebody has removed the map. Its old counts would otherwise be sent as increments.
+      result[key] = mergedFields(edited, former, {}, at, isCounter);
     } else result[key] = edited;
   }
   return result;
 }
+
+/** A map may have any key, also `constructor`. */
+export const ownMember = (map: unknown, key: string): unknown =>
+  typeof map === 'object' && map !== null && Object.hasOwn(map, key) ? Reflect.get(map, key) : undefined;
 
 const numberOf = (value: unknown): number => (typeof value === 'number' ? value : 0);

@@ -1,20 +1,19 @@
 /** The places in which two states of a document differ. */
 import { deepEqual } from 'rxdb';
 import { isMap } from '../connection/keypath.ts';
-import type { Fields } from './merge.ts';
+import { type Fields, ownMember } from './merge.ts';
 
 /** The empty one names the whole document. */
 export type Path = readonly string[];
 
 export function differing(before: Fields, after: Fields, path: Path = []): Path[] {
   return [...new Set([...Object.keys(before), ...Object.keys(after)])].flatMap((key) => {
-    const [former, present] = [own(before, key), own(after, key)];
+    const former = ownMember(before, key);
+    const present = ownMember(after, key);
     if (isMap(former) && isMap(present)) return differing(former, present, [...path, key]);
     return deepEqual(former, present) ? [] : [[...path, key]];
   });
 }
-
-const own = (fields: Fields, key: string): unknown => (Object.hasOwn(fields, key) ? fields[key] : undefined);
 
 const nameOf = (path: Path): string => JSON.stringify(path);
 
@@ -33,7 +32,9 @@ export const distinct = (paths: readonly Path[]): Path[] => [
 /** The state before, with the changes in some places only. */
 export function changedIn(before: Fields, after: Fields, isChosen: (path: Path) => boolean, path: Path = []): Fields {
   const entries = [...new Set([...Object.keys(before), ...Object.keys(after)])].map((key) => {
-    const [former, present, at] = [own(before, key), own(after, key), [...path, key]];
+    const former = ownMember(before, key);
+    const present = ownMember(after, key);
+    const at = [...path, key];
     if (!isChosen(at)) return [key, former] as const;
     return [key, isMap(former) && isMap(present) ? changedIn(former, present, isChosen, at) : present] as const;
   });

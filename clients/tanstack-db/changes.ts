@@ -19,7 +19,9 @@ export const valueAt = (row: unknown, path: Path): unknown =>
 /** As the server finds them: maps, and so sets, change key by key. */
 export function changesOf(before: unknown, after: object, at: Path = []): readonly Change[] {
   return Object.keys({ ...(isMap(before) && before), ...after }).flatMap((key) => {
-    const [was, is, path] = [valueAt(before, [key]), Reflect.get(after, key), [...at, key]];
+    const was = valueAt(before, [key]);
+    const is: unknown = Object.hasOwn(after, key) ? Reflect.get(after, key) : undefined;
+    const path = [...at, key];
     if (deepEquals(was, is)) return [];
     const hasKeys = isMap(is) && (isMap(was) || Object.keys(is).length > 0);
     return hasKeys ? changesOf(was, is, path) : [{ path, was, is }];
