@@ -56,7 +56,7 @@ export interface Completion {
   /** The members of sets that an upsert removes. Rules judge these like given fields. */
   readonly discarded?: readonly Path[] | undefined;
   /** The operations that bring the written fields into the form of their definition first. Rules do not judge these. */
-  readonly conversions?: ((before: StoredDocument) => readonly UpdateOperation[]) | undefined;
+  readonly conversions?: ((before: StoredDocument, isEarlier?: boolean) => readonly UpdateOperation[]) | undefined;
   readonly migration?: MigratedWrite | undefined;
   /** Learns of each outcome of a write that the rules have allowed (A22). The documents have their hidden fields. */
   written(before: StoredDocument | undefined, after: StoredDocument): void;
@@ -316,7 +316,7 @@ export class GuardedWriter extends GuardedReader {
 
   #convert(before: StoredDocument, isCounter: CounterPaths, completion: Completion | undefined): void {
     const { collection, id } = before;
-    const operations = completion?.conversions?.(before);
+    const operations = completion?.conversions?.(before, this.#writer.isEarlier);
     if (operations?.length && this.has(collection, id)) this.#writer.update(collection, id, operations, isCounter);
   }
 

@@ -87,6 +87,8 @@ const isKind = (kind: unknown): kind is FieldDefinition['kind'] =>
 interface Place {
   readonly path: readonly string[];
   readonly inValue: boolean;
+  /** Whether it is inside a list, which merges as one value. */
+  readonly inList?: boolean;
   /** Whether it defines the members of a set. */
   readonly isMember?: boolean;
   readonly fault: (path: readonly string[], problem: string) => void;
@@ -191,7 +193,8 @@ function fieldOf(source: unknown, place: Place): FieldDefinition | undefined {
     }
     case 'list':
     case 'mapOf': {
-      const of = checkField(source.of, { ...place, path: [...path, '*'], inValue: true });
+      const inList = kind === 'list' || place.inList === true;
+      const of = checkField(source.of, { ...place, path: [...path, '*'], inValue: true, inList });
       if (of === undefined) return undefined;
       const field = { of, ...options, index: flagOf(source, 'index') };
       return kind === 'mapOf' ? { kind, ...field } : withDefault({ kind, ...field }, source);
@@ -201,7 +204,8 @@ function fieldOf(source: unknown, place: Place): FieldDefinition | undefined {
       return of && withDefault({ kind, of, ...options, index: flagOf(source, 'index') }, source);
     }
     default: {
-      if (kind === 'counter' && inValue) throw new DefinitionError('a counter cannot be inside a list or a mapOf');
+      if (kind === 'counter' && place.inList)
+        throw new DefinitionError('a counter cannot be inside a list: use a mapOf');
       const field = {
         ...options,
         index: flagOf(source, 'index'),

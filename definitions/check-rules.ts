@@ -24,7 +24,7 @@ import type {
   UpdateRule,
 } from './rules.ts';
 import { discardable, writtenPlace } from './set-rules.ts';
-import { definedFields } from './values.ts';
+import { definedFields, holds } from './values.ts';
 
 const actions = ['read', 'create', 'update', 'remove', 'history'];
 const operations = ['set', 'remove', 'increment', 'setAttachment'];
@@ -181,7 +181,7 @@ function checkOnly(source: unknown, fields: FieldDefinitions | undefined): Allow
   return {
     set,
     remove: [...pathsOf('remove'), ...discardable(set, fields)],
-    increment: pathsOf('increment', ({ kind }) => kind === 'counter'),
+    increment: pathsOf('increment', (field) => holds(field, 'counter')),
     setAttachment: pathsOf('setAttachment', ({ kind }) => kind === 'attachment'),
   };
 }

@@ -93,7 +93,9 @@ type NamesOf<Fields, Kind extends string> = {
 
 type WrittenValue<Field> = Field extends { readonly kind: 'map'; readonly fields: infer Fields }
   ? Written<Fields>
-  : ValueOf<Field>;
+  : Field extends { readonly kind: 'mapOf'; readonly of: infer Member }
+    ? { readonly [key: string]: ValueOf<Member> | WrittenValue<Member> | null }
+    : ValueOf<Field>;
 
 /** Counters are left out, as they are only incremented. */
 type Written<Fields> = {
@@ -121,20 +123,24 @@ type MigratedValue<Field> = Field extends { readonly kind: 'map'; readonly field
 
 type NewDocument<Fields> = Written<Fields> & { readonly _id?: string | null };
 
+/** What to add to a field; `never` for a value that is no counter. */
+type Increment<Field> = Field extends { readonly kind: 'map'; readonly fields: infer Inner }
+  ? Increments<Inner>
+  : Field extends { readonly kind: 'mapOf'; readonly of: infer Member }
+    ? { readonly [key: string]: Increment<Member> }
+    : Field extends { readonly kind: 'counter' }
+      ? number
+      : never;
+
 type Increments<Fields> = {
-  readonly [Name in NamesOf<Fields, 'counter' | 'map'>]?: Fields[Name] extends {
-    readonly kind: 'map';
-    readonly fields: infer Inner;
-  }
-    ? Increments<Inner>
-    : number;
+  readonly [Name in NamesOf<Fields, 'counter' | 'map' | 'mapOf'>]?: Increment<Fields[Name]>;
 };
 
-/** Members of sets, and keys of mapOfs. */
+/** Members of sets, and keys of mapOfs and json fields. */
 type Members<Fields, Kind extends string> = {
   readonly [Name in NamesOf<Fields, Kind | 'map'>]?: Fields[Name] extends { readonly fields: infer Inner }
     ? Members<Inner, Kind>
-    : Fields[Name] extends { readonly kind: 'mapOf' }
+    : Fields[Name] extends { readonly kind: 'mapOf' | 'json' }
       ? readonly string[]
       : ValueOf<Fields[Name]>;
 };
@@ -144,10 +150,12 @@ interface Changes<Fields> {
   /** What to add to counters. */
   readonly increment?: Increments<Fields>;
   readonly remove?: readonly (keyof Fields)[];
+  /** Keys to remove within fields, as keypaths: `size.width`, `prices["1.5"]`. */
+  readonly removeKeys?: readonly `${NamesOf<Fields, 'map' | 'mapOf' | 'json'> & string}${'.' | '['}${string}`[];
   /** Members to add to sets. */
   readonly add?: Members<Fields, 'setOf'>;
-  /** Members to take out of sets, and keys to take out of mapOfs. */
-  readonly discard?: Members<Fields, 'setOf' | 'mapOf'>;
+  /** Members to take out of sets, and keys to take out of mapOfs and json fields. */
+  readonly discard?: Members<Fields, 'setOf' | 'mapOf' | 'json'>;
 }
 
 type Text = { readonly kind: 'string' };

@@ -235,7 +235,7 @@ export const json = <const Given>(
   options?: Noted<string | (ValueOptions & WithDefault<Value>), Given>,
 ): ScalarField<'json'> & RowTraits<IsPresent<Given>, FormerName<Given>> => scalar('json', options);
 
-/** A number to which concurrent increments add up; 0 until it is written. Not allowed inside `list` and `mapOf`. */
+/** A number to which concurrent increments add up; 0 until it is written. Not allowed inside `list`. */
 export const counter = <const Given>(
   options?: Noted<FieldOptions, Given>,
 ): ScalarField<'counter'> & RowTraits<IsPresent<Given>, FormerName<Given>> => scalar('counter', options);

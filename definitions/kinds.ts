@@ -9,6 +9,7 @@ import { memberOfKey, membersOf, storedSet } from '../replica/values/sets.ts';
 import { lacksZone } from '../replica/values/times.ts';
 import { emptyObject, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import type { FieldDefinition, ScalarDefinition } from './definitions.ts';
+import { failureOfKey } from './value-checks.ts';
 import { described, fieldAt, fieldBelow, fitsField, kindName } from './values.ts';
 
 export interface Problem {
@@ -38,8 +39,12 @@ export function readAs(field: FieldDefinition, value: Value, check?: Check): Rea
       if (isValueObject(value)) return readMembers((key) => fieldAt(field.fields, key), value, check);
       break;
     case 'mapOf':
-      if (isValueObject(value)) return readMembers(() => field.of, value, check);
-      break;
+      if (!isValueObject(value)) break;
+      for (const key of check ? Object.keys(value) : []) {
+        const problem = failureOfKey(field, key);
+        if (problem !== undefined) return { problem, at: [] };
+      }
+      return readMembers(() => field.of, value, check);
     default: {
       const stored = isId(field) ? idFrom(value) : formed(field, value);
       if (!fitsField(field, stored)) break;

@@ -17,7 +17,7 @@ import { withMember } from './migrated-conflicts.ts';
 import { differencesAt, memberLike, operationsOf, tooManyRemovals } from './migrated-differences.ts';
 import { resultAt } from './migrated-inputs.ts';
 import type { MovedRemovals } from './migrated-removals.ts';
-import { definedFields, fieldBelow, rootOf } from './values.ts';
+import { fieldAt, fieldBelow, fieldsIn, rootOf } from './values.ts';
 
 export interface PartialWrite {
   readonly definition: CollectionDefinition;
@@ -31,6 +31,15 @@ export interface PartialWrite {
 
 const isSetMember = (definition: CollectionDefinition, path: Path): boolean =>
   fieldBelow(rootOf(definition), path.slice(0, -1))?.kind === 'setOf';
+
+/** A new object must not bring the counts along that increments add. @param counters their keypaths */
+function withoutCounts(value: Value, path: Path, counters: ReadonlySet<string>): Value {
+  if (!isValueObject(value)) return value;
+  const others = emptyObject();
+  for (const [key, member] of Object.entries(value))
+    if (!counters.has(formatKeypath([...path, key]))) others[key] = withoutCounts(member, [...path, key], counters);
+  return others;
+}
 
 export class MovedParts {
   readonly #write: PartialWrite;
@@ -148,14 +157,18 @@ export class MovedParts {
     );
     const uncounted = run(this.#fieldsWith(counted, () => 0));
     const increments: UpdateOperation[] = [];
-    let kept = results;
-    for (const { path, field } of definedFields(definition)) {
-      if (path[0] !== key || field.kind !== 'counter') continue;
+    const unset = new Set<string>();
+    const target = fieldAt(definition.fields, key);
+    for (const { path, field } of target ? fieldsIn({ path: [key], field: target }, alone.get(key)) : []) {
+      if (field.kind !== 'counter') continue;
       const count = Number(resultAt(alone, path) ?? 0);
       const by = count - Number(resultAt(uncounted, path) ?? 0);
       if (by !== 0) increments.push({ kind: 'increment', path, by });
-      if (by !== 0 || count === 0) kept = kept.filter((operation) => !equalValues(operation.path, path));
+      if (by !== 0 || count === 0) unset.add(formatKeypath(path));
     }
+    const kept = results
+      .filter(({ path }) => !unset.has(formatKeypath(path)))
+      .map((one) => (one.kind === 'set' ? { ...one, value: withoutCounts(one.value, one.path, unset) } : one));
     // M18. The removal before the `set` of a counter stays.
     const merged = kept.filter((operation, index) =>
       operation.kind === 'set' ? operation.value !== null : equalValues(kept[index + 1]?.path, operation.path),

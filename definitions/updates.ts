@@ -4,7 +4,8 @@ import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { formatKeypath } from '../replica/values/keypath.ts';
 import type { CollectionDefinition, FieldDefinition } from './definitions.ts';
-import { fieldAt, kindName } from './values.ts';
+import { failureOfKey } from './value-checks.ts';
+import { fieldAt, holds, kindName } from './values.ts';
 import { checkValue, storedIfFitting } from './written-values.ts';
 
 /**
@@ -20,6 +21,8 @@ function definitionAt(root: FieldDefinition, path: Path, argument: string): Fiel
       const problem = field.kind === 'setOf' ? ': change its members with add and discard' : ', which has no members';
       throw new BadUserInputError(argument, `${above} is defined as ${kindName(field)}${problem}`);
     }
+    const failure = failureOfKey(field, key);
+    if (failure !== undefined) throw new BadUserInputError(argument, failure);
     const next = field.kind === 'map' ? fieldAt(field.fields, key) : field.of;
     if (next === undefined) return undefined;
     field = next;
@@ -31,9 +34,6 @@ const kindsOf: Readonly<Record<'map' | 'counter', readonly FieldDefinition['kind
   map: ['map', 'mapOf', 'setOf', 'json'],
   counter: ['counter', 'json'],
 };
-
-const holds = (field: FieldDefinition, kind: FieldDefinition['kind']): boolean =>
-  field.kind === kind || (field.kind === 'map' && Object.values(field.fields).some((inner) => holds(inner, kind)));
 
 /**
  * @param place the operation's name in the arguments: `operations.0.set`

@@ -1,8 +1,9 @@
 /** The checks of written values: `min`, `max`, `minLength`, `maxLength`, `pattern`, and the formats of texts. */
 import { sortKey } from '../replica/values/forms.ts';
 import { compareValues, type Value } from '../replica/values/value.ts';
-import type { ValueChecks } from './definitions.ts';
+import type { FieldDefinition, ValueChecks } from './definitions.ts';
 import { isEmail, isUrl } from './text-formats.ts';
+import { holds } from './values.ts';
 
 /** Why a value fails; undefined if it passes. The value fits the kind of the field, and is not null. */
 export function failureOf(checks: ValueChecks, value: Value): string | undefined {
@@ -11,6 +12,12 @@ export function failureOf(checks: ValueChecks, value: Value): string | undefined
   if (max !== undefined && compareNumbers(value, max) > 0) return `must be at most ${max}, not ${value}`;
   return typeof value === 'string' ? failureOfText(checks, value) : undefined;
 }
+
+/** Why a map refuses a key. JSON reserves a lone key with `$`, so no increment could name such a counter alone. */
+export const failureOfKey = (map: FieldDefinition, key: string): string | undefined =>
+  key.startsWith('$') && map.kind === 'mapOf' && holds(map, 'counter')
+    ? `the key ${JSON.stringify(key)} leads to a counter, and must not begin with $: give it a prefix`
+    : undefined;
 
 /** Compares numbers, and decimals, which are texts. */
 export const compareNumbers = (a: Value, b: Value): number =>

@@ -5,6 +5,7 @@ import type { Path } from '../replica/values/keypath.ts';
 import { dayFrom, instantFrom } from '../replica/values/times.ts';
 import {
   AttachmentToken,
+  emptyObject,
   isValueObject,
   maximumInt64,
   maximumUint64,
@@ -24,6 +25,16 @@ export const hasItems = (
   field: FieldDefinition | undefined,
 ): field is Extract<FieldDefinition, { readonly kind: 'list' | 'setOf' }> =>
   field?.kind === 'list' || field?.kind === 'setOf';
+
+/** Whether a field may be an object whose keys are written one by one. */
+export const hasKeys = ({ kind }: FieldDefinition): boolean => kind === 'map' || kind === 'mapOf' || kind === 'json';
+
+/** Whether a field is of a kind, or has a member of that kind at any depth of its maps. */
+export function holds(field: FieldDefinition, kind: FieldDefinition['kind']): boolean {
+  if (field.kind === kind) return true;
+  if (field.kind === 'mapOf') return holds(field.of, kind);
+  return field.kind === 'map' && Object.values(field.fields).some((member) => holds(member, kind));
+}
 
 /** The reference that a field is, or of which it is a set. */
 export function referenceIn(field: FieldDefinition | undefined): ReferenceDefinition | undefined {
@@ -59,6 +70,17 @@ export const definedFields = ({ fields }: Pick<CollectionDefinition, 'fields'>, 
     const within = field.kind === 'map' ? definedFields(field, path) : [];
     return [{ path, field }, ...within];
   });
+
+/** A field and all fields within it. For a mapOf, these are the members that the value has. */
+export function* fieldsIn({ path, field }: DefinedField, value: Value | undefined): Generator<DefinedField> {
+  yield { path, field };
+  if (field.kind !== 'map' && field.kind !== 'mapOf') return;
+  const members = isValueObject(value) ? value : emptyObject();
+  for (const key of Object.keys(field.kind === 'map' ? field.fields : members)) {
+    const member = fieldBelow(field, [key]);
+    if (member) yield* fieldsIn({ path: [...path, key], field: member }, members[key]);
+  }
+}
 
 /** The keypaths of a collection's sets. */
 export const setPaths = memoized((definition: Pick<CollectionDefinition, 'fields'>): readonly Path[] =>

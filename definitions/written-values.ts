@@ -41,7 +41,7 @@ export function withFittingAsStored(fields: FieldDefinitions, values: ValueObjec
 export const refusalOf = ({ problem, at }: Problem, argument: string): BadUserInputError =>
   new BadUserInputError(at.reduce(memberName, argument), problem);
 
-const memberName = (name: string, key: string | number): string =>
+export const memberName = (name: string, key: string | number): string =>
   typeof key === 'number' || /^[\p{L}_$][\p{L}\p{N}_$-]*$/u.test(key)
     ? `${name}.${key}`
     : `${name}[${JSON.stringify(key)}]`;

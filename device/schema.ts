@@ -19,6 +19,7 @@ import {
   specifiedScalarTypes,
 } from 'graphql';
 import {
+  byKeyMark,
   type Manifest,
   type ManifestInput,
   type ManifestOutput,
@@ -66,6 +67,7 @@ export function schemaOf(manifest: Manifest, resolvers?: PageResolvers): GraphQL
   const objectType = (name: string) => assertObjectType(types.get(name));
 
   function typeOf(text: string): GraphQLType {
+    if (text.endsWith(byKeyMark)) return typeOf(text.slice(0, -1));
     if (text.endsWith('!')) return new GraphQLNonNull(assertNullableType(typeOf(text.slice(0, -1))));
     return text.endsWith(']') ? new GraphQLList(typeOf(text.slice(1, -1))) : (types.get(text) ?? serverOnly);
   }

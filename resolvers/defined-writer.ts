@@ -38,7 +38,7 @@ export type Upserting = WriteStrategy | 'CREATE';
 /** What depends on the kind of a write. */
 interface Effects {
   /** The operations that go before it. */
-  conversions(definition: CollectionDefinition, before: StoredDocument): readonly UpdateOperation[];
+  conversions(definition: CollectionDefinition, before: StoredDocument, isEarlier: boolean): readonly UpdateOperation[];
   /** Whether it names a field, and leaves it without a value. */
   clears(path: Path, before: StoredDocument | undefined): boolean;
   /** Whether it writes to the members of a field. */
@@ -130,7 +130,7 @@ export class DefinedWriter {
       isCreation,
       discarded,
       migration,
-      conversions: (before) => effects.conversions(definition, before),
+      conversions: (before, isEarlier = false) => effects.conversions(definition, before, isEarlier),
       written: (before, after) => {
         // O55. After a concurrent removal by the site, an ordinary write would leave a remnant.
         if (before && hasExpired(definition, before, millisecondsOf(writer.time)))
@@ -150,8 +150,9 @@ export class DefinedWriter {
   *#checked(before: StoredDocument | undefined, after: StoredDocument, argumentOf: ArgumentOf): Steps<StoredDocument> {
     const won = this.#writer.asIfWon(after.collection, after.id);
     for (const { state } of won ? [after, won] : [after]) {
+      // A device's row has no tree that could tell what differs.
       const changed = ({ path, mayDiffer }: LimitedField) =>
-        before === undefined || mayDiffer(before.state, state) ? valueAt(state, path) : undefined;
+        before?.state.root.map === undefined || mayDiffer(before.state, state) ? valueAt(state, path) : undefined;
       yield* this.#checkLimits(before, changed, argumentOf);
     }
     return after;
@@ -190,7 +191,7 @@ export class DefinedWriter {
 }
 
 const upsertEffects = (fields: ValueObject, merges: boolean): Effects => ({
-  conversions(definition, before) {
+  conversions(definition, before, isEarlier) {
     if (!merges) return [];
     const changesPart = (path: Path, value: ValueObject) => {
       const given = memberAt(fields, path);
@@ -198,7 +199,7 @@ const upsertEffects = (fields: ValueObject, merges: boolean): Effects => ({
     };
     return [
       ...straysBeforeUpsert(definition, asStored(before), fields),
-      ...countersBeforeUpsert(definition, before, fields),
+      ...countersBeforeUpsert(definition, before, fields, isEarlier),
       ...impliedBeforeWrite(definition, before, changesPart),
     ];
   },

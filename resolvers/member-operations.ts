@@ -14,13 +14,15 @@ import { type HasDocument, withNamedIds } from './document-names.ts';
 export type MemberChange = 'add' | 'discard';
 
 /** A field whose members change one by one. */
-export type FieldWithMembers = Extract<FieldDefinition, { readonly kind: 'setOf' | 'mapOf' }>;
+export type FieldWithMembers =
+  | Extract<FieldDefinition, { readonly kind: 'setOf' | 'mapOf' }>
+  | (FieldDefinition & { readonly kind: 'json' });
 
 export const takesChange = (change: MemberChange, field: FieldDefinition | undefined): field is FieldWithMembers =>
-  field?.kind === 'setOf' || (change === 'discard' && field?.kind === 'mapOf');
+  field?.kind === 'setOf' || (change === 'discard' && (field?.kind === 'mapOf' || field?.kind === 'json'));
 
 /**
- * @param json the list of a set's members, or of a mapOf's keys
+ * @param json the list of a set's members, or of the keys of a mapOf or a json field
  * @param argument its name in errors
  * @throws {BadUserInputError} @throws {PayloadTooLargeError}
  */
@@ -36,9 +38,12 @@ export function memberOperations(
   checkBytes(json, argument);
   return given.map((item: Value, index): UpdateOperation => {
     const place = `${argument}.${index}`;
-    const member = field.kind === 'mapOf' ? item : withNamedIds(field.of, storedAs(change, field.of, item, place), has);
+    const member = field.kind === 'setOf' ? withNamedIds(field.of, storedAs(change, field.of, item, place), has) : item;
     if (!isMember(member)) throw new BadUserInputError(place, 'must be a string or an integer');
-    const at = [...path, field.kind === 'mapOf' ? String(member) : keyOfMember(member)];
+    const key = field.kind === 'setOf' ? keyOfMember(member) : String(member);
+    // No replica could decode an operation on this key.
+    if (key === '__proto__') throw new BadUserInputError(place, '__proto__ cannot be a key');
+    const at = [...path, key];
     return change === 'add' ? { kind: 'set', path: at, value: true, as: undefined } : { kind: 'remove', path: at };
   });
 }

@@ -80,7 +80,8 @@ export class WriteSize {
         if (isWithin(path, field.path)) this.#addEntries(field, path, json, keys, argumentOf);
     if (Array.isArray(json)) {
       const kind = fieldBelow(this.#root, path)?.kind;
-      if (kind === 'setOf' || kind === 'mapOf') this.#retain(json.length * keyBytesAt(path));
+      const isDiscard = argumentOf === undefined;
+      if (kind === 'setOf' || kind === 'mapOf' || isDiscard) this.#retain(json.length * keyBytesAt(path));
     } else if (isRecord(json)) {
       this.#retain(
         keys.length * (path.length === 0 && keys.length <= ordinaryFields ? memoryOf.field : keyBytesAt(path)),

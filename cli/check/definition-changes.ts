@@ -212,6 +212,7 @@ function kindOf(field: ShownField): string {
   const { types } = field;
   const type = types.get('') ?? '';
   if (isSet(field)) return `a set of ${type.replace(/[[\]!]/g, '')}`;
+  if (type === 'JSON' && types.has('Increment')) return 'a map with counters by key';
   if (type === 'JSON') return types.has('Filter') ? 'a map with any keys' : 'any JSON';
   return types.has('Increment') && !types.has('Input') ? 'a counter' : type;
 }

@@ -35,7 +35,7 @@ export const storedKey = (field: Field | undefined, name: string): string => key
 export const looseName = (name: string): string => name.toLowerCase().replace(/[\s_-]/g, '');
 
 export function withoutCounters(field: Field, value: unknown): unknown {
-  if (field.kind !== 'map' || !isRecord(value)) return value;
+  if ((field.kind !== 'map' && field.kind !== 'mapOf') || !isRecord(value)) return value;
   return Object.fromEntries(
     Object.entries(value).flatMap(([key, member]) => {
       const inner = memberOf(field, key);

@@ -1,4 +1,4 @@
-/** Translates typed inputs (`PersonInput`, `PersonIncrement`) into documents and operations of the generic API. */
+/** Translates typed inputs (`PersonInput`, `PersonAdd`) into documents and operations of the generic API. */
 
 import { BadUserInputError } from '../../common/errors.ts';
 import type { FieldDefinition, FieldDefinitions } from '../../definitions/definitions.ts';
@@ -8,7 +8,6 @@ import type { UpdateOperation } from '../../replica/crdt/writes.ts';
 import type { Path } from '../../replica/values/keypath.ts';
 import type { HasDocument } from '../document-names.ts';
 import { type MemberChange, memberOperations, takesChange } from '../member-operations.ts';
-import { checkFinite } from '../update-operations.ts';
 import { isTypedInput, type TypedInput } from './filters.ts';
 
 /** A typed input as JSON of the generic API, and the attachments that it refers to. */
@@ -46,24 +45,6 @@ export function typedJson(fields: FieldDefinitions, input: TypedInput): TypedJso
   const former = fieldAt(fields, unconverted) ? undefined : input[unconverted];
   const given = former === undefined ? input : { ...Object(former), ...input, [unconverted]: undefined };
   return { json: jsonOfFields(fields, given), attachments };
-}
-
-/** @throws {BadUserInputError} if a value is null */
-export function incrementOperations(
-  fields: FieldDefinitions,
-  input: TypedInput,
-  argument: string,
-  above: Path = [],
-): readonly UpdateOperation[] {
-  return Object.entries(input).flatMap(([name, by]) => {
-    const place = `${argument}.${name}`;
-    const key = storedKey(fields, name);
-    const path = [...above, key];
-    const field = fieldAt(fields, key);
-    if (field?.kind === 'map' && isTypedInput(by)) return incrementOperations(field.fields, by, place, path);
-    if (typeof by !== 'number') throw new BadUserInputError(place, 'null is not a number to add: leave it out');
-    return [{ kind: 'increment', path, by: checkFinite(by, place) } as const];
-  });
 }
 
 /** @throws {BadUserInputError} */

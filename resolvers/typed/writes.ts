@@ -10,7 +10,7 @@ import type { UpdateOperation, WriteStrategy } from '../../replica/crdt/writes.t
 import type { MaybePromise } from '../../replica/environment/turns.ts';
 import { converted } from '../../replica/environment/turns.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
-import { formatKeypath, type Path } from '../../replica/values/keypath.ts';
+import { formatKeypath, isWithin, type Path } from '../../replica/values/keypath.ts';
 import { isComplete } from '../complete.ts';
 import type { Upserting } from '../defined-writer.ts';
 import { checkName, hasIn, idNamedBy } from '../document-names.ts';
@@ -34,13 +34,16 @@ import {
 } from '../write-requests.ts';
 import { WriteSize } from '../write-size.ts';
 import { isTypedInput, type TypedInput } from './filters.ts';
-import { incrementOperations, typedJson, typedMemberOperations } from './inputs.ts';
+import { incrementOperations } from './increments.ts';
+import { typedJson, typedMemberOperations } from './inputs.ts';
+import { keyRemoval } from './key-removals.ts';
 import { selectingFilter, type TypedSelection } from './selecting-filter.ts';
 
 export interface TypedChanges {
   readonly set?: TypedInput | null | undefined;
   readonly increment?: TypedInput | null | undefined;
   readonly remove?: readonly string[] | null | undefined;
+  readonly removeKeys?: readonly string[] | null | undefined;
   readonly add?: TypedInput | null | undefined;
   readonly discard?: TypedInput | null | undefined;
 }
@@ -140,19 +143,31 @@ export function checkChanges(
   size.add([], json, (path) => `set.${formatKeypath(path)}`);
   if (args.add) size.add([], args.add, (path) => `add.${formatKeypath(path)}`);
   if (args.discard) size.add([], args.discard, undefined);
+  if (args.increment) size.add([], args.increment, (path) => `increment.${formatKeypath(path)}`);
+  const keyRemovals = (args.removeKeys ?? []).map((keypath, index) => {
+    const removal = keyRemoval(rootOf(definition), keypath, `removeKeys.${index}`, context.principal);
+    size.add(removal.path, undefined, undefined);
+    return removal;
+  });
+  const increments = incrementOperations(definition.fields, args.increment ?? {}, 'increment');
+  // Increments follow all removals, so one update can start a counter again.
   const operations = [
     ...removals(definition, args.remove ?? [], json, context),
     ...replacements(definition, json, context),
-    ...incrementOperations(definition.fields, args.increment ?? {}, 'increment'),
+    ...keyRemovals,
     ...(args.discard ? typedMemberOperations('discard', definition.fields, args.discard, hasIn(context.reader)) : []),
+    ...increments,
     ...(args.add ? typedMemberOperations('add', definition.fields, args.add, hasIn(context.reader)) : []),
   ];
   const added = Object.keys(args.add ?? {}).map((name) => storedKey(definition.fields, name));
   const argumentOf = (path: Path) => {
     const [key = ''] = path;
     const named = formatKeypath(namedPath(rootOf(definition), path));
+    const removal = keyRemovals.findIndex((one) => isWithin(path, one.path));
+    if (removal >= 0) return `removeKeys.${removal}`;
     if (added.includes(key)) return `add.${named}`;
-    return Object.hasOwn(json, key) ? `set.${named}` : 'remove';
+    if (Object.hasOwn(json, key)) return `set.${named}`;
+    return increments.some((one) => isWithin(one.path, path)) ? `increment.${named}` : 'remove';
   };
   return updaterOf(context, definition.name, operations, attachments, argumentOf, size);
 }

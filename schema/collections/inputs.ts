@@ -9,7 +9,7 @@ import type { CollectionDefinition, FieldDefinition } from '../../definitions/de
 import { firstName, idField, nestedType, shownNames } from '../../definitions/names.ts';
 import { defaultsOf } from '../../definitions/required.ts';
 import { isServerSet } from '../../definitions/server-fields.ts';
-import { definedFields, hasItems } from '../../definitions/values.ts';
+import { definedFields, hasItems, holds } from '../../definitions/values.ts';
 import { type MemberChange, takesChange } from '../../resolvers/member-operations.ts';
 import { unconverted } from '../../resolvers/typed/inputs.ts';
 import { filterDescriptions } from '../builder/arguments.ts';
@@ -26,7 +26,11 @@ interface InputField {
   readonly description: string;
   readonly deprecationReason: string | undefined;
   readonly required: boolean;
+  readonly extensions?: typeof byKey;
 }
+
+/** The extensions of an input that released devices cannot run. See `byKeyMark`. */
+export const byKey = { isByKey: true };
 
 /**
  * Fields of an input type.
@@ -38,7 +42,7 @@ function inputFields(
   fields: Fields,
   describe: (field: FieldDefinition, name: string) => string,
   typeOf: (field: FieldDefinition, nested: string) => InputField['type'] | undefined,
-  isRequired: (field: FieldDefinition) => boolean = () => false,
+  optionsOf: (field: FieldDefinition) => Partial<InputField> = () => ({}),
 ): readonly InputField[] {
   return Object.entries(fields).flatMap(([key, field]) => {
     const fieldType = typeOf(field, nestedType(type, firstName(key, field)));
@@ -48,7 +52,8 @@ function inputFields(
       type: fieldType,
       description: describe(field, `\`${name}\``),
       deprecationReason: deprecated,
-      required: isRequired(field),
+      required: false,
+      ...optionsOf(field),
     }));
   });
 }
@@ -95,7 +100,7 @@ const creationFields = (builder: Builder, type: string, fields: Fields, types: S
       const own = creationFields(builder, nested, field.fields, types);
       return mapInput(builder, types.takeName(`${nested}CreateInput`), fieldDescription(field), own);
     },
-    mustBeGiven,
+    (field) => ({ required: mustBeGiven(field) }),
   );
 
 function addInput(
@@ -241,6 +246,9 @@ const orderFields = (builder: Builder, type: string, fields: Fields): readonly I
 
 const orderDescription = (_: FieldDefinition, name: string): string => `Sorts by ${name}.`;
 
+const byKeyIf = (kind: FieldDefinition['kind']) => (field: FieldDefinition) =>
+  field.kind === kind ? { extensions: byKey } : {};
+
 const incrementsDescription = 'Counters, with the numbers to add to them. Concurrent increments add up.';
 
 /** Adds `PersonIncrement`; undefined if there is no counter. */
@@ -248,16 +256,25 @@ export const documentIncrement = (builder: Builder, { type, fields }: Collection
   mapInput(builder, `${type}Increment`, incrementsDescription, incrementFields(builder, type, fields))?.();
 
 const incrementFields = (builder: Builder, type: string, fields: Fields): readonly InputField[] =>
-  inputFields(type, fields, incrementDescription, (field, nested) => {
-    if (field.kind === 'map') {
-      const own = incrementFields(builder, nested, field.fields);
-      return mapInput(builder, `${nested}Increment`, incrementsDescription, own);
-    }
-    return field.kind === 'counter' ? () => 'Float' : undefined;
-  });
+  inputFields(
+    type,
+    fields,
+    incrementDescription,
+    (field, nested) => {
+      if (field.kind === 'map') {
+        const own = incrementFields(builder, nested, field.fields);
+        return mapInput(builder, `${nested}Increment`, incrementsDescription, own);
+      }
+      if (!holds(field, 'counter')) return undefined;
+      return () => (field.kind === 'mapOf' ? 'JSON' : 'Float');
+    },
+    byKeyIf('mapOf'),
+  );
 
-const incrementDescription = (field: FieldDefinition, name: string): string =>
-  field.kind === 'map' ? `Counters within ${name}.` : `The number to add to ${name}; it may be negative.`;
+function incrementDescription({ kind }: FieldDefinition, name: string): string {
+  if (kind === 'mapOf') return `The numbers to add, in the shape of ${name}. A missing key starts at 0.`;
+  return kind === 'map' ? `Counters within ${name}.` : `The number to add to ${name}; it may be negative.`;
+}
 
 const membersDescriptions: Readonly<Record<MemberChange, string>> = {
   add: 'Sets, with the members to add. An addition wins over a concurrent `discard`.',
@@ -272,11 +289,17 @@ export function documentMembers(
   types: SharedTypes,
 ) {
   const inputOf = (type: string, fields: Fields): (() => InputRefShape<NonNullable<unknown>>) | undefined => {
-    const own = inputFields(type, fields, membersDescription, (field, nested) => {
-      if (field.kind === 'map') return inputOf(nested, field.fields);
-      if (!takesChange(change, field)) return undefined;
-      return field.kind === 'mapOf' ? (t) => t.listRef('String') : valueType(field, nested, types);
-    });
+    const own = inputFields(
+      type,
+      fields,
+      membersDescription,
+      (field, nested) => {
+        if (field.kind === 'map') return inputOf(nested, field.fields);
+        if (!takesChange(change, field)) return undefined;
+        return field.kind === 'setOf' ? valueType(field, nested, types) : (t) => t.listRef('String');
+      },
+      byKeyIf('json'),
+    );
     if (own.length === 0) return undefined;
     return mapInput(builder, types.takeName(nestedType(type, change)), membersDescriptions[change], own);
   };
@@ -284,4 +307,4 @@ export function documentMembers(
 }
 
 const membersDescription = ({ kind }: FieldDefinition, name: string): string =>
-  kind === 'map' ? `Within ${name}.` : `${kind === 'mapOf' ? 'Keys' : 'Members'} of ${name}.`;
+  kind === 'map' ? `Within ${name}.` : `${kind === 'setOf' ? 'Members' : 'Keys'} of ${name}.`;

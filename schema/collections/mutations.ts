@@ -1,6 +1,7 @@
 /** Adds the mutations of a collection, with their payloads. */
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { singularField } from '../../definitions/names.ts';
+import { hasKeys } from '../../definitions/values.ts';
 import type { TypedDocument } from '../../resolvers/nodes.ts';
 import { typedWrites } from '../../resolvers/typed/writes.ts';
 import {
@@ -12,7 +13,7 @@ import {
 } from '../builder/arguments.ts';
 import type { Builder } from '../builder/builder.ts';
 import type { FieldEnum } from './document.ts';
-import { creationInput, documentIncrement, documentInput, documentMembers } from './inputs.ts';
+import { byKey, creationInput, documentIncrement, documentInput, documentMembers } from './inputs.ts';
 import type { CollectionTypes, SharedTypes } from './shared-types.ts';
 
 export function addMutations(
@@ -41,6 +42,12 @@ export function addMutations(
       set: t.arg({ type: input, description: 'Fields and their new values.' }),
       ...(increment && { increment: t.arg({ type: increment, description: 'Counters and what to add to them.' }) }),
       remove: t.arg({ type: [fieldEnum], description: 'Fields to remove.' }),
+      ...(Object.values(definition.fields).some(hasKeys) && {
+        removeKeys: t.arg.stringList({
+          description: 'Keys to remove within fields, as keypaths: `size.width`, `prices["1.5"]`.',
+          extensions: byKey,
+        }),
+      }),
       ...(add && { add: t.arg({ type: add, description: 'Members to add to sets.' }) }),
       ...(discard && { discard: t.arg({ type: discard, description: 'Members or keys to take out.' }) }),
     };

@@ -93,7 +93,10 @@ export function addWriting(builder: Builder): void {
       increment: t.field({ type: IncrementOperation, description: 'Adds to a counter.' }),
       setAttachment: t.field({ type: SetAttachmentOperation, description: 'Stores an attachment.' }),
       add: t.field({ type: MembersOperation, description: 'Adds members to a set.' }),
-      discard: t.field({ type: MembersOperation, description: 'Takes members out of a set, or keys out of a mapOf.' }),
+      discard: t.field({
+        type: MembersOperation,
+        description: 'Takes members out of a set, or keys out of a mapOf or a json field.',
+      }),
       keep: t.field({ type: KeepOperation, description: 'Settles a conflict for a map or a counter.' }),
     }),
   });

@@ -19,7 +19,9 @@ const json = z.unknown().meta({ description: 'Any JSON value.' });
 const isNumber = (value: unknown): value is number | LongNumber =>
   Number.isFinite(value) || value instanceof LongNumber;
 const amount = z.unknown().refine(isNumber, 'must be a number').meta({ type: 'number' });
-const members = z.array(json).meta({ description: 'Members of a set. `discard` also takes keys of a mapOf.' });
+const members = z
+  .array(json)
+  .meta({ description: 'Members of a set. `discard` also takes keys of a mapOf or a json field.' });
 const keypath = z.string().meta({ description: 'A keypath, such as `address.city`.', examples: ['address.city'] });
 const collection = z.string().meta({ description: 'The name of a collection.', examples: ['countries'] });
 const id = z.string().meta({ description: 'The `_id` of a document.', examples: ['ISL'] });

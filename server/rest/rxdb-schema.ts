@@ -7,10 +7,11 @@ import type { CollectionDefinition, FieldDefinition, FieldDefinitions } from '..
 const orNull = (type: string, more: object = {}) => ({ type: [type, 'null'], ...more });
 
 /** `$comment` tells the client which numbers are counters: its changes of them add up with those of others. */
-function schemaOf(field: FieldDefinition): object {
+function schemaOf(field: FieldDefinition, isByKey = false): object {
   switch (field.kind) {
     case 'counter':
-      return { type: 'number', $comment: 'counter' };
+      // The typed API takes null for a counter only within the JSON of a mapOf.
+      return { type: isByKey ? ['number', 'null'] : 'number', $comment: 'counter' };
     case 'int':
       return orNull('integer');
     case 'float':
@@ -24,9 +25,9 @@ function schemaOf(field: FieldDefinition): object {
     case 'setOf':
       return orNull('object', { additionalProperties: { type: 'boolean' } });
     case 'map':
-      return orNull('object', { properties: schemasOf(field.fields) });
+      return orNull('object', { properties: schemasOf(field.fields, isByKey) });
     case 'mapOf':
-      return orNull('object', { additionalProperties: schemaOf(field.of) });
+      return orNull('object', { additionalProperties: schemaOf(field.of, true) });
     // A large integer is an object, {"$int64": "…"}.
     case 'int64':
     case 'uint64':
@@ -37,11 +38,11 @@ function schemaOf(field: FieldDefinition): object {
   }
 }
 
-const schemasOf = (fields: FieldDefinitions): object =>
+const schemasOf = (fields: FieldDefinitions, isByKey = false): object =>
   Object.fromEntries(
     Object.entries(fields).map(([name, field]) => [
       name,
-      { ...schemaOf(field), ...(field.description !== undefined && { description: field.description }) },
+      { ...schemaOf(field, isByKey), ...(field.description !== undefined && { description: field.description }) },
     ]),
   );
 

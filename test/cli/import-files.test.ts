@@ -19,7 +19,7 @@ import { collect } from './collect.ts';
 import { workbookOf } from './workbooks.ts';
 
 const definitions = `
-import { claim, collection, counter, dateTime, decimal, defineCollections, email, int64, map, reference, role, signedIn, string } from 'tideline';
+import { claim, collection, counter, dateTime, decimal, defineCollections, email, int64, map, mapOf, reference, role, signedIn, string } from 'tideline';
 const member = signedIn({ shop: { is: { owner: { eq: claim('sub') } } } });
 const sale = { price: decimal(), number: int64(), at: dateTime(), shop: reference('shops'), title: string({ was: 'name' }) };
 export default defineCollections({
@@ -28,6 +28,7 @@ export default defineCollections({
   orders: collection('Purchase', sale),
   copies: collection('Copy', sale),
   guests: collection('Guest', { name: string(), email: email({ unique: true }), at: dateTime() }),
+  depots: collection('Depot', { title: string(), stock: mapOf(counter()) }),
   posts: collection('Post', { title: string(), votes: counter(), seen: map({ times: counter() }) }),
 });`;
 
@@ -132,6 +133,17 @@ it('writes the other fields of a document whose counters have moved, if it is to
     { _id: 'a', title: 'new', votes: 2, seen: { times: 3 } },
     { _id: 'b', title: 'other', votes: 5, seen: { times: 6 } },
   ]);
+});
+
+it('imports counters by key, and keeps them if it is told to', async () => {
+  const file = (title: string) => JSON.stringify({ _id: 'a', title, stock: { tea: 5, 'a.b': 1 } });
+  await importText('depots', file('old'));
+  const increment = 'mutation { updateDepot(id: "a", increment: { stock: { tea: 1 } }) { __typename } }';
+  await server.ask(increment, {}, bearer(adminSecret));
+
+  expect((await importText('depots', file('new'))).said).toEqual([expect.stringMatching(/tea: .*--keep-counters/)]);
+  expect(await importText('depots', file('new'), { keepCounters: true })).toEqual({ code: 0, said: [] });
+  expect(await stored('depots')).toEqual([{ _id: 'a', title: 'new', stock: { tea: 6, 'a.b': 1 } }]);
 });
 
 it("refuses an update that takes the typed API's name of a reference for a keypath, but not a new name or field", async () => {

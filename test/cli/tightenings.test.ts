@@ -35,6 +35,7 @@ it.each<readonly [string, Field, Field]>([
   ['a takes fewer values, with format: email', t.string(), t.email()],
   ['a takes fewer values, with mustExist: true', t.reference('notes'), t.reference('notes', { mustExist: true })],
   ['a.* takes fewer values, with minLength: 1', t.list(t.string()), t.list(t.string({ minLength: 1 }))],
+  ['a.* was of the kind float, and is of the kind counter', t.mapOf(t.float()), t.mapOf(t.counter())],
   ['a.*.b was of the kind int, and is of the kind date', t.mapOf(one), t.mapOf(t.map({ b: t.date() }))],
   ['a.* loses Y', t.mapOf(t.enumeration('A', ['X', 'Y'])), t.mapOf(t.enumeration('A', ['X']))],
   ['a becomes unique', t.int(), t.int({ unique: true })],

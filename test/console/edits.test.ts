@@ -90,6 +90,7 @@ const fieldsOfProduct = some({
   tags: fc.uniqueArray(text),
   steps: fc.array(text, { maxLength: 2 }),
   size: some({ width: number, views: number, shelves: fc.uniqueArray(fc.nat(3)) }),
+  depots: fc.dictionary(fc.constantFrom('north', 'a.b', 'constructor'), fc.integer(), plain),
   titles: fc.dictionary(key, text, plain),
   extra: anything,
   undefinedField: anything,

@@ -48,6 +48,7 @@ export const products = collection('Product', {
   parts: list(map({ name: string(), count: int() })),
   size: map({ width: float(), height: float(), views: counter(), shelves: setOf(int()) }),
   titles: mapOf(string()),
+  depots: mapOf(counter()),
   photo: attachment(),
   extra: json(),
   createdBy: id({ onCreate: claim('sub') }),

@@ -129,7 +129,8 @@ describe('definitions', () => {
     [{ a: map({ b: map({}) }) }, 'a.b', 'at least one field'],
     [{ a: map({ 'b c': int() }) }, 'a.b c', 'GraphQL name'],
     [{ a: list(counter()) }, 'a.*', 'counter'],
-    [{ a: mapOf(counter()) }, 'a.*', 'counter'],
+    [{ a: list(mapOf(counter())) }, 'a.*.*', 'counter'],
+    [{ a: mapOf(list(counter())) }, 'a.*.*', 'counter'],
     [{ a: list(map({ n: counter() })) }, 'a.*.n', 'counter'],
     [{ a: { kind: 'list' } }, 'a.*', 'definition language'],
   ])('report a faulty field by name: %j', (fields, field, said) => {

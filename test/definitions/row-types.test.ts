@@ -41,6 +41,7 @@ const collections = defineCollections({
     labels: setOf(string()),
     steps: list(string()),
     flags: mapOf(boolean()),
+    stock: mapOf(counter()),
     place: map({ city: string({ required: true }), floor: int({ was: 'level' }) }),
     file: attachment(),
   }),
@@ -64,6 +65,7 @@ describe('the type of a row', () => {
       bytes?: number | bigint | { readonly $int64: string } | null;
       labels?: Readonly<Record<string, boolean>> | null;
       steps?: string[] | null;
+      stock?: Record<string, number | null> | null;
       flags?: Record<string, boolean | null> | null;
       place?: { city: string; level?: number | null } | null;
       file?: { readonly $attachment: string } | null;

@@ -31,6 +31,8 @@ function definitionsBy(random: Random) {
     tags: t.setOf(t.string(), { default: ['new'] }),
     steps: t.list(t.int()),
     scores: t.mapOf(t.int()),
+    stock: t.mapOf(t.counter(), { index: true }),
+    bins: t.mapOf(t.map({ label: t.string(), items: t.counter(), sizes: t.mapOf(t.counter()) })),
     place: t.map({ city: t.string({ was: 'town' }), floor: t.int({ default: 1 }), visits: t.counter() }),
     project: t.reference('projects', {
       reverse: 'tasks',
@@ -82,6 +84,8 @@ const others: Choices = {
   tags: [[], ['a'], ['a', 'b']],
   steps: [[], [1, 2], [2]],
   scores: [{ x: 1 }, { y: 2, constructor: 3 }],
+  stock: [{ x: 1 }, { x: 2, 'a."b': 0 }, { constructor: 3, y: null }, {}],
+  bins: [{ x: { label: 'top' } }, { x: { items: 2, sizes: { s: 1 } }, y: null }],
   place: [{ city: 'Kiel' }, { town: 'Oslo', floor: 2 }, {}],
   project: [...projects, 'nowhere'],
   labels: [['l0'], ['l1', 'l2', 'none']],
@@ -95,10 +99,11 @@ const misfits = {
   place: [5],
   project: [1],
   votes: [2, 'many'],
+  stock: [{ x: 'many' }, 4],
 };
 
 export const ownFields =
-  'id _id title status size points weight price big huge isUrgent day at extra votes tags steps scores place { city town floor visits } projectId labelsIds secret pay author editor conflicts { path }';
+  'id _id title status size points weight price big huge isUrgent day at extra votes tags steps scores stock bins place { city town floor visits } projectId labelsIds secret pay author editor conflicts { path }';
 
 type Choices = Readonly<Record<string, readonly unknown[]>>;
 
@@ -198,9 +203,21 @@ export class World {
     });
     const changes = this.#some(
       {
-        increment: [{ votes: 2 }, { votes: -0.5, place: { visits: 1 } }],
+        increment: [
+          { votes: 2 },
+          { votes: -0.5, place: { visits: 1 } },
+          { stock: { x: 2, 'a."b': -1 } },
+          { stock: { constructor: 1, y: 0.5 } },
+          { bins: { x: { items: 1 }, y: { sizes: { s: 2 } } } },
+        ],
         add: [{ tags: ['c'] }, { labels: ['l0'] }],
-        discard: [{ tags: ['a'] }, { scores: ['x'] }],
+        discard: [{ tags: ['a'] }, { scores: ['x'] }, { stock: ['x', 'constructor'] }, { extra: ['a'], bins: ['x'] }],
+        removeKeys: [
+          ['extra.a.b', 'extra.c.0'],
+          ['place.city', 'place.visits'],
+          ['place.floor'],
+          ['bins.x.sizes.s', 'stock.x'],
+        ],
         remove: [['size'], ['place', 'votes'], ['tags'], ['title'], ['editor']],
       },
       0.3,
@@ -214,8 +231,9 @@ export class World {
     ]);
     const task = { title: 'fresh', ...input(0.3), ...this.#some({ _id: tasks }, 0.6) };
     const declared =
-      '$set: TaskInput, $increment: TaskIncrement, $add: TaskAdd, $discard: TaskDiscard, $remove: [TaskField!]';
-    const given = 'set: $set, increment: $increment, add: $add, discard: $discard, remove: $remove';
+      '$set: TaskInput, $increment: TaskIncrement, $add: TaskAdd, $discard: TaskDiscard, $remove: [TaskField!], $removeKeys: [String!]';
+    const given =
+      'set: $set, increment: $increment, add: $add, discard: $discard, remove: $remove, removeKeys: $removeKeys';
     const update = `updateTask(id: "${this.#id()}", ${given}, clientMutationId: "c") { clientMutationId task { ${ownFields} } }`;
     const upsert = `upsertTask(task: $task, strategy: ${strategy}) { task { ${ownFields} } }`;
     const remove = `removeTask(id: "${this.#id()}") { ids deletedIds }`;
@@ -321,6 +339,7 @@ export class World {
         { tags: { contains: 'a' } },
         { labels: { contains: 'l1' } },
         { steps: { contains: 2 } },
+        { stock: { key: 'x', [random.pick(['lt', 'gte'])]: 2 } },
         { scores: { key: 'constructor', exists: true } },
         { place: { city: { eq: 'Oslo' } } },
         { title: { startsWith: 'PU', mode: 'INSENSITIVE' } },

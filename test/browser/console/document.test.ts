@@ -92,6 +92,9 @@ describe('a document in the console', { timeout: 90_000 }, () => {
     await page.keyboard.type('shade');
     await button('Add key to titles').click();
     await page.keyboard.type('de\nLampe');
+    await button('Add key to depots').click();
+    await page.keyboard.type('north\n');
+    await input('Amount to add to depots.north').pressSequentially('-2');
     await button('Add field').click();
     await page.keyboard.type('a.b\nfree');
     await page.keyboard.press('Control+Enter');
@@ -114,6 +117,7 @@ describe('a document in the console', { timeout: 90_000 }, () => {
       parts: [{ name: 'shade' }],
       size: { width: 0.2, shelves: { '#7': true } },
       titles: { de: 'Lampe' },
+      depots: { north: -2 },
       extra: { a: [1, null] },
       'a.b': 'free',
       createdAt: expect.any(String),

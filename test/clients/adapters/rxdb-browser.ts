@@ -38,6 +38,7 @@ const schema = {
     text: { type: 'string' },
     visits: { type: 'number', $comment: 'counter' },
     tags: { type: 'object' },
+    stock: { type: 'object', additionalProperties: { type: 'number', $comment: 'counter' } },
   },
   required: ['_id'],
 } as const;

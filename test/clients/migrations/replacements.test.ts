@@ -7,6 +7,7 @@ import { asAdmin, migrating, settings } from './releases.ts';
 
 const old = { deprecated: 'It has moved.' };
 const place = { room: t.string(), shelf: t.string(), sizes: t.mapOf(t.int()) };
+const bin = t.map({ items: t.counter(), lost: t.counter() });
 const fields = {
   note: t.string(),
   labels: t.setOf(t.string(), old),
@@ -27,6 +28,10 @@ const fields = {
   total: t.counter(),
   extra: t.counter(old),
   sum: t.counter(),
+  counts: t.mapOf(t.counter(), old),
+  stock: t.mapOf(t.counter()),
+  boxes: t.mapOf(bin, old),
+  bins: t.mapOf(bin),
   remark: t.string(old),
   text: t.string(),
   phone: t.string(old),
@@ -46,6 +51,8 @@ const moving = t.collection('Job', fields, {
     if (job.car?.parts.length) return { parts: job.car.parts, car: { make: job.car.make } };
     if (job.hours !== 0) return { total: job.hours, hours: null };
     if (job.extra !== 0) return { sum: job.sum + job.extra, extra: null };
+    if (job.counts !== null) return { stock: job.counts, counts: null };
+    if (job.boxes !== null) return { bins: job.boxes, boxes: null };
     if (job.remark) return { text: (job.text ?? '') + job.remark, remark: null };
     return job.phone ? { number: job.phone, phone: null } : undefined;
   },
@@ -58,7 +65,7 @@ const set = (path: string, value: string) =>
   mutation(`update(collection: "jobs", id: $id, operations: [{ set: { path: "${path}", value: ${value} } }])`);
 const creation = 'mutation ($job: JSON!) { upsert(collection: "jobs", document: $job) { __typename } }';
 const reading = `query ($id: ID!) { job(id: $id) {
-  tags crew keys parts prices location { room shelf sizes } name sum text total number conflicts { path } } }`;
+  tags crew keys parts prices stock bins location { room shelf sizes } name sum text total number conflicts { path } } }`;
 
 interface Story {
   readonly stored: object;
@@ -212,6 +219,32 @@ const stories = Object.entries<Story>({
     inDoubt: { total: 7 },
   },
   'an increment': { stored: { hours: 5 }, queued: [edit('increment: { hours: 5 }')], job: { total: 10 } },
+  'increments by key': {
+    stored: { counts: { a: 5, b: 1, same: 2 } },
+    queued: [edit('increment: { counts: { a: 2, c: 3, same: 2 } }')],
+    unseen: 'increment: { counts: { c: 10 } }',
+    job: { stock: { a: 7, b: 1, c: 13, same: 4 } },
+  },
+  'increments within objects by key': {
+    stored: { boxes: { a: { items: 5, lost: 1 } } },
+    queued: [edit('increment: { boxes: { a: { items: 2 }, b: { items: 3 } } }')],
+    job: { bins: { a: { items: 7, lost: 1 }, b: { items: 3 } } },
+  },
+  'a counter by key that starts again': {
+    stored: { counts: { a: 5, b: 1 } },
+    queued: [edit('discard: { counts: ["a"] }, increment: { counts: { a: 2 } }')],
+    job: { stock: { a: 2, b: 1 } },
+  },
+  'a discarded counter': {
+    stored: { counts: { a: 5, b: 1 } },
+    queued: [edit('discard: { counts: ["a"] }'), edit('increment: { counts: { a: 2 } }')],
+    job: { stock: { a: 2, b: 1 } },
+  },
+  'a removed key': {
+    stored: { address },
+    queued: [edit('removeKeys: ["address.room"]')],
+    job: { location: { ...address, room: null } },
+  },
   'a reset of a number that was added to an edit': {
     stored: { extra: 5, sum: 3 },
     queued: [edit('remove: [extra]')],

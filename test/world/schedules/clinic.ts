@@ -8,6 +8,7 @@ import {
   defineCollections,
   enumeration,
   int,
+  mapOf,
   reference,
   role,
   setOf,
@@ -74,7 +75,7 @@ export function clinic(changes: ReadonlySet<DeployedChange>, witness: Witness) {
       ),
       notes: collection(
         'Note',
-        { ...content, parent: reference('charts', dependent) },
+        { ...content, parent: reference('charts', dependent), counts: mapOf(counter()) },
         { access: allowing(signedIn({ parent: { is: inMyWard } })), ...migration },
       ),
       letters: collection('Letter', { parent: reference('charts', dependent), event: string() }),

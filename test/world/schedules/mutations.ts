@@ -43,6 +43,8 @@ export function requestOf(edit: Edit, number: number, fileId: string | undefined
   const type = capitalized(singular);
   const id = ['ID!', idOf(document)] as const;
   const where = [`${type}Filter!`, { _id: { in: documents.map(idOf) } }] as const;
+  // The model expects the same of a counter in a mapOf as of any other.
+  const countsByKey = collection === 'notes';
   const receipt = { _id: String(number), body: edit.kind === 'invalid' ? invalidBody : 'valid' };
 
   function call(field: string, args: Arguments, selection = '__typename'): Request {
@@ -65,9 +67,13 @@ export function requestOf(edit: Edit, number: number, fileId: string | undefined
     case 'discard':
       return call(`update${type}`, { id, [edit.kind]: [type + capitalized(edit.kind), { tags: [edit.tag] }] });
     case 'increment':
-    case 'invalid':
-      return call(`update${type}`, { id, increment: [`${type}Increment`, { visits: edit.amount }] });
+    case 'invalid': {
+      const counts = { visits: edit.amount };
+      return call(`update${type}`, { id, increment: [`${type}Increment`, countsByKey ? { counts } : counts] });
+    }
     case 'clear':
+      if (countsByKey && edit.field === 'visits')
+        return call(`update${type}`, { id, removeKeys: ['[String!]', ['counts.visits']] });
       return call(`update${type}`, { id, remove: [`[${type}Field!]`, [edit.field]] });
     case 'remove':
       return call(`remove${type}`, { id }, 'ids');

@@ -21,7 +21,7 @@ export const overview = `${receipts} ${topics}
   wards { nodes { _id title } }
   posts(where: { _id: { in: ${JSON.stringify(postIds)} } }) { nodes { _id parent: parentId role ${conflicts} } }
   charts { nodes { parent: parentId diagnosis fee ${content} } }
-  notes { nodes { parent: parentId ${content} } }`;
+  notes { nodes { parent: parentId counts ${content} } }`;
 
 const text = z.string().nullish();
 const storedFile = z.object({ $attachment: z.string() }).transform((file) => file.$attachment);
@@ -40,6 +40,7 @@ export const nodeType = z.object({
   photo: z.union([z.object({ id: z.string() }).transform(({ id }) => id), storedFile]).nullish(),
   tags: z.union([z.array(z.string()), storedSet]).nullish(),
   visits: z.number().nullish(),
+  counts: z.record(z.string(), z.number()).nullish(),
   conflicts: z.array(z.object({ path: z.string(), retained: z.array(variant) })).optional(),
   number: z.number().default(0),
 });
@@ -73,7 +74,7 @@ export function rowOf(collection: string, node: z.infer<typeof nodeType>, files:
     fee: valuesOf('fee'),
     photo: valuesOf('photo').map((id) => files.get(id) ?? id),
     tags: node.tags ?? [],
-    visits: incrementsIn(node.visits ?? 0),
+    visits: incrementsIn(node.counts?.visits ?? node.visits ?? 0),
   };
 }
 

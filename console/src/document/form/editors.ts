@@ -73,6 +73,7 @@ export function firstValueOf(field: Field): Json {
     case 'int64':
     case 'uint64':
     case 'float':
+    case 'counter':
       return 0;
     default:
       return '';

@@ -67,11 +67,13 @@ export function NumberInput(props: InputProps) {
 }
 
 /** The input has the amount to add, and not the sum, which others may change while the user types. */
-export function CounterInput({ path, value, label, control, write }: InputProps) {
+export function CounterInput({ path, value, label, control, mayBeAbsent, write }: InputProps) {
   const stored = valueAt(useForm().editing.edit.base.value, path);
   const base = typeof stored === 'number' ? stored : 0;
   const step = typeof value === 'number' ? stepBetween(base, value) : 0;
-  const add = (amount: Json | undefined) => write(amount === 0 ? stored : base + Number(amount));
+  // A new key of a mapOf stays while its amount is 0.
+  const add = (amount: Json | undefined) =>
+    write(amount === 0 && (mayBeAbsent || stored !== undefined) ? stored : base + Number(amount));
   const [text, type] = useText(
     { value: step, write: add },
     () => (step === 0 ? '' : String(step)),
