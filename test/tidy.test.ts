@@ -234,7 +234,8 @@ describe('packages', () => {
   );
   // Examples without a package.json, and the adapters, use the packages of test/clients: scripts/require-packages.js.
   const packagePathOf = (path: string) =>
-    /^(examples|clients)\//.test(path) && ![...listed.keys()].some((folder) => folder !== '' && path.startsWith(folder))
+    /^(examples|clients|server\/better-auth|bench\/cookies)\//.test(path) &&
+    ![...listed.keys()].some((folder) => folder !== '' && path.startsWith(folder))
       ? 'test/clients/'
       : path;
 

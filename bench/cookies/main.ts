@@ -10,7 +10,7 @@ import { Child } from '../site/child.ts';
 import { markdownTable } from '../table.ts';
 
 const { values: options } = parseArgs({ options: { rounds: { type: 'string', default: '20' } } });
-const common = { user: 'ann', events: 0, requests: 400, variablesOf: (index: number) => ({ id: `t${index % 20}` }) };
+const common = { user: 'ann', events: 0, requests: 200, variablesOf: (index: number) => ({ id: `t${index % 20}` }) };
 const works: readonly Work[] = [
   {
     ...common,
@@ -21,9 +21,9 @@ const works: readonly Work[] = [
   { ...common, name: 'a page of 20', query: '{ tasks(first: 20) { nodes { id title } } }' },
 ];
 
-const ofBrowser = (port: number): readonly string[] => [
-  `Origin: http://127.0.0.1:${port}`,
-  `Referer: http://127.0.0.1:${port}/`,
+const ofBrowser = [
+  'Origin: http://127.0.0.1',
+  'Referer: http://127.0.0.1/',
   'User-Agent: Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0 Safari/537.36',
   'Accept-Language: en-US,en;q=0.9',
   'Sec-Fetch-Site: same-origin',
@@ -35,10 +35,9 @@ async function measure(folder: string): Promise<readonly (readonly string[])[]> 
   using compiled = new Compiled();
   for (const importer of ['server/better-auth', 'bench/cookies']) compiled.linkLibraries(importer);
   const server = new Child(compiled.start('bench/cookies/server', [folder], { BETTER_AUTH_TELEMETRY: '0' }));
-  const headers = ofBrowser(await server.askNumber('port'));
   const cookie = await server.ask('cookie');
-  await using withCookie = new Side(compiled, server, () => [...headers, `Cookie: ${cookie}`]);
-  await using withToken = new Side(compiled, server, (token) => [...headers, `Authorization: Bearer ${token}`]);
+  await using withCookie = new Side(compiled, server, () => [...ofBrowser, `Cookie: ${cookie}`]);
+  await using withToken = new Side(compiled, server, (token) => [...ofBrowser, `Authorization: Bearer ${token}`]);
   const rows: (readonly string[])[] = [];
   for (const work of works) rows.push(rowOf(work, await timesOf(work, withCookie, withToken, Number(options.rounds))));
   return rows;

@@ -4,6 +4,7 @@ import { getSession } from 'better-auth/api';
 import { ConfigurationError, DefinitionError } from '../../common/errors.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { type Attachable, attach, type Host } from '../attached.ts';
+import { byCookieHeader, type HeaderReader } from '../identity/cookies.ts';
 import type { Authenticate } from '../identity/settings.ts';
 import { connectionOf } from './adapter.ts';
 import { sourcesOf } from './collections.ts';
@@ -36,16 +37,16 @@ export function authenticateWith(auth: Auth, options: AuthenticateOptions = {}):
   if (options.claims !== undefined && typeof options.claims !== 'function') throw badClaims();
   let sessions: SessionCache | undefined;
   let cookieName: string | undefined;
-  const authenticate: Authenticate = (request) => {
+  function claimsIn(header = ''): ReturnType<Authenticate> {
     if (sessions === undefined) throw notAttached();
     if (cookieName === undefined)
       return auth.$context.then(({ authCookies }) => {
         cookieName = authCookies.sessionToken.name;
-        return authenticate(request);
+        return claimsIn(header);
       });
-    const cookie = cookieIn(request, cookieName);
+    const cookie = cookieIn(header, cookieName);
     return cookie === undefined ? undefined : sessions.claimsOf(cookie);
-  };
+  }
   function attachTo(host: Host): Disposable {
     checkCollections(auth.options, host.definitions);
     connection.open(host);
@@ -57,16 +58,17 @@ export function authenticateWith(auth: Auth, options: AuthenticateOptions = {}):
       },
     };
   }
-  return Object.assign(authenticate, { [attach]: attachTo }) satisfies Attachable;
+  const authenticate: Authenticate = (request) => claimsIn(request.headers.get('cookie') ?? undefined);
+  const hooks = { [attach]: attachTo, [byCookieHeader]: claimsIn };
+  return Object.assign(authenticate, hooks) satisfies Attachable & HeaderReader;
 }
 
 const badClaims = (): ConfigurationError =>
   new ConfigurationError(['authenticateWith: claims must be a function that is not async: ({ user }) => ({ … })']);
 
 /** @returns the cookie with its name. The others stay out, as `cookieCache` would vouch for a revoked session */
-function cookieIn(request: Request, name: string): string | undefined {
-  const cookies = request.headers.get('cookie')?.split(/; */);
-  return cookies?.find((cookie) => cookie.startsWith(`${name}=`));
+function cookieIn(header: string, name: string): string | undefined {
+  return header.split(/; */).find((cookie) => cookie.startsWith(`${name}=`));
 }
 
 /** Not `auth.api.getSession`: a plugin may replace that, and change its result or hide its failure. */

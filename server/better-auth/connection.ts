@@ -7,7 +7,7 @@ import { Database } from './database.ts';
 
 export const notAttached = (): StoreUnavailableError =>
   new StoreUnavailableError(
-    'this Better Auth has no running Tideline: call createTideline({ authenticate: authenticateWith(auth) }) with it',
+    'this Better Auth has no running Tideline: call createTideline({ authenticate: authenticateWith(auth) }) with it, unwrapped',
   );
 
 export class Connection {

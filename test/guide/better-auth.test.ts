@@ -80,7 +80,7 @@ it('The files of the guide pass the type checker, which knows the collections', 
     typeRoots: [join(root, 'node_modules/@types')],
   };
   await writeFile(join(app.path, 'tsconfig.json'), JSON.stringify({ compilerOptions }));
-  await writeFile(join(app.path, 'wrong.ts'), "import all from './collections.ts';\nall.members;\nall.teams;");
+  await writeFile(join(app.path, 'wrong.ts'), "import all from './collections.ts';\nall.members;\nall.sessions;");
 
   const errors = await compilerErrors(app.path);
 
