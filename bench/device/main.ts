@@ -7,6 +7,7 @@
  * They run once, at the largest size of `--rows`; `lines` always has 3,000 rows.
  * The part `screens` measures `autoSync` with `--documents N` issues and `--navigations N`. Its names are `client`, `server`
  * and `zero`. `--data FOLDER` keeps the imported issues for the next run.
+ * The part `encryption` compares an encrypted start with a plain one, at each size of `--rows`.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,6 +22,7 @@ import { formatNumber, median } from '../results.ts';
 import { markdownTable } from '../table.ts';
 import { type Backend, tidelineBackend, zeroBackend } from './backends.ts';
 import { serveBundle } from './bundle.ts';
+import { measureEncryptedStart } from './encrypted-start.ts';
 import { measureFieldApp } from './field-app.ts';
 import { memberOf, rowsOf } from './rows.ts';
 import { edits, type Figures, figureNames, measure, queueSeconds } from './run.ts';
@@ -48,7 +50,7 @@ const isChosen = (name: string) => options.only?.split(',').includes(name) ?? tr
 const [sizes, runs, limitSeconds] = [options.rows.split(',').map(Number), Number(options.runs), Number(options.limit)];
 if (!sizes.every((size) => size >= 8_000)) throw new RangeError('--rows must be at least 8000, to fill all lists');
 const syncParts = { load, lines, returns, tasks };
-const parts = ['lists', 'field', 'screens', ...Object.keys(syncParts)];
+const parts = ['lists', 'field', 'screens', 'encryption', ...Object.keys(syncParts)];
 if (![undefined, ...parts].includes(options.part)) throw new RangeError(`--part must be one of ${parts.join(', ')}`);
 const defaultParts = options.only === undefined ? parts : ['lists'];
 const chosenParts = options.part === undefined ? defaultParts : [options.part];
@@ -78,12 +80,15 @@ async function addColumn(title: string, file: string, backend: Backend, queued =
   columns.push({ title, bytes: bundle.gzippedBytes(), runsBySize });
 }
 
-async function measureOurs(folder: string): Promise<void> {
+async function withOurServer<Result>(folder: string, work: (backend: Backend) => Promise<Result>): Promise<Result> {
   runNode('scripts/build.js');
   using compiled = new Compiled();
   const settings = { COLLECTIONS: join(import.meta.dirname, 'collections.ts'), CORS_ORIGINS: 'http://127.0.0.1:*' };
-  await using server = await Tideline.start(compiled, join(folder, 'site'), settings);
-  const backend = await tidelineBackend(server, rows);
+  await using server = await Tideline.start(compiled, folder, settings);
+  return await work(await tidelineBackend(server, rows));
+}
+
+async function measureOurs(backend: Backend): Promise<void> {
   if (isChosen('client'))
     await addColumn('`tideline/client`', 'test/clients/device/bench/client-page.ts', backend, sizes);
   if (isChosen('tanstack')) await addColumn('TanStack DB', 'test/clients/device/bench/tanstack-page.ts', backend);
@@ -135,9 +140,13 @@ writes in the background, which no time here waits for. Neither server compresse
 const folder = mkdtempSync(join(tmpdir(), 'tideline-bench-'));
 try {
   if (chosenParts.includes('lists')) {
-    if (isChosen('client') || isChosen('tanstack')) await measureOurs(folder);
+    if (isChosen('client') || isChosen('tanstack')) await withOurServer(join(folder, 'site'), measureOurs);
     if (isChosen('zero')) await measureZero();
     publish('GraphQL on the device', [...tables(), ...notes, '## Method', '', method]);
+  }
+  if (chosenParts.includes('encryption')) {
+    const measureStarts = (backend: Backend) => measureEncryptedStart(backend, sizes, runs);
+    publish('An encrypted start', await withOurServer(join(folder, 'encrypted'), measureStarts));
   }
   if (chosenParts.includes('field'))
     publish('A field app', await measureFieldApp(folder, Number(options.photos), Number(options.documents)));

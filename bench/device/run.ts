@@ -42,7 +42,7 @@ export interface Run {
 export const queueSeconds = 20;
 export const edits = { warmUp: 4, measured: 20 };
 
-async function openPage({ context }: Browser, pageUrl: string, visit: Visit, isOnline: boolean) {
+export async function openPage({ context }: Browser, pageUrl: string, visit: Visit, isOnline: boolean) {
   const page = await context.newPage();
   page.on('pageerror', (error) => console.error(error));
   if (isOnline) page.on('console', (message) => message.type() === 'error' && console.error(message.text()));
@@ -52,7 +52,7 @@ async function openPage({ context }: Browser, pageUrl: string, visit: Visit, isO
     `const board = openBoard(${JSON.stringify(visit)}); globalThis.shown = board.show(${isOnline}); board`,
   );
   const stored = () => untilStored(page);
-  return { board, stored, milliseconds: await page.evaluate<number>('shown') };
+  return { page, board, stored, milliseconds: await page.evaluate<number>('shown') };
 }
 
 async function timesOf(board: JSHandle<Board>, editOf: (number: number) => Edit): Promise<number[]> {

@@ -65,7 +65,8 @@ export class StorageGate implements DeviceStorage {
       this.#giveUp = () => resolve(closedWhileLocked());
       hasHeader(this.#storage).then(
         (isEncrypted) => resolve(isEncrypted ? lacksCipher() : undefined),
-        (failure: unknown) => resolve(isLocked(failure) ? failure : undefined),
+        (failure: unknown) =>
+          resolve(isLocked(failure) ? new LockedStorageError(failure.cause, failure.howToUnlock) : undefined),
       );
     });
     clearTimeout(this.#timer);

@@ -10,12 +10,17 @@ export const hasHeader = async (storage: DeviceStorage): Promise<boolean> =>
 
 /** The store is encrypted, and the right key is not at hand. */
 export class LockedStorageError extends StorageError {
-  /** An app may bundle this file twice, so `instanceof` cannot tell. */
-  readonly isLocked = true;
+  readonly howToUnlock: string;
+
+  constructor(cause: unknown, howToUnlock: string) {
+    super(cause, howToUnlock);
+    this.howToUnlock = howToUnlock;
+  }
 }
 
+/** An app may bundle the cipher apart from the client, each with its own classes. */
 export const isLocked = (error: unknown): error is LockedStorageError =>
-  typeof error === 'object' && error !== null && 'isLocked' in error;
+  typeof error === 'object' && error !== null && 'howToUnlock' in error;
 
 export interface ClientEncryption extends Encryption {
   /** Resolves once the client has its key, or is closed. */

@@ -7,8 +7,8 @@ import { program } from '../servers/programs.ts';
 
 export interface Browser extends AsyncDisposable {
   readonly context: BrowserContext;
-  /** Ends the browser's process, and starts another with the same profile. */
-  restart(): Promise<void>;
+  /** Ends the browser's process, and starts another with the same profile. @param between gets its folder */
+  restart(between?: (profile: string) => void): Promise<void>;
 }
 
 /** @param moreArguments further arguments for Chromium's command line */
@@ -35,8 +35,9 @@ export async function openBrowser(moreArguments: readonly string[] = []): Promis
     get context() {
       return context;
     },
-    async restart() {
+    async restart(between) {
       await context.close();
+      between?.(profile);
       context = await launch();
     },
     async [Symbol.asyncDispose]() {

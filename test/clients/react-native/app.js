@@ -3,12 +3,14 @@ import './platform.js';
 import { gql } from '@apollo/client';
 import { createApolloClient } from 'tideline/apollo';
 import { createClient, memoryStorage, newId } from 'tideline/client';
+import { encryptedStorage } from 'tideline/client/encryption';
 import { sqliteStorage } from 'tideline/client/sqlite';
 import { useSyncStatus } from 'tideline/react';
 
 let client;
 let storage;
-const open = (url, token) => {
+const open = (url, token, isEncrypted) => {
+  if (isEncrypted) storage = encryptedStorage(storage, new Uint8Array(32).fill(7));
   client = createClient({ url, storage, accessToken: () => token, sync: [{ collection: 'jobs' }] });
 };
 
@@ -16,14 +18,14 @@ globalThis.app = {
   hook: () => typeof useSyncStatus,
   newId,
   sqliteStorage,
-  open(url, token, handle) {
+  open(url, token, handle, isEncrypted) {
     storage = sqliteStorage(handle);
-    open(url, token);
+    open(url, token, isEncrypted);
   },
-  async openWith(url, token, entries) {
+  async openWith(url, token, entries, isEncrypted) {
     storage = memoryStorage();
     await storage.update([], () => new Map(JSON.parse(entries)));
-    open(url, token);
+    open(url, token, isEncrypted);
   },
   entries: async () => JSON.stringify([...(await storage.read(''))]),
   synced: () => client.synced(),

@@ -1,47 +1,6 @@
 /** The page of the bench `device` with `tideline/client`. */
-import { type Card, listLength } from '../../../../bench/device/lists.ts';
 import { offer } from '../../../../bench/device/page.ts';
-import { createClient, indexedDbStorage } from '../../../../clients/client/client.ts';
-import type { Result } from '../../../../clients/client/types.ts';
+import { indexedDbStorage } from '../../../../clients/client/client.ts';
+import { openClient } from './client-subject.ts';
 
-type Issues = { readonly issues: { readonly nodes: readonly Card[]; readonly totalCount: number } };
-
-function dataOf<Data>({ data, errors, extensions }: Result<Data>): Data {
-  if (data && !errors && extensions.source === 'device') return data;
-  throw new Error(`the device did not answer: ${JSON.stringify({ errors, extensions })}`);
-}
-
-offer(({ url, token }) => {
-  const client = createClient({
-    url: `${url}/graphql`,
-    accessToken: () => token,
-    storage: indexedDbStorage('bench'),
-    sync: [{ collection: 'issues' }],
-  });
-  return {
-    loaded: () => client.synced(),
-    count: async () => dataOf(await client.execute<Issues>('{ issues { totalCount } }')).issues.totalCount,
-    watch({ equal, order }, show) {
-      const where = equal.map(([field, value]) => `${field}: { eq: "${value}" }`);
-      const query = `{ issues(where: { ${where} }, orderBy: [{ ${order}: ASC }], first: ${listLength}) {
-        nodes { _id title status assignee } } }`;
-      client.watch<Issues>(query, {}, (result) => show(dataOf(result).issues.nodes));
-    },
-    async update(id, edit) {
-      const mutation = `mutation ($id: ID!, $title: String, $status: String) {
-        updateIssue(id: $id, set: { title: $title, status: $status }) { issue { _id } } }`;
-      dataOf(await client.execute(mutation, { id, ...edit }));
-    },
-    // `synced` would add a request of its own to the measured bytes.
-    confirmed: () =>
-      new Promise<void>((resolve) => {
-        const check = () => {
-          if (client.status.get().waiting > 0) return;
-          stop();
-          resolve();
-        };
-        const stop = client.status.subscribe(check);
-        check();
-      }),
-  };
-});
+offer((visit) => openClient(visit, indexedDbStorage('bench')));

@@ -8,7 +8,7 @@ export interface App {
   hook(): string;
   newId(): string;
   sqliteStorage(handle: SqliteHandle): unknown;
-  open(url: string, token: string, handle: SqliteHandle): void;
+  open(url: string, token: string, handle: SqliteHandle, isEncrypted: boolean): void;
   entries(): Promise<string>;
   synced(): Promise<void>;
   close(): Promise<void>;

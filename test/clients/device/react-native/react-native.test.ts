@@ -57,9 +57,9 @@ async function syncedApp() {
   onTestFinished(async () => {
     for (const opened of [link, server]) await opened[Symbol.asyncDispose]();
   });
-  const start = () => {
+  const start = (isEncrypted = false) => {
     const app = startApp(bundle);
-    app.open(url, token, handle);
+    app.open(url, token, handle, isEncrypted);
     onTestFinished(() => app.close().finally(app[Symbol.dispose]));
     return app;
   };
@@ -136,7 +136,7 @@ it('pages and searches on the device, and finds the routes beside the endpoint',
   expect(JSON.parse(await app.post('api/v1/replication/jobs/pull')).documents).toHaveLength(1);
 });
 
-it('attaches bytes offline, and fetches them again', async () => {
+it.each([false, true])('attaches bytes offline, and fetches them again (encrypted: %s)', async (isEncrypted) => {
   const { server, link, app, start } = await syncedApp();
   const bytes = [0, 255, 128, 10];
 
@@ -145,7 +145,7 @@ it('attaches bytes offline, and fetches them again', async () => {
   await ask(app, `mutation { updateJob(id: "pump", set: { plan: "${id}" }) { __typename } }`);
   await app.close();
   link.heal();
-  const restarted = start();
+  const restarted = start(isEncrypted);
   await restarted.synced();
 
   expect(await asAdmin(server, '{ job(id: "pump") { plan { filename base64 } } }')).toEqual({
@@ -165,16 +165,24 @@ it('makes other ids on each device with SQLite, even if Math.random and the cloc
   expect(idOf(true)).toMatch(/^[0-9a-f]{32}$/);
 });
 
-it('answers a mutation and a query offline in Hermes itself', async () => {
-  const { url, token, app } = await syncedApp();
-  await app.close();
-  const [opening, mutation, query] = [[url, token, await app.entries()], work, jobs].map((one) => JSON.stringify(one));
-  const steps = `app.openWith(...${opening}).then(() => app.execute(${mutation})).then(() => app.execute(${query}))
+it.each([false, true])(
+  'answers a mutation and a query offline in Hermes itself (encrypted: %s)',
+  async (isEncrypted) => {
+    const { url, token, app } = await syncedApp();
+    await app.close();
+    const [opening, mutation, query] = [[url, token, await app.entries(), isEncrypted], work, jobs].map((one) =>
+      JSON.stringify(one),
+    );
+    const steps = `app.openWith(...${opening}).then(() => app.execute(${mutation})).then(() => app.execute(${query}))
     .then(print, (error) => print(error.stack));`;
-  writeFileSync(join(folder.path, 'hermes.js'), [textOf('../../react-native/old-hermes.js'), bundle, steps].join('\n'));
+    writeFileSync(
+      join(folder.path, 'hermes.js'),
+      [textOf('../../react-native/old-hermes.js'), bundle, steps].join('\n'),
+    );
 
-  const hermes = here(`../../react-native/node_modules/hermes-engine-cli/${programs}/hermes`);
-  const { stdout } = await run(hermes, ['-w', '-O0', 'hermes.js'], { cwd: folder.path });
+    const hermes = here(`../../react-native/node_modules/hermes-engine-cli/${programs}/hermes`);
+    const { stdout } = await run(hermes, ['-w', '-O0', 'hermes.js'], { cwd: folder.path });
 
-  expect(stdout.trim()).toBe(JSON.stringify(fromDevice(after)));
-});
+    expect(stdout.trim()).toBe(JSON.stringify(fromDevice(after)));
+  },
+);
