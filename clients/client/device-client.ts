@@ -114,7 +114,8 @@ export class DeviceClient {
     });
     connection.onUser((user) => this.#switchTo(user));
     // W6. Writes of other sources wait for the stored operations.
-    void this.#present().catch(ignore).finally(Outbox.of(connection).hold());
+    const first = this.#storage.insist(() => this.#present());
+    void first.catch(ignore).finally(Outbox.of(connection).hold());
   }
 
   readonly execute = async (document: unknown, variables?: unknown, options?: OperationOptions): Promise<Result> => {
@@ -159,7 +160,7 @@ export class DeviceClient {
   readonly sync = (scope: unknown): { evict(): Promise<void> } => {
     const name = checkedName(scope);
     const set = async (isAdded: boolean) =>
-      await (await this.#storage.pass(() => this.#onceKnown())).session.setScope(name, isAdded);
+      await (await this.#storage.insist(() => this.#onceKnown())).session.setScope(name, isAdded);
     // The sync reports its load only once the scope is stored.
     const adding = statusOf(this.connection).part();
     if (!this.#session?.shown.scopes.some((one) => nameOf(one) === withoutFiles(name)))

@@ -29,8 +29,8 @@ export class StorageGate implements DeviceStorage {
     this.#storage = storage;
   }
 
-  readonly read: DeviceStorage['read'] = (prefix) => this.pass(() => this.#storage.read(prefix));
-  readonly update: DeviceStorage['update'] = (...given) => this.pass(() => this.#storage.update(...given));
+  readonly read: DeviceStorage['read'] = (prefix) => this.#pass(() => this.#storage.read(prefix));
+  readonly update: DeviceStorage['update'] = (...given) => this.#pass(() => this.#storage.update(...given));
   readonly onEnd: DeviceStorage['onEnd'] = (listener) => this.#storage.onEnd(listener);
   readonly close = async (): Promise<void> => await this.#storage.close?.();
 
@@ -50,6 +50,11 @@ export class StorageGate implements DeviceStorage {
     if (this.#isEnded && this.#attempt === undefined) throw closedWhileLocked();
     this.#attempt ??= this.#try();
     await this.#attempt;
+  }
+
+  /** For work that no caller would repeat. If it finds the store locked, it runs again once the store is open. */
+  insist<Result>(work: () => Promise<Result>): Promise<Result> {
+    return work().catch((error: unknown) => (isLocked(error) ? this.#pass(work) : Promise.reject(error)));
   }
 
   /** Lets the held calls fail, unless the store opens soon: a key function may wait for a user who never answers. */
@@ -89,11 +94,10 @@ export class StorageGate implements DeviceStorage {
     for (const call of this.#held.splice(0)) call();
   }
 
-  /** Makes a call once the store is open. */
-  pass<Result>(call: () => Promise<Result>): Promise<Result> {
+  #pass<Result>(call: () => Promise<Result>): Promise<Result> {
     if (this.#isOpen) return call();
     if (this.#isEnded && this.#attempt === undefined) return Promise.reject(closedWhileLocked());
-    return new Promise((resolve) => this.#held.push(() => resolve(this.pass(call))));
+    return new Promise((resolve) => this.#held.push(() => resolve(this.#pass(call))));
   }
 }
 

@@ -1,35 +1,25 @@
 /** An app turns encryption on, on a device that release 0697735b or today's plain client has used. */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Client } from '../../clients/client/types.ts';
-import type * as encryption from '../../clients/encryption/encryption.ts';
+import type { StorageKey } from '../../clients/encryption/encryption.ts';
+import { encryptingClient } from '../clients/encryption/in-world.ts';
 import { failed, key, otherKey } from '../clients/encryption/keys.ts';
 import { tokenOf } from '../server/identity/tokens.ts';
-import type { ClientBundle } from '../world/device.ts';
-import { type Bundle, bundle } from '../world/platform/bundles.ts';
 import { openWorld, pass } from '../world/present.ts';
 import { loadRelease, type Release } from './in-world.ts';
 import { openTracker, vote } from './tracker.ts';
 
 let release: Release;
-let loadClient: ClientBundle;
-let loadEncryption: Bundle<typeof encryption>;
 beforeAll(async () => {
   release = await loadRelease();
-  loadClient = await bundle('./clients/client/client.ts');
-  loadEncryption = await bundle('./clients/encryption/encryption.ts');
 });
 afterAll(() => release[Symbol.asyncDispose]());
 beforeEach(openWorld);
 
 async function openApp() {
   const tracker = await openTracker(release, 'present');
-  const openEncrypted = (given: encryption.StorageKey = key) =>
-    tracker.device.openTab({ sync: [{ collection: 'issues' }] }, (globals) => ({
-      createClient(options) {
-        const storage = options.storage && loadEncryption(globals).encryptedStorage(options.storage, given);
-        return loadClient(globals).createClient({ ...options, storage });
-      },
-    }));
+  const openEncrypted = (given: StorageKey = key) =>
+    tracker.device.openTab({ sync: [{ collection: 'issues' }] }, encryptingClient(given));
   return { ...tracker, openEncrypted };
 }
 
