@@ -151,7 +151,7 @@ interface Changes<Fields> {
   readonly increment?: Increments<Fields>;
   readonly remove?: readonly (keyof Fields)[];
   /** Keys to remove within fields, as keypaths: `size.width`, `prices["1.5"]`. */
-  readonly removeKeys?: readonly `${NamesOf<Fields, 'map' | 'mapOf' | 'json'> & string}${'.' | '['}${string}`[];
+  readonly removeKeys?: readonly string[];
   /** Members to add to sets. */
   readonly add?: Members<Fields, 'setOf'>;
   /** Members to take out of sets, and keys to take out of mapOfs and json fields. */
