@@ -234,8 +234,9 @@ describe('packages', () => {
   );
   // Examples without a package.json, and the adapters, use the packages of test/clients: scripts/require-packages.js.
   const packagePathOf = (path: string) =>
-    /^(examples|clients|server\/better-auth|bench\/cookies)\//.test(path) &&
-    ![...listed.keys()].some((folder) => folder !== '' && path.startsWith(folder))
+    path.startsWith('bench/cookies/') ||
+    (/^(examples|clients|server\/better-auth)\//.test(path) &&
+      ![...listed.keys()].some((folder) => folder !== '' && path.startsWith(folder)))
       ? 'test/clients/'
       : path;
 
