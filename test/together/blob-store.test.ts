@@ -207,7 +207,8 @@ it('while the store fails, clients are told to try again, and doctor names the c
     text: expect.stringMatching(/blobStore/),
   });
 
-  for (const method of ['put', 'get'] as const) store[method] = () => Promise.reject(new Error('the key has expired'));
+  for (const method of ['put', 'get'] as const)
+    store[method] = () => Promise.reject<never>(new Error('the key has expired'));
 
   expect((await post(server, 'more')).status).toBe(503);
   expect((await download(server, id)).status).toBe(503);
