@@ -77,7 +77,7 @@ export class Download {
     this.#key = keyOf(reading.id, reading.width);
   }
 
-  /** Goes on where the last attempt has ended. @throws {RequestError | PausedError} @throws {Error} there is no answer */
+  /** Goes on from the last attempt. @throws {RequestError | PausedError} @throws {Error} there is no answer */
   async attempt(): Promise<FileContent> {
     if (this.#route.gate.isPaused) throw new PausedError();
     this.#received ??= await this.#restore().catch(() => undefined);

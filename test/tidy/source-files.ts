@@ -30,7 +30,7 @@ export function projectFiles(): readonly SourceFile[] {
 }
 
 export const isCode = ({ path }: SourceFile): boolean => /\.(tsx?|js|sh)$/.test(path);
-export const isTest = ({ path }: SourceFile): boolean => /^(test|replica\/contracts)\//.test(path);
+export const isTest = ({ path }: SourceFile): boolean => /^(test|(replica|uploads)\/contracts)\//.test(path);
 
 /** @returns the imports of a TypeScript or JavaScript file: paths from the root, and names of packages */
 export function importsOf(file: SourceFile): {

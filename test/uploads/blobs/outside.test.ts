@@ -36,12 +36,12 @@ describeBlobs("the guide's store", async () => {
 });
 
 it.each([
-  ['fails', () => Promise.reject(new Error('full'))],
-  ['stores nothing', async () => {}],
-])('keeps a file in the folder if put %s, and moves it at the next start', async (_, put) => {
+  ['fails', () => Promise.reject(new Error('full')), 'cannot be used'],
+  ['stores nothing', async () => {}, 'lacks bytes'],
+])('keeps a file in the folder if put %s, and moves it at the next start', async (_, put, problem) => {
   const { store, folder, local, hash } = await withLocalFile();
 
-  await expect(open({ ...store, put }, folder)).rejects.toThrow();
+  await expect(open({ ...store, put }, folder)).rejects.toThrow(problem);
   const blobs = await open(store, folder);
 
   expect(await textIn(blobs, hash)).toBe('text');

@@ -161,7 +161,9 @@ describe('V110: a pause', () => {
     client.files.pause();
     const waiting = client.files.get(id).catch(({ code }) => code);
 
-    await expect(client.files.get(id, { signal: AbortSignal.timeout(1_000) })).rejects.toThrow();
+    await expect(client.files.get(id, { signal: AbortSignal.timeout(1_000) })).rejects.toMatchObject({
+      name: 'TimeoutError',
+    });
     await client.synced();
     expect(await client.files.add(blob, { filename: 'valve.jpg' })).toEqual({ id });
     await client.close();
