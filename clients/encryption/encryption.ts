@@ -9,7 +9,7 @@ export type { StorageKey } from './key.ts';
 
 /**
  * Encrypts the names and values of a storage. Its first use moves the plain entries that the storage has.
- * @param key 32 random bytes, or a function that resolves with them. It is called again if it fails or its key is wrong.
+ * @param key 32 random bytes, or a function that resolves with them. It is called until its key opens the store.
  * @throws {RequestError} BAD_USER_INPUT
  */
 export function encryptedStorage(storage: DeviceStorage, key: StorageKey): DeviceStorage {

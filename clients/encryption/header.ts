@@ -1,4 +1,4 @@
-/** V702. Each read and each change compares the store's header with the key, as another tab may have replaced the store. */
+/** V702. Each read and change compares the header with the key, as another tab may have replaced the store. */
 import { headerKey, LockedStorageError } from '../storage/encryption-port.ts';
 import type { ChangeOptions, DeviceStorage, Entries } from '../storage/storage.ts';
 import { type Cipher, format } from './cipher.ts';

@@ -41,7 +41,7 @@ async function checkByEntry(storage: DeviceStorage, cipher: Cipher, key: string 
   if (entry && !cipher.decryptIfIntact(entry)) throw wrongKey();
 }
 
-/** Chunks go last, as a plain tab deletes a file whose chunk it misses. All else goes at once, so no tab sees a part. */
+/** Chunks go last, as a plain tab deletes a file whose chunk it misses. All else goes in one transaction. */
 async function move(storage: DeviceStorage, cipher: Cipher, names: readonly string[]): Promise<void> {
   const chunks = names.filter(isFileChunk);
   const others = names.filter((name) => !isFileChunk(name));

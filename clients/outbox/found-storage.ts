@@ -1,6 +1,6 @@
 /**
- * V705. The storage of an adapter's writes, as an encrypted client finds it. A page finds all stores of its origin, also
- * those of other apps and of users with other keys. So a plain store stays plain until a source of this page names it.
+ * V705. The storage of an adapter's writes, as an encrypted client finds it. A page finds all stores of its origin,
+ * also those of other apps and other keys. So a plain store stays plain until a source of this page names it.
  */
 import { type ClientEncryption, hasHeader } from '../storage/encryption-port.ts';
 import type { DeviceStorage } from '../storage/storage.ts';

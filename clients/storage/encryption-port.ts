@@ -1,4 +1,4 @@
-/** What the client and the adapters know of encryption. The cipher is in clients/encryption/, which none of them imports. */
+/** What the client and the adapters know of encryption. None of them imports the cipher. */
 import { type DeviceStorage, type Encryption, StorageError } from './storage.ts';
 
 /** The one readable entry of an encrypted store. */
