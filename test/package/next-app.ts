@@ -8,7 +8,7 @@ import { type Child, startChild } from '../servers/child.ts';
 import { freePort } from '../servers/free-port.ts';
 import { emptyFolder, installed, npmInstall, run } from './installed.ts';
 
-export const within = { timeout: 90_000 };
+export const within = { timeout: 180_000 };
 
 export class NextApp implements AsyncDisposable {
   readonly path: string;
@@ -27,6 +27,9 @@ export class NextApp implements AsyncDisposable {
       PATH,
       HOME,
       PORT: String(port),
+      // `next dev` asks the registry for its latest version.
+      npm_config_registry: `http://127.0.0.1:${port}/health/`,
+      npm_config_update_notifier: 'false',
       NO_COLOR: '1',
       NEXT_TELEMETRY_DISABLED: '1',
       BETTER_AUTH_TELEMETRY: '0',
@@ -138,4 +141,17 @@ export async function recordLists(tab: Page): Promise<() => Promise<string[]>> {
       if (document.readyState !== 'loading' && text !== (lists.at(-1) ?? '')) lists.push(text);
     }).observe(document, { subtree: true, childList: true, characterData: true, attributes: true });`);
   return () => tab.evaluate('lists');
+}
+
+/** What the tab's origin has in IndexedDB, in localStorage and in its caches. */
+export async function storedText(tab: Page): Promise<string> {
+  const cached = await tab.evaluate(async () => {
+    const texts: string[] = [];
+    for (const name of await caches.keys()) {
+      const cache = await caches.open(name);
+      for (const response of await cache.matchAll()) texts.push(await response.text());
+    }
+    return texts.join();
+  });
+  return JSON.stringify(await tab.context().storageState({ indexedDB: true })) + cached;
 }

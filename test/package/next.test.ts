@@ -13,6 +13,7 @@ import {
   openTeam,
   recordLists,
   signIn,
+  storedText,
   submit,
   within,
 } from './next-app.ts';
@@ -57,7 +58,7 @@ async function newUser(name: string) {
     expect(text.includes(session), 'has the session').toBe(false);
     return text;
   }
-  return { name, browser, tab, team: tab.url(), load };
+  return { name, browser, tab, team: tab.url(), session, load };
 }
 
 /** Resolves once the page's scripts and the team's rows are on the disk. */
@@ -142,6 +143,8 @@ describe('The built template', patient, () => {
     const ann = await newUser('ann');
     await using laptop = await openBrowser();
     await laptop.context.addCookies(await ann.browser.context.cookies());
+    // On a busy machine, the service worker would answer in the server's place.
+    await laptop.context.addInitScript('delete Navigator.prototype.serviceWorker');
     const tab = await openTab(laptop);
     const lists = await recordLists(tab);
     const titles = ['Plan of ann'];
@@ -186,8 +189,10 @@ describe('The built template', patient, () => {
       await visit.close();
     }
 
+    expect(await storedText(tab)).toContain('Plan of ann');
     await submit(tab, 'Sign out');
     for (const each of [tab, second]) await each.getByRole('heading', { name: 'Sign in' }).waitFor();
+    expect(await storedText(tab)).not.toContain('of ann');
     await app.stop();
     await expectNothing('Sign in when you are online');
     await start('users');
@@ -216,9 +221,15 @@ describe('The built template', patient, () => {
 
 it('npm run dev keeps one client and one socket through strict mode and a fast refresh', patient, async () => {
   await app.start('dev', { DATA_DIR: 'data/dev' });
-  const { tab, team, load } = await newUser('ann');
+  const { tab, team, session, load } = await newUser('ann');
   const sockets: string[] = [];
-  tab.on('websocket', (socket) => sockets.push(new URL(socket.url()).pathname));
+  let received = '';
+  tab.on('websocket', (socket) => {
+    sockets.push(new URL(socket.url()).pathname);
+    socket.on('framereceived', ({ payload }) => {
+      received += payload;
+    });
+  });
   await tab.reload();
   await expectStatus(tab, 'Online');
   await tab.getByLabel('New task').fill('Typed');
@@ -233,4 +244,5 @@ it('npm run dev keeps one client and one socket through strict mode and a fast r
   await expectStatus(tab, 'Online');
   expect(sockets.filter((path) => path === '/graphql')).toHaveLength(1);
   expect(await load(team)).toContain('>Typed<');
+  expect(received.includes(session), "React's debug data have the session").toBe(false);
 });

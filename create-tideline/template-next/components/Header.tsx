@@ -1,4 +1,5 @@
 import Link from 'next/link';
+import { useEffect } from 'react';
 import { useTideline } from 'tideline/next';
 import { useSyncStatus } from 'tideline/react';
 import { authClient, dataOf } from '@/lib/auth-client.ts';
@@ -9,8 +10,12 @@ export function Header() {
   const client = useTideline();
   const { isConnected, loading, waiting, error, refused } = useSyncStatus(client);
   const isHydrated = useHydrated();
-  // Better Auth renews a session only when the page asks for it.
-  authClient.useSession();
+  // This hook renews the session, and hears of a sign-out in another tab.
+  const session = authClient.useSession();
+  const isSignedOut = !session.isPending && !session.error && !session.data;
+  useEffect(() => {
+    if (isSignedOut) void client.checkUser();
+  }, [isSignedOut, client]);
 
   async function signOut() {
     // Only the server can end a session. Offline, this throws before anything is deleted.

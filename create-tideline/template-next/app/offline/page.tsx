@@ -1,7 +1,9 @@
 'use client';
 import { useSuspenseQuery } from '@apollo/client/react';
 import { usePathname } from 'next/navigation';
-import { Suspense } from 'react';
+import { Suspense, useEffect } from 'react';
+import { useTideline } from 'tideline/next';
+import { useSyncStatus } from 'tideline/react';
 import { Frame } from '@/components/Frame.tsx';
 import { Home } from '@/components/Home.tsx';
 import { Team } from '@/components/Team.tsx';
@@ -21,6 +23,11 @@ export default function Page() {
 function Screen() {
   const [, section, id] = usePathname().split('/');
   const user = useSuspenseQuery(viewerQuery, { errorPolicy: 'all' }).data?.viewer?.subject;
+  const { isConnected } = useSyncStatus(useTideline());
+  useEffect(() => {
+    // The server may only have been slow.
+    if (isConnected && user === null) location.replace('/sign-in');
+  }, [isConnected, user]);
   if (!user) return <a href="/sign-in">Sign in when you are online</a>;
   return section === 'teams' && id ? <Team key={user} id={id} /> : <Home key={user} user={user} />;
 }
