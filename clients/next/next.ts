@@ -10,10 +10,10 @@ import { badInput } from '../connection/request-error.ts';
 import { isSomebody, type User } from '../connection/users.ts';
 import { absentClient } from './absent-client.ts';
 import { browserApollo } from './browser-apollo.ts';
-import { type MakeApolloOptions, newApollo } from './instance.ts';
+import type { MakeApolloOptions } from './instance.ts';
 import { PresentUser } from './present-user.ts';
-import { requestLink } from './request-link.ts';
-import { type SealedRequest, unseal } from './sealed-request.ts';
+import { renderingApollo } from './rendering-apollo.ts';
+import type { SealedRequest } from './sealed-request.ts';
 
 export type { SealedRequest };
 
@@ -39,8 +39,7 @@ const tabsByApollo = new WeakMap<object, Tab>();
 function open({ request, makeClient, apollo: options }: TidelineProviderProps) {
   if (typeof makeClient !== 'function') throw badInput('makeClient: pass a function that calls createClient');
   if (typeof window === 'undefined') {
-    const link = requestLink(() => unseal(request));
-    const apollo = newApollo(options, { last: link });
+    const apollo = renderingApollo(request, options);
     tabsByApollo.set(apollo, { client: absentClient() });
     return apollo;
   }

@@ -13,7 +13,7 @@ type HeaderValues = Readonly<Record<string, string>>;
 
 export interface Caller {
   readonly url: string;
-  /** A function, because in development React sends the values of awaited promises to the browser. */
+  /** A function, because in development React may send the values of awaited promises to the browser. */
   readonly credentials: () => HeaderValues;
   /** Undefined if the server has not told. */
   readonly user?: User | undefined;

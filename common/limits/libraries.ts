@@ -14,6 +14,8 @@ export const libraryLimits = {
   renderedResults: 100,
   /** So long, a server's render waits for one operation. The browser then asks the device instead. */
   renderMilliseconds: 10_000,
+  /** So long after its answer, a server's render keeps a suspended query. React reads it much sooner. */
+  unmountedMilliseconds: 1_000,
   /** So long, a live result waits for the result of a mutation whose optimistic response it might double. */
   heldMilliseconds: 1_000,
   /** So long, a mutation with a file waits for the server to have the earlier mutations. */

@@ -1,0 +1,3 @@
+import { heapBytes } from '../../../../../../bench/heap.ts';
+
+export const GET = async () => Response.json(await heapBytes());
