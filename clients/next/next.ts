@@ -17,11 +17,13 @@ import type { SealedRequest } from './sealed-request.ts';
 
 export type { SealedRequest };
 
+type TabClient = OperationClient & Pick<Client, 'checkUser'>;
+
 export interface TidelineProviderProps {
   /** From `sealRequest()`. A page that runs no query at the server needs none. */
   readonly request?: SealedRequest | undefined;
   /** Is called once in a tab, and never at the server. */
-  readonly makeClient: () => OperationClient;
+  readonly makeClient: () => TabClient;
   readonly apollo?: MakeApolloOptions | undefined;
   /** For the scripts that carry results, under a content security policy. */
   readonly nonce?: string | undefined;
@@ -29,7 +31,7 @@ export interface TidelineProviderProps {
 }
 
 interface Tab {
-  readonly client: OperationClient;
+  readonly client: TabClient;
   readonly user?: PresentUser;
 }
 
