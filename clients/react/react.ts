@@ -28,7 +28,7 @@ const noStatus: SyncStatus<never> = {
   error: undefined,
   refused: [],
 };
-const noClientStatus: SyncStatus<never> = { ...noStatus, unsent: [] };
+const noClientStatus = { ...noStatus, unsent: [], lost: [] };
 const noConflicts: readonly Conflict[] = [];
 const nobodyThere: Presence<never> = { members: noMembers, error: undefined };
 
