@@ -1,2 +1,2 @@
 'use client';
-export { Failure as default } from '@/components/Failure.tsx';
+export { Failure as default } from '../components/Failure.tsx';

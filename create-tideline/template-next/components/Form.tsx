@@ -1,5 +1,5 @@
 import { type ComponentProps, type ReactNode, useState } from 'react';
-import { useHydrated } from '@/lib/use-hydrated.ts';
+import { useHydrated } from '../lib/use-hydrated.ts';
 
 export type Submit = (field: (name: string) => string) => Promise<unknown>;
 

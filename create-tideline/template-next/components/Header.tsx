@@ -2,8 +2,8 @@ import Link from 'next/link';
 import { useEffect } from 'react';
 import { useTideline } from 'tideline/next';
 import { useSyncStatus } from 'tideline/react';
-import { authClient, dataOf } from '@/lib/auth-client.ts';
-import { useHydrated } from '@/lib/use-hydrated.ts';
+import { authClient, dataOf } from '../lib/auth-client.ts';
+import { useHydrated } from '../lib/use-hydrated.ts';
 import { Form } from './Form.tsx';
 
 export function Header() {

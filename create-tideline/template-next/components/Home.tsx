@@ -1,8 +1,8 @@
 'use client';
 import { useSuspenseQuery } from '@apollo/client/react';
 import Link from 'next/link';
-import { authClient, dataOf } from '@/lib/auth-client.ts';
-import { homeQuery } from '@/lib/operations.ts';
+import { authClient, dataOf } from '../lib/auth-client.ts';
+import { homeQuery } from '../lib/operations.ts';
 import { Field, Form, type Submit } from './Form.tsx';
 
 const create: Submit = (field) =>

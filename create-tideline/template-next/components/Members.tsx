@@ -1,5 +1,5 @@
-import { authClient, dataOf } from '@/lib/auth-client.ts';
-import type { TeamData } from '@/lib/operations.ts';
+import { authClient, dataOf } from '../lib/auth-client.ts';
+import type { TeamData } from '../lib/operations.ts';
 import { Field, Form } from './Form.tsx';
 
 /** `mayManage` only hides buttons. Better Auth checks each request. */

@@ -1,5 +1,5 @@
 import { useMutation } from '@apollo/client/react';
-import { addTask, finishTask, removeTask, type TeamData } from '@/lib/operations.ts';
+import { addTask, finishTask, removeTask, type TeamData } from '../lib/operations.ts';
 import { Field, Form } from './Form.tsx';
 
 export function Tasks({ team }: { readonly team: TeamData }) {

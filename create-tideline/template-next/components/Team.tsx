@@ -1,6 +1,6 @@
 'use client';
 import { useSuspenseQuery } from '@apollo/client/react';
-import { teamQuery } from '@/lib/operations.ts';
+import { teamQuery } from '../lib/operations.ts';
 import { Members } from './Members.tsx';
 import { Tasks } from './Tasks.tsx';
 

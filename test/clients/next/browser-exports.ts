@@ -1,3 +1,2 @@
-export { readFromReadableStream } from '@apollo/client-react-streaming';
 export { browserApollo } from '../../../clients/next/browser-apollo.ts';
 export { PresentUser } from '../../../clients/next/present-user.ts';

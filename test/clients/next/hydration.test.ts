@@ -12,6 +12,9 @@ import { messageOf, openChat, writeAt } from '../device/differential/chat.ts';
 import type { Write } from '../device/differential/story.ts';
 import type * as Exports from './browser-exports.ts';
 
+/** Where the integration's link looks for a transported result. */
+const streamKey = Symbol.for('apollo.read.readableStream');
+
 const documentOf = (text: string) => addTypenameToDocument(parse(text));
 const top = documentOf('{ messages(where: { rank: { gt: 8 } }, orderBy: { rank: DESC }) { nodes { id rank votes } } }');
 const ninth = documentOf('{ message(id: "m9") { id rank votes } }');
@@ -63,7 +66,7 @@ async function open(options: Partial<ClientOptions>) {
           controller.close();
         },
       });
-      return apollo.query({ query, fetchPolicy: 'network-only', context: library.readFromReadableStream(stream, {}) });
+      return apollo.query({ query, fetchPolicy: 'network-only', context: { [streamKey]: stream } });
     }
     /** @returns each different text that the query shows */
     function mount(query: DocumentNode = top) {

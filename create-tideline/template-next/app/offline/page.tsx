@@ -4,11 +4,11 @@ import { usePathname } from 'next/navigation';
 import { Suspense, useEffect } from 'react';
 import { useTideline } from 'tideline/next';
 import { useSyncStatus } from 'tideline/react';
-import { Frame } from '@/components/Frame.tsx';
-import { Home } from '@/components/Home.tsx';
-import { Team } from '@/components/Team.tsx';
-import { viewerQuery } from '@/lib/operations.ts';
-import { useHydrated } from '@/lib/use-hydrated.ts';
+import { Frame } from '../../components/Frame.tsx';
+import { Home } from '../../components/Home.tsx';
+import { Team } from '../../components/Team.tsx';
+import { viewerQuery } from '../../lib/operations.ts';
+import { useHydrated } from '../../lib/use-hydrated.ts';
 
 /** Offline, public/sw.js answers with this page. Its HTML has no data: the device fills it for the present user. */
 export default function Page() {

@@ -1,7 +1,7 @@
 'use client';
 import Link from 'next/link';
-import { Field, Form, type Submit } from '@/components/Form.tsx';
-import { authClient, dataOf } from '@/lib/auth-client.ts';
+import { Field, Form, type Submit } from '../../../components/Form.tsx';
+import { authClient, dataOf } from '../../../lib/auth-client.ts';
 
 const reset: Submit = (field) => {
   const token = new URLSearchParams(location.search).get('token');

@@ -1,7 +1,7 @@
 'use client';
 import Link from 'next/link';
-import { Field, Form, type Submit } from '@/components/Form.tsx';
-import { authClient, dataOf } from '@/lib/auth-client.ts';
+import { Field, Form, type Submit } from '../../../components/Form.tsx';
+import { authClient, dataOf } from '../../../lib/auth-client.ts';
 
 const signUp: Submit = (field) =>
   dataOf(authClient.signUp.email({ name: field('name'), email: field('email'), password: field('password') }));

@@ -1,6 +1,6 @@
-import { Team } from '@/components/Team.tsx';
-import { teamQuery } from '@/lib/operations.ts';
-import { PreloadQuery, requireUser } from '@/lib/server-client.ts';
+import { Team } from '../../../../components/Team.tsx';
+import { teamQuery } from '../../../../lib/operations.ts';
+import { PreloadQuery, requireUser } from '../../../../lib/server-client.ts';
 
 /** With `PreloadQuery`, the data come with the page also when the user follows a link to it. */
 export default async function Page({ params }: { readonly params: Promise<{ id: string }> }) {
