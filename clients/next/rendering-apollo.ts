@@ -17,7 +17,7 @@ export function renderingApollo(request: SealedRequest | undefined, options?: Ma
   return apollo;
 }
 
-/** A slow render repeats the queries that Apollo has dropped meanwhile. Two of them could wait for each other for ever. */
+/** A slow render repeats the queries that Apollo has dropped. Two of them could wait for each other for ever. */
 function askingOnce(): ApolloLink {
   const answersByKey = new Map<string, Observable<ApolloLink.Result>>();
   return new ApolloLink((operation, forward) => {
