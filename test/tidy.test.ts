@@ -112,7 +112,11 @@ describe('files', () => {
     const started = tests.filter(
       ({ path }) => path.endsWith('.test.ts') || published.includes(path) || commands.includes(path),
     );
-    const ofTests = reachedFrom([...started, ...entries]);
+    // Next.js finds these files by their names.
+    const ofNext = [...byPath.values()].filter(({ path }) =>
+      /\/next\/site\/(next\.config|.*\/(page|route))\.jsx?$/.test(path),
+    );
+    const ofTests = reachedFrom([...started, ...ofNext, ...entries]);
     const dead = [
       ...product.filter(({ path }) => !ofProduct.has(path)).map(({ path }) => path),
       ...tests.filter(({ path }) => !ofTests.has(path)).map(({ path }) => path),
