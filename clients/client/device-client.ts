@@ -24,8 +24,7 @@ import { LaterParts } from './later-parts.ts';
 import { likelyUser } from './likely-user.ts';
 import { noLostRows } from './lost/lost-store.ts';
 import { Mutations } from './mutations.ts';
-import { evict, preload } from './offline-calls.ts';
-import { closeSession, type Opened, syncOnce } from './opened-session.ts';
+import { closeSession, type Opened, preload, syncOnce } from './opened-session.ts';
 import { type CheckedOptions, checkedOptions } from './options.ts';
 import type { Inspection } from './queries/inspection.ts';
 import { Queries } from './queries/queries.ts';
@@ -175,10 +174,10 @@ export class DeviceClient {
     await preload(() => this.#onceKnown(), requestOf(document, variables, options));
 
   readonly evict = async (collection: unknown, id: unknown): Promise<boolean> => {
-    const { session, later, mutations, queries } = await this.#present();
+    const { later, mutations, queries } = await this.#present();
     return await mutations
       .settled()
-      .then(() => evict({ session, later }, collection, id))
+      .then(async () => await (await later.get()).evict(collection, id))
       .finally(() => queries.saved());
   };
 

@@ -6,7 +6,8 @@ import { attachmentIdsIn, type RecordFields } from '../../uploads/records/attach
 import { anySignal } from '../connection/signals.ts';
 import { Status } from '../connection/status.ts';
 import { nobody } from '../connection/users.ts';
-import { FileStore, isWhole } from '../files/file-store.ts';
+import { isWhole } from '../files/file-entries.ts';
+import { FileStore } from '../files/file-store.ts';
 import { isJudged, nothingSeen, type OutboxWrite } from '../outbox/outbox-write.ts';
 import { isCancelled } from '../outbox/transitions.ts';
 import { WriteStore } from '../outbox/write-store.ts';

@@ -1,7 +1,10 @@
 /** What the client does with all parts of a user's session at once. */
+
+import { badInput } from '../connection/request-error.ts';
 import type { LaterParts } from './later-parts.ts';
 import type { Mutations } from './mutations.ts';
 import type { Queries } from './queries/queries.ts';
+import type { ClientRequest } from './requests.ts';
 import type { Session } from './session.ts';
 
 export interface Opened {
@@ -12,27 +15,20 @@ export interface Opened {
 }
 
 /** @returns false if the session has ended, or more is to be sent @throws {RequestError} */
-export async function syncOnce({ session, mutations, later }: Opened): Promise<boolean> {
+export async function syncOnce({ mutations, later }: Opened): Promise<boolean> {
   const parts = await later.unlessEnded();
-  if (parts === undefined) return false;
-  const { files, lost, handBack } = parts;
-  const isEmpty = () => !session.store.findPending();
-  files.userFiles.hurry();
-  await mutations.settled();
-  await handBack?.settled();
-  await session.catchUps.run(undefined);
-  if (!isEmpty() && (await session.until(() => isEmpty() || session.refusal !== undefined)))
-    await session.catchUps.run(undefined);
-  if (session.refusal) throw session.refusal;
-  await parts.derivation?.settled();
-  await lost.settled();
-  if (!files.userFiles.isIdle) {
-    await files.idle();
-    return false;
+  return parts !== undefined && (await parts.syncOnce(() => mutations.settled()));
+}
+
+/** @param present gives the session of the user who is signed in @throws {RequestError} */
+export async function preload(present: () => Promise<Opened>, request: ClientRequest): Promise<void> {
+  if (request.kind === 'mutation') throw badInput('preload takes queries: pass a mutation to execute');
+  for (;;) {
+    const { session, later } = await present();
+    const parts = await later.unlessEnded();
+    await parts?.preload(request);
+    if (!session.signal.aborted) return;
   }
-  if (session.signal.aborted || !isEmpty()) return false;
-  await files.userFiles.settled();
-  return true;
 }
 
 export async function closeSession(opened: Opened | undefined, isCleared: boolean): Promise<void> {

@@ -3,7 +3,6 @@
  *      own. The sync is part of it, so a page that has synced has all its code.
  */
 
-import type { IdRead } from '../../device/reads.ts';
 import { nobody } from '../connection/users.ts';
 import type { FileSettings } from '../files/user-files.ts';
 import type { DeviceStorage } from '../storage/storage.ts';
@@ -15,8 +14,10 @@ import { isBound } from './auto-sync/eviction.ts';
 import { HandBack } from './hand-back.ts';
 import { Inclusions } from './inclusions.ts';
 import { LostList } from './lost/lost-list.ts';
+import { awaitDeclared, evictedRow } from './offline-calls.ts';
 import type { OpenReader } from './open-reader.ts';
 import * as diagnostics from './queries/diagnostics.ts';
+import type { ClientRequest } from './requests.ts';
 import type { Session } from './session.ts';
 import { SessionFiles } from './session-files.ts';
 import { startSyncTimers } from './sync-timers.ts';
@@ -43,7 +44,10 @@ export interface Parts {
   /** Undefined without `autoSync`. */
   readonly derivation: Derivation | undefined;
   /** @returns false if something needs the row */
-  evict(row: IdRead): Promise<boolean>;
+  evict(collection: unknown, id: unknown): Promise<boolean>;
+  preload(request: ClientRequest): Promise<void>;
+  /** @param queued resolves once the mutations under way are queued @returns false if more is to be done */
+  syncOnce(queued: () => Promise<unknown>): Promise<boolean>;
 }
 
 /** Call it in a task of the session's store, so that no row changes meanwhile. */
@@ -54,10 +58,42 @@ export async function openParts(session: Session, options: PartsOptions): Promis
   await files.open();
   const handBack = session.user === nobody ? undefined : new HandBack(session, files.userFiles.store, storage, absence);
   const derivation = session.autoSync && new Derivation(session, session.autoSync);
-  const evict = async (row: IdRead) => (derivation ? await derivation.evict(row) : !isBound(session, row));
   startSyncTimers(session.store, () => session.reader, session.signal);
   session.startSync(readerFor(session));
-  return { files, lost, handBack, derivation, evict };
+  const parts: Parts = {
+    files,
+    lost,
+    handBack,
+    derivation,
+    async evict(collection, id) {
+      const row = evictedRow(session, collection, id);
+      return derivation ? await derivation.evict(row) : !isBound(session, row);
+    },
+    preload: (request) => (derivation ? derivation.preload(request) : awaitDeclared(session, request)),
+    syncOnce: (queued) => syncOnce(session, parts, queued),
+  };
+  return parts;
+}
+
+async function syncOnce(session: Session, parts: Parts, queued: () => Promise<unknown>): Promise<boolean> {
+  const { files, lost, handBack } = parts;
+  const isEmpty = () => !session.store.findPending();
+  files.userFiles.hurry();
+  await queued();
+  await handBack?.settled();
+  await session.catchUps.run(undefined);
+  if (!isEmpty() && (await session.until(() => isEmpty() || session.refusal !== undefined)))
+    await session.catchUps.run(undefined);
+  if (session.refusal) throw session.refusal;
+  await parts.derivation?.settled();
+  await lost.settled();
+  if (!files.userFiles.isIdle) {
+    await files.idle();
+    return false;
+  }
+  if (session.signal.aborted || !isEmpty()) return false;
+  await files.userFiles.settled();
+  return true;
 }
 
 function readerFor({ connection, user, status, store, queue, shown, autoSync }: Session): OpenReader {

@@ -1,7 +1,7 @@
 /** V7. Each user has a part of the app's storage, which no other user reads or sends. */
 import { newKey } from '../connection/random.ts';
 import { isSomebody, type User } from '../connection/users.ts';
-import { deleteFiles } from '../files/file-store.ts';
+import { deleteFiles } from '../files/file-entries.ts';
 import type { DeviceStorage, Entries } from '../storage/storage.ts';
 
 const devicePrefix = 'device ';

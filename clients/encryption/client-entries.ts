@@ -2,7 +2,7 @@
  * What a move knows of the entries that plain clients write, released ones too.
  * V704. A tab of a former deploy finds its store empty after the move, and fills it again. Both then have entries.
  */
-import type { FileEntry } from '../files/file-store.ts';
+import type { FileEntry } from '../files/file-entries.ts';
 import type { Entries } from '../storage/storage.ts';
 
 /** The beginnings of all names. */

@@ -4,6 +4,7 @@ import { mapped } from '../../replica/environment/turns.ts';
 import { type DeviceStorage, type Encryption, type Entries, storageErrorOf } from '../storage/storage.ts';
 import { inSlices } from '../sync/slices.ts';
 import type { Cipher } from './cipher.ts';
+import { FoundStorage } from './found-storage.ts';
 import { checkHeader, updateUnderHeader } from './header.ts';
 import type { CipherSource } from './key.ts';
 import { openStore } from './move.ts';
@@ -60,6 +61,7 @@ export class EncryptedStorage implements DeviceStorage {
 
   readonly encryption: Encryption = {
     wrap: (other) => new EncryptedStorage(other, async () => this.#cipher ?? (await this.#open())),
+    wrapFound: (other, unlocked) => new FoundStorage(other, this.encryption.wrap(other), unlocked),
     seal: (name, item) => {
       const bytes = this.#cipher?.encrypt(['', item], name)[1];
       return bytes && base64UrlOfBytes(bytes);

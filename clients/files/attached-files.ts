@@ -1,7 +1,8 @@
 /** X42. No row tells of an erasure outside the scopes, so a device asks about the files that it has added. */
 import type { FileCache } from './file-cache.ts';
+import type { FileEntry } from './file-entries.ts';
 import type { FileRoute } from './file-route.ts';
-import type { FileEntry, FileStore } from './file-store.ts';
+import type { FileStore } from './file-store.ts';
 
 /** A round ends after so many files that stay. The next round goes on from there. */
 const filesPerRound = 25;

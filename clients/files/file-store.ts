@@ -1,72 +1,6 @@
-/** The files in a user's storage, which all tabs share: an entry for each, and its bytes in chunks. */
-
-import { deviceFileLimits } from '../../common/limits/devices.ts';
-import type { DocumentName } from '../../replica/crdt/delta.ts';
-import type { RecordFields } from '../../uploads/records/attachments.ts';
-import type { GraphQLAnswerError } from '../connection/request-error.ts';
-import type { DeviceStorage, Entries } from '../storage/storage.ts';
-
-const { chunkBytes, uploadKeptMilliseconds } = deviceFileLimits;
-
-/** What only a file has that was added on this device, until a confirmed row names it. */
-export interface OwnFile {
-  readonly fields: RecordFields;
-  /** The name of its unfinished upload at the server, and the bytes that the server had last. */
-  readonly upload?: { readonly name: string; readonly sent: number } | undefined;
-  readonly uploaded?: { readonly at: number; readonly token: string | undefined } | undefined;
-  /** The server has accepted a mutation that names the file, so the upload does not expire. */
-  readonly isAttached?: boolean | undefined;
-  /** X46. What the server said before the first upload. An erasure after that one is about this copy. */
-  readonly lastErasure?: number | undefined;
-  /** X48. The file's last write was refused. The file goes if the server has erased one of these documents. */
-  readonly discardedFor?: readonly DocumentName[] | undefined;
-  /** X42. When the device last asked about the file. */
-  readonly checkedAt?: number | undefined;
-  /** The file came from the server, which now lacks it or the user's right to it. Only its mutations keep it. */
-  readonly isBorrowed?: boolean | undefined;
-  /** Why the server refuses the upload. */
-  readonly errors?: readonly GraphQLAnswerError[] | undefined;
-}
-
-export interface FileEntry {
-  /** Of the attachment. The key of a thumbnail also has its width. */
-  readonly id: string;
-  readonly type: string;
-  readonly size: number;
-  /** How many chunks are stored, from the first on. */
-  readonly chunks: number;
-  /** V61. The length of the next chunk's beginning, which a download has stored under that chunk's key. */
-  readonly restBytes?: number | undefined;
-  readonly usedAt: number;
-  readonly own?: OwnFile | undefined;
-}
-
-const chunkCount = (size: number): number => Math.ceil(size / chunkBytes);
-
-export const isWhole = (entry: FileEntry | undefined): entry is FileEntry =>
-  entry !== undefined && entry.chunks >= chunkCount(entry.size);
-
-export const storedBytes = (entry: FileEntry | undefined): number =>
-  entry === undefined ? 0 : Math.min(entry.size, entry.chunks * chunkBytes + (entry.restBytes ?? 0));
-
-/** How many keys of chunks the entry uses. */
-const placesOf = (entry: FileEntry | undefined): number => chunkCount(storedBytes(entry));
-
-/** V21. Whether the device may have the only copy. The server drops an upload that no document takes in time. */
-export function isOnlyHere(entry: FileEntry | undefined): entry is FileEntry & { readonly own: OwnFile } {
-  if (!isWhole(entry) || entry.own === undefined || entry.own.isAttached) return false;
-  const { uploaded } = entry.own;
-  return uploaded === undefined || Math.abs(Date.now() - uploaded.at) > uploadKeptMilliseconds;
-}
-
-/** Whether the user has added the file, so that it needs no row to stay. */
-export const isAdded = (entry: FileEntry | undefined): boolean => entry?.own !== undefined && !entry.own.isBorrowed;
-
-const entryPrefix = 'file entry ';
-const chunkKey = (key: string, place: number) => `file chunk ${key} ${place} `;
-
-/** Only this file writes these entries. */
-const entryIn = (found: Entries, key: string) => found.get(entryPrefix + key) as FileEntry | undefined;
+/** The files in a user's storage, which all tabs share. */
+import type { DeviceStorage } from '../storage/storage.ts';
+import { chunkKey, entryChange, entryIn, entryPrefix, type FileEntry, type OwnFile, placesOf } from './file-entries.ts';
 
 export class FileStore {
   /** Of all files, also those that are not whole yet. */
@@ -113,9 +47,7 @@ export class FileStore {
       before = entryIn(found, key);
       after = change(before);
       if (after === before) return new Map();
-      const entries = new Map<string, unknown>([[entryPrefix + key, after]]);
-      for (let place = placesOf(after); place < placesOf(before); place += 1)
-        entries.set(chunkKey(key, place), undefined);
+      const entries = entryChange(key, before, after);
       return chunk && after ? entries.set(chunkKey(key, placesOf(after) - 1), chunk) : entries;
     });
     this.#take(key, after, after !== before);
@@ -167,11 +99,4 @@ export class FileStore {
     if (last && (isStoredHere || JSON.stringify(entry) !== JSON.stringify(former)))
       this.#changed(key, last, isStoredHere);
   }
-}
-
-/** To list the chunks would read them all into memory. @throws {StorageError} */
-export async function deleteFiles(storage: DeviceStorage): Promise<void> {
-  const store = new FileStore(storage, () => {});
-  await store.load();
-  for (const key of [...store.entries.keys()]) await store.change(key, () => undefined);
 }

@@ -13,8 +13,9 @@ import type { Status } from '../connection/status.ts';
 import { dropIfErased, lastErasureAt } from './attached-files.ts';
 import { Backoff } from './backoff.ts';
 import type { FileCache } from './file-cache.ts';
+import { type FileEntry, isOnlyHere, type OwnFile } from './file-entries.ts';
 import { type FileAnswer, type FileRequest, type FileRoute, isOfTideline, isRefusal } from './file-route.ts';
-import { type FileEntry, type FileStore, isOnlyHere, type OwnFile } from './file-store.ts';
+import type { FileStore } from './file-store.ts';
 import { Obstacles } from './obstacles.ts';
 import { PausedError } from './transfer-gate.ts';
 

@@ -13,9 +13,10 @@ import { type DeviceStorage, StorageError, storageErrorOf } from '../storage/sto
 import { joinTabs, type TellTabs } from '../storage/tabs.ts';
 import { checkAttached } from './attached-files.ts';
 import { FileCache } from './file-cache.ts';
+import { type FileEntry, isAdded, isOnlyHere, isWhole } from './file-entries.ts';
 import { FileReads } from './file-reads.ts';
 import { FileRoute } from './file-route.ts';
-import { type FileEntry, FileStore, isAdded, isOnlyHere, isWhole } from './file-store.ts';
+import { FileStore } from './file-store.ts';
 import type { AddOptions, FileInfo, FileState, FilesStatus, FileTransfer, NativeSha256 } from './file-types.ts';
 import { Hasher } from './hasher.ts';
 import { chunksOf, describe } from './new-file.ts';

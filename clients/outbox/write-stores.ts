@@ -3,8 +3,8 @@ import { databaseNames, hasIndexedDb, noIndexedDb } from '../storage/database.ts
 import type { ClientEncryption } from '../storage/encryption-port.ts';
 import { indexedDbStorage } from '../storage/indexed-db-storage.ts';
 import { memoryStorage } from '../storage/memory-storage.ts';
+import type { EncryptableStorage } from '../storage/storage.ts';
 import { joinTabs, type TellTabs } from '../storage/tabs.ts';
-import { FoundStorage } from './found-storage.ts';
 import type { OutboxWrite } from './outbox-write.ts';
 import { ParkedWrites } from './parked-writes.ts';
 import { WriteStore } from './write-store.ts';
@@ -38,7 +38,7 @@ export interface OpenedStore {
   readonly loaded: Promise<void>;
   readonly parked?: ParkedWrites;
   /** Only beside an encrypted client. */
-  readonly found?: FoundStorage | undefined;
+  readonly found?: EncryptableStorage | undefined;
 }
 
 export class WriteStores {
@@ -86,7 +86,7 @@ export class WriteStores {
     if (known !== undefined) return known;
     const storage = hasIndexedDb() ? indexedDbStorage(databasePrefix + name) : memoryStorage();
     const encryption = this.#encryption();
-    const found = encryption && new FoundStorage(storage, encryption);
+    const found = encryption?.wrapFound(storage, encryption.unlocked);
     const tell = (keys: readonly string[]) => {
       parked.update();
       if (keys.length > 0) this.#tell({ name, keys }, { mustArrive: true });

@@ -33,9 +33,16 @@ export interface DeviceStorage {
   readonly encryption?: Encryption;
 }
 
+export interface EncryptableStorage extends DeviceStorage {
+  /** The next call moves the plain entries. @returns false if the store is encrypted already */
+  encrypt(): boolean;
+}
+
 /** Encrypts other data with the key of a storage. */
 export interface Encryption {
   wrap(storage: DeviceStorage): DeviceStorage;
+  /** Like `wrap`, but leaves a plain store plain until `encrypt`. @param unlocked calls wait for it */
+  wrapFound(storage: DeviceStorage, unlocked: Promise<void>): EncryptableStorage;
   /** For an item of `localStorage`. @returns undefined until the storage has opened */
   seal(name: string, item: object): string | undefined;
   /** @returns undefined unless the storage has opened, and its key has sealed this text under this name */

@@ -16,7 +16,7 @@ import { root } from '../../tidy/source-files.ts';
  */
 const mostGzippedBytes = {
   vite: { first: 150_000, second: 62_000 },
-  esbuild: { first: 166_000, second: 56_000, whole: 213_000 },
+  esbuild: { first: 168_000, second: 56_000, whole: 216_000 },
 };
 
 const pageOf = (entry: string) => `

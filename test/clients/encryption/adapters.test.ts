@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import { createClient, memoryStorage } from '../../../clients/client/client.ts';
 import { encryptedStorage } from '../../../clients/encryption/encryption.ts';
-import { FoundStorage } from '../../../clients/outbox/found-storage.ts';
 import { tidelineCollectionOptions } from '../../../clients/tanstack-db/tanstack-db.ts';
 import { freePort } from '../../servers/free-port.ts';
 import { there } from '../../servers/there.ts';
@@ -19,7 +18,7 @@ it('V705: TanStack DB refuses to store plain rows beside an encrypted client', a
 it("V705: a page leaves another app's writes plain, and follows a tab that encrypts them", async () => {
   const plain = memoryStorage();
   const encryption = there(encryptedStorage(memoryStorage(), key).encryption, 'the encryption');
-  const find = () => new FoundStorage(plain, { ...encryption, unlocked: Promise.resolve() });
+  const find = () => encryption.wrapFound(plain, Promise.resolve());
   const bystander = find();
   await set(bystander, { a: 1 });
   expect(await all(plain)).toEqual({ a: 1 });

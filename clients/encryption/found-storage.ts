@@ -2,26 +2,25 @@
  * V705. The storage of an adapter's writes, as an encrypted client finds it. A page finds all stores of its origin,
  * also those of other apps and other keys. So a plain store stays plain until a source of this page names it.
  */
-import { type ClientEncryption, hasHeader } from '../storage/encryption-port.ts';
-import type { DeviceStorage } from '../storage/storage.ts';
+import { hasHeader } from '../storage/encryption-port.ts';
+import type { DeviceStorage, EncryptableStorage } from '../storage/storage.ts';
 
-export class FoundStorage implements DeviceStorage {
+export class FoundStorage implements EncryptableStorage {
   readonly #plain: DeviceStorage;
   readonly #encrypted: DeviceStorage;
   #isEncrypted = false;
   #lastChoice: Promise<unknown>;
 
-  constructor(plain: DeviceStorage, encryption: ClientEncryption) {
+  constructor(plain: DeviceStorage, encrypted: DeviceStorage, unlocked: Promise<void>) {
     this.#plain = plain;
-    this.#encrypted = encryption.wrap(plain);
-    this.#lastChoice = encryption.unlocked;
+    this.#encrypted = encrypted;
+    this.#lastChoice = unlocked;
   }
 
   readonly read: DeviceStorage['read'] = async (prefix) => await (await this.#choose()).read(prefix);
   readonly update: DeviceStorage['update'] = async (...given) => await (await this.#choose()).update(...given);
   readonly onEnd: DeviceStorage['onEnd'] = (listener) => this.#plain.onEnd(listener);
 
-  /** The next call moves the plain entries. @returns false if the store is encrypted already */
   encrypt(): boolean {
     const wasPlain = !this.#isEncrypted;
     this.#isEncrypted = true;
