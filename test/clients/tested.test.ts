@@ -15,6 +15,9 @@ const rows = [...table.matchAll(/^\| \[`([^`]+)`\]\(\S+\) +\| ([\d.]+) +\|/gm)].
 
 /** Packages that the tests need beside the clients themselves, such as the servers around an embedded Tideline. */
 const tools = new Set([
+  '@better-auth/core',
+  '@better-auth/test-utils',
+  'vitest',
   '@hono/node-server',
   '@noble/hashes',
   'express',
