@@ -63,7 +63,7 @@ export async function readAssets() {
 function compressGraphiql(folder) {
   const assets = JSON.stringify(require('@graphql-yoga/render-graphiql/graphiql'));
   // Every build pays for a higher quality. The window spans all assets, which share much code.
-  const params = { [constants.BROTLI_PARAM_QUALITY]: 4, [constants.BROTLI_PARAM_LGWIN]: 24 };
+  const params = { [constants.BROTLI_PARAM_QUALITY]: 6, [constants.BROTLI_PARAM_LGWIN]: 24 };
   writeFileSync(join(folder, 'assets.json.br'), brotliCompressSync(assets, { params }));
   writeFileSync(join(folder, 'assets.js'), assetsReader);
   return dirname(require.resolve('@graphql-yoga/render-graphiql/package.json'));
