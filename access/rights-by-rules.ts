@@ -4,6 +4,7 @@ import type { Definitions } from '../definitions/definitions.ts';
 import { noRules } from '../definitions/rules.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
+import { isSecretCollection } from '../replica/values/collections.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { ValueObject } from '../replica/values/value.ts';
 import { CollectionRights } from './collection-rights.ts';
@@ -115,10 +116,12 @@ export class RightsByRules implements Rights {
 
   #in(collection: string): CollectionRights {
     const definition = this.#definitions.get(collection);
-    const name = definition !== undefined || this.retired(collection).length > 0 ? collection : '';
+    // The secrets of a removed plugin stay stored, and must not fall under the rules of other collections.
+    const isOther = definition === undefined && !isSecretCollection(collection);
+    const name = isOther && this.retired(collection).length === 0 ? '' : collection;
     let rights = this.#collections.get(name);
     if (rights === undefined) {
-      const rules = definition === undefined ? this.#definitions.otherRules : (definition.access ?? noRules);
+      const rules = isOther ? this.#definitions.otherRules : (definition?.access ?? noRules);
       const retired = this.retired(collection).map(({ path }) => path);
       rights = new CollectionRights(definition, rules, this.#holder, retired);
       this.#collections.set(name, rights);

@@ -3,6 +3,7 @@
 import { DefinitionError } from '../common/errors.ts';
 import { documentLimits } from '../common/limits/documents.ts';
 import { historyLimits } from '../common/limits/history.ts';
+import { isSecretCollection, secretPrefix } from '../replica/values/collections.ts';
 import { isRecord, type Scope, suggestion } from './check-conditions.ts';
 import { checkFieldsOf, isGraphqlName, isTypeName } from './check-fields.ts';
 import { checkNames } from './check-names.ts';
@@ -177,7 +178,7 @@ function checkCollection(name: string, source: unknown, faults: string[]): Colle
   const fault = (problem: string): undefined => {
     faults.push(`collection ${JSON.stringify(name)}: ${problem}`);
   };
-  if (!isGraphqlName(name)) {
+  if (!isGraphqlName(isSecretCollection(name) ? name.slice(secretPrefix.length) : name)) {
     return fault('its name must be a GraphQL name: letters, digits and _, not beginning with a digit or __');
   }
   if (name.length > documentLimits.collectionCharacters) {

@@ -1,7 +1,8 @@
-/** D8. The generic API reaches a collection with `api: false` only for the admin. */
+/** D8. The generic API reaches a collection with `api: false`, or with secrets, only for the admin. */
 
 import type { Principal } from '../access/principal.ts';
 import { ForbiddenError } from '../common/errors.ts';
+import { isSecretCollection } from '../replica/values/collections.ts';
 import { checkCollection } from './arguments.ts';
 import type { SharedDefinitions } from './shared-context.ts';
 
@@ -11,7 +12,7 @@ export interface Asker {
 }
 
 export const isOpenTo = ({ definitions, principal }: Asker, collection: string): boolean =>
-  principal.isAdmin || definitions.get(collection)?.api !== false;
+  principal.isAdmin || (definitions.get(collection)?.api !== false && !isSecretCollection(collection));
 
 /** @throws {ForbiddenError} */
 export function checkOpenTo(asker: Asker, collection: string, argument: string): void {

@@ -3,12 +3,15 @@
 /** The prefix of system collections, which no generic field of the API reads or writes. */
 export const systemPrefix = '__';
 
-export const isSystemCollection = (name: string): boolean => name.startsWith(systemPrefix);
-
-/** The prefix of defined collections with secrets, such as sessions. They have no versions and no events. */
-export const secretPrefix = '_tideline_';
+/**
+ * The prefix of defined collections with secrets, such as sessions. They have no versions and no events. A release that
+ * does not know the prefix takes them for system collections, so it hides them too.
+ */
+export const secretPrefix = '__secret_';
 
 export const isSecretCollection = (name: string): boolean => name.startsWith(secretPrefix);
+
+export const isSystemCollection = (name: string): boolean => name.startsWith(systemPrefix) && !isSecretCollection(name);
 
 export const attachmentsCollection = '__attachments';
 export const sinksCollection = '__sinks';

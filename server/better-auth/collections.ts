@@ -76,7 +76,11 @@ export function sourcesOf(
   );
   const sources: Record<string, CollectionSource> = {};
   if (hasSerialIds(options))
-    sources[serialsCollection] = collection('BetterAuthSerial', { last: float() }, { api: false });
+    sources[serialsCollection] = collection(
+      'BetterAuthSerial',
+      { last: float() },
+      { api: false, plural: 'betterAuthSerials' },
+    );
   for (const model of models.values()) {
     if (Object.hasOwn(sources, model.collection))
       throw new DefinitionError(`authCollections: ${model.collection} is taken: give ${model.key} another modelName`);
@@ -104,6 +108,8 @@ function sourceOf(model: Model, models: Models, rules: AuthRules): CollectionSou
   const namesOf = (index: Model['indexes'][number]) => index.fields.map((key) => columnBy(model, 'key', key).field);
   return {
     type: model.type,
+    // GraphQL reserves names with the prefix of secret collections.
+    ...(model.isSecret && { plural: `all${model.type}` }),
     fields: { ...fields, ...personFieldsOf(model, models) },
     indexes: compound.filter(({ unique }) => !unique).map(namesOf),
     unique: compound.filter(({ unique }) => unique).map(namesOf),

@@ -79,7 +79,7 @@ it('the plugins with tables start together, and a call from before the start wai
 
 it.each([
   [[{}, { user: {} }], 'rules cannot have user: did you mean users'],
-  [[{}, { _tideline_sessions: { read: signedIn } }], 'rules cannot have _tideline_sessions'],
+  [[{}, { __secret_sessions: { read: signedIn } }], 'rules cannot have __secret_sessions'],
   [[{}, { users: { update: signedIn } }], 'rules.users cannot have update'],
   [[{}, { users: signedIn }], 'rules.users must be an object'],
   [[{}, { users: { fields: { emial: [] } } }], 'rules.users.fields cannot have emial'],
@@ -91,7 +91,7 @@ it.each([
 });
 
 it('a sink cannot select a secret collection', () => {
-  const sinks = { all: feed({ collections: ['_tideline_accounts'] }) };
+  const sinks = { all: feed({ collections: ['__secret_accounts'] }) };
 
   expect(() => checkDefinitions(Reflect.apply(defineCollections, undefined, [collections, { sinks }]))).toThrow(
     'has secrets',
