@@ -14,6 +14,7 @@ type Writer = ReturnType<typeof writerOf>;
 interface Person {
   readonly id?: unknown;
   readonly email?: unknown;
+  readonly phoneNumber?: unknown;
 }
 
 const looseIdOf = ({ columns, isSecret }: Model): Column | undefined =>
@@ -35,11 +36,15 @@ export function linkPerson(writer: Writer, models: Models, model: Model, row: Ro
     adoptRows(writer, models, { id: row.id, email: row[emailColumn.name] });
     return;
   }
-  const { id, email } = personIn(model, row);
+  const { id, email, phoneNumber } = personIn(model, row);
   const aboutEmail = typeof email === 'string' ? email.toLowerCase() : undefined;
-  const userWith = (field: string, eq: unknown) =>
-    typeof eq === 'string' ? writer.find(users.collection, { where: { [field]: { eq } }, first: 1 })[0] : undefined;
-  const user = userWith('_id', id) ?? userWith(emailColumn.field, aboutEmail);
+  const phoneColumn = users.columns.find(({ key }) => key === 'phoneNumber');
+  function userWith(field: string | undefined, eq: unknown) {
+    if (field === undefined || typeof eq !== 'string') return undefined;
+    return writer.find(users.collection, { where: { [field]: { eq } }, first: 1 })[0];
+  }
+  const user =
+    userWith('_id', id) ?? userWith(emailColumn.field, aboutEmail) ?? userWith(phoneColumn?.field, phoneNumber);
   const set = { ...(user && { aboutUser: user._id }), ...(aboutEmail && { aboutEmail }) };
   if (user || aboutEmail) writer.update(model.collection, String(row.id), { set });
 }
@@ -61,6 +66,8 @@ function personIn(model: Model, row: Row): Person {
 
 /** A reset has the id as its value, a magic link and an OAuth state have JSON, and a code's name has the address. */
 function verifiedPerson(identifier: string, value: string): Person {
+  const phoneNumber = /^phone-number-(?:otp|reset)-(.+)$/.exec(identifier)?.[1];
+  if (phoneNumber !== undefined) return { phoneNumber };
   const json = objectIn(value);
   if (json === undefined) return { id: value, email: /otp[-:](.+@.+)$/.exec(identifier)?.[1] };
   const { userId, email } = isRecord(json.link) ? json.link : json;

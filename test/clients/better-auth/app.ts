@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type BetterAuthOptions, betterAuth } from 'better-auth';
-import { admin, emailOTP, jwt, magicLink, organization } from 'better-auth/plugins';
+import { admin, emailOTP, jwt, magicLink, organization, phoneNumber } from 'better-auth/plugins';
 import {
   claim,
   collection,
@@ -48,6 +48,7 @@ const options = {
     magicLink({ sendMagicLink: ({ email, url }) => mail(email, url) }),
     emailOTP({ sendVerificationOTP: ({ email, otp }) => mail(email, otp) }),
     admin(),
+    phoneNumber({ sendOTP: ({ phoneNumber, code }) => mail(phoneNumber, code), sendPasswordResetOTP() {} }),
     jwt(),
   ],
 } satisfies BetterAuthOptions;

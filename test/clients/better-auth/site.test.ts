@@ -3,12 +3,13 @@ import { customSession } from 'better-auth/plugins';
 import { expect, it, onTestFinished } from 'vitest';
 import { invariant } from '../../../common/invariant.ts';
 import { betterAuthLimits } from '../../../common/limits/better-auth.ts';
+import { isSecretCollection } from '../../../replica/values/collections.ts';
 import { type Attachable, attach, type Host, isAttachable } from '../../../server/attached.ts';
 import { type AuthenticateOptions, authenticateWith } from '../../../server/better-auth/better-auth.ts';
 import { createTestSite } from '../../../testing/testing.ts';
 import { ask, Browser, collections, inviteGuest, lastMailTo, newAuth, origin, password, subjectAt } from './app.ts';
 
-const secrets = Object.keys(collections).filter((name) => name.startsWith('_tideline_'));
+const secrets = Object.keys(collections).filter(isSecretCollection);
 
 async function openApp(options?: AuthenticateOptions, auth = newAuth()) {
   const real = authenticateWith(auth, options);
@@ -31,7 +32,7 @@ async function openApp(options?: AuthenticateOptions, auth = newAuth()) {
   /** All that the admin reads of all collections. */
   async function dump(field: string, selection: string): Promise<string> {
     const fields = Object.keys(collections).map(
-      (name) => `${name}: ${field}(collection: "${name}", first: 100) { nodes { ${selection} } }`,
+      (name) => `of${name}: ${field}(collection: "${name}", first: 100) { nodes { ${selection} } }`,
     );
     const { data, errors } = await site.admin.execute(`{ ${fields.join(' ')} }`);
     expect(errors).toBeUndefined();
@@ -114,7 +115,12 @@ it('an erasure takes all that names the user, also from before the sign-up, and 
   await ann.call(app, 'organization/accept-invitation', { invitationId: invitation.id });
   await ann.call(app, 'request-password-reset', { email });
   await ann.call(app, 'email-otp/send-verification-otp', { email, type: 'sign-in' });
-  expect(await app.adapter.count({ model: 'verification' })).toBe(3);
+  const phoneNumber = '+15550100';
+  await ann.call(app, 'phone-number/send-otp', { phoneNumber });
+  await ann.call(app, 'phone-number/verify', { phoneNumber, code: lastMailTo(phoneNumber), updatePhoneNumber: true });
+  await ann.call(app, 'phone-number/send-otp', { phoneNumber });
+  await ann.call(app, 'phone-number/request-password-reset', { phoneNumber });
+  expect(await app.adapter.count({ model: 'verification' })).toBe(5);
   expect(await subjectAt(app, ann)).toBe(user.id);
 
   await app.site.admin.execute(`mutation { erase(collection: "users", id: "${user.id}") { state } }`);
@@ -123,6 +129,7 @@ it('an erasure takes all that names the user, also from before the sign-up, and 
 
   const left = (await app.dump('documents', 'value')) + (await app.dump('history', 'before after'));
   expect(left).not.toContain(email);
+  expect(left).not.toContain(phoneNumber);
   expect(left).not.toContain(user.id);
   expect((await ask(app, guest, '{ invitations { totalCount } }')).data).toEqual({ invitations: { totalCount: 1 } });
 });
