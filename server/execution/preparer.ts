@@ -1,6 +1,9 @@
 /** Finds the operation of a request, and checks what can be checked before it runs. */
+import { anonymous } from '../../access/principal.ts';
 import { ForbiddenError } from '../../common/errors.ts';
+import { deviceDocuments } from '../../common/sync-documents.ts';
 import { appSchema } from '../../schema/app-schema.ts';
+import { isFromDevice } from '../operation/device.ts';
 import { withExactVariables } from '../operation/exact-variables.ts';
 import { checkLargeVariables } from '../operation/large-variables.ts';
 import { Operations } from '../operation/operation-cache.ts';
@@ -42,7 +45,7 @@ export class Preparer {
       if (operation.readsSchema && !isSchemaPublic && !request.principal.isAdmin) {
         throw new ForbiddenError('the schema is for the admin only: send ADMIN_SECRET, or set INTROSPECTION=everyone');
       }
-      const tried = asTried(request, operation, this.#options);
+      const tried = asTried(withoutPresumedUser(request, sent), operation, this.#options);
       checkLargeVariables(tried, operation.definition, schema);
       const exact = withExactVariables(tried, operation.definition, schema);
       // A retry is known by the text that its client sends, and equal subscriptions by the text that runs.
@@ -54,4 +57,10 @@ export class Preparer {
       return [error];
     }
   }
+}
+
+/** A48. A device that names no user keeps a visitor's rows and writes, whatever cookie its browser adds. */
+function withoutPresumedUser(request: OperationRequest, text: string): OperationRequest {
+  const isVisitor = request.principal.isPresumed && (isFromDevice(request) || deviceDocuments.has(text));
+  return isVisitor ? { ...request, principal: anonymous } : request;
 }

@@ -10,6 +10,7 @@ import { cookieAuthorization, cookieUserOf, isCookieAuthorization } from '../../
 import { UnauthenticatedError } from '../../common/errors.ts';
 import { accessLimits } from '../../common/limits/access.ts';
 import type { Logger } from '../../common/logger.ts';
+import { memoized } from '../../common/memoized.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
 import { CookieWatch } from './cookie-watch.ts';
 import { type CookieRequest, Cookies } from './cookies.ts';
@@ -44,6 +45,9 @@ export interface Identification extends Pick<Holder, 'principal' | 'cookie'> {
 const otherUser = "the request has no cookie of its user: sign in again, or add the page's origin to corsOrigins";
 
 const byToken = (principal: Principal): Identification => ({ principal });
+
+/** Rights are cached by the identity of their principal. */
+const presumed = memoized((principal: Principal): Principal => ({ ...principal, isPresumed: true }));
 
 const admin: Principal = { ...anonymous, isAdmin: true };
 
@@ -177,7 +181,7 @@ export class Identity {
     if (authorization && authorization !== cookieAuthorization(cookieUser))
       return Promise.reject(new UnauthenticatedError(otherUser, true));
     if (isVisitor || principal === anonymous) return { principal: anonymous, cookieUser };
-    return { principal, cookie, cookieUser };
+    return { principal: authorization ? principal : presumed(principal), cookie, cookieUser };
   }
 
   #release(holder: Holder): void {
