@@ -64,6 +64,10 @@ export const attachmentLimits = {
   bucketConnectMilliseconds: 5_000,
   /** A request to a bucket fails after this time without a byte. A client that reads too slowly is cut off sooner. */
   bucketSilenceMilliseconds: 40_000,
+  /** The same for the store of an application: the wait for an answer, or for the next piece of a blob or list. */
+  storeSilenceMilliseconds: 40_000,
+  /** Such a store need not report the progress of a write, so a write also gets the time that 512 kbit/s take. */
+  storeWriteBytesPerSecond: 64 * kibibyte,
   /** A fault of a bucket or disk meets every request, so each kind of it is logged once in this time. */
   faultLogMilliseconds: 60_000,
   /** The interval at which a replica looks for unused attachments, and the delay of the first time after its start. */

@@ -15,12 +15,16 @@ export interface ListedBlob extends BlobInfo {
  * Bytes by key, as in a bucket: docs/guide/blob-stores.md. A key has up to 128 of the characters `a-z0-9/-`.
  * A write resolves once it survives a crash and all replicas see it. Nobody sees a part of a write.
  * A store that cannot be reached rejects, and never says that a key is absent. The server may repeat any call.
+ * It stops waiting for a call that makes no progress: timed-store.ts.
  */
 export interface BlobStore {
-  /** Stores a copy of a local file, which the server deletes afterwards. Replaces what the key has. */
-  put(key: string, path: string): Promise<void>;
+  /**
+   * Stores a copy of a local file, which the server deletes once it stops waiting. Replaces what the key has.
+   * @param progressed call it when the service has taken more bytes, and the server waits on
+   */
+  put(key: string, path: string, progressed?: () => void): Promise<void>;
   /** Stores a few megabytes unless the key exists. Of concurrent calls, one wins. @returns whether this one has */
-  create(key: string, bytes: Uint8Array): Promise<boolean>;
+  create(key: string, bytes: Uint8Array, progressed?: () => void): Promise<boolean>;
   /** Undefined if the key is absent. A stream of Node or of the web serves. */
   get(key: string, range?: ByteRange): Promise<AsyncIterable<Uint8Array> | Uint8Array | undefined>;
   /** Undefined if the key is absent. */

@@ -1,6 +1,7 @@
 /** Calls a blob store, and checks the answers on which deletions rest. Each fault becomes a StoreUnavailableError. */
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { ReadableStream } from 'node:stream/web';
 import { StoreUnavailableError } from '../../common/errors.ts';
 import type { BlobInfo, BlobStore, ListedBlob } from './blob-store.ts';
 import type { ByteRange, Presentation } from './blobs.ts';
@@ -13,6 +14,8 @@ function checkedInfo({ size, writtenAt }: BlobInfo, method: string): BlobInfo {
 
 function streamOf(bytes: AsyncIterable<Uint8Array> | Uint8Array): Readable {
   if (bytes instanceof Readable && !bytes.readableObjectMode) return bytes;
+  // Its iterator could not cancel it during a read.
+  if (bytes instanceof ReadableStream) return Readable.fromWeb(bytes);
   return Readable.from(bytes instanceof Uint8Array ? [bytes] : bytes, { objectMode: false });
 }
 
@@ -26,13 +29,13 @@ export class CheckedStore {
     this.#failed = failed;
   }
 
-  put(key: string, path: string): Promise<void> {
-    return this.#ask('write', () => this.#store.put(key, path));
+  put(key: string, path: string, progressed?: () => void): Promise<void> {
+    return this.#ask('write', () => this.#store.put(key, path, progressed));
   }
 
-  create(key: string, bytes: Uint8Array): Promise<boolean> {
+  create(key: string, bytes: Uint8Array, progressed?: () => void): Promise<boolean> {
     return this.#ask('write', async () => {
-      const isCreated = await this.#store.create(key, bytes);
+      const isCreated = await this.#store.create(key, bytes, progressed);
       if (typeof isCreated !== 'boolean') throw new TypeError('blobStore.create: resolve with true or false');
       return isCreated;
     });
@@ -68,7 +71,7 @@ export class CheckedStore {
         yield { key: found.key, ...checkedInfo(found, 'list') };
       }
     } catch (error) {
-      throw this.#unavailable(error, 'read');
+      throw this.unavailable(error, 'read');
     }
   }
 
@@ -80,11 +83,13 @@ export class CheckedStore {
     try {
       return await call();
     } catch (error) {
-      throw this.#unavailable(error, asked);
+      throw this.unavailable(error, asked);
     }
   }
 
-  #unavailable(cause: unknown, asked: 'read' | 'write'): StoreUnavailableError {
+  protected unavailable(cause: unknown, asked: 'read' | 'write'): StoreUnavailableError {
+    // A stream of `get` may have logged its fault already.
+    if (cause instanceof StoreUnavailableError) return cause;
     this.#failed(cause);
     return new StoreUnavailableError('the store of the attachments cannot be used', { cause }, asked);
   }

@@ -11,10 +11,10 @@ import { attachmentLimits } from '../../common/limits/attachments.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { BlobStore } from './blob-store.ts';
 import type { Blobs, StoredBlob } from './blobs.ts';
-import { CheckedStore } from './checked-store.ts';
 import { FaultLog } from './fault-log.ts';
 import { blobPath, openFolderBlobs } from './folder.ts';
 import { blobKey, SharedBlobs } from './shared-blobs.ts';
+import { TimedStore } from './timed-store.ts';
 import { uploadKey } from './upload-objects.ts';
 
 export interface OutsideBlobsOptions {
@@ -35,7 +35,7 @@ export const markDetached = (folder: string): Promise<void> => writeFile(markIn(
 export async function openOutsideBlobs(options: OutsideBlobsOptions): Promise<Blobs> {
   const { blobStore, folder, redirects, nowMilliseconds, logger } = options;
   const faults = new FaultLog(logger, 'the object of blobStore cannot be used');
-  const store = new CheckedStore(blobStore, (error) => faults.add(error));
+  const store = new TimedStore(blobStore, (error) => faults.add(error));
   // This also prepares the folder of partials.
   const local = await openFolderBlobs(folder, nowMilliseconds, logger);
   const shared = new SharedBlobs(store, join(folder, 'partial'), redirects);
@@ -63,7 +63,7 @@ async function checkDetached(mark: string, shared: Blobs): Promise<void> {
 }
 
 /** A store may use this very folder. A move would then delete the only copies. */
-async function keepsFilesIn(folder: string, store: CheckedStore): Promise<boolean> {
+async function keepsFilesIn(folder: string, store: TimedStore): Promise<boolean> {
   const key = uploadKey(randomBytes(32).toString('hex'), 'probe');
   await store.create(key, new Uint8Array(1));
   const isThere = existsSync(join(folder, key));
@@ -72,7 +72,7 @@ async function keepsFilesIn(folder: string, store: CheckedStore): Promise<boolea
 }
 
 /** A file leaves the folder once the store has it, so the next start continues an interrupted move. */
-async function moveAll(local: Blobs, folder: string, store: CheckedStore): Promise<void> {
+async function moveAll(local: Blobs, folder: string, store: TimedStore): Promise<void> {
   const move = async ({ sha256, size }: StoredBlob) => {
     const key = blobKey(sha256);
     const isWhole = await local.read(sha256, 0, new Uint8Array());

@@ -1,6 +1,6 @@
 /** Partial blobs as files in a folder. Every store collects bytes here first: only the whole blob's hash names it. */
 import { randomUUID } from 'node:crypto';
-import { type FileHandle, mkdir, open, readdir, rm, stat } from 'node:fs/promises';
+import { copyFile, type FileHandle, link, mkdir, open, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { attachmentLimits } from '../../common/limits/attachments.ts';
@@ -23,6 +23,22 @@ export abstract class StoreWithPartials {
 
   /** Makes the blob of a content from a file, and removes the file. @returns whether the content is new to the store */
   protected abstract place(path: string, sha256: Sha256): Promise<boolean>;
+
+  /**
+   * Lends a partial's file under a name that is never used again. A store that reads it late then finds all of it or
+   * nothing, and not the beginning of the next partial of that name.
+   */
+  protected async lend(path: string, use: (path: string) => Promise<void>): Promise<void> {
+    if (path.endsWith(uploadSuffix)) return await use(path);
+    const lent = this.#newPath();
+    try {
+      // Some file systems have no links.
+      await link(path, lent).catch(() => copyFile(path, lent));
+      await use(lent);
+    } finally {
+      await rm(lent, { force: true });
+    }
+  }
 
   /** Creates the folder if necessary, and deletes what a crash left and what nobody will continue. */
   async prepare(now: number): Promise<void> {
@@ -48,7 +64,7 @@ export abstract class StoreWithPartials {
   }
 
   async createPartial(): Promise<PartialBlob> {
-    const path = join(this.#folder, `${randomUUID()}${uploadSuffix}`);
+    const path = this.#newPath();
     return new FilePartial(await open(path, 'ax'), path, 0, this.#place, true);
   }
 
@@ -70,6 +86,10 @@ export abstract class StoreWithPartials {
   async partialNames(): Promise<readonly string[]> {
     const files = (await readdir(this.#folder)).filter((name) => name.endsWith(namedSuffix));
     return files.map((name) => name.slice(0, -namedSuffix.length)).filter(isSha256);
+  }
+
+  #newPath(): string {
+    return join(this.#folder, `${randomUUID()}${uploadSuffix}`);
   }
 
   #path(name: string): string {

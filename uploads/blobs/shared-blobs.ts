@@ -89,7 +89,7 @@ export class SharedBlobs extends StoreWithPartials implements Blobs {
   protected async place(path: string, sha256: Sha256): Promise<boolean> {
     const isNew = (await this.size(sha256)) === undefined;
     // Also if the blob is there: it may be damaged, and it gets a new time only when it is written again.
-    await this.#store.put(blobKey(sha256), path);
+    await this.lend(path, (lent) => this.#store.put(blobKey(sha256), lent));
     await rm(path, { force: true });
     return isNew;
   }
