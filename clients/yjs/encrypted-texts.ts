@@ -4,7 +4,13 @@ import { isSomebody, type User } from '../connection/users.ts';
 import type { CacheDatabase, StorageReport } from '../storage/cache-database.ts';
 import { hasIndexedDb } from '../storage/database.ts';
 import { indexedDbStorage } from '../storage/indexed-db-storage.ts';
-import { type DeviceStorage, type Encryption, type Entries, storageErrorOf } from '../storage/storage.ts';
+import {
+  type DeviceStorage,
+  type Encryption,
+  type Entries,
+  type StorageError,
+  storageErrorOf,
+} from '../storage/storage.ts';
 import { afterLast, type Copy, StoredTexts, type TextStore } from './stored-texts.ts';
 
 interface Index {
@@ -35,7 +41,9 @@ export class EncryptedTexts implements TextStore {
   readonly #plain: StoredTexts;
   readonly #storage: DeviceStorage;
   readonly #report: StorageReport;
-  readonly #moved: Promise<void>;
+  #moved: Promise<void>;
+  /** Set while a failed move has left texts in plain. */
+  #moveError: StorageError | undefined;
   #isDeleted = false;
 
   constructor(name: string, report: StorageReport, encryption: Encryption) {
@@ -46,7 +54,7 @@ export class EncryptedTexts implements TextStore {
     this.#storage.onEnd((end) => {
       this.#isDeleted ||= end === 'deleted';
     });
-    this.#moved = this.#move().catch((error: unknown) => report(storageErrorOf(error)));
+    this.#moved = this.#tryMove();
   }
 
   async resident(): Promise<User | null | undefined> {
@@ -62,7 +70,7 @@ export class EncryptedTexts implements TextStore {
 
   async keepSent(user: User, text: string, id: string, update: Uint8Array): Promise<void> {
     const added = { sent: new Map([[id, update]]) };
-    await this.#reporting(() => this.#revise(user, text, (index) => ({ ...index, sent: [...index.sent, id], added })));
+    await this.#write(() => this.#revise(user, text, (index) => ({ ...index, sent: [...index.sent, id], added })));
   }
 
   async toSweep(user: User): Promise<readonly string[] | undefined> {
@@ -111,8 +119,16 @@ export class EncryptedTexts implements TextStore {
         added: { documents: new Map([...documents].filter(([id]) => changed.has(id) || !known.has(id))) },
       };
     };
-    await this.#reporting(() => this.#revise(user, text, revision));
+    await this.#write(() => this.#revise(user, text, revision));
   };
+
+  #tryMove(): Promise<void> {
+    this.#moveError = undefined;
+    return this.#move().catch((error: unknown) => {
+      this.#moveError = storageErrorOf(error);
+      this.#report(this.#moveError);
+    });
+  }
 
   /** The plain copies go last, so a page that is killed leaves each text in one of the databases. */
   async #move(): Promise<void> {
@@ -162,13 +178,22 @@ export class EncryptedTexts implements TextStore {
     return this.#reporting(() => this.#storage.read(prefix));
   }
 
+  /** A storage that takes a text may have room for a failed move, too. */
+  async #write(work: () => Promise<void>): Promise<void> {
+    await this.#reporting(async () => {
+      await work();
+      if (this.#moveError) this.#moved = this.#tryMove();
+      await this.#moved;
+    });
+  }
+
   /** The provider goes on without its copies. @returns undefined if the work fails */
   async #reporting<Result>(work: () => Promise<Result>): Promise<Result | undefined> {
     await this.#moved;
     if (this.#isDeleted || !hasIndexedDb()) return undefined;
     try {
       const result = await work();
-      this.#report(undefined);
+      this.#report(this.#moveError);
       return result;
     } catch (error) {
       this.#report(storageErrorOf(error));

@@ -78,11 +78,12 @@ export class StoredTexts {
     });
   }
 
-  /** The texts of all users. One may come several times. */
+  /** The texts of all users, each once. */
   places(): Promise<readonly (readonly [user: User, text: string])[] | undefined> {
     return this.database.transact('readonly', async (transaction) => {
       const keys = await Promise.all(['state', 'sent'].map((name) => transaction.objectStore(name).getAllKeys()));
-      return keys.flat().flatMap((key) => (Array.isArray(key) ? [[String(key[0]), String(key[1])] as const] : []));
+      const all = keys.flat().flatMap((key) => (Array.isArray(key) ? [[String(key[0]), String(key[1])] as const] : []));
+      return [...new Map(all.map((place) => [JSON.stringify(place), place])).values()];
     });
   }
 
