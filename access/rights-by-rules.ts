@@ -4,7 +4,7 @@ import type { Definitions } from '../definitions/definitions.ts';
 import { noRules } from '../definitions/rules.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import { isSecretCollection } from '../replica/values/collections.ts';
+import { isSecretCollection, secretPrefix } from '../replica/values/collections.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { ValueObject } from '../replica/values/value.ts';
 import { CollectionRights } from './collection-rights.ts';
@@ -117,11 +117,13 @@ export class RightsByRules implements Rights {
   #in(collection: string): CollectionRights {
     const definition = this.#definitions.get(collection);
     // The secrets of a removed plugin stay stored, and must not fall under the rules of other collections.
-    const isOther = definition === undefined && !isSecretCollection(collection);
-    const name = isOther && this.retired(collection).length === 0 ? '' : collection;
+    const isSecret = isSecretCollection(collection);
+    const sharedName = isSecret ? secretPrefix : '';
+    const name = definition !== undefined || this.retired(collection).length > 0 ? collection : sharedName;
     let rights = this.#collections.get(name);
     if (rights === undefined) {
-      const rules = isOther ? this.#definitions.otherRules : (definition?.access ?? noRules);
+      const rules =
+        definition === undefined && !isSecret ? this.#definitions.otherRules : (definition?.access ?? noRules);
       const retired = this.retired(collection).map(({ path }) => path);
       rights = new CollectionRights(definition, rules, this.#holder, retired);
       this.#collections.set(name, rights);
