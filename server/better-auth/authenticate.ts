@@ -4,7 +4,6 @@ import { getSession } from 'better-auth/api';
 import { ConfigurationError, DefinitionError } from '../../common/errors.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { type Attachable, attach, type Host } from '../attached.ts';
-import { byCookieHeader, type HeaderReader } from '../identity/cookies.ts';
 import type { Authenticate } from '../identity/settings.ts';
 import { connectionOf } from './adapter.ts';
 import { sourcesOf } from './collections.ts';
@@ -37,14 +36,14 @@ export function authenticateWith(auth: Auth, options: AuthenticateOptions = {}):
   if (options.claims !== undefined && typeof options.claims !== 'function') throw badClaims();
   let sessions: SessionCache | undefined;
   let cookieName: string | undefined;
-  function claimsIn(header = ''): ReturnType<Authenticate> {
+  function authenticate(request: Request): ReturnType<Authenticate> {
     if (sessions === undefined) throw notAttached();
     if (cookieName === undefined)
       return auth.$context.then(({ authCookies }) => {
         cookieName = authCookies.sessionToken.name;
-        return claimsIn(header);
+        return authenticate(request);
       });
-    const cookie = cookieIn(header, cookieName);
+    const cookie = cookieIn(request.headers.get('cookie') ?? '', cookieName);
     return cookie === undefined ? undefined : sessions.claimsOf(cookie);
   }
   function attachTo(host: Host): Disposable {
@@ -58,9 +57,7 @@ export function authenticateWith(auth: Auth, options: AuthenticateOptions = {}):
       },
     };
   }
-  const authenticate: Authenticate = (request) => claimsIn(request.headers.get('cookie') ?? undefined);
-  const hooks = { [attach]: attachTo, [byCookieHeader]: claimsIn };
-  return Object.assign(authenticate, hooks) satisfies Attachable & HeaderReader;
+  return Object.assign(authenticate, { [attach]: attachTo }) satisfies Attachable;
 }
 
 const badClaims = (): ConfigurationError =>

@@ -24,20 +24,13 @@ export interface CookiesOptions {
   readonly elapsed: () => number;
 }
 
-export const byCookieHeader: unique symbol = Symbol.for('tideline.byCookieHeader');
-
-/** An `authenticate` that needs only this header. To make a web Request adds a third to a small query. */
-export interface HeaderReader {
-  readonly [byCookieHeader]: (header: string | undefined) => ReturnType<Authenticate>;
-}
-
 type Authenticated = Awaited<ReturnType<Authenticate>>;
 
 const isPromised = (answer: ReturnType<Authenticate>): answer is PromiseLike<Authenticated> =>
   typeof answer?.then === 'function';
 
 export class Cookies {
-  readonly #authenticate: Authenticate & Partial<HeaderReader>;
+  readonly #authenticate: Authenticate;
   readonly #options: CookiesOptions;
   /** Rights are cached by the identity of their principal. */
   readonly #principalsByClaims = new LRUCache<string, Principal>({ max: accessLimits.verifiedTokens });
@@ -51,8 +44,7 @@ export class Cookies {
   /** Rejects with a StoreUnavailableError if the application fails: a device must not take that for a sign-out. */
   userOf(request: CookieRequest): MaybePromise<Principal> {
     try {
-      const direct = this.#authenticate[byCookieHeader];
-      const answer = direct ? direct(request.headers.cookie) : this.#authenticate(webRequestOf(request));
+      const answer = this.#authenticate(webRequestOf(request));
       return isPromised(answer) ? inTime(answer).then(this.#principalOf).catch(this.#fail) : this.#principalOf(answer);
     } catch (error) {
       return this.#fail(error);
