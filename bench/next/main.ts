@@ -3,6 +3,7 @@ import { setTimeout } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { libraryLimits } from '../../common/limits/libraries.ts';
 import { cookieOf, openNextSite } from '../../test/clients/next/next-site.ts';
+import { publish } from '../publish.ts';
 import { formatNumber } from '../results.ts';
 import { markdownTable } from '../table.ts';
 
@@ -38,4 +39,11 @@ for (let step = 0; step <= steps; step += 1) {
   const figures = [step * perStep, bytes / 1e6, bytes / first, site.line.sockets, await site.connections()];
   rows.push(figures.map(formatNumber));
 }
-console.log(markdownTable(rows));
+
+publish('What rendered requests leave', [
+  `${users.length} users with cookies load a page of a production build of [Next.js](../clients/next.md) at once, after`,
+  `${warmUpRequests} requests that warm it up. The heap is that of Next's process after a collection. The sockets are`,
+  'all WebSockets that it has opened to Tideline. A connection is in use unless HTTP keeps it idle.',
+  '',
+  markdownTable(rows),
+]);
