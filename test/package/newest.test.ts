@@ -1,10 +1,11 @@
 /** The package in an app that has the newest major versions of graphql and Vitest, on Node 24. */
-import { copyFile, readFile, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buildClientSchema, buildSchema, findBreakingChanges, getIntrospectionQuery } from 'graphql';
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
+import { blockOf } from '../guide/pages.ts';
 import { type Child, startChild } from '../servers/child.ts';
 import { program } from '../servers/programs.ts';
 import { eventually } from '../servers/wait.ts';
@@ -25,6 +26,16 @@ export default defineCollections(
     },
   },
 );`;
+
+const contracts = `
+import { mkdtempSync } from 'node:fs';
+import { memoryTables } from 'tideline/replica';
+import { describeTable } from 'tideline/replica/contracts';
+import { describeBlobStore } from 'tideline/server/contracts';
+import { volumeStore } from './volume-store.ts';
+
+describeTable('a table of the app', async () => ({ tables: memoryTables }));
+describeBlobStore('a store of the app', async () => ({ store: volumeStore(mkdtempSync('volume-')) }));`;
 
 const tideline = 'node_modules/.bin/tideline';
 let app: App;
@@ -102,7 +113,8 @@ it('The commands import, export and check, and print the schema that a client of
 });
 
 it("The contracts run in the app's Vitest", async () => {
-  await copyFile(new URL('./contracts.test.ts', import.meta.url), join(app.path, 'table.test.ts'));
+  await writeFile(join(app.path, 'volume-store.ts'), blockOf('docs/guide/blob-stores.md', 'ts', 'volume').text);
+  await writeFile(join(app.path, 'contracts.test.ts'), contracts);
 
   expect(await node('node_modules/.bin/vitest', 'run')).toMatch(/RUN +v5\..*Tests +\d+ passed/s);
 });
