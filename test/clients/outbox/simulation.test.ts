@@ -45,7 +45,7 @@ it.each<[string, Mutation, keyof typeof stories]>([
   ],
   [
     'lost',
-    ['parked-writes.ts', 'write.key, parked)) return', 'write.key, undefined)) return'],
+    ['parked-writes.ts', 'setLocalItem(name, parked)', 'setLocalItem(name, undefined)'],
     'a page is left with a refusal and an edit that it cannot store',
   ],
   [
