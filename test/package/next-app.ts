@@ -1,4 +1,5 @@
 /** An app from `--template next`, and what its users do. */
+import { once } from 'node:events';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Locator, Page } from 'playwright-core';
@@ -67,6 +68,14 @@ export class NextApp implements AsyncDisposable {
     this.#server = undefined;
     if (server?.process.pid && server.process.exitCode === null) process.kill(-server.process.pid, 'SIGINT');
     await server?.end('SIGINT');
+  }
+
+  /** Like a supervisor, signals only npm. @returns its exit code */
+  async terminate(): Promise<number | null | undefined> {
+    const npm = this.#server?.process;
+    npm?.kill('SIGTERM');
+    const [code] = npm ? await once(npm, 'exit') : [];
+    return code;
   }
 
   get output(): string {

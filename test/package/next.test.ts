@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { type Browser, openBrowser } from '../browser/browser.ts';
-import { installMilliseconds, ownTests } from './installed.ts';
+import { installMilliseconds, ownTests, run } from './installed.ts';
 import {
   addTask,
   createTeam,
@@ -202,6 +202,39 @@ describe('The built template', patient, () => {
     await browser.restart();
 
     await expectNothing(/You are not in this team|This page did not load/);
+  });
+
+  it('keeps a user signed in while a replica fails their requests', async () => {
+    await start('failing');
+    const ann = await newUser('ann');
+    await using phone = await openBrowser();
+    await phone.context.addCookies(await ann.browser.context.cookies());
+    await phone.context.addInitScript('delete Navigator.prototype.serviceWorker');
+    const tab = await openTab(phone);
+    await tab.route('**/graphql', (route) => route.fulfill({ status: 503 }));
+
+    await tab.goto(`${app.url}/offline`);
+    await tab.getByText('Sign in when you are online').waitFor();
+    await expect.poll(() => tab.getByRole('status').textContent(), within).toContain('Online');
+    await tab.unrouteAll();
+
+    await tab.getByText('Hello, ann').waitFor();
+  });
+
+  it('is backed up while it runs, and drains at a SIGTERM', async () => {
+    const ADMIN_SECRET = randomUUID();
+    const settings = { ADMIN_SECRET, BETTER_AUTH_SECRET: secret, DATA_DIR: 'data/drain', SHUTDOWN_DELAY_SECONDS: '10' };
+    await app.start('start', settings);
+    const env = { PATH: process.env.PATH, ADMIN_SECRET };
+    await run('node_modules/.bin/tideline', ['backup', 'data/backups', '--url', app.url, '--verify'], {
+      cwd: app.path,
+      env,
+    });
+
+    const ended = app.terminate();
+
+    await expect.poll(async () => (await fetch(`${app.url}/health/ready`)).status, within).toBe(503);
+    expect(await ended).toBe(0);
   });
 
   it('resets a password, which ends the other sessions', async () => {

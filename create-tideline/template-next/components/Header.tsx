@@ -2,7 +2,7 @@ import Link from 'next/link';
 import { useEffect } from 'react';
 import { useTideline } from 'tideline/next';
 import { useSyncStatus } from 'tideline/react';
-import { authClient, dataOf } from '../lib/auth-client.ts';
+import { authClient, dataOf, useIsSignedOut } from '../lib/auth-client.ts';
 import { useHydrated } from '../lib/use-hydrated.ts';
 import { Form } from './Form.tsx';
 
@@ -10,9 +10,7 @@ export function Header() {
   const client = useTideline();
   const { isConnected, loading, waiting, error, refused } = useSyncStatus(client);
   const isHydrated = useHydrated();
-  // This hook renews the session, and hears of a sign-out in another tab.
-  const session = authClient.useSession();
-  const isSignedOut = !session.isPending && !session.error && !session.data;
+  const isSignedOut = useIsSignedOut();
   useEffect(() => {
     if (isSignedOut) void client.checkUser();
   }, [isSignedOut, client]);
@@ -22,7 +20,7 @@ export function Header() {
     await dataOf(authClient.getSession());
     if (client.status.get().waiting > 0 && !confirm('Some changes are not sent yet. Sign out, and lose them?')) return;
     // The next person at this browser must find none of the user's data.
-    await client.clear();
+    await client.clear().catch(() => alert('Your data is still in this browser. Delete it in its settings.'));
     await dataOf(authClient.signOut()).catch(() => alert('You are still signed in. Try again.'));
     location.assign('/');
   }

@@ -11,3 +11,9 @@ export async function dataOf<Data>(request: Promise<Answer<Data>>): Promise<Data
   if (answer?.error === null) return answer.data;
   throw new Error(answer?.error.message ?? 'The server cannot be reached. Try again when you are online.');
 }
+
+/** True only if the server has said so. The hook also renews the session, and hears of a sign-out in another tab. */
+export function useIsSignedOut(): boolean {
+  const session = authClient.useSession();
+  return !session.isPending && !session.error && !session.data;
+}

@@ -21,7 +21,7 @@ export const teamQuery = graphql(`
     organization(id: $team) {
       id _id name
       tasks(orderBy: [{ createdAt: DESC }]) { nodes { id _pending title isDone } }
-      members { nodes { id _id role user { id _id name } } }
+      members(orderBy: [{ createdAt: ASC }]) { nodes { id _id role user { id _id name } } }
       invitations(where: { status: { eq: "pending" } }) { nodes { id _id email } }
     }
   }

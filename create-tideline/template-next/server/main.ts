@@ -18,8 +18,10 @@ const tideline = await createTideline({
   authenticate: authenticateWith(auth),
   publicUrl: publicUrl(),
   trustProxy: proxies,
+  adminSecret: process.env.ADMIN_SECRET,
   dataDir: process.env.DATA_DIR,
   redisUrl: process.env.REDIS_URL,
+  shutdownDelaySeconds: Number(process.env.SHUTDOWN_DELAY_SECONDS || 0),
   logLevel: 'warn',
 });
 
@@ -30,7 +32,8 @@ await Promise.all([tideline.ready, pages.prepare()]);
 
 const answerAuth = toNodeHandler(auth);
 const answerPage = pages.getRequestHandler();
-const isTideline = ({ url = '' }: IncomingMessage) => /^\/(graphql|attachments|api\/v1|health)(\/|\?|$)/.test(url);
+const isTideline = ({ url = '' }: IncomingMessage) =>
+  /^\/(graphql|attachments|api\/v1|backup|health)(\/|\?|$)/.test(url);
 
 function addressOf({ headers, socket }: IncomingMessage): string | undefined {
   const forwarded = headers['x-forwarded-for']?.toString().split(',') ?? [];

@@ -2,11 +2,10 @@
 import { useSuspenseQuery } from '@apollo/client/react';
 import { usePathname } from 'next/navigation';
 import { Suspense, useEffect } from 'react';
-import { useTideline } from 'tideline/next';
-import { useSyncStatus } from 'tideline/react';
 import { Frame } from '../../components/Frame.tsx';
 import { Home } from '../../components/Home.tsx';
 import { Team } from '../../components/Team.tsx';
+import { useIsSignedOut } from '../../lib/auth-client.ts';
 import { viewerQuery } from '../../lib/operations.ts';
 import { useHydrated } from '../../lib/use-hydrated.ts';
 
@@ -23,11 +22,11 @@ export default function Page() {
 function Screen() {
   const [, section, id] = usePathname().split('/');
   const user = useSuspenseQuery(viewerQuery, { errorPolicy: 'all' }).data?.viewer?.subject;
-  const { isConnected } = useSyncStatus(useTideline());
+  const isSignedOut = useIsSignedOut();
   useEffect(() => {
     // The server may only have been slow.
-    if (isConnected && user === null) location.replace('/sign-in');
-  }, [isConnected, user]);
+    if (isSignedOut) location.replace('/sign-in');
+  }, [isSignedOut]);
   if (!user) return <a href="/sign-in">Sign in when you are online</a>;
   return section === 'teams' && id ? <Team key={user} id={id} /> : <Home key={user} user={user} />;
 }
