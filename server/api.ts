@@ -17,6 +17,7 @@ import { clientBudgets } from './budgets.ts';
 import { Secrets } from './compression/secrets.ts';
 import type { Configuration } from './config/configuration.ts';
 import { Execution } from './execution/execution.ts';
+import { LogEnd } from './execution/log-end.ts';
 import { Spending } from './execution/spending.ts';
 import { type AccessPolicy, clientAddress, isDevelopment } from './http/origin-policy.ts';
 import { proposalsHandler } from './http/proposed-collections.ts';
@@ -129,6 +130,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     deliveries,
     heap: parts.heap,
     admissions,
+    logEnd: new LogEnd(replica, timers),
     secrets,
     awaited: sites.awaited,
     checkWritable: () => sinks.checkRegistered(),

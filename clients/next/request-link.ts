@@ -42,7 +42,7 @@ export async function ask(caller: Caller, body: object, headers?: HeaderValues):
 
 /** Marks each result with its user, in `extensions.renderedFor`. */
 export function requestLink(callerOf: () => Promise<Caller>): ApolloLink {
-  /** A read after a mutation may reach another replica. */
+  /** A read after a mutation may reach another replica. The token also covers a write that Redis has yet to take. */
   let written: string | undefined;
   async function run(operation: ApolloLink.Operation): Promise<FormattedExecutionResult> {
     const context = operation.getContext();
@@ -51,7 +51,9 @@ export function requestLink(callerOf: () => Promise<Caller>): ApolloLink {
     if (kind === 'subscription')
       throw badInput('a subscription runs only in the browser: use it in a client component');
     const caller = await callerOf();
-    const result = await ask(caller, body, { ...headers, ...(written && { 'causality-token': written }) });
+    // W83. The browser's request has no token of the writes that its user has just made at another replica.
+    const current = { ...body, extensions: { ...body.extensions, catchUp: kind === 'query' } };
+    const result = await ask(caller, current, { ...headers, ...(written && { 'causality-token': written }) });
     if (kind === 'mutation') written = tokenOf(result) ?? written;
     return { ...result, extensions: { ...result.extensions, renderedFor: caller.user ?? null } };
   }

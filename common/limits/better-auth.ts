@@ -2,8 +2,6 @@
 export const betterAuthLimits = {
   /** Sessions whose claims a replica remembers: as many as tokens, at less than a kibibyte each. */
   cachedSessions: 20_000,
-  /** How long a read waits for the end of the log: far more than Redis needs, and less than a user notices much. */
-  catchUpMilliseconds: 1_000,
   /** How long Better Auth waits for `createTideline`, as a plugin may read while the application starts. */
   attachMilliseconds: 10_000,
   /** Runs of a transaction. One rival wins each round, so this many can compete for one row. */

@@ -32,6 +32,8 @@ export const operationLimits = {
   charactersPerPlannedField: 4,
   /** How long a request waits for its token. */
   tokenWaitMilliseconds: 5_000,
+  /** How long a read waits for the end of the log: far more than Redis needs, and less than a user notices much. */
+  catchUpMilliseconds: 1_000,
   /** `causality.client`, the name of a writer: room for a UUID and a prefix. Only its hash is stored. */
   clientNameCharacters: 128,
   /** A24. How far `writtenAt` may be behind: adapters correct their clocks by the `Date` header, in whole seconds. */

@@ -9,6 +9,7 @@ import { atOnce, type Steps } from '../../replica/environment/turns.ts';
 import type { Context } from '../../resolvers/context.ts';
 import { transactionOf } from '../../resolvers/write-requests.ts';
 import type { Host } from '../attached.ts';
+import { LogEnd } from '../execution/log-end.ts';
 import { actorOf } from '../jobs/tools.ts';
 
 /** One run of a write. The replica runs it again if others have written meanwhile. */
@@ -30,11 +31,11 @@ const actor = actorOf('better-auth');
 
 export class Database implements Statements {
   readonly #host: Host;
-  /** Whether Redis owes an answer for which a statement has waited in vain. Later statements do not wait. */
-  #isOverdue = false;
+  readonly #logEnd: LogEnd;
 
   constructor(host: Host) {
     this.#host = host;
+    this.#logEnd = new LogEnd(host.replica, host.timers);
   }
 
   async read<Result>(read: Read<Result>): Promise<Result> {
@@ -93,24 +94,8 @@ export class Database implements Statements {
 
   /** Browsers send Better Auth no causality token. @returns whether the replica has all that the log had */
   async #catchUp(): Promise<boolean> {
-    const { replica, timers, ready } = this.#host;
-    await ready;
-    if (this.#isOverdue) return false;
-    return new Promise((resolve) => {
-      const timer = timers.after(betterAuthLimits.catchUpMilliseconds, () => {
-        this.#isOverdue = true;
-        resolve(false);
-      });
-      const end = (isCurrent: boolean) => {
-        timer[Symbol.dispose]();
-        this.#isOverdue = false;
-        resolve(isCurrent);
-      };
-      replica.catchUp().then(
-        () => end(true),
-        () => end(false),
-      );
-    });
+    await this.#host.ready;
+    return this.#logEnd.reach();
   }
 }
 

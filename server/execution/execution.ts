@@ -21,7 +21,7 @@ import type { FailedRequests } from '../operation/failed-requests.ts';
 import { publicError, requestError } from '../operation/graphql-errors.ts';
 import type { Operation } from '../operation/operation-cache.ts';
 import type { PersistedDocuments } from '../operation/persisted-documents.ts';
-import { type OperationKind, type OperationRequest, Prepared } from '../operation/request.ts';
+import { asksToCatchUp, type OperationKind, type OperationRequest, Prepared } from '../operation/request.ts';
 import { type Answer, answerTo, codeOf, type Result, shows } from '../operation/result.ts';
 import { TouchedDocuments } from '../operation/touched-documents.ts';
 import type { OperationTrace } from '../operation/trace.ts';
@@ -32,6 +32,7 @@ import { type Reader, Subscriptions, type SubscriptionsOptions } from '../subscr
 import { runAfterBase } from './base-token.ts';
 import { asksForExplain, Explainer, type ExplainerOptions } from './explainer.ts';
 import { EventExecutor } from './live-events.ts';
+import type { LogEnd } from './log-end.ts';
 import { Mutations } from './mutations.ts';
 import { Preparer } from './preparer.ts';
 import { PresenceOperations } from './presence-operations.ts';
@@ -67,6 +68,7 @@ export interface ExecutionOptions extends RunnerOptions, ExplainerOptions, Trial
   readonly deliveries?: SubscriptionsOptions['deliveries'];
   readonly heap?: SubscriptionsOptions['heap'];
   readonly admissions?: Admissions;
+  readonly logEnd?: LogEnd;
   /** Undefined if nothing is compressed. */
   readonly secrets?: Secrets | undefined;
   /** Throws while the server takes no mutations, although its replica does. */
@@ -258,7 +260,10 @@ export class Execution {
       );
     const based = earlier?.basedOn || earlier?.after ? () => runAfterBase(this.#options.replica, earlier, work) : work;
     const tokens = operation.isIntrospection ? [] : this.#awaitedBy(request);
-    return tokens.length === 0 ? based() : this.#waitFor(tokens).then(based);
+    const waited = () => (tokens.length === 0 ? based() : this.#waitFor(tokens).then(based));
+    const { logEnd } = this.#options;
+    // A mutation must keep its place among those of its batch.
+    return logEnd && !isMutation && asksToCatchUp(request) ? logEnd.reach().then(waited) : waited();
   }
 
   /** The schema and the status of the replica need no documents. */

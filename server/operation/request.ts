@@ -65,6 +65,10 @@ export const actsAsAdmin = ({ extensions }: Pick<OperationRequest, 'extensions'>
 export const asksForIdentities = ({ extensions }: Pick<OperationRequest, 'extensions'>): boolean =>
   extensions?.identify === true;
 
+/** W83. Whether a query is to show all writes that the site has committed, at whichever replica. */
+export const asksToCatchUp = ({ extensions }: Pick<OperationRequest, 'extensions'>): boolean =>
+  extensions?.catchUp === true;
+
 /** A27. Only the admin's requests get here with it. */
 export const isDryRun = ({ extensions }: Pick<OperationRequest, 'extensions'>): boolean => extensions?.dryRun === true;
 

@@ -16,7 +16,7 @@ import { decodeToken } from '../../replica/names/causality-token.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { tokensOf } from '../operation/causality.ts';
 import { type Operation, selects } from '../operation/operation-cache.ts';
-import { actsAsAdmin, asksForIdentities, type OperationRequest } from '../operation/request.ts';
+import { actsAsAdmin, asksForIdentities, asksToCatchUp, type OperationRequest } from '../operation/request.ts';
 import { hasEntityTag } from './entity-tags.ts';
 
 /** Members of `extensions` that no client gets. Replicas of different releases may share a cache. */
@@ -129,7 +129,7 @@ export class ResultMarks {
     if (!madeBy.isQuery) return hasEntityTag(result);
     const { token } = madeBy;
     if (token === undefined) return false;
-    if (this.#isAdmin || this.isForbidden(result)) return true;
+    if (this.#isAdmin || asksToCatchUp(this.#request) || this.isForbidden(result)) return true;
     return !isCertain(() => tokensOf(this.#request).every((awaited) => includes(token, awaited)));
   }
 

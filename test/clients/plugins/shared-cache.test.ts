@@ -111,6 +111,19 @@ it('A mutation runs each time, although the cache has stored its result', async 
   expect((await a.ask(like, {}, headers)).data).toEqual({ updateTask: { task: { likes: 3 } } });
 });
 
+it('W83: a query that catches up passes over an older entry', async () => {
+  await addTask('renamed');
+  await getTask(a, 'renamed');
+  await asAdmin('mutation { updateTask(id: "renamed", set: { title: "New" }) { __typename } }');
+  const response = await fetch(`${a.url}/graphql`, {
+    method: 'POST',
+    headers: { ...(await headersOf('ann')), 'content-type': 'application/json' },
+    body: JSON.stringify({ query: '{ task(id: "renamed") { id title } }', extensions: { catchUp: true } }),
+  });
+
+  expect(await response.json()).toMatchObject({ data: { task: { title: 'New' } } });
+});
+
 it('An entry is checked although a plugin has dropped the extensions of its result', async () => {
   await addTask('bare');
   await getTask(a, 'bare', { 'x-bare': '1' });

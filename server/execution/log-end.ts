@@ -1,0 +1,36 @@
+/** Brings a replica to the end of the log, for callers that have no causality token, such as a browser's navigation. */
+import { operationLimits } from '../../common/limits/operations.ts';
+import type { Timers } from '../../replica/environment/timers.ts';
+import type { Replica } from '../../replica/replica.ts';
+
+export class LogEnd {
+  readonly #replica: Pick<Replica, 'catchUp'>;
+  readonly #timers: Timers;
+  /** Whether Redis owes an answer for which a caller has waited in vain. Later callers do not wait. */
+  #isOverdue = false;
+
+  constructor(replica: Pick<Replica, 'catchUp'>, timers: Timers) {
+    this.#replica = replica;
+    this.#timers = timers;
+  }
+
+  /** Waits for a limited time. @returns whether the replica has all that the log had */
+  reach(): Promise<boolean> {
+    if (this.#isOverdue) return Promise.resolve(false);
+    return new Promise((resolve) => {
+      const timer = this.#timers.after(operationLimits.catchUpMilliseconds, () => {
+        this.#isOverdue = true;
+        resolve(false);
+      });
+      const end = (isCurrent: boolean) => {
+        timer[Symbol.dispose]();
+        this.#isOverdue = false;
+        resolve(isCurrent);
+      };
+      this.#replica.catchUp().then(
+        () => end(true),
+        () => end(false),
+      );
+    });
+  }
+}
