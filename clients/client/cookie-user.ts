@@ -24,6 +24,8 @@ export class CookieUser implements CookieFollower {
   #connection: Connection | undefined;
   #cookieUser = noCookieUser;
   #question = new AbortController();
+  /** Set by any word of a server that takes cookies. A failed question is then repeated. */
+  #mustLearn = false;
   #retry: ReturnType<typeof setTimeout> | undefined;
   /** Set once the server is known to take cookies. Only the leading tab has a socket that a sign-out ends. */
   #tellTabs: TellTabs<string> | undefined;
@@ -59,7 +61,10 @@ export class CookieUser implements CookieFollower {
 
   heard(cookieUser: unknown): void {
     const isNews = typeof cookieUser === 'string' && (cookieUser !== this.#cookieUser || !this.isUsed);
-    if (isNews && !this.pending) this.check();
+    if (!isNews) return;
+    // The question under way will not be repeated unless it began after such a word.
+    if (!this.pending || !this.#mustLearn) this.check();
+    this.#mustLearn = true;
   }
 
   doubt(): void {
@@ -78,6 +83,7 @@ export class CookieUser implements CookieFollower {
 
   #use(): void {
     if (this.#connection === undefined || this.isUsed) return;
+    this.#mustLearn = true;
     const signal = this.#connection.lifetime;
     // A page without a client may have signed in meanwhile.
     globalThis.addEventListener?.('focus', this.#askAside, { signal });
@@ -126,7 +132,7 @@ export class CookieUser implements CookieFollower {
     const connection = this.#connection;
     if (connection === undefined) return;
     clearTimeout(this.#retry);
-    if (this.isUsed) this.#retry = setTimeout(this.#askAside, lineLimits.cookieRetryMilliseconds);
+    if (this.#mustLearn) this.#retry = setTimeout(this.#askAside, lineLimits.cookieRetryMilliseconds);
     const { fetch, endpoint } = connection.bulkParts;
     const body = JSON.stringify({ query: probes.typename });
     const response = await post({ fetch, url: endpoint.address, body, accessToken: undefined, signal });

@@ -231,3 +231,22 @@ describe.each([
     expect(tabs.slice(-2).map(({ shown }) => shown.at(-1))).toEqual(Array(2).fill([...written, 'of ann']));
   });
 });
+
+it.each([503, 'hang'] as const)(
+  'A47: a new device whose socket names a user repeats a question that meets %s',
+  async (answer) => {
+    await using world = await World.open();
+    const { site, sessions } = await openApp(world);
+    const proxy = world.openProxy(site.replicas, { firewall: { blocks: () => true, answer } });
+    const device = await world.openDevice({ name: 'laptop', server: proxy });
+    device.cookie = sessions.signIn('ann');
+    const { client } = device.openTab({ accessToken: undefined, sync: [{ collection: 'notes' }] });
+    await world.pass(60_000);
+    expect(textsIn(await client.execute(listNotes)) ?? []).toEqual([]);
+
+    proxy.behaviour = {};
+    await world.pass(30_000);
+
+    expect(textsIn(await client.execute(listNotes))).toEqual(['of ann']);
+  },
+);
