@@ -62,7 +62,7 @@ export class CookieUser implements CookieFollower {
   heard(cookieUser: unknown): void {
     const isNews = typeof cookieUser === 'string' && (cookieUser !== this.#cookieUser || !this.isUsed);
     if (!isNews) return;
-    // The question under way will not be repeated unless it began after such a word.
+    // A question that began before the server's first word would not be repeated.
     if (!this.pending || !this.#mustLearn) this.check();
     this.#mustLearn = true;
   }

@@ -259,8 +259,10 @@ export class Execution {
         isMutation ? this.#mutations.run(operation, request, write) : this.#query(operation, request),
       );
     const based = earlier?.basedOn || earlier?.after ? () => runAfterBase(this.#options.replica, earlier, work) : work;
-    const tokens = operation.isIntrospection ? [] : this.#awaitedBy(request);
-    const waited = () => (tokens.length === 0 ? based() : this.#waitFor(tokens).then(based));
+    const waited = () => {
+      const tokens = operation.isIntrospection ? [] : this.#awaitedBy(request);
+      return tokens.length === 0 ? based() : this.#waitFor(tokens).then(based);
+    };
     const { logEnd } = this.#options;
     // A mutation must keep its place among those of its batch.
     return logEnd && !isMutation && asksToCatchUp(request) ? logEnd.reach().then(waited) : waited();
