@@ -68,6 +68,11 @@ export const attachmentLimits = {
   storeSilenceMilliseconds: 40_000,
   /** Such a store need not report the progress of a write, so a write also gets the time that 512 kbit/s take. */
   storeWriteBytesPerSecond: 64 * kibibyte,
+  /**
+   * U7. How long a delete without a clear answer may still take effect. Amazon S3 refuses a request 15 minutes after
+   * its signature.
+   */
+  lateDeleteMilliseconds: 60 * 60 * 1_000,
   /** A fault of a bucket or disk meets every request, so each kind of it is logged once in this time. */
   faultLogMilliseconds: 60_000,
   /** The interval at which a replica looks for unused attachments, and the delay of the first time after its start. */

@@ -29,8 +29,11 @@ export interface BlobStore {
   get(key: string, range?: ByteRange): Promise<AsyncIterable<Uint8Array> | Uint8Array | undefined>;
   /** Undefined if the key is absent. */
   stat(key: string): Promise<BlobInfo | undefined>;
-  /** Resolves also if the key is absent. */
-  delete(key: string): Promise<void>;
+  /**
+   * Resolves also if the key is absent. The service carries the request out within an hour, or never.
+   * @param repeated call it if the request was sent more than once, as an earlier try may then arrive late
+   */
+  delete(key: string, repeated?: () => void): Promise<void>;
   /**
    * @param prefix of the keys: empty, or with a slash at its end
    * @param limit with it, the keys come in ascending order, and may end after so many

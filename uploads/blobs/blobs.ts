@@ -115,7 +115,7 @@ export interface Blobs {
   /** All blobs, in arbitrary order. Blobs that are kept or deleted meanwhile may be missing. */
   list(): AsyncIterable<StoredBlob>;
   /**
-   * Deletes named partials, the objects of uploads and the remains of an interrupted `keep`, once idle for
+   * Deletes named partials, the objects of uploads and the remains of an interrupted `keep` or `delete`, once idle for
    * attachmentLimits.partialKeepMilliseconds.
    * @param now milliseconds since 1970
    */

@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import type { BlobInfo, BlobStore, ListedBlob } from './blob-store.ts';
 import type { ByteRange, Presentation } from './blobs.ts';
 import type { BucketAddress } from './bucket-address.ts';
-import { ifAbsent, isDirectoryBucket, type ListedObject, listObjects, statusOf } from './bucket-client.ts';
+import { ifAbsent, isAbsent, isDirectoryBucket, type ListedObject, listObjects, statusOf } from './bucket-client.ts';
 import {
   DeleteObjectCommand,
   GetObjectCommand,
@@ -11,6 +11,7 @@ import {
   HeadObjectCommand,
   PutObjectCommand,
   type S3Client,
+  S3ServiceException,
 } from './s3.ts';
 import { bodyOf, type ObjectName, sendToBucket } from './send-parts.ts';
 
@@ -56,8 +57,12 @@ export class BucketStore implements BlobStore {
     return found && { size: found.ContentLength ?? 0, writtenAt: found.LastModified?.getTime() ?? 0 };
   }
 
-  async delete(key: string): Promise<void> {
-    await this.#client.send(new DeleteObjectCommand(this.#object(key))).catch(ifAbsent);
+  async delete(key: string, repeated?: () => void): Promise<void> {
+    const answer = await this.#client.send(new DeleteObjectCommand(this.#object(key))).catch((error: unknown) => {
+      if (error instanceof S3ServiceException && isAbsent(error)) return error;
+      throw error;
+    });
+    if ((answer.$metadata.attempts ?? 1) > 1) repeated?.();
   }
 
   async *list(beginning: string, limit?: number): AsyncGenerator<ListedBlob, void, undefined> {

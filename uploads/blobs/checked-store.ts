@@ -6,6 +6,11 @@ import { StoreUnavailableError } from '../../common/errors.ts';
 import type { BlobInfo, BlobStore, ListedBlob } from './blob-store.ts';
 import type { ByteRange, Presentation } from './blobs.ts';
 
+export interface Deletion {
+  /** If so, an earlier try may still arrive. */
+  readonly wasRepeated: boolean;
+}
+
 /** Without a time, a new file would count as old. */
 function checkedInfo({ size, writtenAt }: BlobInfo, method: string): BlobInfo {
   if (Number.isFinite(size) && Number.isFinite(writtenAt)) return { size, writtenAt };
@@ -60,8 +65,13 @@ export class CheckedStore {
     });
   }
 
-  delete(key: string): Promise<void> {
-    return this.#ask('write', () => this.#store.delete(key));
+  async delete(key: string): Promise<Deletion> {
+    let wasRepeated = false;
+    const repeated = () => {
+      wasRepeated = true;
+    };
+    await this.#ask('write', () => this.#store.delete(key, repeated));
+    return { wasRepeated };
   }
 
   async *list(prefix: string, limit?: number): AsyncGenerator<ListedBlob, void, undefined> {

@@ -11,6 +11,7 @@ import { attachmentLimits } from '../../common/limits/attachments.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { BlobStore } from './blob-store.ts';
 import type { Blobs, StoredBlob } from './blobs.ts';
+import { putPastDeletes } from './delete-notices.ts';
 import { FaultLog } from './fault-log.ts';
 import { blobPath, openFolderBlobs } from './folder.ts';
 import { blobKey, SharedBlobs } from './shared-blobs.ts';
@@ -78,8 +79,8 @@ async function moveAll(local: Blobs, folder: string, store: TimedStore): Promise
     const isWhole = await local.read(sha256, 0, new Uint8Array());
     // A damaged file must not replace another replica's copy.
     if (isWhole || (await store.stat(key)) === undefined) {
-      await store.put(key, blobPath(folder, sha256));
-      if ((await store.stat(key))?.size !== size)
+      const stored = await putPastDeletes(store, key, blobPath(folder, sha256));
+      if (stored.size !== size)
         throw new ConfigurationError([`blobStore: it lacks bytes of ${key} after put: test it with describeBlobStore`]);
     }
     await local.delete(sha256);

@@ -28,13 +28,13 @@ export abstract class StoreWithPartials {
    * Lends a partial's file under a name that is never used again. A store that reads it late then finds all of it or
    * nothing, and not the beginning of the next partial of that name.
    */
-  protected async lend(path: string, use: (path: string) => Promise<void>): Promise<void> {
+  protected async lend<Result>(path: string, use: (path: string) => Promise<Result>): Promise<Result> {
     if (path.endsWith(uploadSuffix)) return await use(path);
     const lent = this.#newPath();
     try {
       // Some file systems have no links.
       await link(path, lent).catch(() => copyFile(path, lent));
-      await use(lent);
+      return await use(lent);
     } finally {
       await rm(lent, { force: true });
     }

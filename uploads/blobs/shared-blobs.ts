@@ -15,12 +15,13 @@ import {
   type StoredBlob,
 } from './blobs.ts';
 import type { CheckedStore } from './checked-store.ts';
+import { deleteIfOlder, pruneNotices, putPastDeletes } from './delete-notices.ts';
 import { StoreWithPartials } from './partials.ts';
 import { SharedUploadObjects } from './upload-objects.ts';
 
 export const blobKey = (sha256: Sha256): string => `${checkedSha256(sha256).slice(0, 2)}/${sha256}`;
 
-/** Undefined for the keys of uploads, and of other programs. */
+/** Undefined for the keys of uploads, of notices, and of other programs. */
 export function contentAt(key: string): Sha256 | undefined {
   const sha256 = key.slice(key.lastIndexOf('/') + 1);
   return isSha256(sha256) && key === blobKey(sha256) ? sha256 : undefined;
@@ -67,10 +68,7 @@ export class SharedBlobs extends StoreWithPartials implements Blobs {
   }
 
   async delete(sha256: Sha256, keptBefore = Number.POSITIVE_INFINITY): Promise<boolean> {
-    const found = await this.#store.stat(blobKey(sha256));
-    if (found === undefined || found.writtenAt >= keptBefore) return false;
-    await this.#store.delete(blobKey(sha256));
-    return true;
+    return await deleteIfOlder(this.#store, blobKey(sha256), keptBefore);
   }
 
   async *list(): AsyncGenerator<StoredBlob, void, undefined> {
@@ -82,14 +80,15 @@ export class SharedBlobs extends StoreWithPartials implements Blobs {
 
   override async prune(now: number): Promise<void> {
     await super.prune(now);
+    const writtenBefore = now - attachmentLimits.partialKeepMilliseconds;
     // The store has logged its fault, and the collector has other work.
-    await this.uploadObjects.prune(now - attachmentLimits.partialKeepMilliseconds).catch(() => {});
+    await Promise.allSettled([this.uploadObjects.prune(writtenBefore), pruneNotices(this.#store, writtenBefore)]);
   }
 
   protected async place(path: string, sha256: Sha256): Promise<boolean> {
     const isNew = (await this.size(sha256)) === undefined;
     // Also if the blob is there: it may be damaged, and it gets a new time only when it is written again.
-    await this.lend(path, (lent) => this.#store.put(blobKey(sha256), lent));
+    await this.lend(path, (lent) => putPastDeletes(this.#store, blobKey(sha256), lent));
     await rm(path, { force: true });
     return isNew;
   }

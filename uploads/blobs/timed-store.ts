@@ -5,7 +5,8 @@
  * Nothing can take a call back, so it may still end late:
  * - A late `put` stores what its key always has, and the collector deletes it if no attachment has it (U5, X15).
  * - A late `create` replaces nothing, and is like one whose answer was lost.
- * - A late `delete` would take a newer write away, so writes wait until the store has ended the deletes of their key.
+ * - A late `delete` of a blob has a notice, which keeps equal uploads away (U7). That of a resumable upload's object
+ *   can only make the client begin again.
  */
 import { stat } from 'node:fs/promises';
 import { Readable } from 'node:stream';
@@ -13,7 +14,7 @@ import { asError } from '../../common/as-error.ts';
 import { attachmentLimits } from '../../common/limits/attachments.ts';
 import type { BlobInfo, BlobStore, ListedBlob } from './blob-store.ts';
 import type { ByteRange, Presentation } from './blobs.ts';
-import { CheckedStore } from './checked-store.ts';
+import { CheckedStore, type Deletion } from './checked-store.ts';
 
 const { bucketPartBytes, storeSilenceMilliseconds, storeWriteBytesPerSecond } = attachmentLimits;
 
@@ -32,8 +33,6 @@ class NoAnswerError extends Error {
 
 export class TimedStore extends CheckedStore {
   readonly #silenceMilliseconds: number;
-  /** Each resolves once the store has ended all deletes of the key so far. */
-  readonly #deletesByKey = new Map<string, Promise<unknown>>();
 
   constructor(
     store: BlobStore,
@@ -45,14 +44,12 @@ export class TimedStore extends CheckedStore {
   }
 
   override async put(key: string, path: string): Promise<void> {
-    await this.#afterDeletes(key);
     const { size } = await stat(path);
     await this.#inTime('put', (progressed) => super.put(key, path, progressed), size);
   }
 
-  override async create(key: string, bytes: Uint8Array): Promise<boolean> {
-    await this.#afterDeletes(key);
-    return await this.#inTime('create', (progressed) => super.create(key, bytes, progressed), bytes.length);
+  override create(key: string, bytes: Uint8Array): Promise<boolean> {
+    return this.#inTime('create', (progressed) => super.create(key, bytes, progressed), bytes.length);
   }
 
   override async get(key: string, range?: ByteRange): Promise<Readable | undefined> {
@@ -71,13 +68,8 @@ export class TimedStore extends CheckedStore {
     return this.#inTime('stat', () => super.stat(key));
   }
 
-  override delete(key: string): Promise<void> {
-    const deleting = super.delete(key);
-    const ended = Promise.allSettled([this.#deletesByKey.get(key), deleting]).then(() => {
-      if (this.#deletesByKey.get(key) === ended) this.#deletesByKey.delete(key);
-    });
-    this.#deletesByKey.set(key, ended);
-    return this.#inTime('delete', () => deleting);
+  override delete(key: string): Promise<Deletion> {
+    return this.#inTime('delete', () => super.delete(key));
   }
 
   override async *list(prefix: string, limit?: number): AsyncGenerator<ListedBlob, void, undefined> {
@@ -93,11 +85,6 @@ export class TimedStore extends CheckedStore {
 
   override signedUrl(key: string, presentation: Presentation, seconds: number): Promise<string | undefined> {
     return this.#inTime('signedUrl', () => super.signedUrl(key, presentation, seconds));
-  }
-
-  async #afterDeletes(key: string): Promise<void> {
-    const ended = this.#deletesByKey.get(key);
-    if (ended) await this.#inTime('delete', () => ended);
   }
 
   /** Asks for a piece only when the reader has room for it, so a slow reader runs into no deadline. */

@@ -209,10 +209,9 @@ it('closes a stream that comes late', async () => {
   await closed.opened;
 });
 
-it('accepts no upload that a late delete would take away', async () => {
-  const { blobs, volume, hash, next } = await openBlobs();
-  const late = gate();
-  const begun = next('delete', (key) => late.opened.then(() => volume.delete(key)));
+it('U7: accepts no upload that a late delete would take away', async () => {
+  const { blobs, hash, next } = await openBlobs();
+  const begun = next('delete', never);
   const deleting = handled(blobs.delete(hash));
   await begun;
   await pass(silence);
@@ -220,16 +219,7 @@ it('accepts no upload that a late delete would take away', async () => {
   // Another delete ends, and the first is still on its way.
   await blobs.delete(hash);
 
-  const absent = next('stat', async () => undefined);
-  const early = handled(keepBlob(blobs, bytes));
-  await absent;
-  await pass(0);
-  await pass(silence);
-  await expect(early).rejects.toMatchObject(timedOut);
-  late.open();
-  await keepBlob(blobs, bytes);
-
-  expect(await textIn(blobs, hash)).toBe('text');
+  await expect(keepBlob(blobs, bytes)).rejects.toMatchObject({ code: 'STORE_UNAVAILABLE' });
 });
 
 it('lets a late put read no part of the next transfer of its content', async () => {
