@@ -2,7 +2,7 @@
 import { type IsCounter, ownMember } from './merge.ts';
 
 interface Counters {
-  /** Keypaths, such as `stats.visits`. The server knows the counters of a mapOf from its definition. */
+  /** Keypaths, such as `stats.visits`. That of a mapOf tells the server that its counters are known here. */
   readonly counters: readonly string[];
   readonly isCounter: IsCounter;
 }
@@ -20,8 +20,11 @@ const isMarked = (schema: unknown): boolean => ownMember(schema, '$comment') ===
 const schemaOfMember = (schema: unknown, key: string): unknown =>
   ownMember(ownMember(schema, 'properties'), key) ?? ownMember(schema, 'additionalProperties');
 
+const hasCounters = (schema: unknown): boolean =>
+  typeof schema === 'object' && schema !== null && !counterPaths(schema, []).next().done;
+
 function* counterPaths(schema: object, path: readonly string[]): Generator<readonly string[]> {
-  if (isMarked(schema)) yield path;
+  if (isMarked(schema) || hasCounters(ownMember(schema, 'additionalProperties'))) yield path;
   if (!('properties' in schema)) return;
   for (const [name, property] of Object.entries(Object(schema.properties))) {
     if (typeof property === 'object' && property !== null) yield* counterPaths(property, [...path, name]);

@@ -13,6 +13,7 @@ import { commandsFor, type Kinds } from './difference.ts';
 import type { PostEndpoint } from './endpoint.ts';
 import { commandOf, extensionsOf, type GraphQLOperation, mutationOf } from './operations.ts';
 import { checked, filterSchema, pulledSchema, pullSchema, pushedSchema, pushSchema } from './requests.ts';
+import { checkCountsByKey, isEditOfRxDb } from './unmarked-counters.ts';
 
 const pullQuery = (selection: string) => `query($collection:String!,$where:Filter,$after:CausalToken,$first:Int){
   changes(collection:$collection,where:$where,after:$after,first:$first){
@@ -67,10 +68,10 @@ export const push = (definitions: Definitions): PostEndpoint => ({
   request: pushSchema,
   answer: pushedSchema,
   operationFor(body, collection) {
-    const { rows, counters = [], causality } = checked(pushSchema, body);
+    const { rows, counters, causality } = checked(pushSchema, body);
     const root = rootOf(definitions.get(collection));
     const pathOf = (text: string, argument: string) => storedKeypath(root, parseKeypath(text, argument));
-    const named = new Set(counters.map((path, index) => formatKeypath(pathOf(path, `counters.${index}`))));
+    const named = new Set(counters?.map((path, index) => formatKeypath(pathOf(path, `counters.${index}`))));
     const kinds: Kinds = {
       isCounter: (path) =>
         definitions.isCounter(collection, path) || (named.size > 0 && named.has(formatKeypath(path))),
@@ -80,7 +81,9 @@ export const push = (definitions: Definitions): PostEndpoint => ({
       const settled = row.settles?.map((path, at) => pathOf(path, `rows.${index}.settles.${at}`));
       const edit = { before: row.assumedMasterState, after: row.newDocumentState };
       const { before, after } = withStoredKeys(root, edit, `rows.${index}`);
-      return commandsFor(collection, { assumedMasterState: before, newDocumentState: after }, kinds, settled);
+      const ofRow = commandsFor(collection, { assumedMasterState: before, newDocumentState: after }, kinds, settled);
+      if (isEditOfRxDb(row, counters)) checkCountsByKey(ofRow, root, named, `rows.${index}`);
+      return ofRow;
     });
     const rowOf = commands.flatMap((ofRow, index) => ofRow.map(() => index));
     return {

@@ -211,7 +211,9 @@ export const pushSchema = z
       .array(rowSchema)
       .min(1)
       .max(operationLimits.commands / 2),
-    counters: z.array(keypath).optional().meta({ description: 'Counters that no definition names.' }),
+    counters: z.array(keypath).optional().meta({
+      description: 'Counters that no definition names. The RxDB adapter also names each mapOf whose counters it knows.',
+    }),
     causality,
   })
   .register(components, { id: 'PushRequest' });

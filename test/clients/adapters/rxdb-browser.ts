@@ -14,7 +14,7 @@ import {
 import { RxDBMigrationSchemaPlugin } from 'rxdb/plugins/migration-schema';
 import type { RxReplicationState } from 'rxdb/plugins/replication';
 import { getRxStorageMemory } from 'rxdb/plugins/storage-memory';
-import { Connection, replicateTideline } from '../../../clients/rxdb/rxdb.ts';
+import * as adapter from '../../../clients/rxdb/rxdb.ts';
 import type { Random } from '../../simulation/random.ts';
 import { World } from '../../world/world.ts';
 
@@ -39,6 +39,10 @@ const schema = {
     visits: { type: 'number', $comment: 'counter' },
     tags: { type: 'object' },
     stock: { type: 'object', additionalProperties: { type: 'number', $comment: 'counter' } },
+    bins: {
+      type: 'object',
+      additionalProperties: { type: 'object', properties: { items: { type: 'number', $comment: 'counter' } } },
+    },
   },
   required: ['_id'],
 } as const;
@@ -50,13 +54,15 @@ interface Session {
   readonly database: RxDatabase;
   readonly notes: RxCollection<Note>;
   readonly replication: RxReplicationState<unknown, unknown>;
-  readonly connection: Connection;
+  readonly connection: adapter.Connection;
   isAlive: boolean;
 }
 
 interface BrowserOptions {
   readonly accessToken?: () => Promise<string> | string | undefined;
   readonly where?: object | undefined;
+  /** The adapter of another release. */
+  readonly release?: typeof adapter | undefined;
 }
 
 let sessions = 0;
@@ -120,7 +126,8 @@ export class TestBrowser {
       },
     });
     const { notes } = collections;
-    const { where, ...options } = this.#options;
+    const { where, release = adapter, ...options } = this.#options;
+    const { Connection, replicateTideline } = release;
     const url = `${this.#line.url}/graphql`;
     const connection = new Connection({ ...options, url, fetch: (address, init) => this.send(address, init) });
     const replication = replicateTideline({
