@@ -114,8 +114,13 @@ describe('The built template', patient, () => {
       await expect.poll(titles, within).toEqual(['Offline ann', 'Offline bob', 'Plan of ann']);
       await tab.getByRole('checkbox', { name: 'Plan of ann', checked: true }).waitFor();
     }
+    await bob.browser.context.setOffline(true);
+    await addTask(bob.tab, 'Too late');
     await submit(ann.tab, 'Remove');
+    await ann.tab.getByRole('button', { name: 'Remove', exact: true }).waitFor({ state: 'detached' });
+    await bob.browser.context.setOffline(false);
     await bob.tab.getByText('You are not in this team').waitFor();
+    await bob.tab.getByText('“Too late” was not saved: you may not change this team.').waitFor();
   });
 
   it("W80: renders each user's own rows and no other's", async () => {
@@ -202,6 +207,22 @@ describe('The built template', patient, () => {
     await browser.restart();
 
     await expectNothing(/You are not in this team|This page did not load/);
+  });
+
+  it('signs a user out although the browser keeps their data, and says so', async () => {
+    await start('locked');
+    const ann = await newUser('ann');
+    const alerts: string[] = [];
+    ann.tab.on('dialog', (dialog) => dialog.accept().finally(() => alerts.push(dialog.message())));
+    await ann.tab.evaluate(`IDBDatabase.prototype.transaction = IDBFactory.prototype.deleteDatabase = () => {
+      throw new DOMException('The disk failed.', 'UnknownError');
+    }`);
+
+    await submit(ann.tab, 'Sign out');
+
+    await ann.tab.getByRole('heading', { name: 'Sign in' }).waitFor();
+    expect(alerts).toEqual([expect.stringContaining('Your data is still in this browser')]);
+    expect(await ann.load(ann.team)).not.toContain('Plan of ann');
   });
 
   it('keeps a user signed in while a replica fails their requests', async () => {

@@ -39,7 +39,8 @@ export function Header() {
       {error && <p role="alert">{error.message}</p>}
       {refused.map(({ id, variables: { title }, error, dismiss }) => (
         <div key={id} role="alert">
-          {title ? `“${title}”` : 'Your change'} was not saved: {error.message}
+          {title ? `“${title}”` : 'Your change'} was not saved:{' '}
+          {error.code === 'FORBIDDEN' ? 'you may not change this team.' : error.message}
           <Form button="Dismiss" look="quiet" submit={async () => dismiss()} />
         </div>
       ))}
