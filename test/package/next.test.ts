@@ -116,11 +116,13 @@ describe('The built template', patient, () => {
     }
     await bob.browser.context.setOffline(true);
     await addTask(bob.tab, 'Too late');
+    await bob.tab.getByRole('checkbox', { name: 'Plan of ann' }).click();
     await submit(ann.tab, 'Remove');
     await ann.tab.getByRole('button', { name: 'Remove', exact: true }).waitFor({ state: 'detached' });
     await bob.browser.context.setOffline(false);
     await bob.tab.getByText('You are not in this team').waitFor();
     await bob.tab.getByText('“Too late” was not saved: you may not change this team.').waitFor();
+    await bob.tab.getByText('Your change was not saved: the task is gone').waitFor();
   });
 
   it("W80: renders each user's own rows and no other's", async () => {

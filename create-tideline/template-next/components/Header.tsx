@@ -6,6 +6,12 @@ import { authClient, dataOf, useIsSignedOut } from '../lib/auth-client.ts';
 import { useHydrated } from '../lib/use-hydrated.ts';
 import { Form } from './Form.tsx';
 
+/** The server's own messages are written for developers. */
+const reasons: Record<string, string> = {
+  FORBIDDEN: 'you may not change this team.',
+  DOCUMENT_NOT_FOUND: 'the task is gone, or you have left its team.',
+};
+
 export function Header() {
   const client = useTideline();
   const { isConnected, loading, waiting, error, refused } = useSyncStatus(client);
@@ -39,8 +45,7 @@ export function Header() {
       {error && <p role="alert">{error.message}</p>}
       {refused.map(({ id, variables: { title }, error, dismiss }) => (
         <div key={id} role="alert">
-          {title ? `“${title}”` : 'Your change'} was not saved:{' '}
-          {error.code === 'FORBIDDEN' ? 'you may not change this team.' : error.message}
+          {title ? `“${title}”` : 'Your change'} was not saved: {reasons[error.code] ?? error.message}
           <Form button="Dismiss" look="quiet" submit={async () => dismiss()} />
         </div>
       ))}
