@@ -1,7 +1,7 @@
 /**
- * Refuses counts whose amounts may be wrong. The RxDB adapter moves unsent edits onto newer states, and keeps the amount
- * of a count only if it knows the counter. Otherwise "5 to 4" becomes "15 to 4", which would undo another's increment.
- * Adapters up to release 0697735b know no counter in a mapOf, and later ones only those that their schema marks.
+ * Refuses counts whose amounts may be wrong. The RxDB adapter moves unsent edits onto newer states, and keeps the
+ * amount of a count only if it knows the counter. Otherwise "5 to 4" becomes "15 to 4", which would undo another user's
+ * increment. Released adapters know no counter in a mapOf, and today's only those that its schema marks.
  */
 import { BadUserInputError } from '../../common/errors.ts';
 import type { FieldDefinition } from '../../definitions/definitions.ts';
@@ -31,7 +31,7 @@ export function checkCountsByKey(
     const name = JSON.stringify(mapOf);
     throw new BadUserInputError(
       argument,
-      `this app takes the counters in ${name} for plain numbers, so the edit was not saved: update tideline and the collection's RxDB schema, or add ${name} to the push's counters`,
+      `this app takes the counters in ${name} for plain numbers, so the edit was not saved: update tideline, and mark them with $comment: 'counter' in the RxDB schema; a push of your own must list ${name} in counters`,
     );
   }
 }
