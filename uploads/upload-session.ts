@@ -6,6 +6,7 @@
 import type { Readable } from 'node:stream';
 import { PayloadTooLargeError, StoreUnavailableError } from '../common/errors.ts';
 import type { Blobs, PartialBlob } from './blobs/blobs.ts';
+import { ConcurrentDeleteError } from './blobs/delete-notices.ts';
 import type { Holds } from './holds.ts';
 import { UploadedFile } from './records/attachments.ts';
 import { Examination } from './records/examination.ts';
@@ -167,6 +168,7 @@ export class UploadSession implements AsyncDisposable {
     try {
       return await writing;
     } catch (error) {
+      if (error instanceof ConcurrentDeleteError) throw error;
       // A bucket reports its own faults.
       if (!(error instanceof StoreUnavailableError)) this.#options.failed(error);
       throw new StoreUnavailableError('the file could not be stored', { cause: error });

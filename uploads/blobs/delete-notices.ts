@@ -13,8 +13,12 @@ const prefix = 'deletes/';
 
 const noticesOf = (key: string): string => `${prefix}${key}/`;
 
-const refusal = (problem: string): StoreUnavailableError =>
-  new StoreUnavailableError(`the store of the attachments ${problem}`, { retry: 'same' });
+/** The store deletes a blob while this replica writes it. */
+export class ConcurrentDeleteError extends StoreUnavailableError {
+  constructor(problem: string) {
+    super(`the store of the attachments ${problem}`, { retry: 'same' });
+  }
+}
 
 /** @returns whether there was a blob that is deleted now */
 export async function deleteIfOlder(store: CheckedStore, key: string, writtenBefore: number): Promise<boolean> {
@@ -47,9 +51,9 @@ export async function putPastDeletes(store: CheckedStore, key: string, path: str
   // A delete may have ended between the write and the list.
   const stored = await store.stat(key);
   if (stored === undefined)
-    throw refusal('lacks bytes that it has just taken, as it deletes an equal file or is faulty');
+    throw new ConcurrentDeleteError('lacks bytes that it has just taken, as it deletes an equal file or is faulty');
   if (stored.writtenAt < noticedAt + attachmentLimits.lateDeleteMilliseconds)
-    throw refusal('deletes an equal file at present');
+    throw new ConcurrentDeleteError('deletes an equal file, which takes up to an hour after a fault');
   return stored;
 }
 
