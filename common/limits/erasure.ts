@@ -26,6 +26,8 @@ export const erasureLimits = {
   lookMilliseconds: 200,
   /** Between two attempts after a refusal: each reads all history. */
   retryMilliseconds: 60_000,
+  /** The first and the longest wait after files could not be deleted: each attempt may leave a notice (U7). */
+  fileRetryMilliseconds: [500, 10 * 60_000],
   /** Until the upload of a refused write goes: the device's next writes may need it, and wait for larger files. */
   strandedMilliseconds: 3_600_000,
   /** The most erasures in one answer. */

@@ -6,7 +6,7 @@ import { erasureLimits } from '../../common/limits/erasure.ts';
 import { jobLimits } from '../../common/limits/jobs.ts';
 import type { Logger } from '../../common/logger.ts';
 import { millisecondsOf } from '../../replica/crdt/clock.ts';
-import type { Timers } from '../../replica/environment/timers.ts';
+import { Backoff, type Timers } from '../../replica/environment/timers.ts';
 import { each } from '../../replica/environment/turns.ts';
 import { erasuresCollection, hubErasuresCollection, statesOf } from '../../replica/erasure/tombstones.ts';
 import { HubRecords } from '../../replica/sites/records.ts';
@@ -41,9 +41,13 @@ export interface JobOptions extends Site, OldVersionsOptions {
   readonly access: JobAccess;
   readonly timers: Timers;
   readonly logger: Logger;
+  /** Deletes the files and uploads of these erasures, as far as this replica reaches them. */
+  deleteFiles(keys: ReadonlySet<string>): Promise<void>;
 }
 
 const watched = [erasuresCollection, hubErasuresCollection];
+
+const keptFiles = "its files cannot be deleted: see the server's log, and check the store of the attachments";
 
 export class ErasureJob {
   readonly #options: JobOptions;
@@ -56,6 +60,9 @@ export class ErasureJob {
   #log: string | undefined;
   /** When the stranded uploads are read again. */
   #nextSweep = 0;
+  readonly #fileRetries = new Backoff(erasureLimits.fileRetryMilliseconds);
+  /** When files are deleted again after a failure. */
+  #nextFileRetry = 0;
 
   constructor(options: JobOptions, signal: AbortSignal) {
     this.#options = options;
@@ -110,7 +117,7 @@ export class ErasureJob {
         for (const erasure of removing) await this.#holdUp(erasure, shortened(problemOf(error)));
       });
     // Last, so that a bucket that is away keeps no document from being erased.
-    if (forgotten.length > 0) await this.#finish(forgotten);
+    if (forgotten.length > 0 && timers.now() >= this.#nextFileRetry) await this.#finish(forgotten);
   }
 
   /** Also closes an erasure that has no work left. */
@@ -225,10 +232,27 @@ export class ErasureJob {
     const { replica } = this.#options;
     if (await scrubCopies(this.#options, this.#signal))
       return await writeEach(replica, erasures, (writer, { key }) => nextRound(writer, key));
+    if (!(await this.#deleteFiles(erasures))) return;
     const keptVersions = await deleteOldVersions(this.#options, erasures, this.#signal);
     await writeEach(replica, erasures, (writer, { key, round }) =>
-      saveErasure(writer, key, { forgotten: round, keptVersions }),
+      saveErasure(writer, key, { forgotten: round, keptVersions, problem: null }),
     );
+  }
+
+  /** X7. Each replica deletes files by itself, but a round ends only once they are gone. @returns whether they are */
+  async #deleteFiles(erasures: readonly Erasure[]): Promise<boolean> {
+    const { timers, deleteFiles } = this.#options;
+    try {
+      await deleteFiles(new Set(erasures.map(({ key }) => key)));
+      this.#fileRetries.reset();
+      return true;
+    } catch {
+      // The upkeep meets the same fault, and it or the store logs the cause.
+      this.#nextFileRetry = timers.now() + this.#fileRetries.next();
+      for (const { key, problem } of erasures)
+        if (problem !== keptFiles) await this.#write((writer) => saveErasure(writer, key, { problem: keptFiles }));
+      return false;
+    }
   }
 
   #write(write: (writer: DocumentWriter) => void): Promise<void> {

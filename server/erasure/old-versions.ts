@@ -12,8 +12,6 @@ import { documentsOf, type Erasure, fieldsOf, type KeptVersions } from './record
 export interface OldVersionsOptions {
   readonly replica: Replica;
   readonly configuration: Pick<Configuration, 'bucket' | 'snapshotBucket' | 'formerSnapshotBucket' | 'namespace'>;
-  /** Deletes the current objects of erased files and their uploads. */
-  deleteFiles(): Promise<void>;
 }
 
 const uploadKey = /^uploads\/[0-9a-f]{64}\/[\w-]+$/;
@@ -37,14 +35,13 @@ export async function deleteOldVersions(
 }
 
 async function* ofFiles(
-  { replica, configuration, deleteFiles }: OldVersionsOptions,
+  { replica, configuration }: OldVersionsOptions,
   erasures: readonly Erasure[],
   signal: AbortSignal,
 ): AsyncGenerator<KeptVersion> {
   if (configuration.bucket === undefined) return;
   using versions = await openVersions(configuration.bucket, signal);
   if ((await versions.isVersioned()) === false) return;
-  await deleteFiles();
   const keys = new Set(erasures.map(({ key }) => key));
   for await (const tombstone of documentsOf(replica, tombstonesCollection)) {
     const { sha256, erasure } = fieldsOf(tombstone);

@@ -6,6 +6,7 @@ import { attachmentLimits } from '../../common/limits/attachments.ts';
 import { erasureLimits } from '../../common/limits/erasure.ts';
 import { jobLimits } from '../../common/limits/jobs.ts';
 import { millisecondsOf } from '../../replica/crdt/clock.ts';
+import { Backoff } from '../../replica/environment/timers.ts';
 import {
   awaitedErasures,
   carriedCollection,
@@ -49,6 +50,7 @@ export class ErasureUpkeep {
   /** Undefined if all records have to be read. */
   #changed: StoredDocument[] | undefined;
   readonly #endedRequests: StoredDocument[] = [];
+  readonly #fileRetries = new Backoff(erasureLimits.fileRetryMilliseconds);
 
   constructor(options: UpkeepOptions) {
     this.#options = options;
@@ -73,12 +75,11 @@ export class ErasureUpkeep {
       for (const { before, after } of changes ?? []) if (before && !after) this.#endedRequests.push(before);
       alarm.ring();
     });
-    const deleteFiles = () =>
-      this.#follow([erasuresCollection, tombstonesCollection].map((name) => documentsOf(replica, name)));
+    const deleteFiles = (keys: ReadonlySet<string>) => this.#follow([this.#recordsOf(keys)]);
     jobs.run('erasure', (held) => new ErasureJob({ ...this.#options, deleteFiles }, held).run());
     while (!signal.aborted) {
       try {
-        await this.#advance();
+        await this.#advance(signal);
         await alarm.wait(erasureLimits.retryMilliseconds);
       } catch (err) {
         this.#changed = undefined;
@@ -109,15 +110,30 @@ export class ErasureUpkeep {
       await wait(timers, erasureLimits.lookMilliseconds, signal);
   }
 
-  async #advance(): Promise<void> {
-    const { replica } = this.#options;
+  async #advance(signal: AbortSignal): Promise<void> {
+    const { replica, timers } = this.#options;
     if (this.#changed === undefined) await replica.turns.inBackground(replica.erasures.recover());
     await this.#reportLateWrites();
     const sources = this.#changed ? [this.#changed] : watched.map((name) => documentsOf(replica, name));
     this.#changed = [];
-    await this.#follow(sources);
+    await this.#follow(sources).catch(async (error: unknown) => {
+      await wait(timers, this.#fileRetries.next(), signal);
+      throw error;
+    });
+    this.#fileRetries.reset();
     this.#noteLateRequests();
     await this.#reportLateWrites();
+  }
+
+  /** The records of erasures, and their tombstones. */
+  async *#recordsOf(keys: ReadonlySet<string>): AsyncGenerator<StoredDocument> {
+    const { replica } = this.#options;
+    for (const key of keys) {
+      const record = replica.watches.reader.get(erasuresCollection, key);
+      if (record) yield record;
+    }
+    for await (const tombstone of documentsOf(replica, tombstonesCollection))
+      if (keys.has(String(fieldsOf(tombstone).erasure))) yield tombstone;
   }
 
   /** Deletes the files and uploads that these records have erased, and notes late writes. */

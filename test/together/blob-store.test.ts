@@ -150,6 +150,25 @@ it('an erasure takes the file and its upload, and names what the store may keep'
   expect(erasure.outOfReach).toContainEqual({ place: expect.stringContaining('blobStore') });
 });
 
+it('an erasure is not done while the store keeps its file, and says why', async () => {
+  const { a, b, store, folder } = await openReplicas();
+  await givePhoto(a, await idIn(post(a, 'Lovelace')));
+  const failing = vi.spyOn(store, 'delete').mockRejectedValue(new Error('the key may not delete'));
+
+  await run(a, eraseAda);
+
+  const report = async () => (await run(b, '{ erasure(collection: "users", id: "ada") { state problem } }')).erasure;
+  await expect.poll(report).toEqual({ state: 'FORGETTING', problem: expect.stringContaining('files') });
+  failing.mockRestore();
+  await reaches(b, 'DONE');
+  expect(await report()).toEqual({ state: 'DONE', problem: null });
+  expect(await tracesOf(['Lovelace'], { folders: [folder] })).toEqual([]);
+  // U7. One of the failed deletes may still arrive.
+  const refused = await post(b, 'Lovelace');
+  expect(refused.status).toBe(503);
+  expect(await refused.text()).toContain('deletes an equal file');
+});
+
 const { signal } = new AbortController();
 const copying = { timers, logger, signal, allowsIncomplete: false, environment: {} };
 
