@@ -47,7 +47,8 @@ export interface JobOptions extends Site, OldVersionsOptions {
 
 const watched = [erasuresCollection, hubErasuresCollection];
 
-const keptFiles = "its files cannot be deleted: see the server's log, and check the store of the attachments";
+const keptFiles =
+  "its files cannot be deleted yet: if that lasts, see the server's log, and check the store of the attachments";
 
 export class ErasureJob {
   readonly #options: JobOptions;

@@ -8,7 +8,7 @@ import { openHub } from '../../servers/sites.ts';
 import { type EmbeddedServer, openServer } from '../../servers/tideline.ts';
 import { tracesOf } from '../../servers/traces.ts';
 import { addPhoto, upload } from './photo.ts';
-import { environment, eraseAda, idsAt, reaches, run, system } from './site.ts';
+import { environment, eraseAda, idsAt, reaches, reportAt, run, system } from './site.ts';
 
 let bucket: BucketServer;
 beforeAll(async () => {
@@ -77,15 +77,23 @@ it.each(races)('X46: leaves nothing in a %s if the erasure comes just before the
   const { replica } = site.tideline;
   const [commit, { keep }] = [replica.commit.bind(replica), UploadSession.prototype];
   const erase = () => run(site, eraseAda).then(() => reaches(site, 'DONE'));
+  // The upload holds the bytes, so the erasure cannot end before the release.
+  const eraseHeld = async () => {
+    await run(site, eraseAda);
+    await expect
+      .poll(() => reportAt(site))
+      .toMatchObject({ problem: expect.stringContaining('cannot be deleted yet') });
+  };
   if (step === 'commit')
     vi.spyOn(replica, 'commit').mockImplementationOnce((...given) => erase().then(() => commit(...given)));
   else
     vi.spyOn(UploadSession.prototype, 'keep').mockImplementationOnce(async function (this: UploadSession) {
-      return step === 'keep' ? erase().then(() => keep.call(this)) : keep.call(this).finally(erase);
+      return step === 'keep' ? erase().then(() => keep.call(this)) : keep.call(this).finally(eraseHeld);
     });
 
   await upload(site, photo);
 
+  await reaches(site, 'DONE');
   await expectGone(site);
   expect((await upload(site, photo)).status).toBe(410);
 });
