@@ -26,11 +26,14 @@ async function outputOf(environment: Environment): Promise<string> {
 }
 
 it('loads the S3 client only if a bucket is configured', async () => {
-  await using emptyBucket = await serve(async (request, response) => {
+  const storedPaths = new Set<string | undefined>();
+  await using bucket = await serve(async (request, response) => {
     await text(request);
-    response.writeHead(request.method === 'PUT' ? 200 : 404).end();
+    const path = request.url?.split('?')[0];
+    if (request.method === 'PUT') storedPaths.add(path);
+    response.writeHead(storedPaths.has(path) ? 200 : 404).end();
   });
-  const aws = { AWS_ENDPOINT_URL_S3: emptyBucket.url, AWS_ACCESS_KEY_ID: 'test', AWS_SECRET_ACCESS_KEY: 'test' };
+  const aws = { AWS_ENDPOINT_URL_S3: bucket.url, AWS_ACCESS_KEY_ID: 'test', AWS_SECRET_ACCESS_KEY: 'test' };
 
   expect(await outputOf(aws)).toMatch(/S3 client loaded: false$/);
   expect(await outputOf({ ...aws, BLOB_STORE: 's3://files' })).toMatch(/S3 client loaded: true$/);
