@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
-import { createServer, request as httpRequest } from 'node:http';
+import { request as httpRequest } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -17,7 +17,7 @@ import { type BucketServer, startBucket } from '../../servers/bucket.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { silentLogger } from '../../servers/silent-logger.ts';
 import { there } from '../../servers/there.ts';
-import { patterned } from '../fixtures.ts';
+import { patterned, serve } from '../fixtures.ts';
 import { describeBlobs, keepBlob, sha256 } from './contract.ts';
 
 let server: BucketServer;
@@ -98,28 +98,26 @@ it('says that it is unavailable while the server of the bucket answers nothing',
 });
 
 it('U7: refuses an equal upload after a delete whose first try may still arrive', async () => {
-  const held: (() => Promise<unknown>)[] = [];
-  const relay = createServer((request, response) => {
+  let arriveLate: (() => Promise<unknown>) | undefined;
+  await using relay = await serve(async (request, response) => {
     const { method, url: path, headers } = request;
     const send = () => httpRequest({ host: '127.0.0.1', port: server.port, method, path, headers });
-    if (method === 'DELETE' && held.length === 0) {
-      held.push(() => once(send().end(), 'response'));
+    if (method === 'DELETE' && arriveLate === undefined) {
+      arriveLate = () => once(send().end(), 'response');
       response.destroy();
-    } else
-      request
-        .pipe(send())
-        .on('response', (answer) => answer.pipe(response.writeHead(answer.statusCode, answer.headers)));
+      return;
+    }
+    const [answer] = await once(request.pipe(send()), 'response');
+    answer.pipe(response.writeHead(answer.statusCode, answer.headers));
   });
-  await once(relay.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void relay.close().closeAllConnections());
-  const AWS_ENDPOINT_URL = `http://127.0.0.1:${relay.address().port}`;
-  await using store = await open({ address: parseBucketAddress(`s3://${server.name}/late`, { AWS_ENDPOINT_URL }) });
+  const address = parseBucketAddress(`s3://${server.name}/late`, { AWS_ENDPOINT_URL: relay.url });
+  await using store = await open({ address });
   const hash = await keepBlob(store.blobs, patterned(10));
   expect(await store.blobs.delete(hash)).toBe(true);
 
   await expect(keepBlob(await store.reopen(), patterned(10))).rejects.toThrow('deletes an equal file');
 
-  await held[0]();
+  await arriveLate?.();
   expect(await store.blobs.size(hash)).toBeUndefined();
 });
 

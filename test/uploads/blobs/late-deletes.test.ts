@@ -70,7 +70,8 @@ it('U7: an accepted upload outlives the deletes of other replicas, in any order 
         goOn();
       };
       const { store, keys } = openService(turn);
-      const [writer, ...deleters] = await Promise.all([1, 2, 3].map(() => openReplica(store, folder)));
+      const writer = await openReplica(store, folder);
+      const deleters = [await openReplica(store, folder), await openReplica(store, folder)];
 
       const [upload] = await Promise.allSettled([
         keepBlob(writer, bytes).finally(finished),
