@@ -101,9 +101,12 @@ it('U7: refuses an equal upload after a delete whose first try may still arrive'
   let arriveLate: (() => Promise<unknown>) | undefined;
   await using relay = await serve(async (request, response) => {
     const { method, url: path, headers } = request;
-    const send = () => httpRequest({ host: '127.0.0.1', port: server.port, method, path, headers });
+    const send = () =>
+      httpRequest({ host: '127.0.0.1', port: server.port, method, path, headers }).on('error', () =>
+        response.destroy(),
+      );
     if (method === 'DELETE' && arriveLate === undefined) {
-      arriveLate = () => once(send().end(), 'response');
+      arriveLate = () => once(send().end(), 'response').then(([answer]) => answer.resume());
       response.destroy();
       return;
     }
