@@ -19,6 +19,7 @@ const benches: Readonly<Record<string, Needs>> = {
   crdt: {},
   crowd: {},
   device: { programs: ['chromium', 'redis-server'], folders: ['test/clients'] },
+  drift: {},
   history: { programs: ['redis-server'] },
   live: {},
   next: { folders: ['test/clients'] },

@@ -14,6 +14,7 @@ export interface Work {
   readonly events: number;
   /** The requests of one round. */
   readonly requests: number;
+  readonly writers?: Sending['writers'];
 }
 
 type HeadersOf = (token: unknown) => readonly string[];
@@ -33,7 +34,7 @@ export class Side implements AsyncDisposable {
   }
 
   /** @returns the processor time of the server for each request, in microseconds */
-  async time({ query, variablesOf, user, events, requests }: Work, round: number): Promise<number> {
+  async time({ query, variablesOf, user, events, requests, writers }: Work, round: number): Promise<number> {
     const token = await this.server.ask('token', user);
     const sending: Sending = {
       port: await this.server.askNumber('port'),
@@ -41,6 +42,7 @@ export class Side implements AsyncDisposable {
       query,
       variables: Array.from({ length: requests }, (_, index) => variablesOf(round * requests + index)),
       events,
+      writers,
     };
     const before = await this.server.askNumber('cpu');
     await this.#users.ask('send', sending);
@@ -59,9 +61,13 @@ export class Side implements AsyncDisposable {
 /** The microseconds for a request at each side, in one round. */
 export type Times = readonly [first: number, second: number];
 
-const warmUpRounds = 10;
-
-export async function timesOf(work: Work, first: Side, second: Side, rounds: number): Promise<readonly Times[]> {
+export async function timesOf(
+  work: Work,
+  first: Side,
+  second: Side,
+  rounds: number,
+  warmUpRounds = 10,
+): Promise<readonly Times[]> {
   const times: Times[] = [];
   for (let round = 0; round < warmUpRounds + rounds; round += 1) {
     // The order changes with each round, so that a growing load on the machine affects both alike.
@@ -76,7 +82,13 @@ export async function timesOf(work: Work, first: Side, second: Side, rounds: num
 export const ratioOf = (times: readonly Times[]): number => median(times.map(([first, second]) => first / second));
 
 /** A row of a table: the work, the median time at each side, and their ratio. */
-export function rowOf(work: Work, times: readonly Times[]): readonly string[] {
+export function rowOf(work: Pick<Work, 'name'>, times: readonly Times[]): readonly string[] {
   const medians = [median(times.map(([first]) => first)), median(times.map(([, second]) => second))];
   return [work.name, ...medians.map(formatNumber), ratioOf(times).toFixed(2)];
+}
+
+/** The same for several pairs of servers, and the range of their ratios. */
+export function rowOfPairs(work: Pick<Work, 'name'>, byPair: readonly (readonly Times[])[]): readonly string[] {
+  const ratios = byPair.map(ratioOf);
+  return [...rowOf(work, byPair.flat()), `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`];
 }

@@ -20,6 +20,8 @@ export interface Sending {
   readonly variables: readonly object[];
   /** The events that subscribers receive for each request. */
   readonly events: number;
+  /** How many requests are under way; 16 by default. */
+  readonly writers?: number | undefined;
 }
 
 const fail = (problem: string): never => {
@@ -27,9 +29,8 @@ const fail = (problem: string): never => {
   process.exit(1);
 };
 
-/** How many sockets connect at the same time, and how many requests are under way. */
+/** How many sockets connect at the same time. */
 const connecting = 100;
-const writers = 16;
 
 let arrived = 0;
 let received: () => void = () => {};
@@ -71,7 +72,7 @@ function open(port: number, init: object, payload: object): Promise<void> {
   });
 }
 
-async function send({ port, headers, query, variables, events }: Sending): Promise<void> {
+async function send({ port, headers, query, variables, events, writers = 16 }: Sending): Promise<void> {
   const requests = variables.map((each) =>
     requestBytes('/graphql', JSON.stringify({ query, variables: each }), headers),
   );

@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- compare` prints the cost of a mutation, a page and a fan-out beside their cost at another commit.
- * Options: `--with COMMIT`, `--pairs P` (of servers), `--rounds R` (for each pair).
+ * Options: `--with COMMIT` (or the folder of a built checkout), `--pairs P` (of servers), `--rounds R` (for each pair).
  */
 import { parseArgs } from 'node:util';
 import { Compiled } from '../children.ts';

@@ -1,11 +1,10 @@
 /** Compares the cost of a mutation, a page and a fan-out with their cost at another commit. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { startRedis } from '../../test/servers/redis.ts';
-import { build, checkOut, root, run } from '../checkout.ts';
+import { Baseline, root } from '../checkout.ts';
 import type { Compiled } from '../children.ts';
-import { ratioOf, rowOf, Side, type Times, timesOf, type Work } from '../pairs.ts';
+import { rowOf, rowOfPairs, Side, type Times, timesOf, type Work } from '../pairs.ts';
 import { Child } from '../site/child.ts';
 import { markdownTable } from '../table.ts';
 import { fanOut, filling, mutation, page, project, subscribeMembers, tasks } from './works.ts';
@@ -38,13 +37,12 @@ export function openSide(
   return new Side(compiled, new Child(compiled.start('bench/built-server', [checkout], environment)));
 }
 
-/** @param folder has the other commit in `checkout` */
-async function measurePair(compiled: Compiled, folder: string, rounds: number, measured: Measured): Promise<void> {
+async function measurePair(compiled: Compiled, baseline: Baseline, rounds: number, measured: Measured): Promise<void> {
   await using redis = await startRedis({ settings: { appendfsync: 'everysec' } });
   const open = (checkout: string, namespace: string) =>
-    openSide(compiled, checkout, folder, { REDIS_URL: redis.url, NAMESPACE: namespace });
+    openSide(compiled, checkout, baseline.folder, { REDIS_URL: redis.url, NAMESPACE: namespace });
   await using ours = open(root, 'ours');
-  await using theirs = open(join(folder, 'checkout'), 'theirs');
+  await using theirs = open(baseline.checkout, 'theirs');
   for (const side of [ours, theirs]) for (const work of [project, filling]) await side.time(work, 0);
   for (const [work, byPair] of measured) {
     if (work === fanOut) for (const side of [ours, theirs]) await subscribeMembers(side);
@@ -53,33 +51,20 @@ async function measurePair(compiled: Compiled, folder: string, rounds: number, m
   }
 }
 
-async function measure(compiled: Compiled, commit: string, { pairs, rounds }: Repetitions): Promise<Measured> {
-  const folder = mkdtempSync(join(tmpdir(), 'tideline-bench-'));
-  const measured: Measured = new Map([mutation, page, fanOut].map((work) => [work, []]));
-  try {
-    checkOut(commit, join(folder, 'checkout'));
-    build(root);
-    for (let pair = 0; pair < pairs; pair += 1) await measurePair(compiled, folder, rounds, measured);
-    return measured;
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
-}
-
-const rangeOf = (ratios: readonly number[]) => `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`;
-
 /** @returns the results and their method, as lines of Markdown */
 export async function compareWithCommit(compiled: Compiled, revision: string, repetitions: Repetitions) {
-  const commit = run(root, 'git', 'rev-parse', '--short', revision);
-  const measured = await measure(compiled, commit, repetitions);
+  using baseline = new Baseline(revision);
+  const { commit } = baseline;
   const { pairs, rounds } = repetitions;
+  const measured: Measured = new Map([mutation, page, fanOut].map((work) => [work, []]));
+  for (let pair = 0; pair < pairs; pair += 1) await measurePair(compiled, baseline, rounds, measured);
   return [
     `A signed-in member works on the ${tasks.toLocaleString('en-US')} tasks of a project, under a rule that follows the`,
     `reference to the project. The server uses Redis. The table compares it with commit ${commit}.`,
     '',
     markdownTable([
       ['processor time of the server (microseconds)', 'this commit', commit, 'ratio', 'ratios of the pairs'],
-      ...Array.from(measured, ([work, byPair]) => [...rowOf(work, byPair.flat()), rangeOf(byPair.map(ratioOf))]),
+      ...Array.from(measured, ([work, byPair]) => rowOfPairs(work, byPair)),
     ]),
     '',
     `The two servers alternate for ${rounds} rounds, with up to 16 requests in flight. Two processes with the same code can`,
