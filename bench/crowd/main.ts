@@ -1,8 +1,8 @@
 /**
  * `npm run bench -- crowd` measures many members online at one embedded server on default settings.
  * Options: `--teams N` (of 20 members), and `--only PART,PART` (prints, and leaves the guide alone) with the parts `writes`,
- * `zero`, `heap`, `load` and `return`. `--only-members KIND,KIND` chooses among `boards`, `copies` and `devices`, and
- * `--only-online N,N` measures writes just with so many of the large team.
+ * `zero`, `heap`, `devices`, `load` and `return`. `--only-members KIND,KIND` chooses among `boards`, `copies`, `devices` and
+ * `autoSync`, and `--only-online N,N` measures writes just with so many of the large team.
  */
 
 import { execFileSync } from 'node:child_process';
@@ -17,6 +17,7 @@ import { Compiled } from '../children.ts';
 import { publish } from '../publish.ts';
 import { formatNumber } from '../results.ts';
 import { markdownTable } from '../table.ts';
+import { costsOfDevices } from './first-loads.ts';
 import { underLoad, writesPerSecond } from './load.ts';
 import { workloads as allWorkloads } from './member.ts';
 import { Site, startServer } from './site.ts';
@@ -125,36 +126,46 @@ async function measureLoad(site: Site): Promise<string> {
   ]);
 }
 
+async function measureDevices(site: Site): Promise<string> {
+  const rows = [];
+  for (const kind of workloads.filter((workload) => workload === 'devices' || workload === 'autoSync')) {
+    const { firstOfTeam, colleague, unchangedReturn } = await costsOfDevices(site, teams.slice(0, 30), kind);
+    rows.push([kind, ...[firstOfTeam, colleague, unchangedReturn].map((cell) => formatNumber(cell))]);
+  }
+  const title = ['until a device is live', 'first load of a team (ms)', "a colleague's (ms)", 'a return (ms)'];
+  return markdownTable([title, ...rows]);
+}
+
 async function measureReturn(site: Site): Promise<string> {
-  const members = await membersOfAll(site, teams);
-  await site.server[Symbol.asyncDispose]();
-  site.server = await startServer(compiled, join(folder, 'site'));
-  const mixed = members.map((member, n) => ({ member, at: (n * 7_919) % members.length })).sort((a, b) => a.at - b.at);
-  const load = await underLoad(site, teams, () =>
-    site.join(
-      mixed.map(({ member }) => member),
-      'boards',
-      members.length,
-    ),
-  );
-  await site.leave('boards');
-  const retries = members.reduce((sum, member) => sum + member.retries, 0);
+  const rows = [];
+  for (const workload of workloads.filter((one) => one !== 'copies')) {
+    const members = await membersOfAll(site, teams);
+    if (workload !== 'boards') {
+      await site.join(members, workload);
+      await site.leave(workload);
+    }
+    await site.server[Symbol.asyncDispose]();
+    site.server = await startServer(compiled, join(folder, 'site'));
+    const places = members.map((member, n) => ({ member, at: (n * 7_919) % members.length }));
+    const mixed = places.sort((a, b) => a.at - b.at).map(({ member }) => member);
+    for (const member of members) member.retries = 0;
+    const load = await underLoad(site, teams, () => site.join(mixed, workload, members.length));
+    await site.leave(workload);
+    const retries = members.reduce((sum, member) => sum + member.retries, 0);
+    const failed = `${load.failedWrites} of ${load.writes}`;
+    rows.push([workload, formatNumber(load.seconds), `${retries}`, formatNumber(load.untilAnswer), failed]);
+  }
   return markdownTable([
     ['all return at once after a restart', 'all live (s)', 'retries', 'p99 of a write (ms)', 'failed writes'],
-    [
-      'boards',
-      formatNumber(load.seconds),
-      `${retries}`,
-      formatNumber(load.untilAnswer),
-      `${load.failedWrites} of ${load.writes}`,
-    ],
+    ...rows,
   ]);
 }
 
 const method = `The rules are those of the tracker: issues by a collection of memberships, comments through their issue, and users through a
 shared workspace. Each member has a socket and a token, and every fourth also a workspace of their own. A board is four live columns of 50 cards,
 each with its assignee and its number of comments. Copies are the adapters' live queries on all five collections, from a present token.
-Devices keep the same collections with the one \`sync\` of \`tideline/client\`, also from a present token.
+Devices keep the same collections with the requests of \`tideline/client\`: a first load, and then returns with their last token.
+With \`autoSync\`, they have the scopes that it derives for the board: four windows and the assignees. The counts of comments are left to the boards.
 The large team has 5,000 issues, the teams of 20 have 300 each, and each issue has two comments. Each member's result is checked at the end.
 
 The first table has the server's processor time for one write, in milliseconds: the median of ${rounds.measured} rounds of ${rounds.writes}, with ten other teams online.
@@ -176,6 +187,7 @@ try {
     writes: measureWrites,
     zero: measureZero,
     heap: measureHeap,
+    devices: measureDevices,
     load: measureLoad,
     return: measureReturn,
   };

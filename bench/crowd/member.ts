@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { collectionDocuments } from '../../clients/connection/collection-documents.ts';
 import { collections, statuses, type Team } from './teams.ts';
 
-export const workloads = ['boards', 'copies', 'devices'] as const;
+export const workloads = ['boards', 'copies', 'devices', 'autoSync'] as const;
 export type Workload = (typeof workloads)[number];
 
 export const card = '{ _id title rank assignee { name } comments { totalCount } }';
@@ -37,6 +37,9 @@ const refusal = z.object({
   id: z.string(),
   payload: z.union([errors, z.object({ errors }).transform((one) => one.errors)]),
 });
+
+/** An event of `sync` after which the same subscription brings more of its first version. */
+const continues = /"hasMore":true(?!,"isLast":true)/;
 
 export class Member {
   readonly team: Team;
@@ -97,8 +100,8 @@ export class Member {
         const [, id] = /^{"id":"(\d)","type":"next","payload":{"data"/.exec(message) ?? [];
         if (id !== undefined) {
           this.messages.push(message);
-          if (!waiting.delete(id)) this.heard(message);
-          else if (waiting.size === 0) resolve(true);
+          if (!waiting.has(id)) this.heard(message);
+          else if (!continues.test(message) && waiting.delete(id) && waiting.size === 0) resolve(true);
         } else if (message.includes('connection_ack')) waiting.forEach(subscribe);
         else if (message.includes('"ping"')) send({ type: 'pong' });
         else if (message.includes('"extensions"')) {

@@ -3,18 +3,29 @@ import { deepStrictEqual } from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
+import type { Row } from '../app/data.ts';
 import { dataOf, post } from '../app/server.ts';
 import { Tideline } from '../app/tideline.ts';
 import type { Compiled } from '../children.ts';
-import { returningDevices, syncedRows } from './devices.ts';
+import { byId, type DeviceKind, expectedRows, type Rows, type TeamRows } from './device-scopes.ts';
+import { Device } from './devices.ts';
 import { boardOf, card, column, columnVariables, copiesAfter, Member, type Workload } from './member.ts';
-import { collections, type Kind, statuses, type Team, userOf, type Write, Writes } from './teams.ts';
+import {
+  type Collection,
+  collections,
+  type Kind,
+  rowsOf,
+  statuses,
+  type Team,
+  userOf,
+  type Write,
+  Writes,
+} from './teams.ts';
 
 const upsert =
   'mutation ($collection: String!, $document: JSON!) { upsert(collection: $collection, document: $document) { __typename } }';
 const answered = z.object({ extensions: z.object({ causality: z.object({ token: z.string() }) }) });
-const row = z.looseObject({ _id: z.string() });
-const byId = (rows: readonly z.infer<typeof row>[]) => Object.fromEntries(rows.map((one) => [one._id, one]));
+const row = z.custom<Row>((value) => typeof Object(value)._id === 'string');
 
 export const startServer = (compiled: Compiled, folder: string): Promise<Tideline> =>
   Tideline.start(compiled, folder, { COLLECTIONS: join(import.meta.dirname, 'collections.ts') });
@@ -27,7 +38,7 @@ export class Site {
   /** How many writes there were when each member came. */
   readonly #since = new Map<Member, number>();
   readonly #tokens = new Map<string, string>();
-  #devices: ReturnType<typeof returningDevices> | undefined;
+  readonly #devices = new Map<string, Device>();
 
   constructor(server: Tideline) {
     this.server = server;
@@ -51,7 +62,7 @@ export class Site {
     const waiting = members.values();
     const work = async () => {
       for (const member of waiting) {
-        await member.open(this.server.url, await this.#subscriptionsOf(member, workload));
+        await this.#open(member, workload);
         this.#since.set(member, this.#written.length);
         this.online.push(member);
       }
@@ -69,25 +80,67 @@ export class Site {
   /** Checks the result of each member, and closes all sockets. @throws {AssertionError} */
   async leave(workload: Workload): Promise<void> {
     await sleep(500);
-    const expected = new Map<string, readonly object[]>();
-    for (const member of this.online.splice(0)) {
-      const [{ team }, since] = [member, workload === 'boards' ? undefined : this.#since.get(member)];
-      const name = `${team.name} ${since}`;
-      const rows = expected.get(name) ?? (await (since === undefined ? this.#board(team) : this.#edited(team, since)));
-      expected.set(name, rows);
-      deepStrictEqual(workload === 'devices' ? syncedRows(member.messages, rows) : member.rows(), rows);
-      member.close();
-    }
+    const members = this.online.splice(0);
+    for (const member of members) member.close();
+    if (workload === 'devices' || workload === 'autoSync') await this.#checkDevices(members, workload);
+    else await this.#checkResults(members, workload);
     this.#since.clear();
     await sleep(500);
   }
 
-  async #subscriptionsOf({ team, user, token }: Member, workload: Workload): Promise<object[]> {
-    if (workload === 'boards') return boardOf(team);
-    const version = await this.#send(token, '{ viewer { subject } }', {});
-    if (workload === 'copies') return copiesAfter(version);
-    this.#devices ??= returningDevices(this.server);
-    return [(await this.#devices)(`the-device-of-${user}`, version)];
+  /** These members begin with a first load when they next join. */
+  dropDevices(members: readonly Member[], kind: DeviceKind): void {
+    for (const { user } of members) this.#devices.delete(`${kind} ${user}`);
+  }
+
+  /** A device outlasts its socket and the server, so only its first visit is a load. */
+  #deviceOf({ user }: Member, kind: DeviceKind): Device {
+    const device = this.#devices.get(`${kind} ${user}`) ?? new Device(kind);
+    this.#devices.set(`${kind} ${user}`, device);
+    return device;
+  }
+
+  async #open(member: Member, workload: Workload): Promise<void> {
+    const { url } = this.server;
+    if (workload === 'boards') return await member.open(url, boardOf(member.team));
+    if (workload !== 'copies') return await this.#deviceOf(member, workload).open(url, member);
+    await member.open(url, copiesAfter(await this.#send(member.token, '{ viewer { subject } }', {})));
+  }
+
+  async #checkResults(members: readonly Member[], workload: Workload): Promise<void> {
+    const expected = new Map<string, readonly object[]>();
+    for (const member of members) {
+      const [{ team }, since] = [member, workload === 'boards' ? undefined : this.#since.get(member)];
+      const name = `${team.name} ${since}`;
+      const rows = expected.get(name) ?? (await (since === undefined ? this.#board(team) : this.#edited(team, since)));
+      expected.set(name, rows);
+      deepStrictEqual(member.rows(), rows);
+    }
+  }
+
+  async #checkDevices(members: readonly Member[], kind: DeviceKind): Promise<void> {
+    for (const team of new Set(members.map((member) => member.team))) {
+      const rowsFor = expectedRows(kind, team, await this.#presentRows(team));
+      for (const member of members.filter((one) => one.team === team)) {
+        const device = this.#deviceOf(member, kind);
+        device.takeMessages(member);
+        device.check(rowsFor(member.user));
+      }
+    }
+  }
+
+  async #presentRows(team: Team): Promise<TeamRows> {
+    const imported = rowsOf([team]);
+    const edited = await this.#edited(team, 0);
+    const of = (name: Collection): Row[] =>
+      Object.values({ ...byId([...imported[name]()]), ...edited[collections.indexOf(name)] });
+    return {
+      users: [...imported.users()],
+      workspaces: of('workspaces'),
+      memberships: of('memberships'),
+      issues: of('issues'),
+      comments: of('comments'),
+    };
   }
 
   #board({ name: workspace }: Team): Promise<object[]> {
@@ -99,7 +152,7 @@ export class Site {
   }
 
   /** The written documents of a team, and its new colleagues without their addresses. */
-  #edited(team: Team, since: number): Promise<object[]> {
+  #edited(team: Team, since: number): Promise<Rows[]> {
     const own = this.#written.slice(since).filter((write) => write.team === team);
     const query = `query ($name: String!, $ids: [JSON!]) {
       documents(collection: $name, where: { path: "_id", in: $ids }, first: 5000) { nodes { value } } }`;
