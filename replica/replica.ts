@@ -258,6 +258,8 @@ export interface WholeReplica {
 
   /** Tell of changes that may concern a filter, in the same turn as live queries. */
   readonly watches: Pick<Watches, 'add' | 'delete' | 'reader'>;
+  /** L5. The states by whose visibility a live query tells why documents have left it. @param token of that event */
+  statesBehindReasons(collection: string, ids: readonly string[], token: string): readonly StoredDocument[];
 
   /**
    * L36. The changes of a collection since the version of a token; undefined if the replica cannot tell (L37).

@@ -22,10 +22,11 @@ import {
   grouped,
   type PeriodArguments,
 } from './groups.ts';
-import { OpenLiveSource, prepare, waitForAfter } from './live.ts';
+import { prepare, waitForAfter } from './live.ts';
+import { OpenLiveSource } from './live-source.ts';
 import { openCollection } from './open-collections.ts';
 import { checkSearch, type SearchArgument } from './search.ts';
-import { Source } from './streams.ts';
+import { Source, type SourceListener } from './streams.ts';
 
 /** Exactly one member is set, as the schema declares it @oneOf. */
 export type ComputationInput = Readonly<Partial<Record<GroupingDefinition['compute'][number]['kind'], string | null>>>;
@@ -89,22 +90,21 @@ export async function openLiveAggregate(
   const definition = definitionBy(query.filter);
   const prepared = await prepare(context, replica.prepareLiveAggregate(definition), sources);
   const shape = (event: LiveEvent<GroupsChange>, merged: number): LiveAggregateShape => ({ ...event, merged, query });
-  return new Source(
-    after,
-    ({ next, ended }) =>
-      new OpenLiveSource(shape, next, (notify) =>
-        readFilter === undefined
-          ? replica.liveAggregate(definition, notify, ended)
-          : new JoinedLiveQuery({
-              read: (find) => definitionBy(readFilter(find)),
-              open: (joined, changed) => replica.liveAggregate(joined, changed, ended),
-              watch: (watched, changed) => replica.live(watched, changed, ended),
-              next: notify,
-              ended,
-            }),
-      ),
-    prepared,
-  );
+  const open = (next: (event: LiveEvent<GroupsChange>) => void, ended: (error: Error) => void) => {
+    if (readFilter === undefined) return replica.liveAggregate(definition, next, ended);
+    return new JoinedLiveQuery({
+      read: (find) => definitionBy(readFilter(find)),
+      open: (joined, changed) => replica.liveAggregate(joined, changed, ended),
+      watch: (watched, changed) => replica.live(watched, changed, ended),
+      next,
+      ended,
+    });
+  };
+  const openSource = ({ next, ended }: SourceListener<LiveAggregateShape>) => {
+    const live = open((event) => next(shape(event, 1)), ended);
+    return new OpenLiveSource(shape, live);
+  };
+  return new Source(after, openSource, prepared);
 }
 
 export const shownGroups = ({ change, query }: LiveAggregateShape): readonly Group[] =>

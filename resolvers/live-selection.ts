@@ -1,41 +1,35 @@
 /**
- * Live queries whose selection reads other documents than those of the result.
+ * Live queries whose selection reads other documents than those of the result, or that have members (A49).
  * L64. The execution of each event records what it reads for each document of the result. When a change outdates one of
  *      these reads, the document is in `updated`, in the event of the same transaction.
+ * A51. Members who leave get a copy of the query as it was before the change or the execution that tells them apart.
  */
 
 import type { LiveListener } from '../access/live/granted-query.ts';
+import type { GuardedReplica } from '../access/live/guarded-replica.ts';
 import { afterEvent, following } from '../access/live/joined-live.ts';
+import type { Member, Members, Parting, Test } from '../access/live/members.ts';
 import type { Read, ReadName, Recorder } from '../access/live/recording-reader.ts';
 import type { SharedRead } from '../access/live/shared-read.ts';
-import {
-  type HeldReads,
-  heldAs,
-  noReads,
-  type Owner,
-  type ReadsListener,
-  type Slot,
-  type WatchedReads,
-} from '../access/live/watched-reads.ts';
+import { type HeldReads, heldAs, type WatchedReads } from '../access/live/watched-reads.ts';
 import { asError } from '../common/as-error.ts';
-import { memoized } from '../common/memoized.ts';
+import { invariant } from '../common/invariant.ts';
 import { chained, type MaybePromise, type Steps } from '../replica/environment/turns.ts';
-import { compilePrecedes, type OrderField } from '../replica/query/filters/order.ts';
-import { DocumentList } from '../replica/query/live/document-list.ts';
-import type { ResultChange } from '../replica/query/live/result-change.ts';
-import type { StoredDocument } from '../replica/query/stored-document.ts';
+import type { OrderField } from '../replica/query/filters/order.ts';
+import type { LiveQueryDefinition, ResultChange } from '../replica/query/live/result-change.ts';
 import type { LiveEvent, OpenLiveQuery } from '../replica/replica.ts';
-import { partitionPoint } from '../replica/values/binary-search.ts';
 import type { View } from '../replica/view.ts';
-import type { Context, SubscriptionRoom } from './context.ts';
-import { EventPlaces, type Place, type ReadsAt, rest } from './event-places.ts';
+import type { SubscriptionRoom } from './context.ts';
+import { swapped, unchangedSince, withUpdated } from './event-changes.ts';
+import { EventPlaces, type Place, type ReadsAt } from './event-places.ts';
 import { type EventExecution, type Outcome, Recording } from './recording.ts';
 import type { ListSelection } from './selection.ts';
+import { type Part, type PlacedReads, WatchedParts } from './watched-parts.ts';
 
 /** Opens a live query. @param ended is called if it cannot go on */
 export type OpenLive = (next: (event: LiveEvent) => void, ended: (error: Error) => void) => OpenLiveQuery;
 
-/** What the events of a subscription show. */
+/** What the events of a subscription show beyond the documents of its result. */
 export interface Shown extends Pick<Recorder, 'mayShow'> {
   /** Undefined if each event shows the whole result. */
   readonly list?: ListSelection;
@@ -44,22 +38,19 @@ export interface Shown extends Pick<Recorder, 'mayShow'> {
   readonly isPersonal?: boolean;
 }
 
-/** A document of the result, named by its `_id`, or the rest of an event. */
-interface Part extends Owner {
-  document: StoredDocument | undefined;
-  /** The number of the last event that changed it. */
-  changedIn: number;
+export interface SelectionOptions {
+  readonly replica: GuardedReplica;
+  readonly heap?: SubscriptionRoom | undefined;
+  /** Undefined if the events read no other documents. */
+  readonly shown: Shown | undefined;
+  /** Only a definition takes members, as it is the same for all rights. */
+  readonly query: OpenLive | LiveQueryDefinition;
 }
 
-const newPart = (name: string): Part => ({
-  name,
-  inNodes: noReads,
-  inChanges: noReads,
-  document: undefined,
-  changedIn: 0,
-});
-
-type PlacedReads = readonly [Place, HeldReads];
+export interface SelectionListener extends LiveListener<ResultChange> {
+  /** @see SourceListener.parted */
+  parted?(members: Parting['members'], open: (listener: SelectionListener) => LiveSelection, unread?: LiveEvent): void;
+}
 
 /** What the execution of an event has read, for other subscriptions that take its result. */
 export interface RecordedEvent {
@@ -75,87 +66,71 @@ interface WatchedEvent extends LiveEvent {
   readonly number: number;
 }
 
+/** Some reads of an event's execution. */
+interface Executed {
+  readonly event: WatchedEvent;
+  readonly version: number;
+  readonly placed: readonly PlacedReads[];
+  /** Those that no longer hold. */
+  readonly outdated: ReadonlySet<SharedRead>;
+  readonly hasFailed: boolean;
+}
+
 export const isWatched = (event: unknown): event is WatchedEvent =>
   typeof event === 'object' && event !== null && 'selection' in event && event.selection instanceof LiveSelection;
 
-/**
- * Executes an event of any subscription. Returns a promise only if the execution does, or has read much.
- * @param recorded is called once the reads of a selection are watched
- */
-export function executeEvent<Result extends Outcome>(
-  event: unknown,
-  execution: EventExecution<Result>,
-  recorded?: (event: RecordedEvent) => void,
-): MaybePromise<Result> {
-  if (isWatched(event)) return event.selection.execute(event, execution, recorded);
-  return execution.run(execution.use?.of(execution.context) ?? execution.context, event);
-}
-
-/** A36. Takes the reads of another subscription's equal event, unless its own execution would find something else. */
-export const adoptEvent = (
-  event: unknown,
-  recorded: RecordedEvent | undefined,
-  isSameVersion: () => boolean,
-): boolean => !isWatched(event) || (recorded !== undefined && event.selection.adopt(event, recorded, isSameVersion));
-
-/** @returns a function that opens the live query, and also reports changes of what its selection reads */
-export const withSelection =
-  ({ replica, heap }: Context, shown: Shown, open: OpenLive): OpenLive =>
-  (next, ended) =>
-    new LiveSelection({ replica, heap }, shown, open, { next, ended });
-
-/** By result and document. All readers of a result look for the same documents. */
-const indexesIn = memoized((_: DocumentList) => new Map<string, ResultChange['updated'][number]>());
-
-class LiveSelection implements OpenLiveQuery, ReadsListener<Part> {
-  readonly #rest = newPart(rest);
-  readonly owners = new Map([[rest, this.#rest]]);
-  readonly #shown: Shown;
-  readonly #listener: LiveListener<ResultChange>;
+export class LiveSelection implements OpenLiveQuery {
+  readonly #options: SelectionOptions;
+  readonly #listener: SelectionListener;
   readonly #live: OpenLiveQuery;
-  readonly #reads: WatchedReads<Part>;
-  /** For the next event. */
-  #outdated: Set<Part> | undefined;
+  readonly #parts: WatchedParts;
   /** L80. Until the first reads are held: many large subscriptions may have been admitted together. */
   #heap: SubscriptionRoom | undefined;
   #last: LiveEvent;
   #count = 0;
+  /** A51. Whether `#last` is still that of the query which its readers have left. */
+  #isInherited = false;
   #isClosed = false;
 
-  constructor(
-    { replica, heap }: Pick<Context, 'replica' | 'heap'>,
-    shown: Shown,
-    open: OpenLive,
-    listener: LiveListener<ResultChange>,
-  ) {
+  constructor(options: SelectionOptions, listener: SelectionListener) {
+    const { replica, heap, query } = options;
+    this.#options = options;
     this.#heap = heap;
-    this.#shown = shown;
     this.#listener = listener;
-    this.#reads = replica.watchReads(this);
-    this.#live = open(this.#changed.bind(this), this.ended.bind(this));
+    this.#parts = new WatchedParts(replica, this);
+    const next = this.#changed.bind(this);
+    const ended = this.#listEnded.bind(this);
+    this.#live = typeof query === 'function' ? query(next, ended) : replica.live(query, next, ended);
     this.#last = this.#live.first();
-    this.#follow(this.#last.change);
   }
 
-  outdated(part: Part): void {
-    this.#outdated ??= new Set();
-    this.#outdated.add(part);
+  static open(options: SelectionOptions, listener: SelectionListener): LiveSelection {
+    const selection = new LiveSelection(options, listener);
+    selection.#follow(selection.#last.change);
+    return selection;
   }
 
   changed(): void {
-    if (this.#outdated !== undefined) this.#changed();
+    if (this.#parts.hasOutdated || this.#isInherited || this.#members !== undefined) this.#changed();
   }
 
   /** What a list's documents showed at a token's version is not known, so its first event is the whole result. */
+  get resumes(): boolean {
+    return this.#options.shown?.list === undefined;
+  }
+
   first(after?: string): LiveEvent {
-    return this.#numbered(this.#live.first(this.#shown.list === undefined ? after : undefined));
+    return this.#numbered(this.#live.first(this.resumes ? after : undefined));
   }
 
   /** A document that changed and changed back is updated, too: what it reads was not watched in between. */
-  since(missed: LiveEvent): LiveEvent {
-    const number = isWatched(missed) ? missed.number : 0;
-    const changed = [...this.owners.values()].filter(({ changedIn }) => changedIn >= number);
-    return this.#numbered(this.#withUpdated(this.#live.since(missed) ?? this.#unchanged(missed), changed));
+  since(missed: LiveEvent): LiveEvent | undefined {
+    const { shown } = this.#options;
+    const own = this.#live.since(missed);
+    this.#part(() => this.#testsOfRemovals(own, missed.token));
+    if (shown === undefined || this.#isClosed) return own;
+    const changed = this.#parts.changedSince(isWatched(missed) ? missed.number : 0);
+    return this.#numbered(withUpdated(own ?? unchangedSince(missed, this.#live.first()), changed, shown.order));
   }
 
   preferAsBase(): void {
@@ -164,8 +139,40 @@ class LiveSelection implements OpenLiveQuery, ReadsListener<Part> {
 
   [Symbol.dispose](): void {
     this.#isClosed = true;
-    this.#reads[Symbol.dispose]();
+    this.#parts[Symbol.dispose]();
     this.#live[Symbol.dispose]();
+  }
+
+  ended(error: unknown): void {
+    if (this.#isClosed) return;
+    this[Symbol.dispose]();
+    this.#listener.ended(asError(error));
+  }
+
+  /** A49. @returns whether the member sees the same, and so is one of this query from now on */
+  admit(member: Member): boolean {
+    const { query } = this.#options;
+    if (this.#isClosed || this.#isInherited || this.#parts.hasOutdated || typeof query === 'function') return false;
+    return this.#parts.reads.admit(member, query);
+  }
+
+  /** Lets a member go on alone. */
+  release(member: Member): void {
+    this.#part(() => [(one) => (one === member ? 'released' : '')]);
+  }
+
+  /** Whether a reader who has all events of this query lacks nothing at the other, if that admits the reader. */
+  isLike(other: LiveSelection): boolean {
+    const own = this.#last.change.after;
+    const theirs = other.#last.change.after;
+    if (this.#isInherited || own.length !== theirs.length || own.at(0)?.id !== theirs.at(0)?.id) return false;
+    return this.#parts.areLike(other.#parts);
+  }
+
+  /** A51. The same event of the query that the readers have left, for an execution with their rights. */
+  inherit<Event extends LiveEvent>(event: Event): Event {
+    const token = this.#options.replica.retagged(event.token);
+    return isWatched(event) ? { ...event, token, selection: this } : { ...event, token };
   }
 
   /** @throws {TooManySubscriptionsError} */
@@ -180,53 +187,63 @@ class LiveSelection implements OpenLiveQuery, ReadsListener<Part> {
       throw refusal;
     }
     const { inserted, updated } = event.change;
-    const { list, mayShow, isPersonal } = this.#shown;
+    const { list, mayShow, isPersonal } = this.#options.shown ?? {};
+    const { reads } = this.#parts;
     if (isPersonal && execution.use) execution.use.isNoted = true;
     const places = new EventPlaces();
     const listed = list ? [...inserted, ...updated].map(({ document }) => document.id) : [];
-    const [find, { version }] = [this.#reads.known(), this.#reads];
+    const find = reads.known();
+    const { version } = reads;
     // An explanation tells what the reads cost, whoever else holds them.
     const isExplained = execution.context.turns.profile?.isExplained;
-    const known = (read: ReadName, place: Place) => (isExplained ? undefined : find(read, this.#heldAt(place)));
+    const known = (read: ReadName, place: Place) => (isExplained ? undefined : find(read, this.#parts.heldAt(place)));
     const recording = new Recording(execution, { known, mayShow });
     const run = (shown: LiveEvent) => recording.run(shown, (path) => places.at(path, list, shown.change));
     // `updated` may select what `inserted` never reads, or the reverse: an execution that nobody gets reads it.
     const rehearse = () =>
       list?.hasUnlikeChanges && listed.length > 0 ? run({ ...event, change: swapped(event.change) }) : undefined;
     const batches = places.inBatches(recording.reads, listed);
-    const watch = () => execution.context.turns.run(this.#watch(recording, batches, event.number, execution.view));
+    const watch = () => {
+      const { hasFailed } = recording;
+      return execution.context.turns.run(this.#watch({ event, version, hasFailed }, batches, execution.view));
+    };
     return chained(run(event), (result) =>
       chained(chained(rehearse(), watch), (placed) => {
-        if (placed && !recording.hasFailed) recorded?.({ author: new WeakRef(this.#reads), version, places: placed });
+        // Nobody has asked whether members would find the same.
+        if (placed === undefined && execution.use) execution.use.isNoted = true;
+        if (placed && !recording.hasFailed) recorded?.({ author: new WeakRef(reads), version, places: placed });
         return result;
       }),
     );
   }
 
-  adopt({ number }: WatchedEvent, { author, version, places }: RecordedEvent, isSameVersion: () => boolean): boolean {
+  /** A36. Takes the reads of another subscription's equal event, unless its own execution would find something else. */
+  adopt(event: WatchedEvent, { author, version, places }: RecordedEvent, isSameVersion: () => boolean): boolean {
     if (this.#isClosed) return false;
-    let outdated: Set<SharedRead> | undefined;
+    const own = this.#parts.reads;
+    const outdated = new Set<SharedRead>();
     for (const [, reads] of places)
       for (const read of reads.values()) {
-        if (this.#reads.holds(read)) continue;
+        if (own.holds(read)) continue;
         const other = isSameVersion() ? author.deref() : undefined;
-        if (other === undefined || !this.#reads.wasAlike(other, read, version)) return false;
-        outdated = (outdated ?? new Set()).add(read);
+        if (other === undefined || !own.wasAlike(other, read, version)) return false;
+        outdated.add(read);
       }
-    this.#hold(places, number, (part, slot, reads) => this.#reads.hold(part, slot, reads, outdated));
+    this.#hold({ event, version, placed: places, outdated, hasFailed: false });
     this.#heap = undefined;
     return true;
   }
 
-  #heldAt({ name, slot }: Place): HeldReads {
-    return this.owners.get(name)?.[slot] ?? noReads;
+  /** Undefined if there is none. */
+  get #members(): Members | undefined {
+    const { members } = this.#parts.reads;
+    return members?.size ? members : undefined;
   }
 
   /** @returns undefined if the subscription has ended */
   *#watch(
-    { hasFailed }: Recording<Place, Outcome>,
+    { event, version, hasFailed }: Pick<Executed, 'event' | 'version' | 'hasFailed'>,
     batches: Iterable<readonly ReadsAt[]>,
-    number: number,
     view: View,
   ): Steps<PlacedReads[] | undefined> {
     const watched: PlacedReads[] = [];
@@ -234,11 +251,11 @@ class LiveSelection implements OpenLiveQuery, ReadsListener<Part> {
       for (const batch of batches) {
         if (this.#isClosed) return undefined;
         const formers = new Map<Read, HeldReads>();
-        for (const [place, reads] of batch) for (const read of reads.values()) formers.set(read, this.#heldAt(place));
-        const { all, outdated } = this.#reads.share(formers, view);
+        for (const [place, reads] of batch)
+          for (const read of reads.values()) formers.set(read, this.#parts.heldAt(place));
+        const { all, outdated } = this.#parts.reads.share(formers, view);
         const placed = batch.map(([place, reads]): PlacedReads => [place, heldAs(reads, all)]);
-        const hold = hasFailed ? 'holdBeside' : 'hold';
-        if (!this.#hold(placed, number, (...held) => this.#reads[hold](...held, outdated))) return undefined;
+        if (!this.#hold({ event, version, placed, outdated, hasFailed })) return undefined;
         watched.push(...placed);
         yield;
       }
@@ -250,22 +267,16 @@ class LiveSelection implements OpenLiveQuery, ReadsListener<Part> {
     }
   }
 
-  /**
-   * L75. Leaves out documents that a later event has changed: all who get this event get that one, too.
-   * @returns false if the reads are too many
-   */
-  #hold(
-    placed: readonly PlacedReads[],
-    number: number,
-    hold: (part: Part, slot: Slot, reads: HeldReads) => void,
-  ): boolean {
-    for (const [{ name, slot }, reads] of placed) {
-      const part = this.owners.get(name);
-      if (part !== undefined && part.changedIn <= number && part[slot].size + reads.size > 0) hold(part, slot, reads);
-    }
-    const excess = this.#reads.excess ?? this.#heap?.refusal;
+  /** @returns false if the reads are too many, or all readers have left */
+  #hold({ event, version, placed, outdated, hasFailed }: Executed): boolean {
+    const { reads } = this.#parts;
+    const all = () => placed.flatMap(([, some]) => [...some.values()]);
+    this.#part(() => reads.testsOf(all(), outdated, version), event);
+    if (this.#isClosed) return false;
+    this.#parts.hold(placed, event.number, outdated, hasFailed);
+    const excess = reads.excess ?? this.#heap?.refusal;
     // A connection is taking this event, and can take nothing else before.
-    if (excess ?? this.#outdated) queueMicrotask(() => (excess ? this.ended(excess) : this.changed()));
+    if (excess || this.#parts.hasOutdated) queueMicrotask(() => (excess ? this.ended(excess) : this.changed()));
     return excess === undefined;
   }
 
@@ -274,85 +285,78 @@ class LiveSelection implements OpenLiveQuery, ReadsListener<Part> {
     if (this.#isClosed) return;
     try {
       const last = this.#last;
-      const own =
-        told?.change.before === last.change.after ? following(last, told) : this.#live.since(afterEvent(last));
-      if (own === undefined && this.#outdated === undefined) return;
+      const own = told?.change.before === last.change.after ? following(last, told) : this.#changeOfList();
+      this.#part(() => this.#testsOfRemovals(own, own?.token));
+      if (this.#isClosed || (own === undefined && !this.#parts.hasOutdated)) return;
       this.#count += 1;
       if (own !== undefined) this.#follow(own.change);
-      const outdated = this.#outdated ? [...this.#outdated].filter(({ changedIn }) => changedIn < this.#count) : [];
-      this.#outdated = undefined;
-      this.#rest.changedIn = this.#count;
-      for (const part of outdated) part.changedIn = this.#count;
-      this.#last = this.#withUpdated(own ?? this.#unchanged(afterEvent(last)), outdated);
+      const outdated = this.#parts.takeOutdated(this.#count);
+      const event = own ?? unchangedSince(afterEvent(this.#last), this.#live.first());
+      this.#last = withUpdated(event, outdated, this.#options.shown?.order);
       this.#listener.next(this.#numbered(this.#last));
     } catch (error) {
-      this.ended(error);
+      this.#listEnded(error);
+    } finally {
+      this.#isInherited = false;
     }
   }
 
-  ended(error: unknown): void {
-    if (this.#isClosed) return;
-    this[Symbol.dispose]();
-    this.#listener.ended(asError(error));
+  /** Since the last event. */
+  #changeOfList(): LiveEvent | undefined {
+    const missed = afterEvent(this.#last);
+    if (!this.#isInherited) return this.#live.since(missed);
+    const present = this.#live.first();
+    const own = this.#live.since({ ...missed, token: present.token });
+    if (own === undefined) this.#last = { ...present, writes: this.#last.writes };
+    return own;
+  }
+
+  /** The rules of the host may have caused the error. */
+  #listEnded(error: unknown): void {
+    this.#part((members) => [members.ofRules()]);
+    this.ended(error);
   }
 
   #follow(change: ResultChange): void {
-    if (this.#shown.list === undefined) return;
-    for (const { id } of change.removed) {
-      const part = this.owners.get(id);
-      if (part === undefined) continue;
-      part.document = undefined;
-      this.#reads.forget(part);
-      this.owners.delete(id);
+    if (this.#options.shown?.list !== undefined) this.#parts.follow(change, this.#count);
+  }
+
+  /** @param token of the first event that the readers lack */
+  #testsOfRemovals(event: LiveEvent | undefined, token: string | undefined): readonly Test[] {
+    const { replica, query } = this.#options;
+    const members = this.#members;
+    if (!members || !token || !event?.change.removed.length || typeof query === 'function') return [];
+    const ids = event.change.removed.map(({ id }) => id);
+    return [members.ofRemovals(() => replica.statesBehindReasons(query.collection, ids, token))];
+  }
+
+  /** A50. @param unread the event whose execution the tests are about */
+  #part(testsOf: (members: Members) => readonly Test[], unread?: LiveEvent): void {
+    const members = this.#members;
+    if (members === undefined || this.#isClosed) return;
+    for (const parting of members.part(testsOf(members))) {
+      invariant(this.#listener.parted !== undefined, 'whoever admits members takes those who leave');
+      this.#listener.parted(parting.members, (listener) => this.#copyFor(parting, listener), unread);
     }
-    for (const { document } of [...change.inserted, ...change.updated]) {
-      const part = this.owners.get(document.id) ?? newPart(document.id);
-      part.document = document;
-      part.changedIn = this.#count;
-      this.owners.set(document.id, part);
-    }
   }
 
-  /** In the place of missed events that left the documents of the result as they were. */
-  #unchanged(missed: LiveEvent): LiveEvent {
-    const { token, writes, change } = this.#live.first();
-    return {
-      initial: false,
-      token,
-      writes: { after: missed.writes.after, upTo: writes.upTo },
-      change: { before: missed.change.before, after: change.after, inserted: [], updated: [], removed: [], moved: [] },
-    };
+  #copyFor(parting: Parting, listener: SelectionListener): LiveSelection {
+    const { replica, shown, query } = this.#options;
+    this.#live.preferAsBase();
+    const copy = new LiveSelection({ replica: replica.as(parting.members[0].rights), shown, query }, listener);
+    copy.#last = this.#last;
+    copy.#count = this.#count;
+    copy.#isInherited = true;
+    copy.#parts.copy(this.#parts, parting);
+    if (typeof query !== 'function') for (const member of parting.members) copy.#parts.reads.add(member, query);
+    // A connection may be taking an event. The copy tells of the present transaction in its turn, if there is one.
+    copy.#parts.reads.wake();
+    queueMicrotask(() => copy.changed());
+    return copy;
   }
 
-  #withUpdated(event: LiveEvent, parts: readonly Part[]): LiveEvent {
-    if (parts.length === 0) return event;
-    const { after, inserted } = event.change;
-    const updated = [...event.change.updated];
-    const listed = new Set([...inserted, ...updated].map(({ document }) => document.id));
-    for (const { document } of parts)
-      if (document !== undefined && !listed.has(document.id)) updated.push(placeIn(after, this.#shown.order, document));
-    return { ...event, change: { ...event.change, updated: updated.sort((a, b) => a.index - b.index) } };
+  #numbered(event: LiveEvent): LiveEvent | WatchedEvent {
+    const { initial, change, token, writes } = event;
+    return this.#options.shown ? { initial, change, token, writes, selection: this, number: this.#count } : event;
   }
-
-  #numbered({ initial, change, token, writes }: LiveEvent): WatchedEvent {
-    return { initial, change, token, writes, selection: this, number: this.#count };
-  }
-}
-
-const swapped = (change: ResultChange): ResultChange => ({
-  ...change,
-  after: DocumentList.of([]),
-  inserted: change.updated,
-  updated: change.inserted,
-});
-
-function placeIn(result: DocumentList, order: Shown['order'], sought: StoredDocument): ResultChange['updated'][number] {
-  let found = indexesIn(result).get(sought.id);
-  if (found === undefined) {
-    const isBefore = compilePrecedes(order ?? [])(sought);
-    const index = partitionPoint(0, result.length, (at) => isBefore(result.at(at) ?? sought));
-    found = { index, document: result.at(index) ?? sought };
-    indexesIn(result).set(sought.id, found);
-  }
-  return found;
 }

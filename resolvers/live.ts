@@ -12,7 +12,7 @@ import { type MaybePromise, type Steps, unless } from '../replica/environment/tu
 import { decodeToken } from '../replica/names/causality-token.ts';
 import type { LiveQueryDefinition, ResultChange } from '../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import type { LiveEvent, OpenLiveQuery } from '../replica/replica.ts';
+import type { LiveEvent } from '../replica/replica.ts';
 import { checkPageSize, type Resuming } from './arguments.ts';
 import type { Context } from './context.ts';
 import { CopySource, preparedCopy } from './copy-source.ts';
@@ -20,11 +20,12 @@ import { checkName, liveQueryOf } from './document-names.ts';
 import type { DocumentArguments, DocumentsArguments } from './documents.ts';
 import { checkFilter, checkOrder, scopeOf } from './filters.ts';
 import { type DocumentView, encodeGlobalId } from './global-ids.ts';
-import { type OpenLive, withSelection } from './live-selection.ts';
+import { LiveSelection, type OpenLive, type Shown } from './live-selection.ts';
+import { JoinableSource, OpenLiveSource, resultsOf } from './live-source.ts';
 import { openCollection } from './open-collections.ts';
 import { checkSearch } from './search.ts';
 import { listSelection, selectedFields, selectsEditsOnly, selectsOthers, shownKeys } from './selection.ts';
-import { type LiveResult, type Merging, type OpenSource, Source } from './streams.ts';
+import { type LiveResult, type OpenSource, Source, type SourceListener } from './streams.ts';
 
 export type LiveInsertionShape = ResultChange['inserted'][number];
 export type LiveRemovalShape = ResultChange['removed'][number] & InView;
@@ -53,35 +54,41 @@ export const moves =
 export const idInView = ({ view, collection, id }: InView & { readonly id: string }): string =>
   encodeGlobalId({ view, collection, id });
 
+/** A live query as of now. */
+export interface AskedQuery extends JoinedDefinition<LiveQueryDefinition> {
+  /** Opens the query as of then. Needed only if its filter was read from other documents. */
+  readonly open?: OpenLive;
+}
+
 /**
  * Waits until this replica has reached the version of `after`. The first event is then the change from there to now, or
  * the whole result.
- * @param definition the query that `open` opens, as of now
- * @param sources the documents that its filter was read from
+ * @param shown undefined if the events read no other documents
  * @throws {BadUserInputError} if `after` is not a token @throws {ReplicaBehindError}
  * @throws {PayloadTooLargeError} the query would keep too many documents in memory
  */
 export async function openLiveBy(
-  open: OpenLive,
+  { definition, sources, open }: AskedQuery,
   context: Pick<Context, 'replica' | 'turns' | 'heap'>,
-  definition: LiveQueryDefinition,
   after: string | null | undefined,
-  sources: readonly ReadFrom[] = [],
+  shown?: Shown,
 ): Promise<Source<LiveResult>> {
-  const { replica } = context;
+  const { replica, heap } = context;
+  const { collection } = definition;
   await waitForAfter(replica, after);
   const prepared = await prepare(context, replica.prepareLive(definition), sources);
-  return new Source(
-    after && new QueryTag(definition).takeFrom(after),
-    ({ next, ended }) => new OpenLiveSource(resultsOf(definition.collection), next, (notify) => open(notify, ended)),
-    prepared,
-  );
+  const isJoinable = sources.length === 0 && !replica.rights.isUnlimited && !shown?.isPersonal;
+  const openSource = (listener: SourceListener<LiveResult>): OpenSource<LiveResult> => {
+    const options = { replica, heap, shown, query: isJoinable || open === undefined ? definition : open };
+    if (isJoinable) return new JoinableSource(collection, (told) => LiveSelection.open(options, told), listener);
+    const { ended } = listener;
+    const shape = resultsOf(collection);
+    const next = (event: LiveEvent) => listener.next(shape(event, 1));
+    if (shown !== undefined) return new OpenLiveSource(shape, LiveSelection.open(options, { next, ended }));
+    return new OpenLiveSource(shape, open?.(next, ended) ?? replica.live(definition, next, ended));
+  };
+  return new Source(after && new QueryTag(definition).takeFrom(after), openSource, prepared);
 }
-
-/** The spread stands last, as V8 is slow to add fields after one. */
-const resultsOf =
-  (collection: string) =>
-  (event: LiveEvent, merged: number): LiveResult => ({ collection, merged, ...event });
 
 /**
  * L67. Prepares a live result, and the live queries that watch what its filter was read from.
@@ -99,32 +106,21 @@ export function prepare(
   return turns.run(unless(() => heap?.refusal, all));
 }
 
-/** Opens a live query as it is. */
-const opening =
-  ({ replica }: Pick<Context, 'replica'>, definition: LiveQueryDefinition): OpenLive =>
-  (next, ended) =>
-    replica.live(definition, next, ended);
-
 /** L64. Subscribes to a list, and to what the client selects beyond its documents. @see openLiveBy */
 export function openLiveList(
-  open: OpenLive,
+  query: AskedQuery,
   context: Context,
-  { definition, sources }: JoinedDefinition<LiveQueryDefinition>,
   after: string | null | undefined,
   info: GraphQLResolveInfo,
 ): Promise<Source<LiveResult>> {
+  const { definition } = query;
   const { order, first, most } = definition;
   const isUnordered = order.length === 0 && first === undefined && most === undefined;
   if (isUnordered && !context.turns.profile?.isExplained && selectsEditsOnly(info))
     return openCopy(context, definition, after);
+  if (!selectsOthers(info)) return openLiveBy(query, context, after);
   const shown = { mayShow: shownKeys(info, context.definitions), list: listSelection(info), order };
-  return openLiveBy(
-    selectsOthers(info) ? withSelection(context, shown, open) : open,
-    context,
-    definition,
-    after,
-    sources,
-  );
+  return openLiveBy(query, context, after, shown);
 }
 
 async function openCopy(context: Context, query: ReadFrom, given: string | null | undefined) {
@@ -142,13 +138,8 @@ export function openLiveDocument(
   after: string | null | undefined,
   info: GraphQLResolveInfo,
 ): Promise<Source<LiveResult>> {
-  const open = opening(context, definition);
-  return openLiveBy(
-    selectsOthers(info) ? withSelection(context, { mayShow: shownKeys(info, context.definitions) }, open) : open,
-    context,
-    definition,
-    after,
-  );
+  const shown = selectsOthers(info) ? { mayShow: shownKeys(info, context.definitions) } : undefined;
+  return openLiveBy({ definition, sources: [] }, context, after, shown);
 }
 
 /**
@@ -165,43 +156,6 @@ export async function waitForAfter(replica: GuardedReplica, after: string | null
   } catch (error) {
     if (!(error instanceof TokenUnreachableError)) throw error;
     return false;
-  }
-}
-
-/** An open live query, or live aggregate, as a source of events in the shape that the schema shows. */
-export class OpenLiveSource<Change, Event extends LiveEvent<Change>> implements OpenSource<Event>, Merging<Event> {
-  readonly #live: OpenLiveQuery<Change>;
-  readonly #shape: (event: LiveEvent<Change>, merged: number) => Event;
-
-  constructor(
-    shape: (event: LiveEvent<Change>, merged: number) => Event,
-    notify: (event: Event) => void,
-    open: (notify: (event: LiveEvent<Change>) => void) => OpenLiveQuery<Change>,
-  ) {
-    this.#shape = shape;
-    this.#live = open((event) => notify(shape(event, 1)));
-  }
-
-  get merging(): Merging<Event> {
-    return this;
-  }
-
-  first(after: string | undefined): Event {
-    return this.#shape(this.#live.first(after), 1);
-  }
-
-  unchanged(): Event | undefined {
-    const event = this.first(this.#live.first().token);
-    return event.initial ? undefined : event;
-  }
-
-  since(missed: Event, _newest: Event, count: number): Event | undefined {
-    const event = this.#live.since(missed);
-    return event && this.#shape(event, count);
-  }
-
-  [Symbol.dispose](): void {
-    this.#live[Symbol.dispose]();
   }
 }
 
@@ -225,7 +179,7 @@ export function documents(
   };
   context.warnings?.query(query);
   const definition = checkSearch(collection, args, context)(query);
-  return openLiveList(opening(context, definition), context, { definition, sources: [] }, args.after, info);
+  return openLiveList({ definition, sources: [] }, context, args.after, info);
 }
 
 export function document(

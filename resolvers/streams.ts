@@ -2,6 +2,7 @@
  * Event sources: a subscription's root field returns a source instead of the events. The server opens equal sources
  * once for all their subscribers, and creates each event once.
  */
+import type { Member } from '../access/live/members.ts';
 import type { ResultChange } from '../replica/query/live/result-change.ts';
 import type { LiveEvent } from '../replica/replica.ts';
 
@@ -25,6 +26,24 @@ export interface OpenSource<Event> extends Disposable {
   tooSlow?(last: Event): Error;
   /** Brings a subscriber that joins with a token up to date. If it is missing, `first` does that. */
   readonly catchUp?: ((after: string, reader: ReaderBehind<Event>) => Disposable) | undefined;
+  /** Undefined if the source serves only the rights with which it was opened. */
+  readonly membership?: Membership<Event>;
+}
+
+/** A49. How a source serves readers with other rights. */
+export interface Membership<Event> {
+  /** Whether a first event depends on its reader's token, and so on what that reader saw before. */
+  readonly resumes: boolean;
+  /** Equal for members who most likely see the same. */
+  signatureOf(member: Member): string;
+  /** @returns whether the member sees the same. If so, it is a member of this source alone, until it is `parted` */
+  admit(member: Member): boolean;
+  /** The member is `parted` at once. */
+  release(member: Member): void;
+  /** Whether a reader who has all events of this source may go on with the other, if that admits the reader. */
+  isLike(other: Membership<Event>): boolean;
+  /** An event of the source that the readers have left, for an execution with this source's rights. */
+  inherit(event: Event): Event;
 }
 
 export interface Merging<Event> {
@@ -48,6 +67,16 @@ export interface SourceListener<Event> {
   next(event: Event): void;
   /** The source has ended for all subscribers. */
   ended(error: Error | undefined): void;
+  /**
+   * A51. Some members no longer see the same.
+   * @param open opens their source, with the rights of the first. It goes on after the last event of this one
+   * @param unread the event whose execution has told them apart
+   */
+  parted?(
+    members: readonly [Member, ...Member[]],
+    open: (listener: SourceListener<Event>) => OpenSource<Event>,
+    unread: unknown,
+  ): void;
 }
 
 /** Declared iterable, as graphql-js requires, but never iterated. Must be disposed of, even if it was never opened. */
@@ -82,3 +111,10 @@ export class PrivateSource<Event> extends Source<Event> {}
 
 /** For sources of a state: the newest event replaces all before it. */
 export const newestOnly = { since: <Event>(_missed: Event, newest: Event): Event => newest };
+
+/** Has no events, and ends once the present work is done. */
+export const failedSource = (error: Error): Source<never> =>
+  new Source<never>(undefined, ({ ended }) => {
+    queueMicrotask(() => ended(error));
+    return { first: () => undefined, merging: { since: () => undefined }, [Symbol.dispose]() {} };
+  });

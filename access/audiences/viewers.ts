@@ -146,6 +146,13 @@ export class Viewer {
     return this.#signature;
   }
 
+  /** Whether both are known to have seen the same at every version since this one. */
+  wasLike(other: Viewer, version: number): boolean {
+    if (other === this) return true;
+    const isSteady = this.grantedSince <= version && other.grantedSince <= version;
+    return isSteady && this.crowd === other.crowd && this.signature === other.signature;
+  }
+
   regranted(version: number): void {
     this.#signature = undefined;
     this.grantedSince = version;

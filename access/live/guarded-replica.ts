@@ -4,6 +4,7 @@ import { asError } from '../../common/as-error.ts';
 import type { ChangesPage, ChangesRequest, ReadRule } from '../../replica/changes-page.ts';
 import { converted, type Steps } from '../../replica/environment/turns.ts';
 import type { OwnersOf } from '../../replica/erasure/tombstones.ts';
+import { withoutTag } from '../../replica/names/causality-token.ts';
 import { readPaths } from '../../replica/query/aggregates/grouping.ts';
 import { checkSize, type GroupsChange, type LiveAggregateDefinition } from '../../replica/query/live/live-aggregate.ts';
 import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
@@ -36,6 +37,11 @@ export class GuardedReplica {
   constructor(replica: Replica, rights: Rights) {
     this.#replica = replica;
     this.rights = rights;
+  }
+
+  /** The same replica for another principal. */
+  as(rights: Rights): GuardedReplica {
+    return new GuardedReplica(this.#replica, rights);
   }
 
   /** Its count of documents is of all of them. */
@@ -115,6 +121,16 @@ export class GuardedReplica {
   /** The token as the principal gets it: with a tag of the principal's rights. */
   tokenFor(token: string): string {
     return tokenFor(this.rights, token, this.#replica.siteFormat);
+  }
+
+  /** A token that another principal has got, as this one gets it. */
+  retagged(token: string): string {
+    return this.tokenFor(withoutTag(token));
+  }
+
+  /** Not guarded. @see Replica.statesBehindReasons */
+  statesBehindReasons(collection: string, ids: readonly string[], token: string): readonly StoredDocument[] {
+    return this.#replica.statesBehindReasons(collection, ids, token);
   }
 
   /**

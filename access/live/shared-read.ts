@@ -18,6 +18,8 @@ import type { Read } from './recording-reader.ts';
 export interface ReadHolder {
   readonly viewer: Viewer;
   outdated(read: SharedRead): void;
+  /** @see Members.judge */
+  judge(read: SharedRead, wasCurrent: boolean, isConcerned: (viewer: Viewer) => boolean): void;
 }
 
 /** The reads that hold for somebody: by key, and other results of that key by key and signature. */
@@ -76,9 +78,14 @@ export class SharedRead implements Interest {
   isAlike(one: Viewer, other: Viewer, present: Audiences): boolean {
     if (one.crowd !== other.crowd) return false;
     if (one === other || one.signature === other.signature) return true;
+    return this.questionsAt(present)?.every((audience) => audience.has(one) === audience.has(other)) ?? false;
+  }
+
+  /** A33. Undefined if there are too many. */
+  questionsAt(present: Audiences): readonly Audience[] | undefined {
     const asked = askedAt(present);
     if (!asked.has(this)) asked.set(this, this.#questions(present));
-    return asked.get(this)?.every((audience) => audience.has(one) === audience.has(other)) ?? false;
+    return asked.get(this);
   }
 
   /** @param isCurrent whether the read holds for the holder at present @returns how many of its owners hold it now */
@@ -109,8 +116,12 @@ export class SharedRead implements Interest {
   }
 
   loseTrack(isConcerned: (viewer: Viewer) => boolean): void {
-    for (const holder of this.#outdated?.keys() ?? []) if (isConcerned(holder.viewer)) holder.outdated(this);
+    for (const holder of this.#outdated?.keys() ?? []) {
+      holder.judge(this, false, isConcerned);
+      if (isConcerned(holder.viewer)) holder.outdated(this);
+    }
     for (const [holder, owners] of this.#current) {
+      holder.judge(this, true, isConcerned);
       if (!isConcerned(holder.viewer)) continue;
       this.#withdraw(holder, owners);
       holder.outdated(this);

@@ -5,11 +5,12 @@
 import { PayloadTooLargeError, TidelineError } from '../../common/errors.ts';
 import { liveLimits } from '../../common/limits/live-queries.ts';
 import type { DocumentReader } from '../../replica/query/indexes/document-reader.ts';
-import type { DocumentChange } from '../../replica/query/live/result-change.ts';
+import type { DocumentChange, Watched } from '../../replica/query/live/result-change.ts';
 import type { View } from '../../replica/view.ts';
 import type { Router } from '../audiences/router.ts';
 import type { Crowd, Follower, Interest } from '../audiences/viewers.ts';
 import { allRights, type Rights } from '../rights.ts';
+import { type Member, Members, type Test } from './members.ts';
 import type { Read, ReadName } from './recording-reader.ts';
 import { type ReadHolder, SharedRead } from './shared-read.ts';
 
@@ -48,8 +49,8 @@ export function heldAs(reads: ReadonlyMap<string, Read>, shared: ReadonlyMap<Rea
 export interface ReadsListener<One extends Owner> {
   /** By name. */
   readonly owners: ReadonlyMap<string, One>;
-  /** Called for each owner of a read that a change outdates. */
-  outdated(owner: One): void;
+  /** Called for each owner of a read that a change outdates. @param isLate it did so before the read was held (L75) */
+  outdated(owner: One, isLate: boolean): void;
   /** Called after that, once all live queries have reached the version. */
   changed(): void;
   /** The reads cannot be watched any more. */
@@ -72,6 +73,8 @@ export class WatchedReads<One extends Owner> implements Follower, Disposable {
   #holders: readonly Holder[] = [];
   #weight = 0;
   #isClosed = false;
+  /** Undefined until a reader with other rights has asked to join. */
+  members: Members | undefined;
 
   constructor(router: Router, rights: Rights, listener: ReadsListener<One>) {
     this.#router = router;
@@ -139,9 +142,38 @@ export class WatchedReads<One extends Owner> implements Follower, Disposable {
   wasAlike(other: WatchedReads<One>, read: SharedRead, version: number): boolean {
     if (other.#isClosed) return false;
     const [own, theirs] = [this.#holderOf(read.read).viewer, other.#holderOf(read.read).viewer];
-    if (version === this.version) return read.isAlike(own, theirs, this.#router.present);
-    const isSteady = own.grantedSince <= version && theirs.grantedSince <= version;
-    return isSteady && own.crowd === theirs.crowd && own.signature === theirs.signature;
+    return version === this.version ? read.isAlike(own, theirs, this.#router.present) : own.wasLike(theirs, version);
+  }
+
+  /** Whether the read is held, and no change has outdated it since. */
+  isCurrent(read: SharedRead): boolean {
+    return read.isCurrentFor(this.#holderOf(read.read));
+  }
+
+  /** A49. @param list the subscription's own @returns whether the member sees the same, and was added */
+  admit(member: Member, list: Watched): boolean {
+    const isLike = member.rights.key === this.#rights.key || this.#membersOf(list).areLike(member, this.#all());
+    if (isLike) this.add(member, list);
+    return isLike;
+  }
+
+  /** Adds a member who is known to see the same. */
+  add(member: Member, list: Watched): void {
+    if (member.rights.key === this.#rights.key) member.among?.remove(member);
+    else this.#membersOf(list).add(member);
+  }
+
+  /** A50. Whether members would have found the same. @param outdated those of the reads that held only at `version` */
+  testsOf(reads: readonly SharedRead[], outdated: ReadonlySet<SharedRead>, version: number): readonly Test[] {
+    const { members } = this;
+    if (members === undefined) return [];
+    const former = [...outdated].map((read) => members.ofFormerRead(read, version));
+    return [...members.ofReads(reads.filter((read) => !this.isCurrent(read))), ...former];
+  }
+
+  /** The listener's `changed` is called with the readers of the present transaction, or else of the next. */
+  wake(): void {
+    this.#router.wake(this);
   }
 
   /**
@@ -149,11 +181,15 @@ export class WatchedReads<One extends Owner> implements Follower, Disposable {
    * call `changed`.
    */
   hold(owner: One, slot: Slot, reads: HeldReads, outdated?: ReadonlySet<SharedRead>): void {
+    this.replace(owner, slot, reads, (read) => !outdated?.has(read));
+    if (outdated?.size) for (const read of reads.values()) if (outdated.has(read)) this.#listener.outdated(owner, true);
+  }
+
+  /** Like `hold`, but tells the listener nothing. */
+  replace(owner: One, slot: Slot, reads: HeldReads, isCurrent: (read: SharedRead) => boolean): void {
     for (const read of reads.values()) {
-      const isCurrent = !outdated?.has(read);
-      const owners = read.hold(this.#holderOf(read.read), owner.name, isCurrent);
+      const owners = read.hold(this.#holderOf(read.read), owner.name, isCurrent(read));
       this.#weight += owners === 1 ? weightOf(read.read) : ownerWeight;
-      if (!isCurrent) this.#listener.outdated(owner);
     }
     this.#release(owner, owner[slot].values());
     owner[slot] = reads;
@@ -180,8 +216,7 @@ export class WatchedReads<One extends Owner> implements Follower, Disposable {
   }
 
   *interestsIn(crowd: Crowd): Generator<Interest> {
-    for (const owner of this.#listener.owners.values())
-      for (const slot of slots) for (const read of owner[slot].values()) if (read.crowd === crowd) yield read;
+    for (const read of this.#all()) if (read.crowd === crowd) yield read;
   }
 
   notify(): void {
@@ -196,6 +231,16 @@ export class WatchedReads<One extends Owner> implements Follower, Disposable {
     this.#isClosed = true;
     for (const owner of this.#listener.owners.values()) this.forget(owner);
     for (const { viewer } of this.#holders) this.#router.unfollow(viewer, this);
+    this.members?.[Symbol.dispose]();
+  }
+
+  *#all(): Generator<SharedRead> {
+    for (const owner of this.#listener.owners.values()) for (const slot of slots) yield* owner[slot].values();
+  }
+
+  #membersOf(list: Watched): Members {
+    this.members ??= new Members(this.#router, this.#rights, list, this);
+    return this.members;
   }
 
   #release({ name }: One, reads: Iterable<SharedRead>): void {
@@ -207,7 +252,7 @@ export class WatchedReads<One extends Owner> implements Follower, Disposable {
     for (const holder of this.#holders)
       if (holder.viewer.crowd.form.collection === collection && holder.isUnlimited === isUnlimited) return holder;
     const viewer = this.#router.follow(isUnlimited ? allRights : this.#rights, collection, this);
-    const holder = { viewer, isUnlimited, outdated: this.#outdated };
+    const holder = { viewer, isUnlimited, outdated: this.#outdated, judge: this.#judge };
     this.#holders = this.#holders.concat(holder);
     return holder;
   }
@@ -218,10 +263,13 @@ export class WatchedReads<One extends Owner> implements Follower, Disposable {
     for (const name of (read.owners.size < owners.size ? read.owners : owners).keys()) {
       const owner = owners.get(name);
       if (owner && (owner.inNodes.get(key) === read || owner.inChanges.get(key) === read))
-        this.#listener.outdated(owner);
+        this.#listener.outdated(owner, false);
     }
-    this.#router.wake(this);
+    this.wake();
   };
+
+  readonly #judge: Holder['judge'] = (read, wasCurrent, isConcerned) =>
+    this.members?.judge(read, wasCurrent, isConcerned);
 }
 
 /** Undefined if the earlier view was ended, as it was too old or the state was replaced. */

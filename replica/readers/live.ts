@@ -18,6 +18,7 @@ import { countChange, wholeResult } from '../query/live/live-query.ts';
 import { type RemovalReason, removalReason } from '../query/live/removal-reason.ts';
 import type { DocumentChange, LiveQueryDefinition } from '../query/live/result-change.ts';
 import type { LiveReader } from '../query/live/shared-results.ts';
+import type { StoredDocument } from '../query/stored-document.ts';
 import type { LiveEvent, OpenLiveQuery } from '../replica.ts';
 import type { Formers } from '../state/prefix/recent-history.ts';
 import type { ReplicaState } from '../state/state.ts';
@@ -148,16 +149,28 @@ function reasons(
   isVisible = visible && compileFilter(visible),
 ): (id: string) => RemovalReason {
   if (isVisible === undefined) return (id) => state.reasonToBeMissing(collection, id);
-  const { recent } = state.prefix;
-  let formers: Formers | undefined;
+  const statesOf = statesSince(state, collection, token);
   return (id) => {
     const present = state.durable.get(collection, id);
     if (present !== undefined && isVisible(present)) return 'LEFT_RESULT';
+    const isEvicted = state.reasonToBeMissing(collection, id) === 'EVICTED';
+    return removalReason(statesOf(id), isVisible, isEvicted);
+  };
+}
+
+/** The states of a document from before a token's transaction, as far as they are known, up to the present one. */
+export function statesSince(
+  state: ReplicaState,
+  collection: string,
+  token: string,
+): (id: string) => readonly (StoredDocument | undefined)[] {
+  const { recent } = state.prefix;
+  let formers: Formers | undefined;
+  return (id) => {
     formers ??= recent.since(collection, decodeToken(token, 'token').position - 1) ?? recent.known(collection);
     const logged = [...(formers.get(id) ?? []), { state: state.prefix.state(collection, id) }];
     const states = logged.map((former) => state.prefix.documents.implied.document(collection, id, former.state));
-    const isEvicted = state.reasonToBeMissing(collection, id) === 'EVICTED';
-    return removalReason([...states, present], isVisible, isEvicted);
+    return [...states, state.durable.get(collection, id)];
   };
 }
 

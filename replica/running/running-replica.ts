@@ -15,7 +15,8 @@ import { decodeToken } from '../names/causality-token.ts';
 import { defaultTiming, type ReplicaOptions, type ReplicaTiming, type RunningOptions } from '../options.ts';
 import type { GroupsChange, LiveAggregateDefinition } from '../query/live/live-aggregate.ts';
 import type { LiveQueryDefinition } from '../query/live/result-change.ts';
-import { changesSince, openedLiveAggregate, openedLiveQuery } from '../readers/live.ts';
+import type { StoredDocument } from '../query/stored-document.ts';
+import { changesSince, openedLiveAggregate, openedLiveQuery, statesSince } from '../readers/live.ts';
 import { type LoggedPast, recentPast } from '../readers/logged-past.ts';
 import { ReplicaRecollection } from '../readers/recollection.ts';
 import { StatusWatch } from '../readers/status-watch.ts';
@@ -203,6 +204,11 @@ class RunningReplica implements WholeReplica {
 
   changesSince(collection: string, token: string, most?: number): ReturnType<Replica['changesSince']> {
     return changesSince(this.#check(), collection, token, most);
+  }
+
+  statesBehindReasons(collection: string, ids: readonly string[], token: string): readonly StoredDocument[] {
+    const states = ids.flatMap(statesSince(this.#check().state, collection, token));
+    return states.filter((state) => state !== undefined);
   }
 
   get watches(): Replica['watches'] {

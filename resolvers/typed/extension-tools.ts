@@ -11,7 +11,6 @@ import type { Context } from '../context.ts';
 import { type NewId, seeded } from '../device-operation.ts';
 import { type EraseOptions, eraseDocument } from '../erasure.ts';
 import { openLiveBy } from '../live.ts';
-import { withSelection } from '../live-selection.ts';
 import { RequestMemory } from '../request-memory.ts';
 import type { LiveResult, Source } from '../streams.ts';
 import { endSessionsOf } from '../viewer.ts';
@@ -77,7 +76,7 @@ async function openLive(
 ): Promise<Source<LiveResult>> {
   const reading = liveBy(definitionOf(context, collection), query, context, false);
   const { definition, sources, open } = await context.turns.run(reading);
-  return openLiveBy(withSelection(context, { isPersonal: true }, open), context, definition, query.after, sources);
+  return openLiveBy({ definition, sources, open }, context, query.after, { isPersonal: true });
 }
 
 const live = (context: Context, collection: string, query?: TypedLiveArguments): Promise<Source<LiveResult>> =>

@@ -34,7 +34,7 @@ export function typedSubscriptions(definition: CollectionDefinition) {
       info: GraphQLResolveInfo,
     ): Promise<Source<LiveResult>> {
       const query = await context.turns.run(liveBy(definition, args, context, asksForTotal(info)));
-      return openLiveList(query.open, context, query, args.after, info);
+      return openLiveList(query, context, args.after, info);
     },
 
     liveOne(

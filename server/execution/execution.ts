@@ -6,13 +6,11 @@
 import type { GraphQLError } from 'graphql';
 import type { Principal } from '../../access/principal.ts';
 import type { Refusal } from '../../access/refusals.ts';
-import { shortHash } from '../../access/text.ts';
 import { StoreUnavailableError } from '../../common/errors.ts';
 import { operationLimits } from '../../common/limits/operations.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
 import type { Presence } from '../../replica/presence/presence.ts';
 import type { SlowOperation } from '../../resolvers/inspection.ts';
-import { PrivateSource, Source } from '../../resolvers/streams.ts';
 import type { Secrets } from '../compression/secrets.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
 import { tokensOf } from '../operation/causality.ts';
@@ -25,20 +23,19 @@ import { asksToCatchUp, type OperationKind, type OperationRequest, Prepared } fr
 import { type Answer, answerTo, codeOf, type Result, shows } from '../operation/result.ts';
 import { TouchedDocuments } from '../operation/touched-documents.ts';
 import type { OperationTrace } from '../operation/trace.ts';
-import { type Admissions, waitingBytesOf } from '../subscriptions/admissions.ts';
-import { executionKey, sharingKey } from '../subscriptions/sharing-key.ts';
+import type { Admissions } from '../subscriptions/admissions.ts';
 import { Subscription } from '../subscriptions/subscription.ts';
 import { type Reader, Subscriptions, type SubscriptionsOptions } from '../subscriptions/subscriptions.ts';
 import { runAfterBase } from './base-token.ts';
 import { asksForExplain, Explainer, type ExplainerOptions } from './explainer.ts';
-import { EventExecutor } from './live-events.ts';
 import type { LogEnd } from './log-end.ts';
 import { Mutations } from './mutations.ts';
 import { Preparer } from './preparer.ts';
 import { PresenceOperations } from './presence-operations.ts';
 import { Runner, type RunnerOptions } from './runner.ts';
+import { SubscriptionStarter } from './subscription-starter.ts';
 import { shownAsTried, type TrialOptions } from './trials.ts';
-import { type Events, WatchedQueries } from './watched-queries.ts';
+import { WatchedQueries } from './watched-queries.ts';
 
 /** Observes executions, for metrics. */
 export interface ExecutionObserver {
@@ -85,9 +82,8 @@ export class Execution {
   readonly #presence: PresenceOperations;
   readonly #explainer: Explainer;
   readonly #subscriptions: Subscriptions;
-  readonly #watched: WatchedQueries;
+  readonly #starter: SubscriptionStarter;
   #running = 0;
-  #privateTopics = 0;
   /** Resolves the callers that wait until nothing is running. */
   readonly #settled: (() => void)[] = [];
 
@@ -98,7 +94,6 @@ export class Execution {
     this.#mutations = new Mutations(options, this.#runner);
     this.#presence = new PresenceOperations(options, this.#runner);
     this.#explainer = new Explainer(options);
-    this.#watched = new WatchedQueries({ ...options, runner: this.#runner }, this.#explainer);
     this.#subscriptions = new Subscriptions({
       replica: options.replica,
       token: () => options.replica.token,
@@ -106,6 +101,17 @@ export class Execution {
       changed: (change) => options.observer.subscriptions(change),
       deliveries: options.deliveries,
       heap: options.heap,
+      turns: options.turns,
+    });
+    this.#starter = new SubscriptionStarter({
+      ...options,
+      runner: this.#runner,
+      explainer: this.#explainer,
+      subscriptions: this.#subscriptions,
+      watched: new WatchedQueries({ ...options, runner: this.#runner }, this.#explainer),
+      rooms: this.#presence,
+      reach: (prepared) => this.#reach(prepared),
+      secretsFor: (prepared) => this.#secretsFor(prepared),
     });
   }
 
@@ -316,70 +322,15 @@ export class Execution {
     return shows(context.replica.tokenFor(view.token), shown, context.warnings);
   }
 
-  async #subscribe(prepared: Prepared, reader: Reader): Promise<Result | Subscription> {
+  #subscribe(prepared: Prepared, reader: Reader): Promise<Result | Subscription> {
     const { operation, request } = prepared;
-    const { rightsOf, spending, admissions } = this.#options;
-    const runner = this.#runner;
     this.#checkServing(operation);
-    spending?.admit(operation, request);
-    const rights = rightsOf(request.principal);
-    const key = sharingKey(operation, request, rights);
-    this.#subscriptions.check(key, reader.connection);
+    this.#options.spending?.admit(operation, request);
+    return this.#starter.start(prepared, reader);
+  }
+
+  #reach({ request }: Prepared): Promise<void> | undefined {
     const tokens = this.#awaitedBy(request);
-    if (tokens.length > 0) await this.#waitFor(tokens);
-    if (request.extensions?.afterLive === true) await this.#watched.caughtUp(reader);
-    const alike = executionKey(operation, request, rights);
-    const bytes = waitingBytesOf(key.length + JSON.stringify(request.extensions ?? null).length);
-    const admitted = admissions?.enter({ client: request.client, group: alike ?? key, bytes });
-    if (admitted !== undefined) {
-      reader.queued?.(admitted);
-      await admitted;
-      if (!reader.isWaiting()) return {};
-      this.#subscriptions.check(key, reader.connection);
-    }
-    const events = await (operation.definition.operation === 'query'
-      ? this.#watched.open(prepared, this.#topicOf(key, request))
-      : this.#eventsOf(prepared, key, alike));
-    if (!('source' in events)) return events;
-    using _ = events.source;
-    if (!reader.isWaiting()) return {};
-    // A42. A field was retired while the subscription waited.
-    if (rightsOf(request.principal).key !== rights.key) return await this.#subscribe(prepared, reader);
-    // Others may have started while this result was read.
-    this.#subscriptions.check(key, reader.connection);
-    const [compressUnless, showsMerged] = [this.#secretsFor(prepared), /\bmerged\b/.test(request.query)];
-    const asked = { operation, compressUnless, showsMerged, ...events };
-    return runner.metered(request, () => this.#subscriptions.open(asked, reader));
-  }
-
-  async #eventsOf(prepared: Prepared, key: string, alike: string | undefined): Promise<Events | Result> {
-    const { operation, request } = prepared;
-    const runner = this.#runner;
-    using view = this.#options.replica.read();
-    const context = runner.contextOf(request, view);
-    const root = this.#presence.has(operation) ? this.#options.presence : undefined;
-    const source = await runner.metered(request, () => runner.openSource(operation, request, context, root));
-    if (!(source instanceof Source)) return runner.failed('errors' in source ? (source.errors ?? []) : []);
-    const execute =
-      root === undefined || operation.runsCustomResolvers
-        ? this.#eventExecutor(prepared, alike, context.warnings?.messages)
-        : this.#presence.eventExecutor(prepared);
-    return { key: this.#topicOf(key, request, source instanceof PrivateSource), source, execute };
-  }
-
-  /** An explained first event is for no other reader. */
-  #topicOf(key: string, request: OperationRequest, isPrivate = false): string {
-    return shortHash(isPrivate || asksForExplain(request) ? `${key} ${this.#privateTopics++}` : key);
-  }
-
-  #eventExecutor(
-    prepared: Prepared,
-    asked: string | undefined,
-    warnings: readonly string[] = [],
-  ): EventExecutor['execute'] {
-    const { replica, rightsOf, turns } = this.#options;
-    const services = { replica, rightsOf, turns, runner: this.#runner, explainer: this.#explainer };
-    const executor = new EventExecutor(services, prepared, warnings, asked);
-    return executor.execute.bind(executor);
+    return tokens.length === 0 ? undefined : this.#waitFor(tokens);
   }
 }

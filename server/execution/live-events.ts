@@ -1,11 +1,12 @@
 /** Executes the events of a subscription, once for all of its readers, and for others who see the same. */
 
+import type { Principal } from '../../access/principal.ts';
 import { httpLimits } from '../../common/limits/http.ts';
 import { liveLimits } from '../../common/limits/live-queries.ts';
 import { chained, type MaybePromise } from '../../replica/environment/turns.ts';
 import { withoutTag } from '../../replica/names/causality-token.ts';
 import type { Context } from '../../resolvers/context.ts';
-import { adoptEvent, executeEvent, isWatched, type RecordedEvent } from '../../resolvers/live-selection.ts';
+import { isWatched, type RecordedEvent } from '../../resolvers/live-selection.ts';
 import { admissionOf } from '../../resolvers/operation-turns.ts';
 import { PersonalUse } from '../../resolvers/personal-use.ts';
 import type { Profile } from '../../resolvers/profile.ts';
@@ -16,7 +17,8 @@ import { isTokenAsked } from '../operation/causality.ts';
 import type { Operation } from '../operation/operation-cache.ts';
 import type { OperationRequest, Prepared } from '../operation/request.ts';
 import { type Result, shows } from '../operation/result.ts';
-import { Payload } from '../subscriptions/payload.ts';
+import { Payload, TokenPayload } from '../subscriptions/payload.ts';
+import type { TopicExecutor } from '../subscriptions/topic.ts';
 import { jsonText } from '../traffic/json-pieces.ts';
 import { asksForExplain, type Explainer } from './explainer.ts';
 import type { Runner, RunnerOptions } from './runner.ts';
@@ -31,38 +33,53 @@ export interface EventServices extends Pick<RunnerOptions, 'replica' | 'rightsOf
 /** A reader waits for so many executions of others, none of which may fit. */
 const mostAwaited = 3;
 
-/** Lives as long as the subscription, so it keeps little of the request. */
-export class EventExecutor {
+/** What the events of a subscription need of its request. It lives as long as the subscription, so it keeps little. */
+interface Executed {
+  readonly operation: Operation;
+  readonly request: Pick<OperationRequest, 'operationName' | 'principal' | 'variables' | 'client' | 'ofPlugins'>;
+  /** Of the subscription, which each event repeats. */
+  readonly warnings: Pick<Warnings, 'messages'> | undefined;
+  readonly hasToken: boolean;
+  /** Equal for subscriptions that may share executions. @see SharingKeys.execution */
+  readonly asked: string | undefined;
+}
+
+export class EventExecutor implements TopicExecutor {
   readonly #services: EventServices;
-  readonly #operation: Operation;
-  readonly #request: Pick<OperationRequest, 'operationName' | 'principal' | 'variables' | 'client' | 'ofPlugins'>;
-  readonly #warnings: Pick<Warnings, 'messages'> | undefined;
-  readonly #hasToken: boolean;
-  readonly #asked: string | undefined;
+  readonly #executed: Executed;
   #syncPieces: readonly string[] | undefined;
   #firstProfile: Profile | undefined;
   /** Stays until the next event, so that colleagues who open the same can find it. */
   first: SharedExecution | undefined;
 
-  /**
-   * @param warnings of the subscription, which each event repeats
-   * @param asked see `executionKey`
-   */
-  constructor(services: EventServices, { operation, request }: Prepared, warnings: readonly string[], asked?: string) {
-    const { operationName, principal, variables, ofPlugins } = request;
+  private constructor(services: EventServices, executed: Executed, firstProfile?: Profile) {
     this.#services = services;
-    this.#operation = operation;
-    // No client pays for events, as several may share them.
-    this.#request = { operationName, principal, variables, client: undefined, ofPlugins };
-    this.#warnings = warnings.length === 0 ? undefined : { messages: warnings };
-    this.#hasToken = isTokenAsked(request);
-    this.#asked = asksForExplain(request) ? undefined : asked && asked + warnings.join();
-    this.#firstProfile = asksForExplain(request) ? request.profile : undefined;
+    this.#executed = executed;
+    this.#firstProfile = firstProfile;
+  }
+
+  static of(services: EventServices, prepared: Prepared, warnings: readonly string[], asked?: string): EventExecutor {
+    const { operation, request } = prepared;
+    const { operationName, principal, variables, ofPlugins, profile } = request;
+    const executed: Executed = {
+      operation,
+      // No client pays for events, as several may share them.
+      request: { operationName, principal, variables, client: undefined, ofPlugins },
+      warnings: warnings.length === 0 ? undefined : { messages: warnings },
+      hasToken: isTokenAsked(request),
+      asked,
+    };
+    return new EventExecutor(services, executed, asksForExplain(request) ? profile : undefined);
+  }
+
+  as(principal: Principal): EventExecutor {
+    const request = { ...this.#executed.request, principal };
+    return new EventExecutor(this.#services, { ...this.#executed, request });
   }
 
   /** Never fails. */
   execute(event: unknown): MaybePromise<Result | Payload> {
-    if (isSmallSyncEvent(event) && !this.#operation.runsCustomResolvers) return this.#filled(event);
+    if (isSmallSyncEvent(event) && !this.#executed.operation.runsCustomResolvers) return this.#filled(event);
     if (!isLiveResult(event)) return this.#alone(event);
     if (event.loading !== undefined) {
       return event.loading.then(
@@ -71,7 +88,8 @@ export class EventExecutor {
       );
     }
     this.first = undefined;
-    return this.#asked === undefined ? this.#alone(event) : this.#shared(this.#asked, event, 0);
+    const { asked } = this.#executed;
+    return asked === undefined ? this.#alone(event) : this.#shared(asked, event, 0);
   }
 
   #filled(event: SyncEvent): MaybePromise<Result | Payload> {
@@ -122,14 +140,14 @@ export class EventExecutor {
   #adopts({ event: theirs, pieces, recorded }: SharedExecution, event: LiveResult): boolean {
     const isSameVersion = () => withoutTag(theirs.token) === withoutTag(event.token);
     // A custom resolver may read the clock, or another service.
-    if (pieces === undefined || (this.#operation.runsCustomResolvers && !isSameVersion())) return false;
-    return adoptEvent(event, recorded, isSameVersion);
+    if (pieces === undefined || (this.#executed.operation.runsCustomResolvers && !isSameVersion())) return false;
+    return !isWatched(event) || (recorded !== undefined && event.selection.adopt(event, recorded, isSameVersion));
   }
 
   #payloadOf(execution: SharedExecution, pieces: readonly string[], { token, initial }: LiveResult): Payload {
-    const json = pieces.join(token);
-    if (initial && execution.recorded && json.length <= liveLimits.keptFirstCharacters) this.first = execution;
-    return new Payload({}, json);
+    const payload = new TokenPayload(pieces, token);
+    if (initial && execution.recorded && payload.bytes <= liveLimits.keptFirstCharacters) this.first = execution;
+    return payload;
   }
 
   /** Events that take several turns, as there are many or large ones, get their JSON in steps, too. */
@@ -147,18 +165,21 @@ export class EventExecutor {
   /** The result shows at least the event's version, and has the event's own token if there is one. */
   #show(event: unknown, use?: PersonalUse, recorded?: (event: RecordedEvent) => void): MaybePromise<Result> {
     const { replica, rightsOf, runner, explainer } = this.#services;
-    const [request, profile] = [this.#request, this.#firstProfile];
+    const { operation, request, hasToken, warnings } = this.#executed;
+    const profile = this.#firstProfile;
     this.#firstProfile = undefined;
     try {
       const view = replica.read();
       const context = runner.contextOf(profile ? { ...request, profile } : request, view);
-      const token = this.#hasToken ? (tokenOf(event) ?? context.replica.tokenFor(view.token)) : undefined;
+      const token = hasToken ? (tokenOf(event) ?? context.replica.tokenFor(view.token)) : undefined;
       const complete = (result: Result): Result => {
-        const extended = shows(token, result, this.#warnings);
+        const extended = shows(token, result, warnings);
         return profile ? explainer.shown(extended, profile, true) : extended;
       };
-      const run = (within: Context, root: unknown) => runner.execute(this.#operation, request, within, root);
-      const shown = executeEvent(event, { view, context, rightsOf, run, use }, recorded);
+      const run = (within: Context, root: unknown) => runner.execute(operation, request, within, root);
+      const shown = isWatched(event)
+        ? event.selection.execute(event, { view, context, rightsOf, run, use }, recorded)
+        : run(use?.of(context) ?? context, event);
       if (shown instanceof Promise) {
         return shown
           .then(complete)

@@ -12,12 +12,12 @@ import type { Prepared } from '../operation/request.ts';
 import { type Result, shows } from '../operation/result.ts';
 import { Payload, PlainPayload } from '../subscriptions/payload.ts';
 import type { Reader } from '../subscriptions/subscriptions.ts';
-import type { Asked } from '../subscriptions/topic.ts';
+import type { Asked, TopicExecutor } from '../subscriptions/topic.ts';
 import { jsonText } from '../traffic/json-pieces.ts';
 import { asksForExplain, type Explainer } from './explainer.ts';
 import { type Shown, type WatchEvent, WatchedQuery, type WatchServices } from './watched-query.ts';
 
-export type Events = Pick<Asked, 'key' | 'source' | 'execute'>;
+export type Events = Pick<Asked, 'key' | 'source' | 'executor' | 'audience'> & { readonly source: Source<unknown> };
 
 /** Whether a WebSocket answers the operation with events. */
 export const hasEvents = ({ operation: { definition }, request }: Prepared): boolean =>
@@ -46,7 +46,7 @@ export class WatchedQueries {
     if (query.error) throw query.error;
     if (query.shown.result.data === undefined) return query.shown.result;
     const execute = this.#renderer(isTokenAsked(request), asksForExplain(request) ? request.profile : undefined);
-    return { key, source: sourceOf(query), execute };
+    return { key, source: sourceOf(query), executor: { execute } };
   }
 
   /** L85. Resolves once the watched queries of the reader's connection have offered it all changes up to now. */
@@ -54,7 +54,7 @@ export class WatchedQueries {
     await Promise.all(reader.others?.().map(({ topic }) => this.#byKey.get(topic.key)?.caughtUp()) ?? []);
   }
 
-  #renderer(hasToken: boolean, explained: Profile | undefined) {
+  #renderer(hasToken: boolean, explained: Profile | undefined): TopicExecutor['execute'] {
     return ({ change, after }: WatchEvent): MaybePromise<Payload> => {
       const token = hasToken ? after.token : undefined;
       if (change) return patchMessage(change.patch, after, token);

@@ -108,14 +108,14 @@ export class Connection implements SubscriberConnection {
       return;
     }
     if (this.#isClear && subscription.relay === undefined) {
-      const { payload } = event;
+      const payload = subscription.payloadOf(event);
       if (!(payload instanceof Promise)) {
         this.#outlet.write(subscription.id, payload, subscription.topic.compressUnless);
         return;
       }
     }
     if (!subscription.topic.isMerged) this.#queueOrFail(subscription, event);
-    else if (this.#mustFallBehind) this.#fallBehind(subscription, event.event);
+    else if (this.#mustFallBehind) this.#fallBehind(subscription, event.isFirst ? undefined : event.event);
     else this.#push(subscription, event);
     // Write only queued events: other subscriptions may not have got this turn's event yet, so none is brought up to
     // date here.
@@ -220,7 +220,7 @@ export class Connection implements SubscriberConnection {
 
   #push(subscription: Subscription, event: SharedEvent): void {
     subscription.queued += 1;
-    subscription.lastQueued = event.event;
+    subscription.lastQueued = event.isFirst ? undefined : event.event;
     this.#wait({ subscription, event });
   }
 
@@ -245,7 +245,7 @@ export class Connection implements SubscriberConnection {
         this.#tellEnd(subscription, waiting.ending?.error);
       } else {
         if (this.#awaitsExecution || this.#isFull) return false;
-        const { payload } = waiting.event;
+        const payload = subscription.payloadOf(waiting.event);
         if (payload instanceof Promise) {
           this.#await(payload);
           return false;
@@ -291,8 +291,7 @@ export class Connection implements SubscriberConnection {
       const { missed, ending } = subscription;
       subscription.missed = undefined;
       if (missed === undefined) continue;
-      const event =
-        missed.first === undefined ? this.#firstOf(subscription) : subscription.topic.since(missed.first, missed.count);
+      const event = missed.first === undefined ? this.#firstOf(subscription) : subscription.since(missed);
       if (event !== undefined) this.#push(subscription, event);
       if (ending !== undefined) this.#wait({ subscription, ending });
     }

@@ -1,4 +1,7 @@
 /** The payload of one event: its result, serialised once for all readers on all transports. */
+import type { Rights } from '../../access/rights.ts';
+import { taggedFor } from '../../access/token-tags.ts';
+import { withoutTag } from '../../replica/names/causality-token.ts';
 import { isWorthDeflating } from '../compression/deflated-message.ts';
 import type { Result, SecretFinder } from '../operation/result.ts';
 import type { SharedBytes } from '../traffic/socket-buffers.ts';
@@ -74,36 +77,53 @@ export class PlainPayload extends Payload {
   }
 }
 
-/** Executes an event. A large one, or one that topics share, may have its JSON already. */
-export type Render = () => Result | Payload | Promise<Result | Payload>;
+/** A36. Depends on its reader only by the tag of its token (A7). */
+export class TokenPayload extends Payload {
+  readonly #pieces: readonly string[];
+  /** Undefined if the JSON has no tag. */
+  readonly #untagged: string | undefined;
+
+  /** @param pieces the JSON around the tokens */
+  constructor(pieces: readonly string[], token: string) {
+    super({}, pieces.join(token));
+    const untagged = withoutTag(token);
+    this.#pieces = pieces;
+    this.#untagged = pieces.length > 1 && untagged !== token ? untagged : undefined;
+  }
+
+  for(rights: Rights): Payload {
+    return this.#untagged === undefined ? this : new Payload({}, this.#pieces.join(taggedFor(rights, this.#untagged)));
+  }
+}
+
+/** Executes an event, and never fails. A large one, or one that topics share, may have its JSON already. */
+export type Execute = (event: unknown) => Result | Payload | Promise<Result | Payload>;
 
 /** An event for many readers. It is executed and serialised once, when the first of them takes it. */
 export class SharedEvent {
+  /** The topic that executes it. */
+  readonly author: { readonly execute: Execute };
   readonly event: unknown;
-  #render: Render | undefined;
+  readonly isFirst: boolean;
   #payload: Payload | Promise<Payload> | undefined;
   #rendered: ((payload: Payload) => void) | undefined;
 
-  /**
-   * @param render never fails, as errors are part of the result
-   * @param rendered called once after serialisation
-   */
-  constructor(event: unknown, render: Render, rendered?: (payload: Payload) => void) {
+  /** @param firstRendered marks a first event, and is called once after its serialisation */
+  constructor(author: SharedEvent['author'], event: unknown, firstRendered?: (payload: Payload) => void) {
+    this.author = author;
     this.event = event;
-    this.#render = render;
-    this.#rendered = rendered;
+    this.isFirst = firstRendered !== undefined;
+    this.#rendered = firstRendered;
   }
 
   get payload(): Payload | Promise<Payload> {
     if (this.#payload !== undefined) return this.#payload;
-    const result = this.#render?.();
-    this.#render = undefined;
-    this.#payload =
-      result instanceof Promise ? result.then((rendered) => this.#take(rendered)) : this.#take(result ?? {});
+    const result = this.author.execute(this.event);
+    this.#payload = result instanceof Promise ? result.then((rendered) => this.#take(rendered)) : this.#take(result);
     return this.#payload;
   }
 
-  /** Calls at once if it is serialised, and never if no reader takes it. For an event without `rendered`. */
+  /** Calls at once if it is serialised, and never if no reader takes it. Not for a first event. */
   whenRendered(rendered: () => void): void {
     if (this.#payload instanceof Payload) rendered();
     else this.#rendered = rendered;

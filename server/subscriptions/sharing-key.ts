@@ -2,7 +2,8 @@
  * The key by which subscriptions are shared.
  * L30. Subscriptions are equal if they have the same query, operation, variables and rights, and both ask for tokens or
  *      both do not. The token of a subscriber that resumes does not matter: it only says where its events start.
- * A8. Readers with other rights never share a topic, nor does a user with the admin who acts as one (A25).
+ * A8. Readers with other rights share a topic only as its members (A49), and a user never with the admin who acts as
+ *     one (A25).
  */
 
 import { randomUUID } from 'node:crypto';
@@ -30,19 +31,43 @@ const viewer = /\bviewer\b/;
 const readsPlugins = (operation: Operation, request: OperationRequest): boolean =>
   operation.runsCustomResolvers && request.ofPlugins !== undefined;
 
+/** What a subscription shares with others. */
+export interface SharingKeys {
+  /** The length of its query and variables. */
+  readonly characters: number;
+  /** Equal for readers who share a topic without a test. */
+  readonly topic: string;
+  /** A36. Equal for subscriptions that may share the execution of an event; undefined if only a topic shares it. */
+  readonly execution: string | undefined;
+  /** A49. Whether readers with an equal `execution` may also share a topic. */
+  readonly isJoinable: boolean;
+}
+
 /** @param rights the rights of the subscriber */
-export function sharingKey(operation: Operation, request: OperationRequest, rights: Rights): string {
+export function sharingKeys(operation: Operation, request: OperationRequest, rights: Rights): SharingKeys {
+  const text = askedText(operation, request, rights);
+  const asked = shortHash(text);
+  const person = personOf(operation, request, rights);
+  const isExecutedAlone =
+    rights.isUnlimited || request.principal.viewed || operation.runsForEachToken || readsPlugins(operation, request);
+  return {
+    characters: text.length,
+    topic: asked + rights.key + (person === undefined ? '' : ` ${shortHash(canonicalJson(person))}`),
+    execution: isExecutedAlone ? undefined : asked + hiddenBy(rights),
+    isJoinable: !isExecutedAlone && person === undefined && operation.definition.operation === 'subscription',
+  };
+}
+
+/** What tells readers with equal rights apart; undefined if nothing does. */
+function personOf(operation: Operation, request: OperationRequest, rights: Rights): unknown {
   const { query, principal } = request;
   // A36. No token tells two visitors apart, and a one-time code must not reach both.
   const isVisitor = principal.subject === undefined && !rights.isUnlimited;
-  const isAlone = (isVisitor && operation.runsForEachToken) || readsPlugins(operation, request);
-  if (isAlone) return keyOf(randomUUID(), operation, request, rights);
-  const readsPrincipal =
-    operation.runsCustomResolvers || (operation.definition.operation === 'query' && viewer.test(query));
-  const isPersonal = readsPrincipal || (!rights.isUnlimited && signedUrl.test(query)) || ownWrites.test(query);
-  const person = readsPrincipal ? principal : (principal.subject ?? null);
-  const readers = isPersonal ? [rights.key, person] : rights.key;
-  return keyOf(readers, operation, request, rights);
+  if ((isVisitor && operation.runsForEachToken) || readsPlugins(operation, request)) return randomUUID();
+  if (operation.runsCustomResolvers || (operation.definition.operation === 'query' && viewer.test(query)))
+    return principal;
+  const isPersonal = (!rights.isUnlimited && signedUrl.test(query)) || ownWrites.test(query);
+  return isPersonal ? (principal.subject ?? null) : undefined;
 }
 
 /** Only hidden fields show in an execution without a recorded read. */
@@ -50,19 +75,12 @@ const hiddenBy = memoized((rights: Rights) =>
   shortHash(JSON.stringify(rights.defined.map((name) => rights.hidden(name)))),
 );
 
-/** A36. Equal for subscriptions that may share the execution of an event; undefined if only a topic shares it. */
-export const executionKey = (operation: Operation, request: OperationRequest, rights: Rights): string | undefined =>
-  rights.isUnlimited || request.principal.viewed || operation.runsForEachToken || readsPlugins(operation, request)
-    ? undefined
-    : shortHash(keyOf(hiddenBy(rights), operation, request, rights));
-
-function keyOf(readers: unknown, operation: Operation, request: OperationRequest, rights: Rights): string {
+function askedText(operation: Operation, request: OperationRequest, rights: Rights): string {
   const { query, operationName, variables, principal } = request;
   const shared: Record<string, unknown> = { ...variables };
   const token = tokenVariableOf(operation).name;
   if (token !== undefined) delete shared[token];
   return canonicalJson([
-    readers,
     actsAsAdmin(request, rights),
     principal.viewed !== undefined,
     // H11. A watched query may read the history, of which a visitor gets less than a user with the same rights.
@@ -77,6 +95,15 @@ function keyOf(readers: unknown, operation: Operation, request: OperationRequest
 
 /** Whether a client can send this operation again with the token of an event. */
 export const takesToken = ({ definition }: Operation): boolean => variableOf(definition) !== undefined;
+
+/** The token with which the subscriber resumes, unchecked. Undefined if only the resolver can tell. */
+export function resumedToken(operation: Operation, request: OperationRequest): { readonly after?: string } | undefined {
+  const { name } = tokenVariableOf(operation);
+  if (name === undefined) return /\bafter\b/.test(request.query) ? undefined : {};
+  const after = request.variables?.[name] ?? undefined;
+  if (after === undefined) return {};
+  return typeof after === 'string' ? { after } : undefined;
+}
 
 /** The variable that is used only as the root field's `after`. */
 const tokenVariableOf = memoized(({ definition, document }: Operation): { readonly name?: string } => {

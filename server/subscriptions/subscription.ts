@@ -4,6 +4,8 @@
  * L14. Leaving releases everything at once and exactly once, however the subscription ends.
  */
 import type { GraphQLError } from 'graphql';
+import type { Member } from '../../access/live/members.ts';
+import type { Principal } from '../../access/principal.ts';
 import { socketLimits } from '../../common/limits/sockets.ts';
 import type { SecretFinder } from '../operation/result.ts';
 import type { Payload, SharedEvent } from './payload.ts';
@@ -48,6 +50,8 @@ export interface SubscribedTopic {
   /** Sends the subscription nothing more, although it has not left yet. */
   stop(subscription: Subscription): void;
   first(after: string | undefined): SharedEvent | undefined;
+  /** The event as this subscription gets it. Meaningless if that moves the subscription to another topic (A50). */
+  payloadFor(subscription: Subscription, event: SharedEvent): Payload | Promise<Payload>;
   /** An event without changes, with the present token; undefined if its subscribers could not resume from that. */
   unchanged(): SharedEvent | undefined;
   /** Merges all events from `missed` on into one. @param before the number of events before it */
@@ -57,6 +61,14 @@ export interface SubscribedTopic {
    * @param last the last event that its reader got
    */
   tooSlow(last: unknown): GraphQLError;
+}
+
+/** A49. What lets a subscription share a topic with readers who have other rights, and go on without them. */
+export interface Subscriber {
+  /** That of a topic with its own rights. */
+  readonly key: string;
+  readonly principal: Principal;
+  readonly member: Member;
 }
 
 /** The events missed by a subscriber that fell behind. */
@@ -71,7 +83,9 @@ export class Subscription implements AsyncIterable<never> {
   /** The id under which its connection writes. */
   readonly id: string;
   readonly connection: SubscriberConnection;
-  readonly topic: SubscribedTopic;
+  topic: SubscribedTopic;
+  /** Undefined if its topic serves no other rights. */
+  subscriber: Subscriber | undefined;
   /** The token with which it resumes, until its first event. */
   after: string | undefined;
   missed: Missed | undefined;
@@ -96,6 +110,24 @@ export class Subscription implements AsyncIterable<never> {
     return this.missed !== undefined || this.queued >= socketLimits.queuedEvents;
   }
 
+  /** Whether its connection has written all of its events. */
+  get isUpToDate(): boolean {
+    return this.missed === undefined && this.queued === 0;
+  }
+
+  payloadOf(event: SharedEvent): Payload | Promise<Payload> {
+    const { topic } = this;
+    const payload = topic.payloadFor(this, event);
+    return this.topic === topic ? payload : this.payloadOf(event);
+  }
+
+  /** One event in the place of those that it has missed. */
+  since(missed: Missed): SharedEvent | undefined {
+    const { topic } = this;
+    const event = topic.since(missed.first, missed.count);
+    return this.topic === topic ? event : this.since(missed);
+  }
+
   [Symbol.asyncIterator](): AsyncIterator<never> {
     throw new Error('a subscription cannot be iterated: its connection writes the events');
   }
@@ -106,6 +138,7 @@ export class Subscription implements AsyncIterable<never> {
     this.isOver = true;
     this.connection.left(this);
     this.topic.leave(this);
+    this.subscriber?.member[Symbol.dispose]();
     this.relay?.left();
   }
 

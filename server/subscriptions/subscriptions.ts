@@ -9,12 +9,14 @@ import { BadUserInputError, TooManySubscriptionsError } from '../../common/error
 import { operationLimits } from '../../common/limits/operations.ts';
 import { rateLimits } from '../../common/limits/rates.ts';
 import { socketLimits } from '../../common/limits/sockets.ts';
+import type { Turns } from '../../replica/environment/turns.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { SubscriptionRoom } from '../../resolvers/context.ts';
 import { ClientShares } from '../traffic/client-shares.ts';
 import type { Connection } from './connection.ts';
+import { JoinableTopics } from './joinable-topics.ts';
 import type { Payload, SharedEvent } from './payload.ts';
-import { type Relay, Subscription } from './subscription.ts';
+import { type Relay, type Subscriber, Subscription } from './subscription.ts';
 import { type Asked, Topic, type TopicHost } from './topic.ts';
 
 export interface DeliveryObserver {
@@ -33,6 +35,8 @@ export interface SubscriptionsOptions {
   readonly deliveries?: DeliveryObserver | undefined;
   readonly heap?: (SubscriptionRoom & { subscribed(change: 1 | -1): void }) | undefined;
   readonly maximum?: number;
+  /** Without it, topics never unite (A52). */
+  readonly turns?: Pick<Turns, 'inNextTurn'>;
 }
 
 /** A subscriber, and the connection that writes to it. */
@@ -57,7 +61,11 @@ interface FirstEvent {
 
 export class Subscriptions implements TopicHost {
   readonly #options: SubscriptionsOptions;
-  readonly #topics = new Map<string, Topic>();
+  readonly #topics = new Set<Topic>();
+  readonly #byKey = new Map<string, Topic>();
+  readonly #joinable = new JoinableTopics<Topic>();
+  /** A52. Those that look for an equal topic in the next turn. */
+  readonly #uniting = new Set<Topic>();
   /** First events at one version, by topic and the token with which their readers resume. */
   readonly #firsts = new Map<string, FirstEvent>();
   #firstsToken = '';
@@ -83,11 +91,11 @@ export class Subscriptions implements TopicHost {
   }
 
   topics(): readonly Topic[] {
-    return [...this.#topics.values()];
+    return [...this.#topics];
   }
 
-  /** @throws {TooManySubscriptionsError} @throws {BadUserInputError} */
-  check(key: string, { client }: Connection): void {
+  /** @param characters of the request @throws {TooManySubscriptionsError} @throws {BadUserInputError} */
+  check(characters: number, { client }: Connection): void {
     const maximum = this.#options.maximum ?? socketLimits.subscriptions;
     if (this.#size >= maximum) throw new TooManySubscriptionsError(`this server has ${maximum} subscriptions open`);
     if (!this.#shares.hasRoom(client)) {
@@ -95,21 +103,29 @@ export class Subscriptions implements TopicHost {
     }
     const refusal = this.#options.heap?.refusal;
     if (refusal !== undefined) throw refusal;
-    if (key.length > socketLimits.subscriptionCharacters) {
+    if (characters > socketLimits.subscriptionCharacters) {
       const problem = `a subscription's query and variables may have at most ${socketLimits.subscriptionCharacters} characters`;
       throw new BadUserInputError('variables', problem);
     }
   }
 
   /** In one turn, sends the first event and starts to send all later ones, so that none is missed. */
-  open(asked: Asked, { connection, id, relay }: Reader): Subscription {
-    const topic = this.#topics.get(asked.key) ?? this.#openTopic(asked);
-    const subscription = new Subscription(id, connection, topic, asked.source.after);
-    subscription.relay = relay;
-    this.#changed(1, connection.client);
-    connection.joined();
-    topic.join(subscription);
-    return subscription;
+  open(asked: Asked, reader: Reader, subscriber?: Subscriber): Subscription {
+    const { key, audience, source } = asked;
+    const topic =
+      this.#byKey.get(key) ?? this.#admitting(audience, subscriber, source.after) ?? this.#openTopic(asked, subscriber);
+    return this.#subscribe(topic, reader, subscriber, source.after);
+  }
+
+  /** A49. Like `open`, without a source. @returns undefined unless an open topic shows the same to the subscriber */
+  join(audience: string, reader: Reader, subscriber: Subscriber, after?: string): Subscription | undefined {
+    const topic = this.#admitting(audience, subscriber, after);
+    return topic && this.#subscribe(topic, reader, subscriber, undefined);
+  }
+
+  /** Whether a topic is open that `join` may find. */
+  has(audience: string): boolean {
+    return this.#joinable.count(audience) > 0;
   }
 
   publicError(error: unknown): GraphQLError {
@@ -169,13 +185,58 @@ export class Subscriptions implements TopicHost {
     this.#changed(-1, connection.client);
   }
 
-  closed(topic: Topic): void {
-    if (this.#topics.get(topic.key) === topic) this.#topics.delete(topic.key);
+  opened(topic: Topic, subscriber: Subscriber | undefined): void {
+    const { key, audience } = topic;
+    this.#topics.add(topic);
+    if (!this.#byKey.has(key)) this.#byKey.set(key, topic);
+    if (audience && subscriber) this.#joinable.add(audience, topic, () => topic.signatureOf(subscriber));
   }
 
-  #openTopic(asked: Asked): Topic {
+  mayUnite(topic: Topic): void {
+    const { turns } = this.#options;
+    if (turns === undefined || topic.audience === undefined || this.#joinable.count(topic.audience) < 2) return;
+    if (this.#uniting.size === 0) turns.inNextTurn(() => this.#unite());
+    this.#uniting.add(topic);
+  }
+
+  closed(topic: Topic): void {
+    const { key, audience } = topic;
+    this.#topics.delete(topic);
+    if (this.#byKey.get(key) === topic) this.#byKey.delete(key);
+    if (audience !== undefined) this.#joinable.delete(audience, topic);
+  }
+
+  #subscribe(topic: Topic, reader: Reader, subscriber: Subscriber | undefined, after: string | undefined) {
+    const { connection, id, relay } = reader;
+    const subscription = new Subscription(id, connection, topic, after);
+    subscription.relay = relay;
+    if (topic.audience !== undefined) subscription.subscriber = subscriber;
+    this.#changed(1, connection.client);
+    connection.joined();
+    topic.join(subscription);
+    return subscription;
+  }
+
+  #admitting(audience: string | undefined, subscriber: Subscriber | undefined, after?: string): Topic | undefined {
+    if (audience === undefined || subscriber === undefined) return undefined;
+    const topic = this.#candidates(audience, subscriber).find((one) => one.admits(subscriber, after));
+    if (topic !== undefined) this.#joinable.prefer(audience, topic);
+    return topic;
+  }
+
+  #candidates(audience: string, subscriber: Subscriber): readonly Topic[] {
+    return this.#joinable.candidates(audience, (topic) => topic.signatureOf(subscriber));
+  }
+
+  #unite(): void {
+    for (const topic of this.#uniting)
+      topic.uniteWith((subscriber) => this.#candidates(topic.audience ?? '', subscriber));
+    this.#uniting.clear();
+  }
+
+  #openTopic(asked: Asked, subscriber: Subscriber | undefined): Topic {
     const topic = new Topic(asked, this);
-    if (!topic.hasEnded) this.#topics.set(asked.key, topic);
+    if (!topic.hasEnded) this.opened(topic, subscriber);
     return topic;
   }
 

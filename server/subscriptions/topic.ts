@@ -2,16 +2,23 @@
  * A topic: the shared side of equal subscriptions, with one source, and one execution and serialisation of each event.
  * L31. A new subscriber gets a first event of its own, and all later events from the same turn on. So it misses nothing
  * in between.
+ * A49. Its readers may have different rights. They move to another topic once they see something else (A51), and back
+ *      when they see the same again (A52).
  */
 
 import type { GraphQLError } from 'graphql';
+import type { Member } from '../../access/live/members.ts';
+import type { Principal } from '../../access/principal.ts';
+import { asError } from '../../common/as-error.ts';
+import { invariant } from '../../common/invariant.ts';
+import { chained } from '../../replica/environment/turns.ts';
 import { isWatched } from '../../resolvers/live-selection.ts';
-import type { OpenSource, Source } from '../../resolvers/streams.ts';
+import { failedSource, type OpenSource, type Source } from '../../resolvers/streams.ts';
 import type { Operation } from '../operation/operation-cache.ts';
 import type { SecretFinder } from '../operation/result.ts';
-import { type Payload, type Render, SharedEvent } from './payload.ts';
+import { type Execute, Payload, SharedEvent, TokenPayload } from './payload.ts';
 import { takesToken } from './sharing-key.ts';
-import type { SubscribedTopic, Subscription } from './subscription.ts';
+import type { SubscribedTopic, Subscriber, Subscription } from './subscription.ts';
 
 /** The services that all topics share. */
 export interface TopicHost {
@@ -25,6 +32,10 @@ export interface TopicHost {
   offered(topic: Topic, event: SharedEvent, readers: number): void;
   /** Called for each subscription that left. */
   left(subscription: Subscription): void;
+  /** Called for a topic of members who have left another. */
+  opened(topic: Topic, first: Subscriber): void;
+  /** A52. Called after an execution that others could share. */
+  mayUnite(topic: Topic): void;
   /** Called when the topic has no readers any more, or has ended. */
   closed(topic: Topic): void;
   /** S18. Undefined while the replica shows whole transactions; otherwise settles once it does. */
@@ -33,17 +44,25 @@ export interface TopicHost {
   token(): string;
 }
 
+export interface TopicExecutor {
+  /** Never fails. */
+  execute(event: unknown): ReturnType<Execute>;
+  /** The same with other rights. Needed for a topic with an `audience`. */
+  as?(principal: Principal): TopicExecutor;
+}
+
 /** The common request of a topic's subscriptions. */
 export interface Asked {
   readonly key: string;
   /** For the admin's list of open subscriptions. */
   readonly operation?: Operation | undefined;
-  readonly source: Source<unknown>;
+  readonly source: Pick<Source<unknown>, 'after' | 'open'>;
+  /** A49. Equal for subscriptions that may be one topic despite their rights. */
+  readonly audience?: string | undefined;
   readonly compressUnless?: SecretFinder | undefined;
   /** Whether the readers may ask how many events were merged. */
   readonly showsMerged?: boolean;
-  /** Never fails. */
-  execute(event: unknown): ReturnType<Render>;
+  readonly executor: TopicExecutor;
 }
 
 /** Several missed events merged into one, for all who missed the same. */
@@ -61,13 +80,22 @@ export class Topic implements SubscribedTopic {
   readonly key: string;
   readonly operation: Operation | undefined;
   readonly compressUnless: SecretFinder | undefined;
+  /** Undefined if the topic serves only its own rights. */
+  readonly audience: string | undefined;
   readonly #number = topics++;
+  readonly #showsMerged: boolean;
   readonly #host: TopicHost;
-  readonly #execute: Asked['execute'];
+  readonly #executor: TopicExecutor;
   readonly #source: OpenSource<unknown>;
   readonly #members = new Set<Subscription>();
   /** Subscriptions that are still being brought up to date. */
   #joining: Map<Subscription, Disposable> | undefined;
+  /** The subscriptions with other rights. */
+  #guests: Map<Member, Subscription> | undefined;
+  /** By the events of the topics that the readers have left. */
+  #inherited: WeakMap<SharedEvent, SharedEvent> | undefined;
+  /** Whether the last execution was for this topic's rights alone (A36). */
+  #isPersonal = false;
   #caughtUp: WeakMap<object, CaughtUp> | undefined;
   #newest: unknown;
   #ending: Subscription['ending'];
@@ -78,17 +106,21 @@ export class Topic implements SubscribedTopic {
   /** The number of events so far. */
   count = 0;
 
-  constructor({ key, operation, source, execute, compressUnless, showsMerged = false }: Asked, host: TopicHost) {
+  constructor(asked: Asked, host: TopicHost) {
+    const { key, operation, source, executor, compressUnless, showsMerged = false } = asked;
+    this.#showsMerged = showsMerged;
     this.#executesUnread = showsMerged;
     this.compressUnless = compressUnless;
     this.key = key;
     this.operation = operation;
     this.#host = host;
-    this.#execute = execute;
+    this.#executor = executor;
     this.#source = source.open({
       next: (event) => this.#next(event),
       ended: (error) => this.#ended(error),
+      parted: (...parting) => this.#parted(...parting),
     });
+    this.audience = this.#source.membership && asked.audience;
   }
 
   /** Whether several events can be merged into one. */
@@ -110,6 +142,17 @@ export class Topic implements SubscribedTopic {
     return stalled;
   }
 
+  signatureOf({ member }: Subscriber): string {
+    return this.#source.membership?.signatureOf(member) ?? '';
+  }
+
+  /** A49. If it returns true, a subscription of this subscriber must join in this turn. @param after its token */
+  admits({ member }: Subscriber, after?: string): boolean {
+    const { membership } = this.#source;
+    if (membership === undefined || this.#isPersonal || (after !== undefined && membership.resumes)) return false;
+    return membership.admit(member);
+  }
+
   join(subscription: Subscription): void {
     const { after, connection } = subscription;
     const { catchUp } = this.#source;
@@ -117,7 +160,7 @@ export class Topic implements SubscribedTopic {
       this.#catchUp(subscription, (reader) => catchUp(after, reader));
       return;
     }
-    this.#members.add(subscription);
+    this.#take(subscription);
     connection.begin(subscription);
     if (this.#ending !== undefined) connection.end(subscription, this.#ending);
   }
@@ -131,6 +174,7 @@ export class Topic implements SubscribedTopic {
   /** Sends the subscription nothing more, although it has not left yet. */
   stop(subscription: Subscription): void {
     this.#members.delete(subscription);
+    if (subscription.subscriber) this.#guests?.delete(subscription.subscriber.member);
     this.#joining?.get(subscription)?.[Symbol.dispose]();
     this.#joining?.delete(subscription);
   }
@@ -150,12 +194,51 @@ export class Topic implements SubscribedTopic {
     return this.#host.shareFirst(name, () => {
       const event = this.#source.first(after);
       if (event === undefined) return undefined;
-      return new SharedEvent(
-        undefined,
-        () => this.#execute(event),
-        (payload) => this.#host.firstRendered(name, payload),
-      );
+      return new SharedEvent(this, event, (payload) => this.#host.firstRendered(name, payload));
     });
+  }
+
+  execute(event: unknown): ReturnType<Execute> {
+    const result = this.#executor.execute(event);
+    if (this.audience === undefined) return result;
+    return chained(result, (shown) => {
+      this.#isPersonal = !(shown instanceof TokenPayload);
+      if (!this.#isPersonal) this.#host.mayUnite(this);
+      return shown;
+    });
+  }
+
+  payloadFor(subscription: Subscription, event: SharedEvent): Payload | Promise<Payload> {
+    const { subscriber } = subscription;
+    const isGuest = subscriber !== undefined && subscriber.key !== this.key;
+    // A source that has ended no longer knows who sees the same.
+    if (isGuest && this.#ending?.error) return new Payload({ errors: [this.#ending.error] });
+    const { payload } = event.author === this ? event : this.#inherit(event);
+    if (!isGuest || subscription.topic !== this || payload instanceof Promise) return payload;
+    if (payload instanceof TokenPayload) return payload.for(subscriber.member.rights);
+    this.#source.membership?.release(subscriber.member);
+    invariant(subscription.topic !== this, 'a personal result reaches no other reader');
+    return payload;
+  }
+
+  /** A52. Moves readers to the first of these topics that shows the same to more of them. */
+  uniteWith(others: (subscriber: Subscriber) => readonly Topic[]): void {
+    const { membership } = this.#source;
+    const [first] = this.#members;
+    if (membership === undefined || first?.subscriber === undefined || this.#isPersonal) return;
+    if (this.#isFrozen || this.hasEnded || !first.isUpToDate) return;
+    for (const other of others(first.subscriber)) {
+      const theirs = other.#source.membership;
+      if (other === this || other.readers < this.readers || !theirs || !membership.isLike(theirs)) continue;
+      for (const subscription of this.#members) {
+        const { subscriber, isUpToDate } = subscription;
+        if (!isUpToDate) continue;
+        if (subscriber === undefined || !other.admits(subscriber)) break;
+        this.#handOver(subscription, other);
+      }
+      if (this.readers === 0) break;
+    }
+    if (this.readers === 0) this.#close();
   }
 
   unchanged(): SharedEvent | undefined {
@@ -192,12 +275,13 @@ export class Topic implements SubscribedTopic {
     if (this.#isFrozen) return;
     this.count += 1;
     this.#newest = event;
-    const { size } = this.#members;
+    // The execution may move readers to another topic, and they need this event all the same.
+    const readers = [...this.#members];
     const shared = this.#shared(event);
     const held = this.isMerged ? this.#host.held() : undefined;
-    if (held) for (const subscription of this.#members) subscription.connection.hold(subscription, shared, held);
-    else for (const subscription of this.#members) subscription.connection.offer(subscription, shared);
-    this.#host.offered(this, shared, size);
+    if (held) for (const subscription of readers) subscription.connection.hold(subscription, shared, held);
+    else for (const subscription of readers) subscription.connection.offer(subscription, shared);
+    this.#host.offered(this, shared, readers.length);
     if (this.#executesUnread && !held && isWatched(event)) this.#executeUnread(shared);
   }
 
@@ -238,7 +322,67 @@ export class Topic implements SubscribedTopic {
   }
 
   #shared(event: unknown): SharedEvent {
-    return new SharedEvent(event, () => this.#execute(event));
+    return new SharedEvent(this, event);
+  }
+
+  #take(subscription: Subscription): void {
+    const { subscriber } = subscription;
+    subscription.topic = this;
+    this.#members.add(subscription);
+    if (subscriber === undefined || subscriber.key === this.key) return;
+    this.#guests ??= new Map();
+    this.#guests.set(subscriber.member, subscription);
+  }
+
+  #handOver(subscription: Subscription, other: Topic): void {
+    this.stop(subscription);
+    other.#take(subscription);
+  }
+
+  #parted(members: readonly Member[], open: Source<unknown>['open'], unread: unknown): void {
+    const leaving = members.flatMap((member) => this.#guests?.get(member) ?? []);
+    const host = leaving[0]?.subscriber;
+    invariant(host?.member === members[0] && host !== undefined, 'each member has a subscription');
+    const topic = this.#topicFor(host, open);
+    topic.count = this.count;
+    topic.#newest = this.#newest;
+    topic.#isPersonal = this.#isPersonal;
+    for (const subscription of leaving) this.#handOver(subscription, topic);
+    if (this.#isFrozen) topic.freeze();
+    else this.#host.opened(topic, host);
+    if (unread !== undefined && this.#showsMerged)
+      queueMicrotask(() => topic.#isClosed || topic.#executeUnread(topic.#inherit(this.#shared(unread))));
+    if (this.readers === 0) this.#close();
+  }
+
+  /** Never throws: if the source cannot be opened, the topic shows nothing, and ends after this turn's events. */
+  #topicFor({ key, principal }: Subscriber, open: Source<unknown>['open']): Topic {
+    const { operation, audience, compressUnless } = this;
+    const asked = { key, operation, audience, compressUnless, showsMerged: this.#showsMerged };
+    try {
+      return new Topic(
+        { ...asked, source: { after: undefined, open }, executor: this.#executorFor(principal) },
+        this.#host,
+      );
+    } catch (error) {
+      const executor = { execute: () => ({ errors: [this.#host.publicError(error)] }) };
+      return new Topic({ ...asked, source: failedSource(asError(error)), executor }, this.#host);
+    }
+  }
+
+  #executorFor(principal: Principal): TopicExecutor {
+    const executor = this.#executor.as?.(principal);
+    invariant(executor !== undefined, 'a topic with an audience can be executed with other rights');
+    return executor;
+  }
+
+  #inherit(shared: SharedEvent): SharedEvent {
+    this.#inherited ??= new WeakMap();
+    const known = this.#inherited.get(shared);
+    if (known !== undefined) return known;
+    const own = this.#shared(this.#source.membership?.inherit(shared.event) ?? shared.event);
+    this.#inherited.set(shared, own);
+    return own;
   }
 
   #close(): void {

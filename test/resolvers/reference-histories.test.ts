@@ -155,7 +155,7 @@ class Server {
     this.documents = {
       open: (after) => {
         const { definition: present, sources, open } = atOnce(liveBy(definition, { where, first }, context(), false));
-        return openLiveBy(open, context(), present, after, sources);
+        return openLiveBy({ definition: present, sources, open }, context(), after);
       },
       nothing: [],
       apply: (documents, { change }) => asClient(documents, change),

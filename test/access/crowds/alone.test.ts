@@ -164,9 +164,17 @@ it.each([...seeds, ...slowBesideFast])(
   },
 );
 
+it.each(seeds)('A49, A50, A51, A52: the same holds for the members of a topic (seed %i)', async (one) => {
+  const scenario = scenarioOf(one, true);
+
+  const together = await play(calm, scenario);
+
+  for (const reader of [0, 1, 2, 3, 4]) expect(together[reader]).toEqual((await play(calm, scenario, reader))[reader]);
+});
+
 it.each(seeds)(
   'L75, A36: all readers end with their own rows, if writes overtake executions (seed %i)',
   async (one) => {
-    await play(rushed, scenarioOf(one));
+    for (const isTeam of [false, true]) await play(rushed, scenarioOf(one, isTeam));
   },
 );

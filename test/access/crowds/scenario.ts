@@ -145,9 +145,9 @@ export interface Asked {
   readonly query: string;
 }
 
-function askedBy(random: Random): Asked {
+function askedBy(random: Random, isTeam: boolean): Asked {
   const name = random.pick([...names, 'boats', 'boats', 'trips'] as const);
-  const isCopy = random.chance(0.4);
+  const isCopy = !isTeam && random.chance(0.4);
   const own = random.pick(['_id n', '_id n secret']);
   const node = isCopy || random.chance(0.2) ? own : `${own} ${random.pick(behind[name])}`;
   const where = random.pick([
@@ -193,10 +193,11 @@ export type Step =
   | { readonly kind: 'write'; readonly writes: readonly Write[]; readonly isBlind: boolean }
   | { readonly kind: 'open' | 'close' | 'read'; readonly reader: number };
 
-export function scenarioOf(seed: number) {
+/** @param isTeam whether all readers begin in one club and ask for lists, so that they share topics */
+export function scenarioOf(seed: number, isTeam = false) {
   const random = new Random(seed);
   const definitions = clubs(random);
-  const asked = Array.from({ length: 3 }, () => askedBy(random));
+  const asked = Array.from({ length: 3 }, () => askedBy(random, isTeam));
   // More viewers, documents and memberships than the router takes for few.
   const isLarge = random.chance(0.15);
   const guests = Array.from({ length: isLarge ? 16 : 0 }, (_, n) => `guest${n}`);
@@ -206,6 +207,8 @@ export function scenarioOf(seed: number) {
     return { principal, isSlow: place < 5 && random.chance(0.2) };
   });
   const first = names.flatMap((name) => Array.from({ length: counts[name] }, (_, n) => writeBy(random, name, n, true)));
+  for (const [n, sailor] of isTeam ? sailors.entries() : [])
+    first.splice(counts.clubs + counts.sailors + n, 1, ['seats', `s${n}`, { club: 'c0', sailor, isCaptain: true, n }]);
   for (let n = 0; n < (isLarge ? 70 : 0); n += 1) {
     first.push(['trips', `many${n}`, { boat: 'b0', n: 3 }]);
     first.push(['seats', `many${n}`, { club: 'c1', sailor: `guest${n + 14}` }]);
@@ -217,7 +220,7 @@ export function scenarioOf(seed: number) {
   const steps: Step[] = [
     { kind: 'write', writes: first, isBlind: false },
     ...readers.flatMap((_, reader): Step[] => (reader > 4 || random.chance(0.8) ? [{ kind: 'open', reader }] : [])),
-    ...Array.from({ length: 24 }, (): Step => {
+    ...Array.from({ length: isTeam ? 40 : 24 }, (): Step => {
       if (random.chance(0.3)) return { kind: random.pick(['open', 'open', 'close', 'read']), reader: random.below(5) };
       const drawn = Array.from({ length: random.pick([1, 1, 2, 4]) }, anyWrite);
       const writes = [...new Map(drawn.map((write) => [write[1], write])).values()];

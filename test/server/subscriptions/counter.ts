@@ -80,8 +80,10 @@ export function opened(maximum?: number) {
     counter.executed += 1;
     return { data: { event } };
   };
-  const open = (reader: Reader, { key = 'count', after, ...options }: Partial<OpenOptions> = {}) =>
-    subscriptions.open({ key, source: counter.source(after), execute, ...options }, reader);
+  const open = (reader: Reader, { key = 'count', after, ...options }: Partial<OpenOptions> = {}) => {
+    const executor = { execute: options.execute ?? execute };
+    return subscriptions.open({ key, source: options.source ?? counter.source(after), executor }, reader);
+  };
   return { counter, subscriptions, changes, open };
 }
 

@@ -134,14 +134,14 @@ describe('equal subscriptions', () => {
   it('L41: are refused beyond the maximum number, or with queries that are too long', () => {
     const { open, subscriptions } = opened(2);
     const { connection } = new TestReader();
-    subscriptions.check('key', connection);
+    subscriptions.check(3, connection);
     const first = open(new TestReader());
     open(new TestReader());
     const refused = expect.objectContaining({ code: 'TOO_MANY_SUBSCRIPTIONS' });
-    expect(() => subscriptions.check('key', connection)).toThrow(refused);
+    expect(() => subscriptions.check(3, connection)).toThrow(refused);
     first.leave();
-    subscriptions.check('key', connection);
-    expect(() => subscriptions.check('x'.repeat(socketLimits.subscriptionCharacters + 1), connection)).toThrow(
+    subscriptions.check(3, connection);
+    expect(() => subscriptions.check(socketLimits.subscriptionCharacters + 1, connection)).toThrow(
       expect.objectContaining({ code: 'BAD_USER_INPUT' }),
     );
   });
@@ -156,9 +156,9 @@ describe('equal subscriptions', () => {
     const ada = readerOf('ada');
     const [first] = [open(ada), open(readerOf('ada'))];
     const refused = expect.objectContaining({ code: 'TOO_MANY_SUBSCRIPTIONS' });
-    expect(() => subscriptions.check('key', ada.connection)).toThrow(refused);
-    subscriptions.check('key', readerOf('ben').connection);
+    expect(() => subscriptions.check(3, ada.connection)).toThrow(refused);
+    subscriptions.check(3, readerOf('ben').connection);
     first.leave();
-    subscriptions.check('key', ada.connection);
+    subscriptions.check(3, ada.connection);
   });
 });

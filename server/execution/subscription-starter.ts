@@ -1,0 +1,154 @@
+/** Starts a subscription or a watched query: waits for its turn, and joins an open topic or opens a source. */
+
+import { routerOf } from '../../access/audiences/router.ts';
+import { Member } from '../../access/live/members.ts';
+import type { Rights } from '../../access/rights.ts';
+import type { Presence } from '../../replica/presence/presence.ts';
+import { PrivateSource, Source } from '../../resolvers/streams.ts';
+import type { Prepared } from '../operation/request.ts';
+import type { Result, SecretFinder } from '../operation/result.ts';
+import { type Admissions, waitingBytesOf } from '../subscriptions/admissions.ts';
+import { resumedToken, type SharingKeys, sharingKeys } from '../subscriptions/sharing-key.ts';
+import { type Subscriber, Subscription } from '../subscriptions/subscription.ts';
+import type { Reader, Subscriptions } from '../subscriptions/subscriptions.ts';
+import { asksForExplain } from './explainer.ts';
+import { EventExecutor, type EventServices } from './live-events.ts';
+import type { PresenceOperations } from './presence-operations.ts';
+import type { Events, WatchedQueries } from './watched-queries.ts';
+
+export interface StarterServices extends EventServices {
+  readonly subscriptions: Subscriptions;
+  readonly watched: WatchedQueries;
+  readonly rooms: PresenceOperations;
+  readonly presence: Presence;
+  readonly admissions?: Admissions | undefined;
+  readonly warns: boolean;
+  /** Resolves once the replica shows what the request's tokens show. */
+  reach(prepared: Prepared): Promise<void> | undefined;
+  /** L81. Undefined if no result of the operation may be compressed. */
+  secretsFor(prepared: Prepared): SecretFinder | undefined;
+}
+
+/** One attempt to start, with the rights of its moment. */
+interface Start {
+  readonly prepared: Prepared;
+  readonly reader: Reader;
+  readonly rights: Rights;
+  readonly keys: SharingKeys;
+  /** Undefined if the subscription shares its topic only with equal rights. */
+  readonly subscriber: Subscriber | undefined;
+}
+
+export class SubscriptionStarter {
+  readonly #services: StarterServices;
+  #privateTopics = 0;
+
+  constructor(services: StarterServices) {
+    this.#services = services;
+  }
+
+  /** @returns an empty result if the reader has left meanwhile @throws {TidelineError} */
+  async start(prepared: Prepared, reader: Reader): Promise<Result | Subscription> {
+    const { operation, request } = prepared;
+    const { replica, rightsOf, subscriptions, watched, admissions } = this.#services;
+    const rights = rightsOf(request.principal);
+    const keys = sharingKeys(operation, request, rights);
+    subscriptions.check(keys.characters, reader.connection);
+    const reached = this.#services.reach(prepared);
+    if (reached !== undefined) await reached;
+    if (request.extensions?.afterLive === true) await watched.caughtUp(reader);
+    const bytes = waitingBytesOf(keys.characters + JSON.stringify(request.extensions ?? null).length);
+    const admitted = admissions?.enter({ client: request.client, group: keys.execution ?? keys.topic, bytes });
+    if (admitted !== undefined) {
+      reader.queued?.(admitted);
+      await admitted;
+      if (!reader.isWaiting()) return {};
+      subscriptions.check(keys.characters, reader.connection);
+    }
+    const isJoinable = keys.isJoinable && !asksForExplain(request);
+    const member = isJoinable ? new Member(routerOf(replica.watches), rights) : undefined;
+    const subscriber = member && { key: keys.topic, principal: request.principal, member };
+    const start = { prepared, reader, rights, keys, subscriber };
+    let started: Result | Subscription | undefined;
+    try {
+      started = (await this.#join(start)) ?? (await this.#open(start));
+    } finally {
+      if (!(started instanceof Subscription && started.subscriber)) member?.[Symbol.dispose]();
+    }
+    return started ?? (await this.start(prepared, reader));
+  }
+
+  /** A49. Runs no resolver. @returns undefined unless an open topic shows the same */
+  async #join(start: Start): Promise<Subscription | undefined> {
+    const { prepared, reader, keys, subscriber } = start;
+    const { operation, request } = prepared;
+    const { subscriptions, runner, warns } = this.#services;
+    const audience = keys.execution;
+    // Warnings depend on all that a reader sees, and plugins may watch the resolver.
+    if (!audience || !subscriber || warns || request.ofPlugins || !subscriptions.has(audience)) return undefined;
+    const resumed = resumedToken(operation, request);
+    if (resumed === undefined) return undefined;
+    const { after } = resumed;
+    if (after !== undefined && !(await this.#isReached(after))) return undefined;
+    if (!reader.isWaiting() || this.#hasOtherRights(start)) return undefined;
+    subscriptions.check(keys.characters, reader.connection);
+    return runner.metered(request, () => subscriptions.join(audience, reader, subscriber, after));
+  }
+
+  /** The resolver waits for any other token, or says what is wrong with it. */
+  async #isReached(token: string): Promise<boolean> {
+    try {
+      await this.#services.replica.waitFor(token, 0);
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  /** A42. Whether a field was retired while the subscription waited. */
+  #hasOtherRights({ prepared, rights }: Start): boolean {
+    return this.#services.rightsOf(prepared.request.principal).key !== rights.key;
+  }
+
+  /** @returns undefined if the subscription must start again */
+  async #open(start: Start): Promise<Result | Subscription | undefined> {
+    const { prepared, reader, keys, subscriber } = start;
+    const { operation, request } = prepared;
+    const { subscriptions, watched, runner } = this.#services;
+    const events = await (operation.definition.operation === 'query'
+      ? watched.open(prepared, this.#topicOf(start))
+      : this.#eventsOf(start));
+    if (!('source' in events)) return events;
+    using _ = events.source;
+    if (!reader.isWaiting()) return {};
+    if (this.#hasOtherRights(start)) return undefined;
+    // Others may have started while this result was read.
+    subscriptions.check(keys.characters, reader.connection);
+    const compressUnless = this.#services.secretsFor(prepared);
+    const asked = { operation, compressUnless, showsMerged: /\bmerged\b/.test(request.query), ...events };
+    return runner.metered(request, () => subscriptions.open(asked, reader, subscriber));
+  }
+
+  async #eventsOf(start: Start): Promise<Events | Result> {
+    const { prepared, keys, subscriber } = start;
+    const { operation, request } = prepared;
+    const { replica, runner, rooms, presence } = this.#services;
+    using view = replica.read();
+    const context = runner.contextOf(request, view);
+    const root = rooms.has(operation) ? presence : undefined;
+    const source = await runner.metered(request, () => runner.openSource(operation, request, context, root));
+    if (!(source instanceof Source)) return runner.failed('errors' in source ? (source.errors ?? []) : []);
+    const key = this.#topicOf(start, source instanceof PrivateSource);
+    if (root !== undefined && !operation.runsCustomResolvers)
+      return { key, source, executor: { execute: rooms.eventExecutor(prepared) } };
+    const warnings = context.warnings?.messages ?? [];
+    const asked = asksForExplain(request) ? undefined : keys.execution && keys.execution + warnings.join();
+    const executor = EventExecutor.of(this.#services, prepared, warnings, asked);
+    return { key, source, executor, audience: subscriber && asked };
+  }
+
+  /** An explained first event is for no other reader. */
+  #topicOf({ prepared, keys }: Start, isPrivate = false): string {
+    return isPrivate || asksForExplain(prepared.request) ? `${keys.topic} ${this.#privateTopics++}` : keys.topic;
+  }
+}
