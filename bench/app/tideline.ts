@@ -40,7 +40,12 @@ export class Tideline implements Server, AsyncDisposable {
   }
 
   /** Waits until the server has checked its folder, which it does in the background. */
-  static async start(compiled: Compiled, folder: string, settings: object = withoutBudget): Promise<Tideline> {
+  static async start(
+    compiled: Compiled,
+    folder: string,
+    settings: object = withoutBudget,
+    checkout = root,
+  ): Promise<Tideline> {
     const environment = {
       COLLECTIONS: join(import.meta.dirname, 'collections.ts'),
       DATA_DIR: folder,
@@ -49,7 +54,7 @@ export class Tideline implements Server, AsyncDisposable {
       LOG_LEVEL: 'error',
       ...settings,
     };
-    const child = new Child(compiled.start('bench/built-server', [root], environment));
+    const child = new Child(compiled.start('bench/built-server', [checkout], environment));
     // The child takes questions only once its server is ready, and Node keeps them until then.
     const tideline = new Tideline(folder, child, await child.askNumber('port'), `${await child.ask('token', member)}`);
     await idle(tideline);

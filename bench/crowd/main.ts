@@ -1,33 +1,32 @@
 /**
  * `npm run bench -- crowd` measures many members online at one embedded server on default settings.
- * Options: `--teams N` (of 20 members), and `--only PART,PART` (prints, and leaves the guide alone) with the parts `writes`,
- * `zero`, `heap`, `devices`, `load` and `return`. `--only-members KIND,KIND` chooses among `boards`, `copies`, `devices` and
- * `autoSync`, and `--only-online N,N` measures writes just with so many of the large team.
+ * Options: `--teams N` (of 20 members), `--with COMMIT` (also measures its boards and devices), and `--only PART,PART`
+ * (prints, and leaves the guide alone) with the parts `writes`, `zero`, `joins`, `devices` and `return`.
+ * `--only-members KIND,KIND` chooses among `boards`, `copies`, `devices` and `autoSync`, and `--only-online N,N`
+ * measures writes just with so many of the large team. `--limit S` is the longest return under writes.
  */
 
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { z } from 'zod';
-import { root } from '../app/tideline.ts';
+import { Baseline, build, root } from '../checkout.ts';
 import { Compiled } from '../children.ts';
 import { publish } from '../publish.ts';
 import { formatNumber } from '../results.ts';
 import { markdownTable } from '../table.ts';
-import { costsOfDevices } from './first-loads.ts';
-import { underLoad, writesPerSecond } from './load.ts';
+import { writesPerSecond } from './load.ts';
 import { workloads as allWorkloads } from './member.ts';
-import { Site, startServer } from './site.ts';
+import { type Case, measureDevices, measureJoins, measureReturn, measureWrites, type Plan, type Row } from './parts.ts';
+import { Site, type Version } from './site.ts';
 import { kinds, rowsOf, type Team } from './teams.ts';
-import { costsOfSends, costsOfWrites, median, rounds } from './writes.ts';
+import { rounds } from './writes.ts';
 import { costsAtZero } from './zero/zero.ts';
 
 const { values: options } = parseArgs({
   options: {
     teams: { type: 'string', default: '500' },
+    with: { type: 'string' },
+    limit: { type: 'string', default: '600' },
     only: { type: 'string' },
     'only-members': { type: 'string' },
     'only-online': { type: 'string' },
@@ -35,6 +34,7 @@ const { values: options } = parseArgs({
 });
 const isChosen = (part: string) => options.only?.split(',').includes(part) ?? true;
 
+const limitSeconds = Number(options.limit);
 const workloads = z.array(z.enum(allWorkloads)).parse(options['only-members']?.split(',') ?? allWorkloads);
 const teams = Array.from(
   { length: Number(options.teams) },
@@ -43,7 +43,6 @@ const teams = Array.from(
 const large: Team = { name: 'large', members: 1_000, issues: 5_000 };
 const tenfold: Team = { name: 'tenfold', members: 100, issues: 50_000 };
 
-type Case = readonly [name: string, team: Team, online: number, otherTeams: number];
 const ofLarge = (online: number): Case => [`${formatNumber(online)} of the team`, large, online, 10];
 const cases: readonly Case[] = options['only-online']?.split(',').map(Number).map(ofLarge) ?? [
   ofLarge(1_000),
@@ -51,32 +50,6 @@ const cases: readonly Case[] = options['only-online']?.split(',').map(Number).ma
   ['100, ten times the issues', tenfold, 100, 10],
   ['100, ten times the other teams', large, 100, 100],
 ];
-
-async function membersOfAll(site: Site, some: readonly Team[]) {
-  const members = [];
-  for (const team of some) members.push(...(await site.membersOf(team)));
-  return members;
-}
-
-async function measureWrites(site: Site): Promise<string> {
-  await costsOfWrites(site, large, []);
-  const unwatched = await costsOfWrites(site, large, []);
-  const rows = [['nobody', ...unwatched.map(({ milliseconds }) => formatNumber(milliseconds))]];
-  for (const workload of workloads)
-    for (const [name, team, count, others] of cases) {
-      const members = await site.membersOf(team, count);
-      await site.join([...(await membersOfAll(site, teams.slice(0, others))), ...members], workload);
-      const costs = await costsOfWrites(site, team, members);
-      await site.leave(workload);
-      const sends = await costsOfSends(compiled, count, costs);
-      const cells = costs.map(({ milliseconds }, at) => {
-        const least = (unwatched[at]?.milliseconds ?? 0) + (sends[at] ?? 0);
-        return `${formatNumber(milliseconds)} (${(milliseconds / least).toFixed(1)} ×)`;
-      });
-      rows.push([`${workload}: ${name}`, ...cells]);
-    }
-  return markdownTable([['online', ...kinds], ...rows]);
-}
 
 async function measureZero(): Promise<string> {
   const costs = await costsAtZero(large, 100, 'boards');
@@ -88,77 +61,22 @@ async function measureZero(): Promise<string> {
   ]);
 }
 
-async function measureHeap(site: Site): Promise<string> {
-  const rows = [];
-  for (const [place, workload] of workloads.entries()) {
-    const own = teams.slice(-60 * workloads.length).filter((_, n) => n % workloads.length === place);
-    await site.join(await membersOfAll(site, own.slice(0, 10)), workload);
-    const members = await membersOfAll(site, own.slice(10));
-    const cells = [];
-    let heap = await site.server.heapBytes();
-    for (const isFirst of [true, false]) {
-      const [joining, before, times] = [members.filter((_, n) => (n % 20 === 0) === isFirst), heap, [] as number[]];
-      for (const member of joining) times.push(await site.timeOf(() => site.join([member], workload)));
-      heap = await site.server.heapBytes();
-      cells.push(median(times), (heap - before) / joining.length / 1_000);
+/** The rows of each table, by its heading. */
+const tables = new Map<string, Row[]>();
+
+async function measure(version: Version, plan: Plan): Promise<void> {
+  await using site = await Site.start(plan.compiled, version);
+  const written = isChosen('writes') ? new Set(plan.cases.map(([, team]) => team)) : [];
+  await site.server.load(rowsOf([...written, ...teams]));
+  const parts = { writes: measureWrites, joins: measureJoins, devices: measureDevices, return: measureReturn };
+  for (const [name, part] of Object.entries(parts)) {
+    if (!isChosen(name)) continue;
+    for await (const [heading, [label, ...cells]] of part(site, plan)) {
+      const row = [`${label}${version.suffix}`, ...cells];
+      tables.set(heading.join(), [...(tables.get(heading.join()) ?? [heading]), row]);
+      console.error(markdownTable([heading, row]));
     }
-    rows.push([workload, ...cells.map((cell) => formatNumber(cell))]);
-    await site.leave(workload);
   }
-  return markdownTable([['joining', 'first of a team (ms)', 'heap (kB)', 'a colleague (ms)', 'heap (kB)'], ...rows]);
-}
-
-async function measureLoad(site: Site): Promise<string> {
-  const members = await membersOfAll(site, teams);
-  const rows = [];
-  for (const workload of workloads) {
-    const joining = (await site.timeOf(() => site.join(members, workload))) / 1_000;
-    await underLoad(site, teams, () => sleep(5_000));
-    const { cores, untilEvent, failedWrites } = await underLoad(site, teams, () => sleep(20_000));
-    const cells = [joining, (await site.server.heapBytes()) / 1e6, cores, untilEvent];
-    rows.push([workload, ...cells.map((cell) => formatNumber(cell)), `${failedWrites}`]);
-    await site.leave(workload);
-  }
-  const title = `${members.length.toLocaleString('en-US')} members, ${writesPerSecond} writes a second`;
-  return markdownTable([
-    [title, 'joining before (CPU s)', 'heap (MB)', 'cores', 'p99 from write to event (ms)', 'failed writes'],
-    ...rows,
-  ]);
-}
-
-async function measureDevices(site: Site): Promise<string> {
-  const rows = [];
-  for (const kind of workloads.filter((workload) => workload === 'devices' || workload === 'autoSync')) {
-    const { firstOfTeam, colleague, unchangedReturn } = await costsOfDevices(site, teams.slice(0, 30), kind);
-    rows.push([kind, ...[firstOfTeam, colleague, unchangedReturn].map((cell) => formatNumber(cell))]);
-  }
-  const title = ['until a device is live', 'first load of a team (ms)', "a colleague's (ms)", 'a return (ms)'];
-  return markdownTable([title, ...rows]);
-}
-
-async function measureReturn(site: Site): Promise<string> {
-  const rows = [];
-  for (const workload of workloads.filter((one) => one !== 'copies')) {
-    const members = await membersOfAll(site, teams);
-    if (workload !== 'boards') {
-      await site.join(members, workload);
-      await site.leave(workload);
-    }
-    await site.server[Symbol.asyncDispose]();
-    site.server = await startServer(compiled, join(folder, 'site'));
-    const places = members.map((member, n) => ({ member, at: (n * 7_919) % members.length }));
-    const mixed = places.sort((a, b) => a.at - b.at).map(({ member }) => member);
-    for (const member of members) member.retries = 0;
-    const load = await underLoad(site, teams, () => site.join(mixed, workload, members.length));
-    await site.leave(workload);
-    const retries = members.reduce((sum, member) => sum + member.retries, 0);
-    const failed = `${load.failedWrites} of ${load.writes}`;
-    rows.push([workload, formatNumber(load.seconds), `${retries}`, formatNumber(load.untilAnswer), failed]);
-  }
-  return markdownTable([
-    ['all return at once after a restart', 'all live (s)', 'retries', 'p99 of a write (ms)', 'failed writes'],
-    ...rows,
-  ]);
 }
 
 const method = `The rules are those of the tracker: issues by a collection of memberships, comments through their issue, and users through a
@@ -172,32 +90,27 @@ The first table has the server's processor time for one write, in milliseconds: 
 The factor compares it with a write that nobody watches plus the time in which a bare \`ws\` server sends the same bytes. Heap is measured after a collection,
 and includes buffers. The clients share the machine with the server.
 
+After a restart, all members return at once and in a mixed order, while ${writesPerSecond} writes a second go to all teams. A return that takes longer than
+${limitSeconds} s is finished without writes. The figures at rest are of 20 s with the same writes. The server of the other commit runs first, and alone.
+
 Zero has one sync worker, the same rules for rows, and indexes for them; it is not tuned otherwise. Its times include PostgreSQL and the query server.
 It gets its writes by SQL without checks, syncs the comments because it has no counts, and stores each client's view.
 \`npm ci --prefix bench/crowd/zero\` installs it.`;
 
-execFileSync(process.execPath, ['scripts/build.js'], { cwd: root });
+build(root);
+using baseline = new Baseline(options.with ?? root);
 using compiled = new Compiled();
-const folder = mkdtempSync(join(tmpdir(), 'tideline-bench-'));
-const site = new Site(await startServer(compiled, join(folder, 'site')));
-try {
-  await site.server.load(rowsOf(isChosen('writes') ? [...new Set(cases.map(([, team]) => team)), ...teams] : teams));
-  const tables: string[] = [];
-  const parts = {
-    writes: measureWrites,
-    zero: measureZero,
-    heap: measureHeap,
-    devices: measureDevices,
-    load: measureLoad,
-    return: measureReturn,
+const plan: Plan = { compiled, teams, workloads, cases, limitSeconds };
+if (options.with !== undefined) {
+  const other = {
+    suffix: `, at ${baseline.commit}`,
+    checkout: baseline.checkout,
+    folder: join(baseline.folder, 'other'),
   };
-  for (const [name, measure] of Object.entries(parts)) {
-    if (!isChosen(name)) continue;
-    tables.push(await measure(site), '');
-    console.error(tables.at(-2));
-  }
-  publish('Many members online', [...tables, '## Method', '', method]);
-} finally {
-  await site.server[Symbol.asyncDispose]();
-  rmSync(folder, { recursive: true });
+  const compared = workloads.filter((workload) => workload === 'boards' || workload === 'devices');
+  await measure(other, { ...plan, workloads: compared, cases: cases.slice(0, 1) });
 }
+await measure({ suffix: '', checkout: root, folder: join(baseline.folder, 'site') }, plan);
+const blocks = Array.from(tables.values(), (rows) => markdownTable(rows));
+if (isChosen('zero')) blocks.push(await measureZero());
+publish('Many members online', [blocks.join('\n\n'), '', '## Method', '', method]);

@@ -27,11 +27,22 @@ const upsert =
 const answered = z.object({ extensions: z.object({ causality: z.object({ token: z.string() }) }) });
 const row = z.custom<Row>((value) => typeof Object(value)._id === 'string');
 
-export const startServer = (compiled: Compiled, folder: string): Promise<Tideline> =>
-  Tideline.start(compiled, folder, { COLLECTIONS: join(import.meta.dirname, 'collections.ts') });
+/** A built checkout, and a place for its data. */
+export interface Version {
+  /** For the labels of its figures. */
+  readonly suffix: string;
+  readonly checkout: string;
+  readonly folder: string;
+}
 
-export class Site {
+function startServer(compiled: Compiled, { checkout, folder }: Version): Promise<Tideline> {
+  return Tideline.start(compiled, folder, { COLLECTIONS: join(import.meta.dirname, 'collections.ts') }, checkout);
+}
+
+export class Site implements AsyncDisposable {
   server: Tideline;
+  readonly version: Version;
+  readonly #compiled: Compiled;
   readonly online: Member[] = [];
   readonly #writes = new Writes();
   readonly #written: (Write & { readonly team: Team })[] = [];
@@ -40,8 +51,23 @@ export class Site {
   readonly #tokens = new Map<string, string>();
   readonly #devices = new Map<string, Device>();
 
-  constructor(server: Tideline) {
+  private constructor(compiled: Compiled, version: Version, server: Tideline) {
+    this.#compiled = compiled;
+    this.version = version;
     this.server = server;
+  }
+
+  static async start(compiled: Compiled, version: Version): Promise<Site> {
+    return new Site(compiled, version, await startServer(compiled, version));
+  }
+
+  async restart(): Promise<void> {
+    await this.server[Symbol.asyncDispose]();
+    this.server = await startServer(this.#compiled, this.version);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.server[Symbol.asyncDispose]();
   }
 
   /** The server's processor time, in milliseconds. */
