@@ -1,7 +1,8 @@
 /** Sends the same requests to two servers in alternating rounds, and checks that their answers are equal. */
 import { deepStrictEqual } from 'node:assert';
 import { formatNumber, median } from '../results.ts';
-import { idle, type Server } from './server.ts';
+import { turnOf } from './data.ts';
+import { type Ask, idle, type Server } from './server.ts';
 import type { Work } from './works.ts';
 
 export interface Rounds {
@@ -55,14 +56,21 @@ async function runRound(work: Work, server: Server, from: number, requests: numb
   const query = work[server.kind];
   const answers: unknown[] = [];
   const milliseconds: number[] = [];
+  const asks: Ask[] = [];
+  for (let index = from; index < from + requests; index += 1) asks.push(await askerOf(work, server, index));
   const before = await server.seconds();
-  for (let index = from; index < from + requests; index += 1) {
+  for (const [place, ask] of asks.entries()) {
     const begun = performance.now();
-    answers.push(await server.request(work.user ?? 'member', query, work.variablesOf(index)));
+    answers.push(await ask(query, work.variablesOf(from + place)));
     milliseconds.push(performance.now() - begun);
   }
   if (query.startsWith('mutation')) await idle(server);
   return { answers, milliseconds, seconds: (await server.seconds()) - before };
+}
+
+async function askerOf({ user }: Work, server: Server, request: number): Promise<Ask> {
+  if (user === undefined) return server.signIn(turnOf(request).member.id);
+  return (query, variables) => server.request(user, query, variables);
 }
 
 function costOf(rounds: readonly Round[]): Cost {

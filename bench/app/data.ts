@@ -65,7 +65,7 @@ function* times(from: number, to: number, rowAt: (number: number) => Row): Gener
   for (let number = from; number < to; number += 1) yield rowAt(number);
 }
 
-/** The user who asks. */
+/** The user who asks where only one does. */
 export const member = idOf('users', 0);
 const ofMember = [0, 9, 39, 99, 199];
 /** From the largest of all workspaces to the smallest. */
@@ -79,6 +79,26 @@ for (const workspace of ofMember) members[workspace]?.add(0);
 for (let place = workspacesOfUser; place < users * workspacesOfUser; place += 1)
   members[workspaceNumber(chance(kinds.member, place))]?.add(Math.floor(place / workspacesOfUser));
 const memberLists = members.map((numbers) => [...numbers]);
+
+export interface Member {
+  readonly id: string;
+  /** The numbers of their workspaces. */
+  readonly workspaces: readonly number[];
+}
+
+/** The users who take turns. Their documents together do not fit into the server's cache. */
+export const signedIn: readonly Member[] = Array.from({ length: 300 }, (_, user) => ({
+  id: idOf('users', user),
+  workspaces: members.flatMap((numbers, workspace) => (numbers.has(user) ? workspace : [])),
+}));
+
+/** Who makes a request, and in which of their workspaces. */
+export function turnOf(request: number): { readonly member: Member; readonly workspace: number } {
+  const member = signedIn[request % signedIn.length];
+  const workspace = member?.workspaces[Math.floor(request / signedIn.length) % member.workspaces.length];
+  if (member === undefined || workspace === undefined) throw new RangeError('each member has a workspace');
+  return { member, workspace };
+}
 
 const user = (number: number): Row => ({ _id: idOf('users', number), name: textOf(0, number, 2) });
 const workspace = (number: number): Row => ({ _id: idOf('workspaces', number), name: textOf(1, number, 2) });
@@ -101,7 +121,7 @@ export function issue(number: number, workspace = workspaceOfIssue(number)): Row
     rank: Math.floor(chance(kinds.rank, number) * 2 ** 32) / 4,
     priority: Math.floor(chance(kinds.other, number) * 5),
     labels: [...new Set([label(1), label(2)])],
-    assignee: idOf('users', oneOf(memberLists[workspace] ?? [1], chance(kinds.assignee, number))),
+    assignee: idOf('users', oneOf(memberLists[workspace] ?? [users - 1], chance(kinds.assignee, number))),
     createdAt: instantOf(number),
   };
 }
@@ -127,11 +147,13 @@ export function tracker(issues: number): Rows {
   };
 }
 
-/** The first issues that the member sees: they have the most comments. */
-export function issuesOfMember(count: number, issues: number): readonly string[] {
-  const found: string[] = [];
-  for (let number = 0; number < issues && found.length < count; number += 1)
-    if (ofMember.includes(workspaceOfIssue(number))) found.push(idOf('issues', number));
+/** The ids of the first issues of each workspace, at most `count`: they have the most comments. */
+export function issuesByWorkspace(count: number, issues: number): readonly (readonly string[])[] {
+  const found = Array.from({ length: workspaces }, (): string[] => []);
+  for (let number = 0; number < issues; number += 1) {
+    const ids = found[workspaceOfIssue(number)];
+    if (ids !== undefined && ids.length < count) ids.push(idOf('issues', number));
+  }
   return found;
 }
 
@@ -159,13 +181,14 @@ export function syncingMember(issues: number) {
   };
 }
 
-/** An issue that the tracker lacks, in a workspace of the member. */
-export const newIssue = (number: number): Row => issue(1e9 + number, ofMember[number % ofMember.length]);
+/** An issue that the tracker lacks, in the workspace whose turn it is. */
+export const newIssue = (request: number): Row => issue(1e9 + request, turnOf(request).workspace);
 
-/** Further workspaces, up to `count` in all. Each has three members and an issue; the member is in none. */
+/** Further workspaces, up to `count` in all. Each has three members and an issue; nobody who is signed in. */
 export function moreWorkspaces(count: number, issues: number): Rows {
   const added = (number: number) => workspaces + (number % (count - workspaces));
-  const other = (number: number) => 1 + Math.floor(chance(kinds.member, number) * (users - 1));
+  const other = (number: number) =>
+    signedIn.length + Math.floor(chance(kinds.member, number) * (users - signedIn.length));
   return {
     workspaces: () => times(workspaces, count, workspace),
     memberships: () =>
@@ -176,8 +199,12 @@ export function moreWorkspaces(count: number, issues: number): Rows {
 
 /** Nine further issues for each that the tracker has, in the workspaces of others. */
 export function moreIssues(issues: number): Rows {
-  const elsewhere = (workspace: number) => (ofMember.includes(workspace) ? (workspace + 2) % workspaces : workspace);
-  return { issues: () => times(issues, 10 * issues, (number) => issue(number, elsewhere(workspaceOfIssue(number)))) };
+  // The members who are signed in are in nearly all workspaces of the tracker.
+  const elsewhere = (number: number) => issue(number, workspaces + workspaceOfIssue(number));
+  return {
+    workspaces: () => times(workspaces, 2 * workspaces, workspace),
+    issues: () => times(issues, 10 * issues, elsewhere),
+  };
 }
 
 export function visits(count: number): Rows {

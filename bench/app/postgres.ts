@@ -9,7 +9,7 @@ import { type Child, onPath, startChild } from '../../test/servers/child.ts';
 import { freePort } from '../../test/servers/free-port.ts';
 import { processorSeconds } from '../attachments/processes.ts';
 import { member, type Row, type Rows } from './data.ts';
-import { bytesOf, dataOf, idle, type Load, post, type Server, type User, writeRows } from './server.ts';
+import { type Ask, bytesOf, dataOf, idle, type Load, post, type Server, type User, writeRows } from './server.ts';
 
 const peer = join(import.meta.dirname, 'postgraphile');
 const secret = 'only for measurements, 32 characters';
@@ -30,8 +30,8 @@ function owner(): { readonly uid: number; readonly gid: number } | undefined {
   return process.getuid?.() === 0 ? { uid: id('-u'), gid: id('-g') } : undefined;
 }
 
-const tokenOf = (role: User): Promise<string> =>
-  new SignJWT({ sub: member, role, aud: 'postgraphile' })
+const tokenOf = (role: User, subject = member): Promise<string> =>
+  new SignJWT({ sub: subject, role, aud: 'postgraphile' })
     .setProtectedHeader({ alg: 'HS256' })
     .sign(Buffer.from(secret));
 
@@ -118,6 +118,13 @@ export class Postgres implements Server, AsyncDisposable {
   async request(user: User, query: string, variables: object): Promise<unknown> {
     if (this.#graphql === undefined) throw new Error('PostGraphile was not started');
     return dataOf(await (await post(this.#graphql.url, this.#graphql.tokens[user], query, variables)).json());
+  }
+
+  async signIn(subject: string): Promise<Ask> {
+    if (this.#graphql === undefined) throw new Error('PostGraphile was not started');
+    const { url } = this.#graphql;
+    const token = await tokenOf('member', subject);
+    return async (query, variables) => dataOf(await (await post(url, token, query, variables)).json());
   }
 
   async seconds(): Promise<number> {

@@ -2,6 +2,7 @@
 import { formatNumber } from '../results.ts';
 import { markdownTable } from '../table.ts';
 import type { Comparison } from './comparison.ts';
+import { signedIn } from './data.ts';
 import type { OrdinaryUse } from './ordinary-use.ts';
 import type { Load } from './server.ts';
 
@@ -85,7 +86,7 @@ function growthTable({ sizes, withWorkspaces, withIssues }: Results): string {
 const growthLines = (results: Results) => [
   '## When other tenants grow',
   '',
-  "The further workspaces and issues belong to others, so the member's answers stay the same. Tideline is compared with",
+  "The further workspaces and issues belong to others, so the members' answers stay the same. Tideline is compared with",
   'itself:',
   '',
   growthTable(results),
@@ -94,7 +95,7 @@ const growthLines = (results: Results) => [
 const useLines = ({ loads, drags, refused, openingMilliseconds, dragMilliseconds }: OrdinaryUse) => [
   '## On default settings',
   '',
-  'On a server that has just started, the member subscribes to the largest board, with its comment counts. The first',
+  'On a server that has just started, one member subscribes to the largest board, with its comment counts. The first',
   `events of its four columns take ${formatNumber(openingMilliseconds)} ms. Within ten seconds, the member then loads`,
   `the board ${loads} times and drags ${drags} cards. A drag reaches its column after ${formatNumber(dragMilliseconds)} ms`,
   `(p50). The rate limit refuses ${refused === 0 ? 'none' : refused} of these requests.`,
@@ -127,11 +128,12 @@ export function report(results: Results): readonly string[] {
     'its search is a function that checks the membership itself. The texts are made-up words in ASCII; other scripts',
     'take longer to split into words.',
     '',
-    'One member sends one request at a time, and cycles through five workspaces, from the largest to the smallest. The servers',
+    `${signedIn.length} members are signed in. They take turns with one request at a time, and each cycles through their own`,
+    'workspaces, of which most have three. A member keeps one token, and one socket for live queries. The servers',
     'take turns in rounds after a warm-up, and the benchmark fails if two answers differ; only a full page by relevance',
     'may have other issues. CPU time is the mean for a request, over all threads of Tideline, or all processes of',
     "PostgreSQL and PostGraphile. That of writes includes Tideline's checkpoints, but not PostgreSQL's, which come minutes",
-    "later. That of an import leaves out the command and psql. The member's rate limit is raised, except on default",
+    "later. That of an import leaves out the command and psql. The members' rate limit is raised, except on default",
     'settings. The heap is measured after a restart, all lists and a garbage collection, and includes buffers.',
   ];
 }

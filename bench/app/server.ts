@@ -7,12 +7,17 @@ import type { Row } from './data.ts';
 
 export type User = 'member' | 'admin';
 
+/** @returns the `data` of the answer; for a subscription, of its first event */
+export type Ask = (query: string, variables: object) => Promise<unknown>;
+
 export interface Server {
   readonly kind: 'tideline' | 'postgres';
   /** The processor time of all its processes until now, in seconds. */
   seconds(): Promise<number>;
   /** @returns the `data` of the answer; for a subscription, of its first event */
   request(user: User, query: string, variables: object): Promise<unknown>;
+  /** Makes the requests of a user, who keeps one token and one socket. */
+  signIn(subject: string): Promise<Ask>;
 }
 
 /** The cost of loading rows, until all indexes are whole. */

@@ -9,7 +9,7 @@ import { WebSocket } from 'ws';
 import type { Compiled } from '../children.ts';
 import { Child } from '../site/child.ts';
 import { member, type Rows } from './data.ts';
-import { dataOf, idle, type Load, post, type Server, type User, writeRows } from './server.ts';
+import { type Ask, dataOf, idle, type Load, post, type Server, type User, writeRows } from './server.ts';
 
 export const root = join(import.meta.dirname, '../..');
 export const adminSecret = 'the-admin-of-a-benchmark-32-characters';
@@ -25,6 +25,8 @@ export class Tideline implements Server, AsyncDisposable {
   readonly socket: Client;
   readonly #folder: string;
   readonly #child: Child;
+  readonly #socketsBySubject = new Map<string, Client>();
+  readonly #asksBySubject = new Map<string, Ask>();
 
   private constructor(folder: string, child: Child, port: number, token: string) {
     this.#folder = folder;
@@ -81,8 +83,32 @@ export class Tideline implements Server, AsyncDisposable {
   async request(user: User, query: string, variables: object): Promise<unknown> {
     if (!query.startsWith('subscription'))
       return dataOf(await (await post(this.url, this.tokens[user], query, variables)).json());
-    for await (const event of this.socket.iterate({ query, variables: { ...variables } })) return dataOf(event);
-    throw new Error('a subscription ended without an event');
+    return firstEvent(this.socket, query, variables);
+  }
+
+  async signIn(subject: string): Promise<Ask> {
+    const known = this.#asksBySubject.get(subject);
+    if (known !== undefined) return known;
+    const token = await this.tokenOf(subject);
+    const ask: Ask = async (query, variables) =>
+      query.startsWith('subscription')
+        ? firstEvent(this.#socketOf(subject, token), query, variables)
+        : dataOf(await (await post(this.url, token, query, variables)).json());
+    this.#asksBySubject.set(subject, ask);
+    return ask;
+  }
+
+  #socketOf(subject: string, token: string): Client {
+    const socket =
+      this.#socketsBySubject.get(subject) ??
+      createClient({
+        url: this.url.replace('http', 'ws'),
+        webSocketImpl: WebSocket,
+        connectionParams: { authorization: `Bearer ${token}` },
+        lazy: false,
+      });
+    this.#socketsBySubject.set(subject, socket);
+    return socket;
   }
 
   async seconds(): Promise<number> {
@@ -104,6 +130,12 @@ export class Tideline implements Server, AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.socket.dispose();
+    for (const socket of this.#socketsBySubject.values()) await socket.dispose();
     await this.#child.end('SIGTERM');
   }
+}
+
+async function firstEvent(socket: Client, query: string, variables: object): Promise<unknown> {
+  for await (const event of socket.iterate({ query, variables: { ...variables } })) return dataOf(event);
+  throw new Error('a subscription ended without an event');
 }

@@ -1,6 +1,5 @@
 /** The requests of the tracker. Aliases give the answers of both servers one shape. */
-import { issuesOfMember, labels, member, newIssue, statuses, words, workspacesOfMember } from './data.ts';
-import type { User } from './server.ts';
+import { idOf, issuesByWorkspace, labels, newIssue, statuses, turnOf, words } from './data.ts';
 
 export interface Work {
   /** For `--only`. */
@@ -9,15 +8,17 @@ export interface Work {
   readonly tideline: string;
   readonly postgres: string;
   variablesOf(index: number): object;
-  /** The member by default. */
-  readonly user?: User;
+  /** By default, the member whose turn it is. */
+  readonly user?: 'admin';
   /** The part of an answer that must be equal; all of it by default. */
   compared?(data: unknown): unknown;
 }
 
 /** Goes round the items. Counts without a common factor give all combinations. */
 const turn = <Item>(items: readonly Item[], index: number): Item | undefined => items[index % items.length];
-const workspaceOf = (index: number) => ({ workspace: turn(workspacesOfMember, index) });
+const workspaceOf = (index: number) => ({ workspace: idOf('workspaces', turnOf(index).workspace) });
+const issueOf = (idsByWorkspace: readonly (readonly string[])[], index: number) =>
+  turn(idsByWorkspace[turnOf(index).workspace] ?? [], index);
 /** Words that are in 2 to 14 % of the issues. */
 const wordOf = (index: number) => words[20 + (index % 173)];
 
@@ -48,7 +49,7 @@ const boardPage: Work = {
   name: 'a column of a board, with its total',
   tideline: `query ($workspace: ID!, $status: Status!) { ${column.tideline('$status')} }`,
   postgres: `query ($workspace: String!, $status: Status!) { issues: ${column.postgres('$status')} }`,
-  variablesOf: (index) => ({ ...workspaceOf(index), status: turn(statuses, index) }),
+  variablesOf: (index) => ({ ...workspaceOf(index), status: turn(statuses, Math.floor(index / 7)) }),
 };
 
 export const board: Work = {
@@ -66,7 +67,7 @@ const countsByStatus = (data: unknown): readonly string[] =>
 
 /** What a member reads. @param issues how many the tracker has */
 export function lists(issues: number): readonly Work[] {
-  const discussed = issuesOfMember(101, issues);
+  const discussed = issuesByWorkspace(23, issues);
   return [
     {
       key: 'issue',
@@ -75,7 +76,7 @@ export function lists(issues: number): readonly Work[] {
         comments(orderBy: { createdAt: DESC }, first: 10) { nodes { id: _id body createdAt author { name } } } } }`,
       postgres: `query ($id: String!) { issue: issueById(id: $id) { ${card.postgres} description
         comments(orderBy: CREATED_AT_DESC, first: 10) { nodes { id body createdAt author { name } } } } }`,
-      variablesOf: (index) => ({ id: turn(discussed, index) }),
+      variablesOf: (index) => ({ id: issueOf(discussed, index) }),
     },
     boardPage,
     {
@@ -84,7 +85,7 @@ export function lists(issues: number): readonly Work[] {
       tideline: `query ($me: ID!) { issues(where: { assigneeId: { eq: $me } }, ${newest.tideline}) { ${page.tideline} } }`,
       postgres: `query ($me: String!) {
         issues: allIssues(condition: { assigneeId: $me }, ${newest.postgres}) { ${page.postgres} } }`,
-      variablesOf: () => ({ me: member }),
+      variablesOf: (index) => ({ me: turnOf(index).member.id }),
     },
     {
       key: 'newest',
@@ -121,7 +122,7 @@ export function lists(issues: number): readonly Work[] {
       postgres: `query ($workspace: String!, $label: String!) {
         issues: allIssues(condition: { workspaceId: $workspace }, filter: { labels: { contains: [$label] } }, ${newest.postgres}) {
           ${page.postgres} } }`,
-      variablesOf: (index) => ({ ...workspaceOf(index), label: turn(labels, Math.floor(index / 5)) }),
+      variablesOf: (index) => ({ ...workspaceOf(index), label: turn(labels, Math.floor(index / 7)) }),
     },
     {
       key: 'contains',
@@ -182,7 +183,7 @@ export const setStatus = `mutation ($id: ID!, $status: Status!) {
 
 /** What a member writes. */
 export function writes(issues: number): readonly Work[] {
-  const ids = issuesOfMember(10_000, issues);
+  const ids = issuesByWorkspace(997, issues);
   return [
     {
       key: 'update',
@@ -190,10 +191,7 @@ export function writes(issues: number): readonly Work[] {
       tideline: setStatus,
       postgres: `mutation ($id: String!, $status: Status!) {
         updateIssue: updateIssueById(input: { id: $id, issuePatch: { status: $status } }) { issue { id status } } }`,
-      variablesOf: (index) => ({
-        id: turn(ids, index),
-        status: turn(statuses, index + Math.floor(index / ids.length)),
-      }),
+      variablesOf: (index) => ({ id: issueOf(ids, index), status: turn(statuses, index) }),
     },
     {
       key: 'insert',
