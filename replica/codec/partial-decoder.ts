@@ -1,5 +1,5 @@
 /**
- * Decodes some fields of a document, and passes the bytes of the others. docs/internals/codec.md, section "Documents".
+ * Finds some fields in the bytes of a document, and decodes them on demand. docs/internals/codec.md, "Documents".
  * Q70. A partial document shows the values that the whole one shows in these fields, exists, and is settled. If the
  *      bytes do not say so without the rules of merging, there is none, and the caller decodes the whole.
  */
@@ -11,56 +11,107 @@ import { emptyObject, type Value } from '../values/value.ts';
 import { skipCell } from './cell-codec.ts';
 import { allParts, checkDocumentFormat, loneRegister, mayBeVoided, parts, partsOfMaps } from './document-codec.ts';
 import { documentRoomBytes } from './memory-room.ts';
-import { SkippingReader } from './skipping-reader.ts';
+import { type BytesTest, SkippingReader } from './skipping-reader.ts';
 import { skipStamp } from './stamp-codec.ts';
 import { readText } from './text.ts';
-import { readKey, readValue, skipValue } from './value-codec.ts';
+import { readKey, readValue, skipIfString, skipValue } from './value-codec.ts';
 
 /** The stamp of all entries of a partial document. */
 const unknownStamp = makeStamp(undefined, 0, '', 0, 0, false);
 
 const encoder = new TextEncoder();
 
+/** The start of a field that the document lacks. */
+const absent = -1;
+
+/** It reads the document of the last `find`, and names a field by its index. */
 export class PartialDecoder {
   readonly #reader = new SkippingReader('a document');
   /** The keys of the fields, in UTF-8. */
   readonly #texts: readonly Uint8Array[];
   readonly #keys: readonly string[];
+  /** By field: where its node begins, and how many strings come before that. */
+  readonly #starts: number[];
+  readonly #strings: number[];
+  /** The fields that the document has, in its order. Only the first `#count` belong to the present one. */
+  readonly #found: number[];
+  #count = 0;
 
   /** @param fields keys at the top level, each once */
   constructor(fields: readonly string[]) {
     this.#texts = fields.map((key) => encoder.encode(key));
     // Half a surrogate pair is encoded as another character, which is the one that a document has.
     this.#keys = this.#texts.map((text) => readText(text, 0, text.length));
+    this.#starts = fields.map(() => absent);
+    this.#strings = fields.map(() => 0);
+    this.#found = fields.map(() => 0);
   }
 
   /**
-   * Undefined for a remnant, for a document with two creators or with void amounts, and if one of the fields has a
-   * counter or concurrent values. It stops at the last of the fields, so only a checksum tells of damage.
+   * It stops at the last of the fields, so only a checksum tells of damage.
+   * @returns false for a remnant, and for a document with two creators or with void amounts: none of it can be read
    * @throws {MalformedBytesError} @throws {UnknownFormatError}
    */
-  decode(bytes: Uint8Array): MapNode | undefined {
+  find(bytes: Uint8Array): boolean {
     checkDocumentFormat(bytes);
-    if (mayBeVoided(bytes[0])) return undefined;
+    if (mayBeVoided(bytes[0])) return false;
     const reader = this.#reader;
+    const starts = this.#starts;
     reader.begin(bytes, 1);
     const has = reader.byte();
-    if ((has & ~parts.children) !== parts.presence || skipStamps(reader, has & parts.presence) !== 1) return undefined;
-    const root = MapNode.present(unknownStamp);
-    let missing = this.#keys.length;
-    for (let left = countOf(reader, has & parts.children); left > 0 && missing > 0; left--) {
-      const index = reader.oneOf(this.#texts);
-      const key = index < 0 ? undefined : this.#keys[index];
-      if (key === undefined) {
-        skipNode(reader, 1);
-        continue;
+    if ((has & ~parts.children) !== parts.presence || skipStamps(reader, has & parts.presence) !== 1) return false;
+    for (let field = 0; field < starts.length; field++) starts[field] = absent;
+    let count = 0;
+    for (let left = countOf(reader, has & parts.children); left > 0 && count < starts.length; left--) {
+      const field = reader.oneOf(this.#texts);
+      if (field >= 0) {
+        starts[field] = reader.at;
+        this.#strings[field] = reader.strings;
+        this.#found[count++] = field;
       }
-      const value = readPlainNode(reader, 1);
+      if (count < starts.length) skipNode(reader, 1);
+    }
+    this.#count = count;
+    return true;
+  }
+
+  has(field: number): boolean {
+    return this.#starts[field] !== absent;
+  }
+
+  /**
+   * The value of a field that the document has; undefined if it has a counter or concurrent values.
+   * @throws {MalformedBytesError}
+   */
+  value(field: number): Value | undefined {
+    return readPlainNode(this.#readerAt(field), 1);
+  }
+
+  /** Tests the bytes of a field that the document has; undefined unless it is one string. @throws as `value` does */
+  testString(field: number, test: BytesTest): boolean | undefined {
+    const reader = this.#readerAt(field);
+    const has = reader.byte();
+    if (has <= allParts) return undefined;
+    skipStamp(reader, has - loneRegister);
+    const place = skipIfString(reader);
+    return place < 0 ? undefined : reader.testString(place, test);
+  }
+
+  /** The partial document; undefined if one of the fields has no `value`. @throws as `value` does */
+  document(): MapNode | undefined {
+    const root = MapNode.present(unknownStamp);
+    for (let place = 0; place < this.#count; place++) {
+      const field = this.#found[place] ?? 0;
+      const value = this.value(field);
       if (value === undefined) return undefined;
-      root.setRegister(key, unknownStamp, value);
-      missing -= 1;
+      root.setRegister(this.#keys[field] ?? '', unknownStamp, value);
     }
     return root;
+  }
+
+  #readerAt(field: number): SkippingReader {
+    this.#reader.seek(this.#starts[field] ?? absent, this.#strings[field] ?? 0);
+    return this.#reader;
   }
 }
 

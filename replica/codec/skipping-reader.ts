@@ -7,6 +7,9 @@ import { MalformedBytesError } from '../../common/errors.ts';
 import { ByteReader, type PassedStrings } from './byte-reader.ts';
 import { readRareText } from './text.ts';
 
+/** Tests the UTF-8 between two indexes; undefined if it cannot tell. */
+export type BytesTest = (bytes: Uint8Array, start: number, end: number) => boolean | undefined;
+
 export class SkippingReader implements PassedStrings {
   readonly #what: string;
   #bytes: Uint8Array = new Uint8Array();
@@ -28,6 +31,21 @@ export class SkippingReader implements PassedStrings {
     this.#count = 0;
   }
 
+  get at(): number {
+    return this.#at;
+  }
+
+  /** The number of strings that it has passed. */
+  get strings(): number {
+    return this.#count;
+  }
+
+  /** Goes to a place of the present input at which it has been, with the `at` and `strings` that it had there. */
+  seek(at: number, strings: number): void {
+    this.#at = at;
+    this.#count = strings;
+  }
+
   /** A reader from here on. It knows the strings that this one has passed by the time it reads. */
   fork(): ByteReader {
     return new ByteReader(this.#bytes, this.#what, this.#at, this);
@@ -40,6 +58,12 @@ export class SkippingReader implements PassedStrings {
     } catch {
       throw this.malformed('a string is not valid UTF-8');
     }
+  }
+
+  /** Tests a string that it has passed, without making it. */
+  testString(place: number, test: BytesTest): boolean | undefined {
+    const start = this.#starts[place] ?? 0;
+    return test(this.#bytes, start, start + (this.#lengths[place] ?? 0));
   }
 
   byte(): number {

@@ -108,6 +108,13 @@ export function skipValue(reader: SkippingReader, levels: number): void {
     }
 }
 
+/** Passes a value if it is a string. @returns the place of the string; -1 for any other value */
+export function skipIfString(reader: SkippingReader): number {
+  const tag = reader.byte();
+  if (tag === tags.string) return reader.skipString();
+  return tag >= strings && tag < integers ? reader.skipStringOf(tag - strings) : -1;
+}
+
 function readArray(reader: ByteReader, levels: number): Value {
   return reader.list(1, () => readValue(reader, levels), memoryOf.array, memoryOf.scalar);
 }

@@ -106,7 +106,7 @@ export function listAt(state: DocumentState, path: Path): readonly Value[] | und
 }
 
 /** The member of a value stored whole. @param from the place in the path of the first key below the value */
-function memberAt(whole: Value | undefined, path: Path, from: number): Value | undefined {
+export function memberAt(whole: Value | undefined, path: Path, from: number): Value | undefined {
   let value = whole;
   for (let depth = from; depth < path.length; depth++) {
     const key = path[depth];

@@ -141,7 +141,7 @@ function treeOf(value: Value): DocumentNode {
   return map;
 }
 
-function valueWithImplied(value: Value, field: ImpliedField): Value {
+export function valueWithImplied(value: Value, field: ImpliedField): Value {
   if (isValueObject(value)) return objectWithImplied(value, field.members);
   if (value !== null) return value;
   // Somebody has emptied a set that is null.

@@ -51,11 +51,25 @@ export function documentOfKey(key: Buffer): { collection: string; id: string } {
 }
 
 /** The id in the key of a document, which lies between two indexes. @throws {MalformedBytesError} */
-export function idOfKey(bytes: Buffer, start: number, end: number): string {
+function idOfKey(bytes: Buffer, start: number, end: number): string {
   const idAt = start + 2 + (bytes[start] ?? 0) * 256 + (bytes[start + 1] ?? 0);
   if (idAt >= end) throw new MalformedBytesError(`the key ${bytes.toString('hex', start, end)} names no document`);
   return bytes.toString('utf8', idAt, end);
 }
+
+/** Where LMDB has put the key that it read last. */
+const noted: { bytes: Buffer; start: number; end: number } = { bytes: Buffer.alloc(0), start: 0, end: 0 };
+
+/** Reads a key by noting its place: to make its id would take as long as to read the record. */
+export function noteKey(bytes: Buffer, start: number, end: number): '' {
+  noted.bytes = bytes;
+  noted.start = start;
+  noted.end = end;
+  return '';
+}
+
+/** The id in the key of the last `noteKey`. Call it before LMDB is used again. @throws {MalformedBytesError} */
+export const notedId = (): string => idOfKey(noted.bytes, noted.start, noted.end);
 
 /** Behind the keys of all documents of a collection: no text has this byte. */
 export const endOfCollection = (collection: string): Buffer =>

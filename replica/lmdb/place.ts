@@ -3,7 +3,7 @@ import { StoreUnavailableError } from '../../common/errors.ts';
 import { turnLimits } from '../../common/limits/turns.ts';
 import type { Position } from '../crdt/version.ts';
 import { decodeRun, encodeRun } from '../log/run.ts';
-import { idOfKey, numberKey } from './keys.ts';
+import { noteKey, numberKey } from './keys.ts';
 import type { Store, TableInPlace, Write } from './store.ts';
 import type { Table } from './table.ts';
 
@@ -25,7 +25,7 @@ export const wholeKeyOf = (suffix: string): Buffer => Buffer.from(`kept-prefix${
 export const placeIn = (store: Store, suffix: string): Place => ({
   wholeKey: wholeKeyOf(suffix),
   states: store.table(`kept-states${suffix}`),
-  statesInPlace: store.tableInPlace(`kept-states${suffix}`, idOfKey),
+  statesInPlace: store.tableInPlace(`kept-states${suffix}`, noteKey),
   origins: store.table(`kept-origins${suffix}`),
   removed: store.table(`kept-removed${suffix}`),
   runs: store.table(`kept-entries${suffix}`),

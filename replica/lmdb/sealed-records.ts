@@ -19,10 +19,27 @@ export function sealRecord(content: Uint8Array): Buffer {
 export const viewFrom = (bytes: Uint8Array, start: number) =>
   new Uint8Array(bytes.buffer, bytes.byteOffset + start, bytes.length - start);
 
+/** Larger records are few, and their checksum takes far longer than a new view. */
+const mostViewedBytes = 4_096;
+/** The buffer that LMDB reuses, and a view of the content for each length that a record in it has had. */
+let viewed: Uint8Array | undefined;
+let viewsByLength: (Uint8Array | undefined)[] = [];
+
+function contentOf(bytes: Uint8Array): Uint8Array {
+  const { length } = bytes;
+  if (length > mostViewedBytes) return viewFrom(bytes, contentAt);
+  if (bytes !== viewed) {
+    viewed = bytes;
+    viewsByLength = Array(mostViewedBytes + 1);
+  }
+  viewsByLength[length] ??= viewFrom(bytes, contentAt);
+  return viewsByLength[length];
+}
+
 /** What stands behind the checksum; undefined if the checksum is wrong. */
 function checkedContent(bytes: Uint8Array): Uint8Array | undefined {
   if (bytes.length <= contentAt) return undefined;
-  const content = viewFrom(bytes, contentAt);
+  const content = contentOf(bytes);
   let checksum = 0;
   for (let at = checksumAt; at < contentAt; at += 1) checksum = checksum * 256 + (bytes[at] ?? 0);
   return checksum === crc32(content) ? content : undefined;
@@ -35,14 +52,24 @@ export function unsealRecord(bytes: Uint8Array, nameOf: () => string): Uint8Arra
   return content;
 }
 
-export function unsealState(bytes: Uint8Array, collection: string, id: string): Uint8Array {
+/** The state in the record of a document; undefined if the record is damaged. */
+export function stateIn(bytes: Uint8Array): Uint8Array | undefined {
   const format = bytes.length === 0 ? 0 : (bytes[0] ?? 0);
+  const content = checkedContent(bytes);
+  if (format === sealedFormat) return content;
   // P86. If the checksum is right behind another first byte, that byte is damaged. Otherwise it is a state of document
   // formats 1 to 3, stored as it is, or a later version wrote the record.
-  if (format > 0 && format !== sealedFormat && checkedContent(bytes) === undefined) return viewFrom(bytes, 0);
-  const what = () => `the state of document ${JSON.stringify(id)} of collection ${JSON.stringify(collection)}`;
-  return unsealRecord(bytes, what);
+  return format > 0 && content === undefined ? viewFrom(bytes, 0) : undefined;
 }
+
+export function unsealState(bytes: Uint8Array, collection: string, id: string): Uint8Array {
+  const state = stateIn(bytes);
+  if (state === undefined) throw damagedState(collection, id);
+  return state;
+}
+
+export const damagedState = (collection: string, id: string) =>
+  malformed(`the state of document ${JSON.stringify(id)} of collection ${JSON.stringify(collection)}`);
 
 export const malformed = (what: string) =>
   new MalformedBytesError(`the state in DATA_DIR is damaged: ${what} does not decode`);

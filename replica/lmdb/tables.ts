@@ -27,10 +27,18 @@ import type {
 } from '../table/table.ts';
 import { copyRecords, tableToCopy } from './copy-records.ts';
 import { fillingPages } from './gaps.ts';
-import { documentKey, documentOfKey, endOfCollection, maximumKeyBytes, numberKey, numberOfKey } from './keys.ts';
+import {
+  documentKey,
+  documentOfKey,
+  endOfCollection,
+  maximumKeyBytes,
+  notedId,
+  numberKey,
+  numberOfKey,
+} from './keys.ts';
 import { clear, droppingEntries, indexesMarkKey, type Place, placeIn, tablesIn, wholeKeyOf } from './place.ts';
 import { rewrite } from './rewrite.ts';
-import { malformed, sealRecord, unsealRecord, unsealState, viewFrom } from './sealed-records.ts';
+import { damagedState, malformed, sealRecord, stateIn, unsealRecord, unsealState, viewFrom } from './sealed-records.ts';
 import type { Store, Write } from './store.ts';
 import type { Table } from './table.ts';
 
@@ -307,11 +315,12 @@ class LmdbTable extends LmdbRecords<Uint8Array> implements DocumentTable {
     return states;
   }
 
-  walk(collection: string, after: string, visit: StateVisitor): void {
+  walk(collection: string, after: string, visit: StateVisitor, skips?: (state: Uint8Array) => boolean): void {
     if (!isWritten(this.use)) return;
-    for (const { key, value } of this.#place.statesInPlace.getRange(rangeAfter(collection, after))) {
-      invariant(typeof key === 'string', 'the key is read as an id');
-      if (!visit(key, unsealState(value, collection, key))) return;
+    for (const { value } of this.#place.statesInPlace.getRange(rangeAfter(collection, after))) {
+      const state = stateIn(value);
+      if (state === undefined) throw damagedState(collection, notedId());
+      if (!skips?.(state) && !visit(notedId(), state)) return;
     }
   }
 

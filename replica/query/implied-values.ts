@@ -1,5 +1,4 @@
 /** D14. Turns states into the documents that readers, rules and indexes get. docs/internals/defaults.md */
-import { memoized } from '../../common/memoized.ts';
 import { documentExists } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import { cachedWithImplied, type ImpliedField } from '../crdt/implied.ts';
@@ -9,8 +8,8 @@ type Keys = readonly string[];
 
 /** Q70. What a partial document is made of. */
 export interface Part {
-  /** The top-level keys to decode; undefined for all. */
-  readonly keys: Keys | undefined;
+  /** The top-level keys to decode. */
+  readonly keys: Keys;
   readonly implied: readonly ImpliedField[];
 }
 
@@ -33,23 +32,15 @@ export class ImpliedValues {
   }
 
   /** @param keys those that a selection reads */
-  partFor(collection: string, keys: Keys | undefined): Part {
-    const fields = this.#fieldsByCollection.get(collection);
-    return fields && keys ? partsBy(fields)(keys) : { keys, implied: [] };
+  partFor(collection: string, keys: Keys): Part {
+    const implied = impliedAt(this.fieldsOf(collection), keys);
+    const names = implied.flatMap(({ key, aliases }) => [key, ...aliases]);
+    return { keys: [...new Set([...keys, ...names])], implied };
   }
 }
 
 /** The fields on which the values at some top-level keys depend. */
 export const impliedAt = (fields: readonly ImpliedField[], keys: readonly (string | undefined)[]) =>
   fields.filter(({ key, aliases }) => [key, ...aliases].some((name) => keys.includes(name)));
-
-/** A partial decoder is cached by the identity of its keys. */
-const partsBy = /* @__PURE__ */ memoized((fields: readonly ImpliedField[]) =>
-  memoized((keys: Keys): Part => {
-    const implied = impliedAt(fields, keys);
-    const names = implied.flatMap(({ key, aliases }) => [key, ...aliases]);
-    return { keys: [...new Set([...keys, ...names])], implied };
-  }),
-);
 
 export const nothingImplied = /* @__PURE__ */ new ImpliedValues(new Map());

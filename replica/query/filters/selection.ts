@@ -12,6 +12,10 @@ import { conflictsPath } from './merge-paths.ts';
 export interface Selection {
   /** May be given a document that has only `fields`. */
   readonly isMatch: Predicate;
+  /** Q93. What `isMatch` tests, for a reader that tests stored bytes first. */
+  readonly filter?: Filter | undefined;
+  /** Learns of each record whose bytes fail the filter, as `isMatch` never sees it. */
+  readonly onSifted?: () => void;
   /** The top-level fields that `isMatch` and the caller read; undefined for all of them. */
   readonly fields: readonly string[] | undefined;
   /**
@@ -40,7 +44,7 @@ export function selectionOf(filter: Filter | undefined, paths?: readonly Path[])
   // A conflict may be in any field.
   const needsAll = keys.includes(undefined) || keys.includes(conflictsPath[0]) || (isWhole && filter === undefined);
   const fields = needsAll ? undefined : [...new Set(keys.filter((key) => key !== undefined))];
-  return { isMatch: compileFilter(filter), fields, isWhole };
+  return { isMatch: compileFilter(filter), filter, fields, isWhole };
 }
 
 /** All documents with all their fields, for a caller that keeps none. */

@@ -36,5 +36,5 @@ export function observedSelection(collection: string, selection: Selection): Sel
     by.read(collection);
     return selection.isMatch(document);
   };
-  return { ...selection, isMatch };
+  return { ...selection, isMatch, onSifted: () => by.read(collection) };
 }

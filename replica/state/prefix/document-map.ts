@@ -28,6 +28,10 @@ export class DocumentMap<Value> {
     return this.#collections?.get(collection)?.has(id) ?? false;
   }
 
+  hasCollection(collection: string): boolean {
+    return this.#collections?.has(collection) ?? false;
+  }
+
   set(collection: string, id: string, value: Value): void {
     let values = this.#collections?.get(collection);
     if (!values) {

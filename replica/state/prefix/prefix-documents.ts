@@ -25,7 +25,7 @@ import { PrefixIndexes } from '../indexes/prefix-indexes.ts';
 import { DocumentMap } from './document-map.ts';
 import { RecentDocuments } from './recent-documents.ts';
 import { type IdRange, isUpTo, type MatchesInRange, type States, throughLayer } from './states.ts';
-import { decoded, partlyDecoded, walkRange } from './stored-records.ts';
+import { decoded, PartReader, walkRange } from './stored-records.ts';
 
 /** Ids that are read from the table at a time. */
 const idsAtOnce = 256;
@@ -61,6 +61,8 @@ export class PrefixDocuments implements States {
   /** Given to the table, which may not show them yet. */
   #given = new DocumentMap<KeptRecord>();
   readonly #recent: RecentDocuments;
+  /** By the fields of a selection, which its copies share. */
+  readonly #partReaders = new WeakMap<readonly string[], PartReader>();
   #hasErasures: boolean | undefined;
 
   constructor(table: DocumentTable, options: DocumentsOptions) {
@@ -93,7 +95,9 @@ export class PrefixDocuments implements States {
     if (known !== undefined) return ifMatch(this.implied.document(collection, id, known.state), selection);
     const bytes = this.table.get(collection, id);
     if (bytes === undefined) return undefined;
-    const part = partlyDecoded(collection, id, bytes, this.implied.partFor(collection, selection.fields));
+    const parts = this.#partReader(collection, selection);
+    if (parts?.fails(bytes)) return undefined;
+    const part = parts?.document(id);
     const match = ifMatch(part ?? this.implied.document(collection, id, decoded(collection, id, bytes)), selection);
     if (match === undefined || !selection.isWhole) return match;
     if (part !== undefined) return this.implied.document(collection, id, this.state(collection, id));
@@ -114,23 +118,43 @@ export class PrefixDocuments implements States {
 
   #rangeAtRest(range: IdRange, selection: Selection): MatchesInRange {
     const { collection } = range;
-    const part = this.implied.partFor(collection, selection.fields);
+    const parts = this.#partReader(collection, selection);
     const stored: StoredDocument[] = [];
-    const last = walkRange(this.table, range, (id, bytes) => {
-      if (this.#unwritten(collection, id)) return;
-      const document =
-        partlyDecoded(collection, id, bytes, part) ??
-        this.implied.document(
-          collection,
-          id,
-          this.#recent.peek(collection, id)?.state ?? decoded(collection, id, bytes),
-        );
+    let hasPassed = false;
+    const isSifted = (bytes: Uint8Array): boolean => {
+      hasPassed = !parts?.fails(bytes);
+      if (!hasPassed) selection.onSifted?.();
+      return !hasPassed;
+    };
+    const visit = (id: string, bytes: Uint8Array): void => {
+      const isCandidate = !this.#unwritten(collection, id) && (hasPassed || !isSifted(bytes));
+      hasPassed = false;
+      if (!isCandidate) return;
+      const document = parts?.document(id) ?? this.#wholeAtRest(collection, id, bytes);
       if (document) stored.push(document);
-    });
+    };
+    // The record of an unwritten document does not count as read, and only its id tells which one that is.
+    const isWritten = !this.#changed.hasCollection(collection) && !this.#given.hasCollection(collection);
+    const last = walkRange(this.table, range, visit, isWritten ? isSifted : undefined);
     // After the walk, because a test may read other documents.
     const found = stored.filter((document) => selection.isMatch(document));
     const matches = selection.isWhole ? found.flatMap((match) => this.#kept(match, selection) ?? []) : found;
     return { matches, last };
+  }
+
+  #wholeAtRest(collection: string, id: string, bytes: Uint8Array): StoredDocument | undefined {
+    const state = this.#recent.peek(collection, id)?.state ?? decoded(collection, id, bytes);
+    return this.implied.document(collection, id, state);
+  }
+
+  /** Undefined if the selection reads all fields. */
+  #partReader(collection: string, { fields, filter }: Selection): PartReader | undefined {
+    if (fields === undefined) return undefined;
+    const known = this.#partReaders.get(fields);
+    if (known?.collection === collection) return known;
+    const reader = new PartReader(collection, this.implied.partFor(collection, fields), filter);
+    this.#partReaders.set(fields, reader);
+    return reader;
   }
 
   /**

@@ -1,13 +1,14 @@
 /** Reads the states that a table holds: walks their records, and decodes them in whole or in part. */
-import { MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
-import { memoized } from '../../../common/memoized.ts';
+import { isUndecodable, MalformedBytesError, UnknownFormatError } from '../../../common/errors.ts';
 import { decodeDocument } from '../../codec/document-codec.ts';
 import { PartialDecoder } from '../../codec/partial-decoder.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
-import { partWithImplied } from '../../crdt/implied.ts';
+import { type ImpliedField, partWithImplied } from '../../crdt/implied.ts';
+import type { Filter } from '../../query/filters/filter.ts';
 import type { Part } from '../../query/implied-values.ts';
 import type { StoredDocument } from '../../query/stored-document.ts';
 import type { DocumentTable } from '../../table/table.ts';
+import { compileSieve, type Sieve } from './sieve.ts';
 import { type IdRange, isUpTo } from './states.ts';
 
 /** A step ends at the record that reaches this size: a millisecond or two, if all of its records are decoded. */
@@ -18,12 +19,15 @@ const recordBytes = 100;
 /**
  * Visits the first records of a range.
  * @param visit gets bytes that are valid until it returns, and reads no table
+ * @param skips tells of a record that `visit` need not get, which spares the table its id. `visit` may get it all the
+ * same. It is asked only in a range without an end: a record's id says whether it lies beyond that.
  * @returns the id up to which it came; undefined for the end of the collection
  */
 export function walkRange(
   table: DocumentTable,
   { collection, after, upTo }: IdRange,
   visit: (id: string, bytes: Uint8Array) => void,
+  skips?: (bytes: Uint8Array) => boolean,
 ): string | undefined {
   let left = stepBytes;
   let last = upTo;
@@ -35,8 +39,15 @@ export function walkRange(
     left -= recordBytes + bytes.length;
     return left > 0;
   };
+  const leavesOut = (bytes: Uint8Array): boolean => {
+    const cost = recordBytes + bytes.length;
+    // The next step begins at the id of this step's last record.
+    if (cost >= left || !skips?.(bytes)) return false;
+    left -= cost;
+    return true;
+  };
   if (table.walk) {
-    table.walk(collection, after, take);
+    table.walk(collection, after, take, upTo === undefined ? leavesOut : undefined);
     return left > 0 ? upTo : last;
   }
   // A table may count more bytes than a state has, so only an empty answer marks the end.
@@ -53,20 +64,48 @@ export function decoded(collection: string, id: string, bytes: Uint8Array): Docu
   }
 }
 
-const decoderOf = memoized((fields: readonly string[]) => new PartialDecoder(fields));
+/** Reads the fields of a selection in the records of one collection, and tests its filter on their bytes. */
+export class PartReader {
+  readonly collection: string;
+  readonly #implied: readonly ImpliedField[];
+  readonly #decoder: PartialDecoder;
+  readonly #sieve: Sieve | undefined;
+  /** Whether the decoder stands in the record that `fails` has let pass last. */
+  #isFound = false;
 
-/** @see PartialDecoder.decode @returns undefined also if the part has all keys */
-export function partlyDecoded(
-  collection: string,
-  id: string,
-  bytes: Uint8Array,
-  { keys, implied }: Part,
-): StoredDocument | undefined {
-  try {
-    const state = keys && decoderOf(keys).decode(bytes);
-    return state && { collection, id, state: partWithImplied(state, implied) };
-  } catch (error) {
-    throw undecodable(collection, id, error);
+  constructor(collection: string, part: Part, filter: Filter | undefined) {
+    this.collection = collection;
+    this.#implied = part.implied;
+    this.#decoder = new PartialDecoder(part.keys);
+    this.#sieve = filter && compileSieve(filter, part);
+  }
+
+  /** Q93. Whether the bytes show that the document does not match. Bytes that do not decode show nothing. */
+  fails(bytes: Uint8Array): boolean {
+    this.#isFound = false;
+    try {
+      const isFound = this.#decoder.find(bytes);
+      if (isFound && this.#sieve?.(this.#decoder) === false) return true;
+      this.#isFound = isFound;
+    } catch (error) {
+      // The caller decodes the whole record, and names it in the error.
+      if (!isUndecodable(error)) throw error;
+    }
+    return false;
+  }
+
+  /**
+   * Q70. The partial document of the record that `fails` has just let pass; undefined if it must be decoded whole.
+   * @throws {MalformedBytesError}
+   */
+  document(id: string): StoredDocument | undefined {
+    const { collection } = this;
+    try {
+      const state = this.#isFound ? this.#decoder.document() : undefined;
+      return state && { collection, id, state: partWithImplied(state, this.#implied) };
+    } catch (error) {
+      throw undecodable(collection, id, error);
+    }
   }
 }
 

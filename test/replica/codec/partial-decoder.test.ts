@@ -35,14 +35,19 @@ function written(state: DocumentState | undefined, number: number, ...operations
   return applyOperations(state, operations, writer) ?? expect.unreachable();
 }
 
+function decodePart(bytes: Uint8Array, fields: readonly string[]): DocumentState | undefined {
+  const decoder = new PartialDecoder(fields);
+  return decoder.find(bytes) ? decoder.document() : undefined;
+}
+
 function partOf(state: DocumentState, ...fields: string[]) {
-  const part = new PartialDecoder(fields).decode(encodeDocument(state));
+  const part = decodePart(encodeDocument(state), fields);
   return part && { ...documentValue(part) };
 }
 
 /** @returns whether there is a partial document */
 function expectSameFields(bytes: Uint8Array, fields: readonly string[]): boolean {
-  const part = new PartialDecoder(fields).decode(bytes);
+  const part = decodePart(bytes, fields);
   if (part === undefined) return false;
   const whole = decodeDocument(bytes);
   const expected = Object.entries(documentValue(whole)).filter(([key]) => fields.includes(key));
@@ -110,7 +115,7 @@ describe('Q70: a partial document', () => {
     fc.assert(
       fc.property(cases, damages, ([state, fields], changes) => {
         const bytes = damaged(encodeDocument(state), changes);
-        const outcome = outcomeOf(() => new PartialDecoder(fields).decode(bytes));
+        const outcome = outcomeOf(() => decodePart(bytes, fields));
         if ('value' in outcomeOf(() => decodeDocument(bytes))) {
           expect(outcome).toHaveProperty('value');
           expectSameFields(bytes, fields);

@@ -56,7 +56,16 @@ describe('P33: a folder', () => {
       expect(() => loaded?.table.get('cars', id)).toThrow(MalformedBytesError);
       expect(() => loaded?.table.get('cars', id)).toThrow(`document "${id}" of collection "cars"`);
       const before = String(Number(id) - 1).padStart(2, '0');
-      expect(() => loaded?.table.walk?.('cars', before, () => true)).toThrow(`document "${id}" of collection "cars"`);
+      for (const isSkipped of [false, true]) {
+        const walk = () =>
+          loaded?.table.walk?.(
+            'cars',
+            before,
+            () => true,
+            () => isSkipped,
+          );
+        expect(walk).toThrow(`document "${id}" of collection "cars"`);
+      }
     }
   });
 
