@@ -3,7 +3,7 @@ import { MalformedBytesError } from '../../common/errors.ts';
 import { writeText } from '../codec/text.ts';
 
 /** LMDB throws if it is asked for a longer key. */
-export const maximumKeyBytes = 1_978;
+const maximumKeyBytes = 1_978;
 export const numberBytes = 8;
 
 /** Keys sort in the order of the numbers. */
@@ -38,10 +38,31 @@ export function nameAndNumberOfKey(key: Buffer): { name: string; number: number 
  */
 export function documentKey(collection: string, id: string): Buffer {
   const key = Buffer.allocUnsafe(2 + Buffer.byteLength(collection) + Buffer.byteLength(id));
-  const nameBytes = writeText(collection, key, 2);
-  key.writeUInt16BE(nameBytes);
-  writeText(id, key, 2 + nameBytes);
+  writeDocumentKey(collection, id, key);
   return key;
+}
+
+/** @returns the length of the key */
+function writeDocumentKey(collection: string, id: string, into: Buffer): number {
+  const nameBytes = writeText(collection, into, 2);
+  into.writeUInt16BE(nameBytes);
+  return 2 + nameBytes + writeText(id, into, 2 + nameBytes);
+}
+
+/** A code unit takes at most three bytes. */
+const lookedUp = Buffer.alloc(2 + 3 * maximumKeyBytes);
+const lookedUpByLength: (Buffer | undefined)[] = Array(maximumKeyBytes + 1);
+
+/**
+ * Like `documentKey`, but valid only until the next call, which spares a read the allocation.
+ * @returns undefined if no key is so long: fields of documents refer to others by any text
+ */
+export function keyToLookUp(collection: string, id: string): Buffer | undefined {
+  if (collection.length + id.length > maximumKeyBytes) return undefined;
+  const length = writeDocumentKey(collection, id, lookedUp);
+  if (length > maximumKeyBytes) return undefined;
+  lookedUpByLength[length] ??= lookedUp.subarray(0, length);
+  return lookedUpByLength[length];
 }
 
 /** @throws {MalformedBytesError} */

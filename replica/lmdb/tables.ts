@@ -27,15 +27,7 @@ import type {
 } from '../table/table.ts';
 import { copyRecords, tableToCopy } from './copy-records.ts';
 import { fillingPages } from './gaps.ts';
-import {
-  documentKey,
-  documentOfKey,
-  endOfCollection,
-  maximumKeyBytes,
-  notedId,
-  numberKey,
-  numberOfKey,
-} from './keys.ts';
+import { documentKey, documentOfKey, endOfCollection, keyToLookUp, notedId, numberKey, numberOfKey } from './keys.ts';
 import { clear, droppingEntries, indexesMarkKey, type Place, placeIn, tablesIn, wholeKeyOf } from './place.ts';
 import { rewrite } from './rewrite.ts';
 import { damagedState, malformed, sealRecord, stateIn, unsealRecord, unsealState, viewFrom } from './sealed-records.ts';
@@ -265,9 +257,8 @@ class LmdbRecords<Content> implements RecordsByDocument<Content> {
 
   get(collection: string, id: string): Content | undefined {
     if (!isWritten(this.use)) return undefined;
-    const key = documentKey(collection, id);
-    // Fields of documents refer to others by any text.
-    const bytes = key.length > maximumKeyBytes ? undefined : this.#records.getBinaryFast(key);
+    const key = keyToLookUp(collection, id);
+    const bytes = key && this.#records.getBinaryFast(key);
     return bytes && this.#decode(bytes, collection, id);
   }
 

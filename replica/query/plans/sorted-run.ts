@@ -85,18 +85,25 @@ function fallingEntries(index: SortedIndex, range: Omit<Range, 'prefix'>, low: n
   const start = Math.max(range.from, low - 1);
   const block = entriesAt(index, start, Math.min(range.to, high + 1));
   const entries: IndexEntry[] = [];
+  const hasKey = (place: number, key: Key) => {
+    const entry = block[place - start];
+    return entry !== undefined && compareValues(entry.key, key) === 0;
+  };
   for (let end = high; end > low; ) {
     const key = block[end - 1 - start]?.key;
-    const isTied = (place: number) => {
-      const entry = block[place - start];
-      return entry !== undefined && compareValues(entry.key, key) === 0;
-    };
     let first = end - 1;
-    while (first > low && isTied(first - 1)) first -= 1;
-    const from = first === low && isTied(low - 1) ? index.countWhile((other) => compareValues(other, key) < 0) : first;
-    const to = end === high && isTied(high) ? index.countWhile((other) => compareValues(other, key) <= 0) : end;
-    if (from === first && to === end) entries.push(...block.slice(first - start, end - start));
-    else entries.push(...entriesAt(index, from + to - end, from + to - first));
+    while (first > low && hasKey(first - 1, key)) first -= 1;
+    const beginsBefore = first === low && hasKey(low - 1, key);
+    const endsBehind = end === high && hasKey(high, key);
+    if (beginsBefore || endsBehind) {
+      const from = beginsBefore ? index.countWhile((other) => compareValues(other, key) < 0) : first;
+      const to = endsBehind ? index.countWhile((other) => compareValues(other, key) <= 0) : end;
+      entries.push(...entriesAt(index, from + to - end, from + to - first));
+    } else
+      for (let place = first; place < end; place += 1) {
+        const entry = block[place - start];
+        if (entry !== undefined) entries.push(entry);
+      }
     end = first;
   }
   return entries;
