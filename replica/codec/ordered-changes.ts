@@ -5,6 +5,7 @@
  */
 import { MalformedBytesError } from '../../common/errors.ts';
 import { codeUnitAt } from '../values/code-units.ts';
+import { copyBytes, viewOf, wordBytes } from '../values/radix-sort.ts';
 import type { Value } from '../values/value.ts';
 import type { EntryChange } from './index-codec.ts';
 
@@ -19,10 +20,21 @@ const tags = { end: 0, missing: 1, null: 2, false: 3, true: 4, number: 5, text: 
 const wideUnit = 0xff;
 const numberBytes = 8;
 const float = new DataView(new ArrayBuffer(numberBytes));
-const tooFar = Number.POSITIVE_INFINITY;
+/** Beyond any buffer. With Infinity, V8 would compute all places as floats. */
+const tooFar = 2 ** 28;
 
-/** @param bytes has room for `longestChange` from `from` on @returns the end; undefined if the change has no bytes */
-export function writeChange(bytes: Uint8Array, from: number, { key, id, isAdded }: EntryChange): number | undefined {
+/** A document changes several entries in a row, so the bytes of the last id are kept. */
+const idBytes = new Uint8Array(longestChange + wordBytes);
+const idView = viewOf(idBytes);
+let lastId: string | undefined;
+let idLength = 0;
+
+/**
+ * @param bytes has room for `longestChange` and a word from `from` on @param view of the same bytes
+ * @returns the end; undefined if the change has no bytes
+ */
+export function writeChange(bytes: Uint8Array, view: DataView, from: number, change: EntryChange): number | undefined {
+  const { key, id, isAdded } = change;
   const last = from + longestChange - 1;
   let at = from + 1;
   if (Array.isArray(key)) {
@@ -30,11 +42,16 @@ export function writeChange(bytes: Uint8Array, from: number, { key, id, isAdded 
     for (let place = 0; place < key.length && at < last; place += 1) at = writeField(bytes, at, last, key[place]);
     if (at < last) bytes[at++] = tags.end;
   } else at = writeField(bytes, at, last, key);
-  at = writeText(bytes, at, last, id);
-  if (at > last) return undefined;
-  bytes[at] = isAdded ? 1 : 0;
-  bytes[from] = at - from;
-  return at + 1;
+  if (id !== lastId) {
+    lastId = id;
+    idLength = writeText(idBytes, 0, longestChange, id);
+  }
+  const end = at + idLength;
+  if (end > last) return undefined;
+  copyBytes(idView, 0, idLength, view, at);
+  bytes[end] = isAdded ? 1 : 0;
+  bytes[from] = end - from;
+  return end + 1;
 }
 
 /** @returns the end, which is beyond `last` if the field does not fit */
@@ -63,7 +80,8 @@ function writeNumber(bytes: Uint8Array, at: number, last: number, number: number
 
 function writeText(bytes: Uint8Array, from: number, last: number, text: string): number {
   let at = from;
-  for (let place = 0; place < text.length; place += 1) {
+  const { length } = text;
+  for (let place = 0; place < length; place += 1) {
     if (at + 3 >= last) return tooFar;
     const unit = codeUnitAt(text, place);
     if (unit + 1 < wideUnit) bytes[at++] = unit + 1;
@@ -84,38 +102,53 @@ function writeText(bytes: Uint8Array, from: number, last: number, text: string):
 const unitsByLength: number[][] = [];
 const units = new Uint16Array(longestChange);
 
-/** Neighbours share the texts that they have in common, as those of a decoded page do. */
+/** Reads sorted changes. Neighbours share the fields that they have in common, as those of a decoded page do. */
 export class ChangeReader {
-  #bytes: Uint8Array = new Uint8Array();
+  readonly #bytes: Uint8Array;
   #at = 0;
+  /** Of the last change: its key, its fields, and after how many of its bytes each of these ends. */
+  #key: Field;
+  #keyEnd = longestChange;
   readonly #fields: Field[] = [];
+  readonly #fieldEnds: number[] = [];
+  #fieldCount = 0;
 
-  /** @throws {MalformedBytesError} */
-  read(bytes: Uint8Array, from: number): EntryChange {
+  constructor(bytes: Uint8Array) {
     this.#bytes = bytes;
-    this.#at = from + 1;
-    const key = bytes[this.#at] === tags.tuple ? this.#tuple() : this.#field(0);
-    const id = this.#text();
-    if (this.#at - from !== bytes[from]) throw malformed();
-    return { key, id, isAdded: bytes[this.#at] === 1 };
   }
 
-  #tuple(): readonly Value[] {
+  /** @param shared the number of its first bytes that are those of the last change @throws {MalformedBytesError} */
+  read(from: number, shared: number): EntryChange {
+    const bytes = this.#bytes;
+    const start = from + 1;
+    if (shared < this.#keyEnd) {
+      this.#at = start;
+      this.#key = bytes[start] === tags.tuple ? this.#tuple(start, shared) : this.#value();
+      this.#keyEnd = this.#at - start;
+    }
+    this.#at = start + this.#keyEnd;
+    const id = this.#text();
+    if (this.#at - from !== bytes[from]) throw malformed();
+    return { key: this.#key, id, isAdded: bytes[this.#at] === 1 };
+  }
+
+  #tuple(start: number, shared: number): readonly Value[] {
+    const ends = this.#fieldEnds;
     let length = 0;
-    for (this.#at += 1; this.#bytes[this.#at] !== tags.end; length += 1) this.#field(length);
+    while (length < this.#fieldCount && (ends[length] ?? longestChange) <= shared) length += 1;
+    this.#at = start + (length === 0 ? 1 : (ends[length - 1] ?? 0));
+    for (; this.#bytes[this.#at] !== tags.end; length += 1) {
+      this.#fields[length] = this.#value();
+      ends[length] = this.#at - start;
+    }
     this.#at += 1;
+    this.#fieldCount = length;
     const tuple = Array<Value>(length);
     for (let place = 0; place < length; place += 1) {
       const field = this.#fields[place];
       if (field !== undefined) tuple[place] = field;
     }
     return tuple;
-  }
-
-  #field(place: number): Field {
-    const field = this.#value();
-    if (field !== this.#fields[place]) this.#fields[place] = field;
-    return this.#fields[place];
   }
 
   #value(): Field {
