@@ -73,7 +73,12 @@ export class SkippingReader implements PassedStrings {
   }
 
   varint(): number {
-    let byte = this.byte();
+    const first = this.byte();
+    return first < 0x80 ? first : this.#longVarint(first);
+  }
+
+  #longVarint(first: number): number {
+    let byte = first;
     let value = byte & 0x7f;
     for (let scale = 0x80; byte >= 0x80; scale *= 0x80) {
       if (scale > Number.MAX_SAFE_INTEGER) throw this.malformed('an integer is too large');

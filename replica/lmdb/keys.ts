@@ -95,3 +95,10 @@ export const notedId = (): string => idOfKey(noted.bytes, noted.start, noted.end
 /** Behind the keys of all documents of a collection: no text has this byte. */
 export const endOfCollection = (collection: string): Buffer =>
   Buffer.concat([documentKey(collection, ''), Buffer.of(0xff)]);
+
+/** The keys of the documents of a collection that come after an id. */
+export const rangeAfter = (collection: string, after: string) => ({
+  start: documentKey(collection, after),
+  end: endOfCollection(collection),
+  exclusiveStart: true,
+});

@@ -36,13 +36,63 @@ function contentOf(bytes: Uint8Array): Uint8Array {
   return viewsByLength[length];
 }
 
+const checksumOf = (bytes: Uint8Array): number =>
+  ((bytes[checksumAt] ?? 0) << 24) |
+  ((bytes[checksumAt + 1] ?? 0) << 16) |
+  ((bytes[checksumAt + 2] ?? 0) << 8) |
+  (bytes[checksumAt + 3] ?? 0);
+
 /** What stands behind the checksum; undefined if the checksum is wrong. */
 function checkedContent(bytes: Uint8Array): Uint8Array | undefined {
   if (bytes.length <= contentAt) return undefined;
   const content = contentOf(bytes);
-  let checksum = 0;
-  for (let at = checksumAt; at < contentAt; at += 1) checksum = checksum * 256 + (bytes[at] ?? 0);
-  return checksum === crc32(content) ? content : undefined;
+  return checksumOf(bytes) === (crc32(content) | 0) ? content : undefined;
+}
+
+/** The content of a small record with a checksum, not yet checked; undefined for any other record. */
+export const uncheckedContent = (bytes: Uint8Array): Uint8Array | undefined =>
+  bytes[0] === sealedFormat && bytes.length > contentAt && bytes.length <= mostViewedBytes
+    ? contentOf(bytes)
+    : undefined;
+
+/** The CRC-32 of any bytes that are followed by their own, lowest byte first. */
+const residue = 0x2144df1c;
+const checksumBytes = contentAt - checksumAt;
+
+/**
+ * Q94. Checks many small records in one pass, as a call of `crc32` takes longer than the bytes of one. It joins their
+ *      contents, each with its checksum behind it. A sound one leaves the residue, which the first bytes of the next
+ *      one cancel. So each begins as it would alone, and the damage of one stays in the result up to the end.
+ */
+export class JointCheck {
+  readonly #bytes = new Uint8Array(16 * mostViewedBytes);
+  readonly #view = new DataView(this.#bytes.buffer);
+  #end = 0;
+  #isSound = true;
+
+  /** @param content the `uncheckedContent` of the record */
+  add(record: Uint8Array, content: Uint8Array): void {
+    if (this.#end + content.length + checksumBytes > this.#bytes.length) this.#check();
+    const start = this.#end;
+    const view = this.#view;
+    this.#bytes.set(content, start);
+    view.setInt32(start + content.length, checksumOf(record), true);
+    view.setInt32(start, view.getInt32(start, true) ^ residue, true);
+    this.#end = start + content.length + checksumBytes;
+  }
+
+  /** Whether all records since the last call have the right checksum. */
+  end(): boolean {
+    this.#check();
+    const isSound = this.#isSound;
+    this.#isSound = true;
+    return isSound;
+  }
+
+  #check(): void {
+    if (this.#end > 0 && crc32(this.#bytes.subarray(0, this.#end), residue) !== residue) this.#isSound = false;
+    this.#end = 0;
+  }
 }
 
 /** @param nameOf names the record in an error */

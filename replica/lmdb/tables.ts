@@ -27,10 +27,19 @@ import type {
 } from '../table/table.ts';
 import { copyRecords, tableToCopy } from './copy-records.ts';
 import { fillingPages } from './gaps.ts';
-import { documentKey, documentOfKey, endOfCollection, keyToLookUp, notedId, numberKey, numberOfKey } from './keys.ts';
+import {
+  documentKey,
+  documentOfKey,
+  endOfCollection,
+  keyToLookUp,
+  numberKey,
+  numberOfKey,
+  rangeAfter,
+} from './keys.ts';
 import { clear, droppingEntries, indexesMarkKey, type Place, placeIn, tablesIn, wholeKeyOf } from './place.ts';
 import { rewrite } from './rewrite.ts';
-import { damagedState, malformed, sealRecord, stateIn, unsealRecord, unsealState, viewFrom } from './sealed-records.ts';
+import { malformed, sealRecord, unsealRecord, unsealState, viewFrom } from './sealed-records.ts';
+import { walkStates } from './state-walk.ts';
 import type { Store, Write } from './store.ts';
 import type { Table } from './table.ts';
 
@@ -308,11 +317,7 @@ class LmdbTable extends LmdbRecords<Uint8Array> implements DocumentTable {
 
   walk(collection: string, after: string, visit: StateVisitor, skips?: (state: Uint8Array) => boolean): void {
     if (!isWritten(this.use)) return;
-    for (const { value } of this.#place.statesInPlace.getRange(rangeAfter(collection, after))) {
-      const state = stateIn(value);
-      if (state === undefined) throw damagedState(collection, notedId());
-      if (!skips?.(state) && !visit(notedId(), state)) return;
-    }
+    walkStates(this.#place.statesInPlace, collection, after, visit, skips);
   }
 
   indexRecord(number: number): Uint8Array | undefined {
@@ -325,12 +330,6 @@ class LmdbTable extends LmdbRecords<Uint8Array> implements DocumentTable {
     return Array.from(this.#place.indexes.getKeys({ start: numberKey(from), limit }), numberOfKey);
   }
 }
-
-const rangeAfter = (collection: string, after: string) => ({
-  start: documentKey(collection, after),
-  end: endOfCollection(collection),
-  exclusiveStart: true,
-});
 
 /** Where the whole table of a store stands, which another process may hold. @throws {MalformedBytesError} */
 export function checkpointHeadIn(meta: Table): Head | undefined {

@@ -39,7 +39,7 @@ export interface DocumentTable extends RecordsByDocument<Uint8Array> {
    * Like `states`, for a table that is faster if it copies nothing. Shows one state after the other, until `visit`
    * returns false. Its bytes are valid until `visit` returns, which reads no table.
    * @param skips may be asked once about a state, just before `visit` would get it. If it says true, `visit` does not
-   * get the state. A table for which an id costs nothing need not ask.
+   * get the state. The bytes need not be checked yet. A table for which an id costs nothing need not ask.
    * @throws {MalformedBytesError} a record is damaged, be it skipped or not
    */
   walk?(collection: string, after: string, visit: StateVisitor, skips?: (state: Uint8Array) => boolean): void;

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { MalformedBytesError } from '../../../common/errors.ts';
 import { describeLastingTables, type TablesUnderTest } from '../../../replica/contracts/table.ts';
 import { damage, leafBytesOf, newPath, openFolder } from './folders.ts';
@@ -68,6 +68,36 @@ describe('P33: a folder', () => {
       }
     }
   });
+
+  it.each([0, 1, 700, 1_999])(
+    'Q94: names record %i among many that a walk skips, if only it is damaged',
+    async (at) => {
+      const path = await newPath();
+      await using disk = await underTest(path);
+      const documents = Array.from({ length: 2_000 }, (_, car) => ({
+        collection: 'cars',
+        id: String(10_000 + car),
+        state: Buffer.alloc(1 + (car % 300), `car ${car}`),
+        removed: undefined,
+      }));
+      const table = disk.tables.begin();
+      await table.write({ documents, origins, runs: [], whole });
+      const skips = vi.fn(() => true);
+      table.walk?.('cars', '', () => expect.unreachable(), skips);
+      expect(skips).toHaveBeenCalledTimes(2_000);
+      await disk[Symbol.asyncDispose]();
+      let record = -1;
+      await damage(path, 'kept-states', (value) => {
+        record += 1;
+        return Buffer.from(value.map((one, byte) => (record === at && byte === value.length - 1 ? one ^ 0x80 : one)));
+      });
+
+      await using again = await underTest(path);
+      const loaded = await again.tables.load();
+      expect(() => loaded?.table.walk?.('cars', '', () => true, skips)).toThrow(`document "${10_000 + at}"`);
+      expect(() => loaded?.table.walk?.('cars', String(10_000 + at), () => true, skips)).not.toThrow();
+    },
+  );
 
   it('P86: does not take a record whose first byte is damaged for a state without a checksum', async () => {
     const path = await newPath();
