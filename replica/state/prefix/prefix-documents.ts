@@ -91,18 +91,36 @@ export class PrefixDocuments implements States {
 
   /** A whole match counts as read, as in `state`. @throws as `state` does */
   select(collection: string, id: string, selection: Selection): StoredDocument | undefined {
-    const known = this.#unwritten(collection, id) ?? this.#recent.get(collection, id);
-    if (known !== undefined) return ifMatch(this.implied.document(collection, id, known.state), selection);
+    const unwritten = this.#unwritten(collection, id);
+    if (unwritten) return ifMatch(this.implied.document(collection, id, unwritten.state), selection);
+    const known = this.#recent.get(collection, id, selection.fields);
+    if (known === undefined) return this.#selectAtRest(collection, id, selection);
+    if (known.part !== undefined && known.state)
+      return this.#matchOfPart({ collection, id, state: known.state }, selection);
+    return ifMatch(this.implied.document(collection, id, known.state), selection);
+  }
+
+  #selectAtRest(collection: string, id: string, selection: Selection): StoredDocument | undefined {
     const bytes = this.table.get(collection, id);
     if (bytes === undefined) return undefined;
     const parts = this.#partReader(collection, selection);
-    if (parts?.fails(bytes)) return undefined;
+    if (parts?.fails(bytes)) {
+      // Q95. A page tests many documents for each that it shows, and so will the next one.
+      const tested = selection.isWhole && this.#recent.hasRoom ? parts.document(id) : undefined;
+      if (tested) this.#recent.fill(collection, id, tested.state, parts.fields);
+      return undefined;
+    }
     const part = parts?.document(id);
-    const match = ifMatch(part ?? this.implied.document(collection, id, decoded(collection, id, bytes)), selection);
-    if (match === undefined || !selection.isWhole) return match;
-    if (part !== undefined) return this.implied.document(collection, id, this.state(collection, id));
-    this.#recent.set(collection, id, storedState(match.state));
+    if (part !== undefined) return this.#matchOfPart(part, selection);
+    const match = ifMatch(this.implied.document(collection, id, decoded(collection, id, bytes)), selection);
+    if (match !== undefined && selection.isWhole) this.#recent.set(collection, id, storedState(match.state));
     return match;
+  }
+
+  #matchOfPart(part: StoredDocument, selection: Selection): StoredDocument | undefined {
+    const { collection, id } = part;
+    if (!selection.isMatch(part)) return undefined;
+    return selection.isWhole ? this.implied.document(collection, id, this.state(collection, id)) : part;
   }
 
   /**
@@ -152,7 +170,7 @@ export class PrefixDocuments implements States {
     if (fields === undefined) return undefined;
     const known = this.#partReaders.get(fields);
     if (known?.collection === collection) return known;
-    const reader = new PartReader(collection, this.implied.partFor(collection, fields), filter);
+    const reader = new PartReader(collection, fields, filter, this.implied);
     this.#partReaders.set(fields, reader);
     return reader;
   }

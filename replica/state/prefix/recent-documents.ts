@@ -5,9 +5,13 @@ import { sizeOfDocument } from '../../crdt/memory.ts';
 import { codeUnitAt } from '../../values/code-units.ts';
 import { DocumentMap } from './document-map.ts';
 
+type Fields = readonly string[];
+
 /** A state, or that there is none. */
 interface KnownState {
   readonly state: DocumentState | undefined;
+  /** Q95. The fields of a partial document; undefined for a whole one. */
+  readonly part: Fields | undefined;
 }
 
 interface Kept extends KnownState {
@@ -16,11 +20,19 @@ interface Kept extends KnownState {
 
 /** An id of some twenty characters with its places in these maps, measured in Node 20. */
 const bytesOfId = 180;
+const smallDocumentBytes = 1_024;
 
-const keptOf = (state: DocumentState | undefined): Kept => ({
+const keptOf = (state: DocumentState | undefined, part?: Fields): Kept => ({
   state,
+  part,
   memoryBytes: bytesOfId + (state ? sizeOfDocument(state).memoryBytes : 0),
 });
+
+function ifServes(kept: Kept | undefined, wanted: Fields | undefined): Kept | undefined {
+  const part = kept?.part;
+  if (part === undefined) return kept;
+  return part.length === wanted?.length && part.every((key, place) => key === wanted[place]) ? kept : undefined;
+}
 
 /** A power of two. */
 const shards = 16;
@@ -62,17 +74,20 @@ export class RecentDocuments {
     this.#maximumBytes = maximumBytes;
   }
 
-  get(collection: string, id: string): KnownState | undefined {
-    const young = this.#younger.get(collection, id);
+  /** @param part a partial document with these fields serves as well as the whole one */
+  get(collection: string, id: string, part?: Fields): KnownState | undefined {
+    const young = ifServes(this.#younger.get(collection, id), part);
     if (young !== undefined) return young;
-    const old = this.#older.get(collection, id);
+    const old = ifServes(this.#older.get(collection, id), part);
     if (old !== undefined) this.#keep(collection, id, old);
     return old;
   }
 
   /** As `get`, but the document does not stay longer for it. */
   peek(collection: string, id: string): KnownState | undefined {
-    return this.#younger.get(collection, id) ?? this.#older.get(collection, id);
+    return (
+      ifServes(this.#younger.get(collection, id), undefined) ?? ifServes(this.#older.get(collection, id), undefined)
+    );
   }
 
   set(collection: string, id: string, state: DocumentState | undefined): void {
@@ -81,7 +96,7 @@ export class RecentDocuments {
 
   /** As `set`, but only if there is a former state here: so a bulk of new documents drives out no others. */
   update(collection: string, id: string, state: DocumentState | undefined): void {
-    const known = this.peek(collection, id);
+    const known = this.#younger.get(collection, id) ?? this.#older.get(collection, id);
     if (known === undefined) return;
     if (known.state !== undefined) {
       this.set(collection, id, state);
@@ -92,13 +107,19 @@ export class RecentDocuments {
     this.#older.delete(collection, id);
   }
 
-  /** Takes a document if it is not here, and there is room: no other one is forgotten for it. */
-  fill(collection: string, id: string, state: DocumentState): void {
+  /** Whether `fill` would take a small document. */
+  get hasRoom(): boolean {
+    return this.#youngerBytes + this.#olderBytes + smallDocumentBytes <= this.#maximumBytes;
+  }
+
+  /** Takes a document if it is not here whole, and there is room: no other one is forgotten for it. */
+  fill(collection: string, id: string, state: DocumentState, part?: Fields): void {
     if (this.peek(collection, id) !== undefined) return;
-    const kept = keptOf(state);
-    if (this.#youngerBytes + this.#olderBytes + kept.memoryBytes > this.#maximumBytes) return;
+    const kept = keptOf(state, part);
+    const moreBytes = kept.memoryBytes - (this.#older.get(collection, id)?.memoryBytes ?? 0);
+    if (this.#youngerBytes + this.#olderBytes + moreBytes > this.#maximumBytes) return;
     this.#older.set(collection, id, kept);
-    this.#olderBytes += kept.memoryBytes;
+    this.#olderBytes += moreBytes;
   }
 
   #keep(collection: string, id: string, kept: Kept): void {

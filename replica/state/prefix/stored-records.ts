@@ -5,7 +5,7 @@ import { PartialDecoder } from '../../codec/partial-decoder.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
 import { type ImpliedField, partWithImplied } from '../../crdt/implied.ts';
 import type { Filter } from '../../query/filters/filter.ts';
-import type { Part } from '../../query/implied-values.ts';
+import type { ImpliedValues } from '../../query/implied-values.ts';
 import type { StoredDocument } from '../../query/stored-document.ts';
 import type { DocumentTable } from '../../table/table.ts';
 import { compileSieve, type Sieve } from './sieve.ts';
@@ -67,14 +67,18 @@ export function decoded(collection: string, id: string, bytes: Uint8Array): Docu
 /** Reads the fields of a selection in the records of one collection, and tests its filter on their bytes. */
 export class PartReader {
   readonly collection: string;
+  /** A copy of the selection's, which a partial document may outlive. */
+  readonly fields: readonly string[];
   readonly #implied: readonly ImpliedField[];
   readonly #decoder: PartialDecoder;
   readonly #sieve: Sieve | undefined;
-  /** Whether the decoder stands in the record that `fails` has let pass last. */
+  /** Whether the decoder stands in the record that `fails` has got last. */
   #isFound = false;
 
-  constructor(collection: string, part: Part, filter: Filter | undefined) {
+  constructor(collection: string, fields: readonly string[], filter: Filter | undefined, implied: ImpliedValues) {
+    const part = implied.partFor(collection, fields);
     this.collection = collection;
+    this.fields = [...fields];
     this.#implied = part.implied;
     this.#decoder = new PartialDecoder(part.keys);
     this.#sieve = filter && compileSieve(filter, part);
@@ -82,20 +86,19 @@ export class PartReader {
 
   /** Q93. Whether the bytes show that the document does not match. Bytes that do not decode show nothing. */
   fails(bytes: Uint8Array): boolean {
-    this.#isFound = false;
     try {
-      const isFound = this.#decoder.find(bytes);
-      if (isFound && this.#sieve?.(this.#decoder) === false) return true;
-      this.#isFound = isFound;
+      this.#isFound = this.#decoder.find(bytes);
+      return this.#isFound && this.#sieve?.(this.#decoder) === false;
     } catch (error) {
-      // The caller decodes the whole record, and names it in the error.
       if (!isUndecodable(error)) throw error;
+      // The caller decodes the whole record, and names it in the error.
+      this.#isFound = false;
+      return false;
     }
-    return false;
   }
 
   /**
-   * Q70. The partial document of the record that `fails` has just let pass; undefined if it must be decoded whole.
+   * Q70. The partial document of the record that `fails` has just got; undefined if it must be decoded whole.
    * @throws {MalformedBytesError}
    */
   document(id: string): StoredDocument | undefined {

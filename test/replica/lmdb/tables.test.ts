@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { MalformedBytesError } from '../../../common/errors.ts';
 import { describeLastingTables, type TablesUnderTest } from '../../../replica/contracts/table.ts';
-import { damage, leafBytesOf, newPath, openFolder } from './folders.ts';
+import { damage, leafBytesOf, newPath, openFolder, putRaw, rawRecords } from './folders.ts';
 
 describeLastingTables('tables on LMDB', async () => underTest(await newPath()));
 
@@ -86,11 +86,10 @@ describe('P33: a folder', () => {
       table.walk?.('cars', '', () => expect.unreachable(), skips);
       expect(skips).toHaveBeenCalledTimes(2_000);
       await disk[Symbol.asyncDispose]();
-      let record = -1;
-      await damage(path, 'kept-states', (value) => {
-        record += 1;
-        return Buffer.from(value.map((one, byte) => (record === at && byte === value.length - 1 ? one ^ 0x80 : one)));
-      });
+      const record =
+        (await rawRecords(path)).filter(({ table }) => table === 'kept-states')[at] ?? expect.unreachable();
+      const value = Buffer.from(record.value.map((one, byte, all) => (byte === all.length - 1 ? one ^ 0x80 : one)));
+      await putRaw(path, [{ ...record, value }]);
 
       await using again = await underTest(path);
       const loaded = await again.tables.load();

@@ -165,3 +165,75 @@ describe('P85: the documents of a prefix', () => {
     expect(taken).toBeLessThan(recentBytes);
   });
 });
+
+describe('Q95: documents that have failed a filter', () => {
+  const ids = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'];
+  const shown = (value: number) => ({ value: value % 3, other: value % 2 });
+
+  function createdWith(value: number): DocumentState {
+    const writer = { origin: 'a.x', number: 1, time: 1_000, log: 'log', position: 1, covers: () => true };
+    const assigned = Object.entries(shown(value)).map(
+      ([key, one]) => ({ kind: 'assign', path: [key], value: one, isDefault: false, floors: [] }) as const,
+    );
+    const operations = [{ kind: 'makeMap', path: [], isDefault: false } as const, ...assigned];
+    return applyOperations(undefined, operations, writer) ?? expect.unreachable();
+  }
+
+  /** All have the value 0, and none is in memory. */
+  async function atRest(recentDocumentBytes: number): Promise<PrefixDocuments> {
+    const table = memoryTables.begin();
+    const state = encodeDocument(createdWith(0));
+    const records = ids.map((id) => ({ collection: 'cars', id, state, removed: undefined }));
+    await table.write({ documents: records, origins: new Map(), runs: [], whole: undefined });
+    return new PrefixDocuments(table, { recentDocumentBytes });
+  }
+
+  function found(documents: PrefixDocuments, key: string, value: number) {
+    const selection = selectionOf({ kind: 'eq', path: [key], value });
+    const matches = ids.flatMap((id) => documents.select('cars', id, selection) ?? []);
+    return matches.map(({ id, state }) => ({ id, ...documentValue(state) }));
+  }
+
+  it('are read once for the filters on the same fields, and not kept beyond a bulk of writes', async () => {
+    const documents = await atRest(1_000_000);
+    const get = vi.spyOn(documents.table, 'get');
+
+    expect([found(documents, 'value', 1), found(documents, 'value', 2)]).toEqual([[], []]);
+    expect(get).toHaveBeenCalledTimes(ids.length);
+
+    documents.put('cars', 'a', createdWith(1));
+    for (let boat = 0; boat < snapshotLimits.checkpointDocuments; boat += 1)
+      documents.put('boats', `${boat}`, createdWith(0));
+    await settle(documents, documents.give(), true);
+    expect(found(documents, 'value', 1)).toEqual([{ id: 'a', value: 1, other: 1 }]);
+  });
+
+  it('show what was put last, and show it whole, whatever was tested before', async () => {
+    const test = fc.record({ kind: fc.constant('test'), key: fc.constantFrom('value', 'other'), value: fc.nat(2) });
+    const steps = fc.array(fc.oneof(step, step, test), { maxLength: 40, size: 'max' });
+    await fc.assert(
+      fc.asyncProperty(fc.constantFrom(2_000, 4_000, 1_000_000), steps, async (recentBytes, steps) => {
+        const documents = await atRest(recentBytes);
+        const expected = new Map<string, number | null>(ids.map((id) => [id, 0]));
+        const all = () => [...expected].flatMap(([id, value]) => (value === null ? [] : { id, ...shown(value) }));
+        let given: readonly DocumentRecord[] | undefined;
+        for (const one of steps) {
+          if (one.kind === 'put') {
+            documents.put('cars', one.id, one.value === null ? undefined : createdWith(one.value));
+            expected.set(one.id, one.value);
+          } else if (one.kind === 'test') {
+            expect(found(documents, one.key, one.value)).toEqual(all().filter((car) => car[one.key] === one.value));
+          } else if (one.kind === 'read') {
+            const state = documents.state('cars', one.id);
+            expect(state && { id: one.id, ...documentValue(state) }).toEqual(all().find(({ id }) => id === one.id));
+          } else if (one.kind === 'give') {
+            given ??= documents.give(one.limit);
+          } else if (one.kind === 'settle' && given) {
+            await settle(documents, given, one.isWritten);
+            given = undefined;
+          }
+        }
+      }),
+    );
+  });
+});
