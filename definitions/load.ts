@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import * as graphql from 'graphql';
-import { createJiti, type Jiti } from 'jiti';
+import type { Jiti } from 'jiti';
 import { DefinitionError } from '../common/errors.ts';
 import { checkDefinitions } from './check.ts';
 import type { Definitions } from './definitions.ts';
@@ -20,6 +20,7 @@ export async function loadDefinitions(file: string | undefined): Promise<Definit
   const path = resolve(file);
   if (!existsSync(path))
     throw new DefinitionError(`the definitions file ${path}, named by COLLECTIONS, does not exist`);
+  const { createJiti } = await import('jiti');
   const jiti = createJiti(import.meta.url, {
     virtualModules,
     fsCache: false,

@@ -1,17 +1,18 @@
 /**
- * Compiles the server to dist/, unless dist/ was built from the same sources. Plain JavaScript, as it must run
+ * Builds the server in dist/, unless dist/ was built from the same sources. Plain JavaScript, as it must run
  * before anything is compiled. Several builds may run at once: each compiles into its own folder, and then
  * renames it. `node scripts/build.js package` also compiles clients/ and testing/, for which it needs none of the
  * client libraries. `node scripts/build.js console` bundles console/ to console/dist/.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { chmodSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { bundleConsole, consoleSources } from './bundle-console.js';
-import { bundleLibraries } from './bundle-libraries.js';
+import { bundleLibraries, libraryFiles, writeLicences } from './bundle-libraries.js';
+import { bundleServer } from './bundle-server.js';
 
 const root = resolve(dirname(fileURLToPath(import.meta.url)), '..');
 const compiled = (configuration, target) => ({
@@ -19,15 +20,24 @@ const compiled = (configuration, target) => ({
   inputs: () => [configuration, ...sources(configuration)],
   make: (folder) => compile(configuration, folder),
 });
-const withLibraries = ({ target, inputs, make }) => ({
+const clientSources = () => sources('tsconfig.clients.json');
+const bundled = ({ target, inputs, make }) => ({
   target,
-  inputs: () => [...inputs(), 'scripts/bundle-libraries.js'],
-  make(folder) {
+  // The exports and the clients' imports decide which modules stay files.
+  inputs: () => [
+    ...inputs(),
+    ...clientSources(),
+    'package.json',
+    'scripts/bundle-libraries.js',
+    'scripts/bundle-server.js',
+  ],
+  async make(folder) {
     make(folder);
-    bundleLibraries(folder);
+    const ofLibraries = bundleLibraries(folder);
+    writeLicences(folder, [...ofLibraries, ...(await bundleServer(folder, clientSources(), libraryFiles))]);
   },
 });
-const server = withLibraries(compiled('tsconfig.build.json', 'dist'));
+const server = bundled(compiled('tsconfig.build.json', 'dist'));
 const clients = {
   ...compiled('tsconfig.clients.json', 'dist/clients'),
   // The compiler also emits the engine that the device client imports, which dist/ has already.
@@ -89,9 +99,6 @@ function compile(configuration, folder) {
   });
   if (error !== undefined) throw error;
   if (status !== 0) throw new Error('the build failed: correct the errors above');
-  // `npx tideline` runs them as programs.
-  const commands = ['cli/main.js', 'scripts/main.js'].map((path) => join(folder, path));
-  for (const command of commands.filter(existsSync)) chmodSync(command, 0o755);
 }
 
 /** Replaces the target by a finished build, unless another process has installed the same one. */
@@ -113,12 +120,12 @@ function install(target, folder, stamp) {
 }
 
 /** Throws an error with a remedy if it cannot build. */
-function ensureBuilt({ target, inputs, make }) {
+async function ensureBuilt({ target, inputs, make }) {
   const stamp = stampFor(inputs());
   if (isBuilt(target, stamp)) return;
   const folder = `${target}-${process.pid}`;
   try {
-    make(folder, stamp);
+    await make(folder, stamp);
     install(target, folder, stamp);
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -126,9 +133,7 @@ function ensureBuilt({ target, inputs, make }) {
 }
 
 /** Builds the server if necessary. On failure prints the error and exits with code 1. */
-export function ensureBuiltOrExit() {
-  buildOrExit(server);
-}
+export const ensureBuiltOrExit = () => buildOrExit(server);
 
 /**
  * For `npm start`, `npm run dev` and the shops: builds a stale console while the server starts. Its page waits for
@@ -145,9 +150,9 @@ export function refreshConsole() {
     .unref();
 }
 
-function buildOrExit(...builds) {
+async function buildOrExit(...builds) {
   try {
-    for (const build of builds) ensureBuilt(build);
+    for (const build of builds) await ensureBuilt(build);
   } catch (error) {
     console.error(error.message);
     process.exit(1);
@@ -155,5 +160,5 @@ function buildOrExit(...builds) {
 }
 
 if (resolve(process.argv[1] ?? '') === fileURLToPath(import.meta.url)) {
-  buildOrExit(...({ package: [server, clients], console: [adminConsole] }[process.argv[2]] ?? [server]));
+  await buildOrExit(...({ package: [server, clients], console: [adminConsole] }[process.argv[2]] ?? [server]));
 }

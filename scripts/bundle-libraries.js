@@ -1,25 +1,37 @@
 /** Puts into the build what the server uses of libraries that would be heavy to install, with their licences. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve, sep } from 'node:path';
 import { brotliCompressSync, constants } from 'node:zlib';
 
 // Nothing is imported: a server that is built already starts without the tools of the build.
 const require = createRequire(import.meta.url);
 
-/** @param folder has the compiled server */
+/** The modules that only import a library. */
+const importers = [
+  // OpenTelemetry's SDK takes 17 MB, and its versions would have to suit those of an application that has its own.
+  'server/telemetry/tracing/sdk.js',
+  // tus would install two more clients of Redis.
+  'uploads/http/tus.js',
+  // AWS's SDK takes 11 MB.
+  'uploads/blobs/s3.js',
+  // The reader of workbooks takes 4 MB, most of it for other platforms.
+  'cli/formats/workbook/xlsx-libraries.js',
+];
+
+/** The files that `bundleLibraries` writes. */
+export const libraryFiles = [...importers, 'server/graphiql/assets.js'];
+
+/** @param folder has the compiled server. @returns the paths of all that it has put in */
 export function bundleLibraries(folder) {
-  const packageFolders = new Set([
-    // OpenTelemetry's SDK takes 17 MB, and its versions would have to suit those of an application that has its own.
-    ...bundle(join(folder, 'server/telemetry/tracing/sdk.js')),
-    // tus would install two more clients of Redis.
-    ...bundle(join(folder, 'uploads/http/tus.js')),
-    // AWS's SDK takes 11 MB.
-    ...bundle(join(folder, 'uploads/blobs/s3.js')),
-    // The reader of workbooks takes 4 MB, most of it for other platforms.
-    ...bundle(join(folder, 'cli/formats/workbook/xlsx-libraries.js')),
-    compressGraphiql(join(folder, 'server/graphiql')),
-  ]);
+  const paths = importers.flatMap((file) => bundle(join(folder, file)));
+  return [...paths, compressGraphiql(join(folder, 'server/graphiql'))];
+}
+
+/** @param paths of all that the build contains */
+export function writeLicences(folder, paths) {
+  const packageOf = (path) => /^.*node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+/.exec(resolve(path)) ?? [];
+  const packageFolders = new Set(paths.filter((path) => !resolve(path).startsWith(folder + sep)).flatMap(packageOf));
   writeFileSync(join(folder, 'THIRD-PARTY-LICENSES.txt'), [...packageFolders].sort().map(noticeOf).join('\n\n\n'));
 }
 
@@ -28,7 +40,7 @@ const banner = `/*! Contains other packages: see THIRD-PARTY-LICENSES.txt in tid
 import { createRequire as requireFrom } from 'node:module';
 const require = requireFrom(import.meta.url);`;
 
-/** Replaces a file's imports by their code. @returns the folders of the packages that it now contains */
+/** Replaces a file's imports by their code. @returns the paths of all that it now contains */
 function bundle(file) {
   const { metafile } = require('esbuild').buildSync({
     entryPoints: [file],
@@ -47,7 +59,7 @@ function bundle(file) {
     logLevel: 'warning',
   });
   const [{ inputs }] = Object.values(metafile.outputs);
-  return Object.keys(inputs).flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []);
+  return Object.keys(inputs);
 }
 
 const assetsReader = `import { readFile } from 'node:fs/promises';

@@ -3,6 +3,6 @@
  */
 import { ensureBuiltOrExit, refreshConsole } from './build.js';
 
-ensureBuiltOrExit();
+await ensureBuiltOrExit();
 refreshConsole();
 await import('../dist/cli/main.js');

@@ -5,7 +5,7 @@
  */
 import { ensureBuiltOrExit, refreshConsole } from './build.js';
 
-ensureBuiltOrExit();
+await ensureBuiltOrExit();
 refreshConsole();
 // In development mode graphql-js checks each value for a second copy of its module.
 process.env.NODE_ENV ??= 'production';

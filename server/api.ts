@@ -1,15 +1,15 @@
 /** Wires what answers requests: the execution of operations, and the transports in front of it. */
 
-import type { IncomingMessage } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { GraphQLSchema } from 'graphql';
 import { anonymous, type Principal } from '../access/principal.ts';
 import type { Rights } from '../access/rights.ts';
 import { httpLimits } from '../common/limits/http.ts';
 import { socketLimits } from '../common/limits/sockets.ts';
+import { once } from '../common/once.ts';
 import type { Presence } from '../replica/presence/presence.ts';
 import type { Closers } from '../replica/store/closers.ts';
 import type { Collector } from '../uploads/collector.ts';
-import { attachmentsHandler } from '../uploads/http/handler.ts';
 import type { AttachmentService } from '../uploads/service.ts';
 import type { AttachmentParts } from './attachments.ts';
 import { Backups } from './backup/handler.ts';
@@ -30,12 +30,10 @@ import type { AuditLog } from './operation/audit-log.ts';
 import { FailedRequests } from './operation/failed-requests.ts';
 import type { PersistedDocuments } from './operation/persisted-documents.ts';
 import type { Plug } from './plugins/transports.ts';
-import { restHandler } from './rest/rest.ts';
 import { commandsHandler } from './sinks/commands.ts';
 import { Feed } from './sinks/feed.ts';
 import type { Sinks } from './sinks/sinks.ts';
 import type { SiteRights } from './site-rights.ts';
-import { AttachmentRoutes } from './sites/attachment-routes.ts';
 import type { HubFiles } from './sites/hub-files.ts';
 import type { Sites } from './sites.ts';
 import { Admissions } from './subscriptions/admissions.ts';
@@ -70,6 +68,10 @@ export interface ApiParts extends AttachmentParts {
   readonly rightsOf: (principal: Principal) => Rights;
   readonly siteRights: Pick<SiteRights, 'start' | 'onNarrowed'>;
 }
+
+export const loadAttachments = once(() => import('../uploads/http/handler.ts'));
+export const loadSpokeFiles = once(() => import('./sites/attachment-routes.ts'));
+export const loadRest = once(() => import('./rest/rest.ts'));
 
 export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): Router {
   const { configuration, definitions, system, schema, documents, identity, audit, attachments, rightsOf, sinks } =
@@ -178,24 +180,28 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     costs,
     pace: system.pace,
     plugged: parts.plug?.({ execution, documents, spending, rightsOf, replica }),
-    attachmentsHandler: attachmentsHandler({
-      replica,
-      attachments,
-      rightsOf,
-      beginUploads,
-      logger,
-      uploaded: (request, principal, outcome) => audit?.upload({ principal, address: addressOf(request) }, outcome),
-    }),
-    restHandler: restHandler({
-      execution,
-      definitions,
-      isSchemaPublic,
-      isTrustedOnly,
-      isOpen: identity.isOpen,
-      logger,
-      budget,
-      costs,
-    }),
+    attachmentsHandler: onFirstRequest(async () =>
+      (await loadAttachments()).attachmentsHandler({
+        replica,
+        attachments,
+        rightsOf,
+        beginUploads,
+        logger,
+        uploaded: (request, principal, outcome) => audit?.upload({ principal, address: addressOf(request) }, outcome),
+      }),
+    ),
+    restHandler: onFirstRequest(async () =>
+      (await loadRest()).restHandler({
+        execution,
+        definitions,
+        isSchemaPublic,
+        isTrustedOnly,
+        isOpen: identity.isOpen,
+        logger,
+        budget,
+        costs,
+      }),
+    ),
     feed: new Feed({
       sinks,
       replica,
@@ -221,14 +227,33 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     }),
     beginUploads,
     spokeSockets: sites.spokes,
-    spokeFiles: new AttachmentRoutes({
-      ...{ replica, attachments, admission: sites.admission, logger },
-      beginUploads: (spoke) => attachments.beginUploads((bytes) => uploads.spend(`spoke ${spoke}`, bytes)),
-      refused: (request, code) => audit?.refused({ principal: anonymous, address: addressOf(request) }, code),
+    spokeFiles: onFirstRequest(async () => {
+      const routes = new (await loadSpokeFiles()).AttachmentRoutes({
+        ...{ replica, attachments, admission: sites.admission, logger },
+        beginUploads: (spoke) => attachments.beginUploads((bytes) => uploads.spend(`spoke ${spoke}`, bytes)),
+        refused: (request, code) => audit?.refused({ principal: anonymous, address: addressOf(request) }, code),
+      });
+      return (request, response) => routes.answer(request, response);
     }),
     isReady: () => attachments.isReady && sites.awaited() === undefined,
     linkProblem: () => sites.misfit() ?? sites.awaited(),
   });
+}
+
+type Handler<Rest extends unknown[]> = (
+  request: IncomingMessage,
+  response: ServerResponse,
+  ...rest: Rest
+) => Promise<void>;
+
+/** A site whose clients never call a route does not load its code. */
+function onFirstRequest<Rest extends unknown[]>(open: () => Promise<Handler<Rest>>): Handler<Rest> {
+  const opened = once(open);
+  return async (request, response, ...rest) => {
+    const handler = await opened();
+    // A handler would wait in vain for the body of a client that has left meanwhile.
+    if (!response.destroyed) await handler(request, response, ...rest);
+  };
 }
 
 /** A42. A subscription keeps the rights with which it began, so its client must connect again. */

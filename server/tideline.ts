@@ -44,7 +44,7 @@ import type { System } from './system.ts';
 import { openAuditFile } from './telemetry/audit-file.ts';
 import { Deliveries } from './telemetry/deliveries.ts';
 import { HeapWatch } from './telemetry/heap-watch.ts';
-import { openTracing } from './telemetry/tracing/tracing.ts';
+import { openTracing } from './telemetry/tracing/open-tracing.ts';
 import { Dismissals } from './traffic/dismissals.ts';
 
 export interface Tideline extends RequestHandler {

@@ -255,10 +255,15 @@ describe('packages', () => {
     expect(faults).toEqual([]);
   });
 
+  it('include zod, which the bundle of the server cuts down only if no file imports all of it', () => {
+    const whole = product.filter((file) => !isBeside(file) && /import \{.*\bz\b.*\} from 'zod'/.test(file.text));
+    expect(whole.map(({ path }) => `${path}: write import * as z from 'zod'`)).toEqual([]);
+  });
+
   it('that users do not install are imported only by the files that the build bundles', () => {
     const importers = product
       .filter(({ path }) => buildFile.include.some((pattern) => path.startsWith(pattern.replace('**/*.ts', ''))))
-      .filter((file) => importsOf(file).packages.some((name) => name in packageFile.devDependencies));
+      .filter((file) => importsOf(file).packages.some((name) => name !== 'zod' && name in packageFile.devDependencies));
     expect(importers.map(({ path }) => path).sort(), 'import the package through one of these').toEqual([
       'cli/formats/workbook/xlsx-libraries.ts',
       'server/graphiql/assets.ts',

@@ -1,7 +1,7 @@
 /** Tables of who may do what, in YAML. docs/guide/access.md describes the format. */
 
 import { isMap, isNode, isPair, isScalar, LineCounter, parseDocument } from 'yaml';
-import { z } from 'zod';
+import * as z from 'zod';
 import { anonymous, type Principal } from '../../access/principal.ts';
 import { DefinitionError, TidelineError } from '../../common/errors.ts';
 import { suggestion } from '../../definitions/check-conditions.ts';

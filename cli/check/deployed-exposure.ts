@@ -1,6 +1,6 @@
 /** A43. Asks a server what it shows to whom. Earlier releases tell only their rules, in words. */
 import { type GraphQLSchema, isObjectType } from 'graphql';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { ExposedRule, Exposure } from '../../access/exposure.ts';
 import { type Formula, fact, grantedTo, nobody, or } from '../../access/formulas.ts';
 import { otherName } from '../../definitions/names.ts';

@@ -1,5 +1,5 @@
 /** Adds what the options of definitions change to what their schemas show. */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { shownDefinition } from '../../definitions/shown.ts';
 import type { ShownDefinition, ShownFields } from '../../definitions/shown-types.ts';

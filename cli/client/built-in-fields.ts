@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import { otherName } from '../../definitions/names.ts';
 import type { Server } from './server.ts';
 

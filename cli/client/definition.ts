@@ -1,5 +1,5 @@
 /** Asks a server for the fields of a collection. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { type Field, fieldsPath } from './fields.ts';
 import type { Server } from './server.ts';
 

@@ -1,5 +1,5 @@
 /** Runs a collection's `migrate` over the documents of a running server. Each batch is one transaction. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { messageOf, RefusedError, type Server } from './server.ts';
 import { type Progress, writeBatches } from './write-many.ts';
 

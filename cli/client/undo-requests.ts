@@ -1,6 +1,6 @@
 /** The requests of `tideline undo`. Each may be sent again, as an undo counts once. */
 import { randomUUID } from 'node:crypto';
-import { z } from 'zod';
+import * as z from 'zod';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { memoized } from '../../common/memoized.ts';
 import { builtInFields } from './built-in-fields.ts';

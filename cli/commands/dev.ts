@@ -6,8 +6,8 @@
 import { type ChildProcess, execFile, type StdioOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, type FSWatcher, watch } from 'node:fs';
+import { createRequire } from 'node:module';
 import { dirname, join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Command } from 'commander';
 import { definitionsFileIn } from '../../server/config/configuration.ts';
@@ -27,8 +27,8 @@ const schemaBytes = 64 * 1024 * 1024;
 const run = promisify(execFile);
 /** The file may be created later. */
 const definitionsFile = definitionsFileIn(process.env, process.cwd()) ?? resolve('collections.ts');
-const compiled = (file: string) => fileURLToPath(new URL(`../../${file}`, import.meta.url));
-const repository = compiled('..');
+const repository = dirname(createRequire(import.meta.url).resolve('tideline/package.json'));
+const compiled = (file: string) => join(repository, 'dist', file);
 const builder = join(repository, 'scripts/build.js');
 /** The package has no sources. */
 const sourceFolders = existsSync(builder)

@@ -1,7 +1,7 @@
 /** `tideline erase`: erases a document and its dependents at a running server. docs/guide/erasure.md. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { Command } from 'commander';
-import { z } from 'zod';
+import * as z from 'zod';
 import { erasureLimits } from '../../common/limits/erasure.ts';
 import { printable } from '../../common/printable.ts';
 import { builtInFields } from '../client/built-in-fields.ts';

@@ -4,7 +4,7 @@
  */
 
 import { Command } from 'commander';
-import { z } from 'zod';
+import * as z from 'zod';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { migrationLimits } from '../../common/limits/migrations.ts';
 import { printable } from '../../common/printable.ts';

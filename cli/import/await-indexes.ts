@@ -1,6 +1,6 @@
 /** Q86. After a large import, the server has still to finish the indexes that it deferred. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { z } from 'zod';
+import * as z from 'zod';
 import { count } from '../client/progress.ts';
 import { RefusedError, type Server, UnusableServerError } from '../client/server.ts';
 

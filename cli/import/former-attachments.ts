@@ -4,7 +4,7 @@
  */
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
-import { z } from 'zod';
+import * as z from 'zod';
 import { commandLimits } from '../../common/limits/commands.ts';
 import { idOf } from '../../uploads/records/attachments.ts';
 import { isRecord, type Server } from '../client/server.ts';

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { readFile, realpath, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { buildSchema } from 'graphql';
-import { z } from 'zod';
+import * as z from 'zod';
 import { inferLimits } from '../../common/limits/commands.ts';
 import type { FileChange } from '../../definitions/file-change.ts';
 import { genericRootFields, genericTypes } from '../../definitions/generic-names.ts';

@@ -1,5 +1,5 @@
 /** The running server to back up. Earlier versions answer all but `store`: people back up before they restart. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { ConfigurationError } from '../../common/errors.ts';
 import { printable } from '../../common/printable.ts';
 import type { Head } from '../../replica/crdt/version.ts';

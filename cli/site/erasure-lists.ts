@@ -1,6 +1,6 @@
 /** X17. Reads what was erased: from the records of a site, or from an operator's list. */
 import { open } from 'node:fs/promises';
-import { z } from 'zod';
+import * as z from 'zod';
 import { ConfigurationError, TidelineError } from '../../common/errors.ts';
 import { timeAt } from '../../replica/crdt/clock.ts';
 import { documentValue } from '../../replica/crdt/document.ts';

@@ -14,7 +14,7 @@ import { removeIncoming, seedOf } from '../lmdb/seed.ts';
 import { bucketOfNamespace } from '../log/bucket.ts';
 import type { Leases } from '../log/leases.ts';
 import type { ReplicaOptions } from '../options.ts';
-import { openRedisSite, type RedisSite } from '../redis/site.ts';
+import type { RedisSite } from '../redis/site.ts';
 import type { Replica } from '../replica.ts';
 import { moveIn } from '../running/move-in.ts';
 import { openReplica } from '../running/running-replica.ts';
@@ -84,7 +84,8 @@ export function openStore(options: StoreOptions): Promise<Store> {
     if (folder !== undefined) await removeIncoming(folder);
     const warning = folder && (await networkWarning(folder.path));
     if (warning !== undefined) logger.warn({}, warning);
-    const site = url === undefined ? undefined : openRedisSite({ url, namespace, logger });
+    const site =
+      url === undefined ? undefined : (await import('../redis/site.ts')).openRedisSite({ url, namespace, logger });
     if (site !== undefined) closers.push(() => site.close());
     const recentDocumentBytes = recentDocumentBytesIn(heapBytes);
     const common = { timers, random, recentDocumentBytes, indexes: [], ...options, name, logger, turns };

@@ -1,5 +1,5 @@
 /** V36. Compares the rows of a scope with a device's summary. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { BloomFilter, filterBytesFor } from '../../common/comparison/bloom-filter.ts';
 import { bytesOfDigests, type Digest } from '../../common/comparison/digest.ts';
 import { Sketch, sketchUnitBytes } from '../../common/comparison/sketch.ts';

@@ -1,5 +1,5 @@
 /** V73. Checks the `$each` of a scope, and turns it into filters. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { both, checkQuery } from '../../access/sight.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import { syncLimits } from '../../common/limits/devices.ts';

@@ -6,7 +6,7 @@
  */
 import { createHash } from 'node:crypto';
 import { open } from 'node:fs/promises';
-import { z } from 'zod';
+import * as z from 'zod';
 
 export const backupMediaType = 'application/vnd.tideline.backup';
 

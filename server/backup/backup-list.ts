@@ -3,7 +3,7 @@
  * one in a folder is at its top, where every release finds it. All others are in folders that are named by their time.
  */
 import { text } from 'node:stream/consumers';
-import { z } from 'zod';
+import * as z from 'zod';
 import { ConfigurationError } from '../../common/errors.ts';
 import type { Place } from '../../server/backup/place-port.ts';
 import type { Sha256 } from '../../uploads/blobs/blobs.ts';

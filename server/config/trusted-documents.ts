@@ -4,7 +4,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import type { GraphQLSchema } from 'graphql';
-import { z } from 'zod';
+import * as z from 'zod';
 import { ConfigurationError, type Wording } from '../../common/errors.ts';
 import { checkedDocument } from '../operation/operation-cache.ts';
 import { sha256Of, withoutPrefix } from '../operation/persisted-documents.ts';

@@ -27,7 +27,8 @@ import { Slowdown } from '../traffic/slowdown.ts';
 import { SocketBuffers } from '../traffic/socket-buffers.ts';
 import { refuseUpgrade, WebSockets, type WebSocketsOptions } from '../websocket/websocket.ts';
 import { cookiesByRequest, credentialsOf } from './credentials.ts';
-import { type GraphQLHandler, type GraphQLHandlerOptions, graphqlHandler } from './graphql-http.ts';
+import { graphqlHandler } from './graphql-handler.ts';
+import type { GraphQLHandler, GraphQLHandlerOptions } from './graphql-http.ts';
 import { declineOffer, offersWebSocket } from './offered-protocol.ts';
 import {
   type AccessPolicy,

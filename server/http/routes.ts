@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { answerError, answerJson } from '../../common/http/answers.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
 import type { AttachmentsHandler } from '../../uploads/http/handler.ts';
-import { protocolHeaders } from '../../uploads/http/resumable.ts';
+import { protocolHeaders } from '../../uploads/http/tus-dialects.ts';
 import { attachmentsPath, resumablePath } from '../../uploads/records/attachments.ts';
 import { consolePath } from '../console/console.ts';
 import { asksForPage } from '../graphiql/graphiql.ts';
@@ -74,7 +74,7 @@ export interface Handlers {
   readonly console: OpenRoute['answer'];
   readonly webSockets: WebSockets;
   readonly spokeSockets: SpokeSockets;
-  readonly spokeFiles: Pick<OpenRoute, 'answer'>;
+  readonly spokeFiles: OpenRoute['answer'];
   readonly attachmentsHandler: AttachmentsHandler;
   /** The API without GraphQL. */
   readonly restHandler: RestHandler;
@@ -162,7 +162,7 @@ export function routesOf(handlers: Handlers): readonly Route[] {
       methods: ['GET', 'POST', 'PATCH'],
       label: linkedAttachmentsPath,
       identity: 'none',
-      answer: (request, response) => handlers.spokeFiles.answer(request, response),
+      answer: handlers.spokeFiles,
     },
     {
       paths: ['/backup'],

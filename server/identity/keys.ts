@@ -3,17 +3,11 @@
  * shared secret (RFC 8725, section 2.1), and `none` is not among them.
  */
 import { readFile } from 'node:fs/promises';
-import {
-  createLocalJWKSet,
-  decodeProtectedHeader,
-  errors,
-  type JSONWebKeySet,
-  type JWK,
-  type JWTPayload,
-  type JWTVerifyGetKey,
-  type JWTVerifyOptions,
-  jwtVerify,
-} from 'jose';
+import type { JSONWebKeySet, JWK, JWTPayload, JWTVerifyGetKey, JWTVerifyOptions } from 'jose';
+import { decodeProtectedHeader } from 'jose/decode/protected_header';
+import * as errors from 'jose/errors';
+import { createLocalJWKSet } from 'jose/jwks/local';
+import { jwtVerify } from 'jose/jwt/verify';
 import { ConfigurationError, StoreUnavailableError } from '../../common/errors.ts';
 import { accessLimits } from '../../common/limits/access.ts';
 import type { Logger } from '../../common/logger.ts';

@@ -1,5 +1,5 @@
 /** Signs tokens as an issuer does: for own code, and for the command `tideline token`. */
-import { CompactSign } from 'jose';
+import { CompactSign } from 'jose/jws/compact/sign';
 import type { Path } from '../../replica/values/keypath.ts';
 import { isValueObject, type Value, type ValueObject } from '../../replica/values/value.ts';
 import { stringifyClaims } from './claims-json.ts';

@@ -3,7 +3,10 @@
  * hub's secret, so nothing that verifies users' tokens by that secret takes one, and no user's token passes for one.
  */
 import { createHmac } from 'node:crypto';
-import { base64url, CompactSign, compactVerify, decodeProtectedHeader } from 'jose';
+import * as base64url from 'jose/base64url';
+import { decodeProtectedHeader } from 'jose/decode/protected_header';
+import { CompactSign } from 'jose/jws/compact/sign';
+import { compactVerify } from 'jose/jws/compact/verify';
 import { UnauthenticatedError } from '../../common/errors.ts';
 import { isSpokeName } from '../../replica/names/spoke-names.ts';
 import type { ValueObject } from '../../replica/values/value.ts';

@@ -1,5 +1,6 @@
 /** Makes principals of JSON Web Tokens (RFC 7519). */
-import { base64url, errors } from 'jose';
+import * as base64url from 'jose/base64url';
+import * as errors from 'jose/errors';
 import type { Principal } from '../../access/principal.ts';
 import { StoreUnavailableError, UnauthenticatedError } from '../../common/errors.ts';
 import { claimAt } from '../../definitions/claims.ts';

@@ -12,7 +12,6 @@ import { TooLateFile } from '../../replica/lmdb/too-late.ts';
 import { decodeManifest } from '../../replica/log/manifest.ts';
 import type { Generation } from '../../replica/log/snapshots.ts';
 import { describeAddress, parseRedisUrl } from '../../replica/redis/connection/address.ts';
-import { Connection } from '../../replica/redis/connection/connection.ts';
 import { serverFaults } from '../../replica/redis/connection/server-faults.ts';
 import { keysOf } from '../../replica/redis/keys.ts';
 import { memoryLimitIn } from '../../replica/redis/memory.ts';
@@ -137,6 +136,7 @@ async function diagnoseRedis(url: string, { namespace, snapshotBucket }: Configu
   const ofBucket = async (log: LogState) =>
     snapshotBucket ? [await diagnoseBucket(snapshotBucket, namespace, log, Date.now())] : [];
   let problem = 'no connection';
+  const { Connection } = await import('../../replica/redis/connection/connection.ts');
   const connection = new Connection({
     address,
     key: keys.log,

@@ -24,7 +24,6 @@ import {
   requestOf,
   roomFor,
   type ServerContext,
-  yogaFor,
   yogaResult,
 } from '../http/graphql-http.ts';
 import { headersOf, withStatus } from '../http/graphql-status.ts';
@@ -32,6 +31,7 @@ import { areOrdinary, isJsonPost } from '../http/json-post.ts';
 import { isLarge } from '../http/json-response.ts';
 import { type HeaderList, setHeaders } from '../http/origin-policy.ts';
 import { readJson } from '../http/request-body.ts';
+import { yogaFor } from '../http/yoga.ts';
 import type { OperationRequest } from '../operation/request.ts';
 import type { Answer } from '../operation/result.ts';
 import { Subscription } from '../subscriptions/subscription.ts';

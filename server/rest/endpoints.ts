@@ -1,5 +1,5 @@
 /** The table of the endpoints of the API without GraphQL. */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Principal } from '../../access/principal.ts';
 import { BadUserInputError, ForbiddenError } from '../../common/errors.ts';
 import type { Definitions } from '../../definitions/definitions.ts';

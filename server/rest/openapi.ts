@@ -1,5 +1,5 @@
 /** The OpenAPI 3.1 document of the API without GraphQL. */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Endpoints, GetEndpoint, PostEndpoint } from './endpoint.ts';
 import { components, errorsSchema } from './requests.ts';
 

@@ -3,7 +3,7 @@
  * in one transaction, and `stream` tells when there is something to pull.
  */
 
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { storedKeypath, withStoredKeys } from '../../definitions/renames.ts';
 import { fieldBelow, rootOf } from '../../definitions/values.ts';

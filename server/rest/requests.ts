@@ -2,7 +2,7 @@
  * The requests and answers of the API without GraphQL. Requests are checked by these definitions, and the OpenAPI
  * document shows them.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { BadUserInputError } from '../../common/errors.ts';
 import { operationLimits } from '../../common/limits/operations.ts';
 import { queryLimits } from '../../common/limits/queries.ts';

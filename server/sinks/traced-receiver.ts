@@ -1,7 +1,7 @@
 /** Gives each attempt of a receiver a span, in the trace of the write that made its event. */
 import { untilAborted } from '../jobs/waiting.ts';
+import { codeOfThrown } from '../telemetry/tracing/error-code.ts';
 import type { SinkSpans } from '../telemetry/tracing/sink-spans.ts';
-import { codeOfThrown } from '../telemetry/tracing/spans.ts';
 import type { Receiver } from './receiver.ts';
 
 export function tracedReceiver(receiver: Receiver, kind: 'webhook' | 'sink', sink: string, spans: SinkSpans): Receiver {

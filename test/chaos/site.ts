@@ -4,15 +4,15 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type FormatRange, readableFormats } from '../../replica/log/formats.ts';
+import { bundled } from '../servers/bundled.ts';
 import { type Child, startChild } from '../servers/child.ts';
 import { freePort } from '../servers/free-port.ts';
-import { onBuild } from '../servers/on-build.ts';
 import { startProxy, type Proxy as TcpProxy } from '../servers/proxy.ts';
 import { type RedisServer, startRedis } from '../servers/redis.ts';
 import { answerOf, type Environment } from '../servers/tideline.ts';
 import type { ChaosBucket } from './bucket.ts';
 
-const replicaArguments = onBuild(join(import.meta.dirname, 'replica.ts'));
+const replicaArguments = [bundled(join(import.meta.dirname, 'replica.ts'))];
 
 /** Short waits and small sizes, so that seconds show what otherwise takes hours and gigabytes. */
 const timing = {

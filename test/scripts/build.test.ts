@@ -5,6 +5,7 @@ import { cp, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } f
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import packageFile from '../../package.json' with { type: 'json' };
 import { root } from '../tidy/source-files.ts';
 
 let project: string;
@@ -16,9 +17,11 @@ beforeEach(async () => {
     'package-lock.json',
     'tsconfig.json',
     'tsconfig.build.json',
+    'tsconfig.clients.json',
     'scripts/build.js',
     'scripts/bundle-console.js',
     'scripts/bundle-libraries.js',
+    'scripts/bundle-server.js',
   ]) {
     await cp(join(root, file), join(project, file));
   }
@@ -29,6 +32,10 @@ beforeEach(async () => {
     'uploads/http/tus.ts',
     'uploads/blobs/s3.ts',
     'cli/formats/workbook/xlsx-libraries.ts',
+    'common/errors.ts',
+    ...[...Object.values(packageFile.exports), packageFile.bin.tideline]
+      .filter((path) => path.includes('dist/'))
+      .map((path) => path.replace(/^.*dist\/(.*)\.js$/, '$1.ts')),
   ]) {
     await write(file, 'export {};\n');
   }
@@ -81,7 +88,8 @@ it('builds what changed, and deletes the output of deleted files', async () => {
   await write('common/limits.ts', 'export const limit: number = 2;\n');
   await build();
   expect((await run('dist/server/main.js')).output).toBe('limit 2\n');
-  expect(await readdir(join(project, 'dist/server'))).toEqual(['graphiql', 'main.d.ts', 'main.js', 'telemetry']);
+  const built = await readdir(join(project, 'dist/server'));
+  expect(built.filter((name) => /^(gone|main)\./.test(name))).toEqual(['main.d.ts', 'main.js']);
 });
 
 it('keeps the last build and reports the errors if the sources have a syntax error', async () => {

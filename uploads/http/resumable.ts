@@ -24,25 +24,13 @@ import type { UploadSession } from '../upload-session.ts';
 import { answerDiscard } from './discard.ts';
 import { type AttachmentsHandlerOptions, tokenHeader } from './handler-options.ts';
 import { DataStore, ERRORS, Server, Upload } from './tus.ts';
-import { normalise, refuseForeign, tusVersion } from './tus-dialects.ts';
+import { extensions, normalise, refuseForeign, tusVersion } from './tus-dialects.ts';
 import { answerAttachment, metadataOf, recordUpload } from './upload.ts';
 import { UploadLocks } from './upload-locks.ts';
-
-const extensions = ['creation', 'creation-defer-length', 'creation-with-upload', 'termination'];
 
 const affinityHint =
   'this replica has no such upload. If another one began it, give all replicas one bucket in BLOB_STORE, or let the ' +
   'load balancer send each client to one replica (session affinity)';
-
-/** What an OPTIONS request learns of the protocol: name, value, name, value, … */
-export const protocolHeaders = [
-  'Tus-Resumable',
-  tusVersion,
-  'Tus-Version',
-  tusVersion,
-  'Tus-Extension',
-  extensions.join(),
-];
 
 export class ResumableHandler {
   readonly #options: AttachmentsHandlerOptions;

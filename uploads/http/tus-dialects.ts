@@ -3,6 +3,18 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { contentTypeOf } from '../records/names.ts';
 
 export const tusVersion = '1.0.0';
+
+export const extensions = ['creation', 'creation-defer-length', 'creation-with-upload', 'termination'];
+
+/** What an OPTIONS request learns of the protocol: name, value, name, value, … */
+export const protocolHeaders = [
+  'Tus-Resumable',
+  tusVersion,
+  'Tus-Version',
+  tusVersion,
+  'Tus-Extension',
+  extensions.join(),
+];
 const bytesType = 'application/offset+octet-stream';
 
 /** Changes the request in place. */

@@ -3,8 +3,10 @@
  * guesses, from a few bytes, and knows neither text nor what a container holds. No type makes an upload active content:
  * download-http.ts sees to that.
  */
-import { fileTypeFromBuffer, supportedMimeTypes } from 'file-type';
+import { once } from '../../common/once.ts';
 import { contentTypeOf, unknownContentType } from './names.ts';
+
+export const loadFileTypes = once(() => import('file-type'));
 
 /** The first bytes of a file that are looked at: all that file-type needs for nearly all types. */
 export const sampleBytes = 4_100;
@@ -44,6 +46,7 @@ export async function mediaTypeOf(sample: Uint8Array, claimed: string): Promise<
   if (guess !== undefined && (!isText || textFormats.test(guess))) {
     return lookalikes.some(([found, types]) => found.test(guess) && types.test(claimed)) ? claimed : guess;
   }
+  const { supportedMimeTypes } = await loadFileTypes();
   const hasSignature = recognisable.test(claimed) && supportedMimeTypes.has(claimed);
   return hasSignature && (isText || !withoutSignature.test(claimed)) ? unknownContentType : claimed;
 }
@@ -52,6 +55,7 @@ export async function mediaTypeOf(sample: Uint8Array, claimed: string): Promise<
 const tiffSignatures: ReadonlySet<string> = new Set(['49492a00', '4d4d002a', '49492b00', '4d4d002b']);
 
 async function guessOf(sample: Uint8Array): Promise<string | undefined> {
+  const { fileTypeFromBuffer } = await loadFileTypes();
   // It throws for some files whose headers go on beyond the sample.
   const found = await fileTypeFromBuffer(sample).catch(() => undefined);
   // Some of its types have a parameter, or capital letters.

@@ -5,14 +5,17 @@
  * Q68. A text is also found by the variants of its words: `wifi` for Wi-Fi, and `c++` beside `c`.
  */
 import { queryLimits } from '../../../common/limits/queries.ts';
+import { once } from '../../../common/once.ts';
 import { isAscii } from '../../values/case.ts';
 import { fold, withWholeLetters } from './folding.ts';
 
 /** Raise it when the same text gives other words or keys: indexes are then built again. */
 export const wordsVersion = 2;
 
-/** The locale is fixed, so that the words do not depend on the machine's. React Native has no segmenter. */
-const segmenter = globalThis.Intl?.Segmenter && new Intl.Segmenter('en', { granularity: 'word' });
+/** React Native has none. */
+const hasSegmenter = Boolean(globalThis.Intl?.Segmenter);
+/** It takes long to make. The locale is fixed, so that the words do not depend on the machine's. */
+const segmenter = once(() => new Intl.Segmenter('en', { granularity: 'word' }));
 
 /**
  * Soft hyphens and joiners stand within words. The segmenter takes quadratic time, and so does `normalize` with many
@@ -48,7 +51,7 @@ const hasUnspaced = new RegExp(`[${unspaced}]`, 'u');
 const bySpacing = new RegExp(`[${unspaced}]+|[^${unspaced}]+`, 'gu');
 
 /** Whether this platform finds the words of a text. Without a segmenter, it finds those of scripts with spaces. */
-export const canDivide = (text: string): boolean => Boolean(segmenter) || !hasUnspaced.test(text);
+export const canDivide = (text: string): boolean => hasSegmenter || !hasUnspaced.test(text);
 
 /** A piece of a text: plain words, or some words that stand together without a space. */
 export interface Term {
@@ -124,7 +127,7 @@ function divisionsOf(run: string): Pick<Term, 'words' | 'typed'> {
 }
 
 const divided = (run: string): readonly string[] =>
-  segmenter ? Array.from(segmenter.segment(run), ({ segment }) => segment) : (run.match(bySpacing) ?? []);
+  hasSegmenter ? Array.from(segmenter().segment(run), ({ segment }) => segment) : (run.match(bySpacing) ?? []);
 
 function segments(run: string): readonly string[] {
   const words = alphabetic.test(run) ? [run] : divided(run);

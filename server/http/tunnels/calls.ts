@@ -1,5 +1,5 @@
 /** What clients and other replicas ask of a tunnel, and what it answers. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { tunnelLimits } from '../../../common/limits/tunnels.ts';
 import type { TunnelRequest } from '../../../common/tunnel-format.ts';
 

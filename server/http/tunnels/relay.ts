@@ -1,5 +1,5 @@
 /** L88. Passes a call to the replica that has its tunnel, over pub/sub. So tunnels need no sticky sessions. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { tunnelLimits } from '../../../common/limits/tunnels.ts';
 import type { OpenPresenceChannel, PresenceChannel } from '../../../replica/gossip/presence-channel.ts';
 import { withinTime } from '../../traffic/within-time.ts';

@@ -15,8 +15,9 @@ import type { Operation } from '../../operation/operation-cache.ts';
 import { operationLine } from '../../operation/operation-text.ts';
 import type { OperationRequest } from '../../operation/request.ts';
 import type { OperationTrace } from '../../operation/trace.ts';
+import { codeOfThrown } from './error-code.ts';
 import type { Sdk } from './sdk.ts';
-import { codeOfThrown, type Spans } from './spans.ts';
+import type { Spans } from './spans.ts';
 import { spanContextIn } from './trace-context.ts';
 import type { WriteSpans } from './write-spans.ts';
 

@@ -8,7 +8,6 @@ import {
   type Tracer,
   trace,
 } from '@opentelemetry/api';
-import { TidelineError } from '../../../common/errors.ts';
 import type { Timers } from '../../../replica/environment/timers.ts';
 
 export interface Clocks {
@@ -49,6 +48,3 @@ export class Spans {
     span.end(time);
   }
 }
-
-/** `_OTHER` is the conventions' word for an error without a name. */
-export const codeOfThrown = (error: unknown): string => (error instanceof TidelineError ? error.code : '_OTHER');
