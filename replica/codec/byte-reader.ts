@@ -30,7 +30,7 @@ export interface PassedStrings {
 }
 
 export class ByteReader {
-  readonly #bytes: Uint8Array;
+  #bytes: Uint8Array;
   readonly #what: string;
   /** The table from which strings are looked up by their places. */
   #strings: string[];
@@ -56,6 +56,14 @@ export class ByteReader {
     this.#remembers = places === 'FIRST_USE';
     this.#passed = typeof places === 'string' ? undefined : places;
     this.#strings = this.#remembers ? [] : noStrings;
+  }
+
+  /** Reads other bytes from now on. Only for a reader with another reader's strings, which has none of its own. */
+  moveTo(bytes: Uint8Array, at: number): void {
+    this.#bytes = bytes;
+    this.#at = at;
+    this.#end = bytes.length;
+    this.#room = Number.POSITIVE_INFINITY;
   }
 
   byte(): number {

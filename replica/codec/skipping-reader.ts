@@ -18,10 +18,12 @@ export class SkippingReader implements PassedStrings {
   readonly #starts: number[] = [];
   readonly #lengths: number[] = [];
   #count = 0;
+  readonly #fork: ByteReader;
 
   /** @param what names the input in errors */
   constructor(what: string) {
     this.#what = what;
+    this.#fork = new ByteReader(this.#bytes, what, 0, this);
   }
 
   /** @param at the index of the first byte to read */
@@ -46,9 +48,10 @@ export class SkippingReader implements PassedStrings {
     this.#count = strings;
   }
 
-  /** A reader from here on. It knows the strings that this one has passed by the time it reads. */
+  /** A reader from here on, until the next call. It knows the strings that this one has passed by the time it reads. */
   fork(): ByteReader {
-    return new ByteReader(this.#bytes, this.#what, this.#at, this);
+    this.#fork.moveTo(this.#bytes, this.#at);
+    return this.#fork;
   }
 
   stringAt(place: number): string | undefined {
