@@ -7,6 +7,7 @@
 import type { Watched } from '../../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Audience } from '../audiences/audience.ts';
+import type { Audiences } from '../audiences/audiences.ts';
 import type { Router } from '../audiences/router.ts';
 import type { Crowd, Follower, Interest, Viewer } from '../audiences/viewers.ts';
 import type { Rights } from '../rights.ts';
@@ -71,6 +72,8 @@ interface Judgement {
   readonly concerns: ((viewer: Viewer) => boolean)[];
 }
 
+type ReadsByCollection = ReadonlyMap<string, readonly SharedRead[]>;
+
 const allMatches: Found = { documents: [], count: 0, dependsOn: 'each' };
 
 export class Members implements Disposable {
@@ -82,6 +85,8 @@ export class Members implements Disposable {
   readonly #listInterest: Interest;
   readonly #members = new Set<Member>();
   readonly #judged = new Map<SharedRead, Judgement>();
+  /** For colleagues who join in a row: the held reads, and their tests by version. */
+  #held: { readonly byCollection: ReadsByCollection; readonly tests: WeakMap<Audiences, readonly Test[]> } | undefined;
   /** The version at which all members saw the same list. */
   #listVersion: number;
   #hearsOfList = false;
@@ -105,7 +110,16 @@ export class Members implements Disposable {
 
   /** Whether the member sees the same at present. @param reads all that the query holds */
   areLike(member: Member, reads: Iterable<SharedRead>): boolean {
-    return this.#ofList()(member) === '' && this.ofReads(reads).every((test) => test(member) === '');
+    const { present } = this.#router;
+    this.#held ??= { byCollection: byCollection(reads), tests: new WeakMap() };
+    const tests = this.#held.tests.get(present) ?? [this.#ofList(), ...this.#ofGroups(this.#held.byCollection)];
+    this.#held.tests.set(present, tests);
+    return tests.every((test) => test(member) === '');
+  }
+
+  /** Called when the query holds other reads. */
+  forgetReads(): void {
+    this.#held = undefined;
   }
 
   add(member: Member): void {
@@ -145,12 +159,7 @@ export class Members implements Disposable {
 
   /** Whether members would find the same at present. */
   ofReads(reads: Iterable<SharedRead>): Test[] {
-    const byCollection = new Map<string, Set<SharedRead>>();
-    for (const read of reads) {
-      const others = byCollection.get(read.collection) ?? new Set();
-      if (!read.read.isUnlimited) byCollection.set(read.collection, others.add(read));
-    }
-    return Array.from(byCollection, ([collection, some]) => this.#asking(collection, () => this.#questionsOf(some)));
+    return this.#ofGroups(byCollection(reads));
   }
 
   /** Whether members would have found the same at an earlier version. */
@@ -217,6 +226,10 @@ export class Members implements Disposable {
     return (member) => (isOutdated(judgement, member.viewerIn(collection)) === forHost ? '' : 'otherwise');
   }
 
+  #ofGroups(groups: ReadsByCollection): Test[] {
+    return Array.from(groups, ([collection, reads]) => this.#asking(collection, () => this.#questionsOf(reads)));
+  }
+
   #ofList(): Test {
     return this.#asking(this.#list.collection, () => this.#list.questionsAt(this.#router.present));
   }
@@ -266,6 +279,17 @@ export class Members implements Disposable {
     if (isNeeded) crowd.interests.add(this.#listInterest, collection, filter);
     else crowd.interests.delete(this.#listInterest, collection);
   }
+}
+
+function byCollection(reads: Iterable<SharedRead>): ReadsByCollection {
+  const groups = new Map<string, SharedRead[]>();
+  for (const read of new Set(reads)) {
+    if (read.read.isUnlimited) continue;
+    const group = groups.get(read.collection) ?? [];
+    group.push(read);
+    groups.set(read.collection, group);
+  }
+  return groups;
 }
 
 const isOutdated = ({ concerns }: Judgement, viewer: Viewer): boolean =>

@@ -192,6 +192,7 @@ export class WatchedReads<One extends Owner> implements Follower, Disposable {
       this.#weight += owners === 1 ? weightOf(read.read) : ownerWeight;
     }
     this.#release(owner, owner[slot].values());
+    this.members?.forgetReads();
     owner[slot] = reads;
   }
 

@@ -4,12 +4,13 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import type { Row } from '../app/data.ts';
-import { dataOf, post } from '../app/server.ts';
+import { dataOf } from '../app/server.ts';
 import { Tideline } from '../app/tideline.ts';
 import type { Compiled } from '../children.ts';
 import { byId, type DeviceKind, expectedRows, type Rows, type TeamRows } from './device-scopes.ts';
 import { Device } from './devices.ts';
 import { boardOf, card, column, columnVariables, copiesAfter, Member, type Workload } from './member.ts';
+import { post } from './post.ts';
 import {
   type Collection,
   collections,
@@ -201,7 +202,7 @@ export class Site implements AsyncDisposable {
   }
 
   async #send(token: string, query: string, variables: object): Promise<string> {
-    const answer: unknown = await (await post(this.server.url, token, query, variables)).json();
+    const answer = await post(this.server.url, token, query, variables);
     dataOf(answer);
     return answered.parse(answer).extensions.causality.token;
   }

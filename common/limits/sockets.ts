@@ -51,6 +51,8 @@ export const socketLimits = {
   systemBufferBytes: 10 * mebibyte,
   /** Events that may wait on a connection behind one that is still being executed, before they are merged. */
   queuedEvents: 1_024,
+  /** L89. How long events may wait there, before later ones are merged. */
+  queuedMilliseconds: 1_000,
   /** A cache of first events, for clients that subscribe to the same at once: after a restart there are many. */
   sharedFirstBytes: 16 * mebibyte,
   /** The memory of one of them besides its response: its key and objects. */

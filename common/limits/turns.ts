@@ -4,6 +4,8 @@ import { kibibyte } from './units.ts';
 export const turnLimits = {
   /** L76. The time for all long work in one turn of the event loop: small requests wait about so long. */
   turnMilliseconds: 5,
+  /** L89. The most on a server whose small requests take many times as long between two turns. */
+  busyTurnMilliseconds: 250,
   /** L70. Items of lists that all operations together have promised for later turns; each takes some two kilobytes. */
   promisedItems: 25_000,
   /** L70. A small heap has fewer. An item whose reads a live query records takes about an eighth of this. */

@@ -140,6 +140,8 @@ export interface TurnsOptions {
   readonly afterMicrotasks?: (call: () => void) => void;
   /** How long large work may go on in one turn. */
   readonly milliseconds: number;
+  /** L89. How long it may go on if other work keeps the event loop busy. By default no longer. */
+  readonly mostMilliseconds?: number;
   /** The size of the backlog, if not that of `turnLimits`. */
   readonly promisedItems?: number;
 }
@@ -147,9 +149,16 @@ export interface TurnsOptions {
 /**
  * Where work waits for a turn. The replica's own work waits in the background: commits, entries of the log,
  * checkpoints, snapshots, loads and index builds.
- * L76. The two lines alternate, so neither starves the other.
+ * L76. The lines take turns, so none starves another.
  */
-export type Line = 'requests' | 'background';
+export type Line = 'requests' | 'events' | 'background';
+
+/** The order in which the lines are asked after a turn of each. */
+const linesAfter = {
+  requests: ['background', 'events'],
+  background: ['events', 'requests'],
+  events: ['requests', 'background'],
+} as const;
 
 export class Turns {
   /** The items of lists that are promised for later turns. */
@@ -158,13 +167,22 @@ export class Turns {
   haste = 1;
   readonly #options: TurnsOptions;
   /** Each call lets some work go on. They are made in the order of their line. */
-  readonly #waiting: Readonly<Record<Line, Set<() => void>>> = { requests: new Set(), background: new Set() };
+  readonly #waiting: Readonly<Record<Line, Set<() => void>>> = {
+    requests: new Set(),
+    events: new Set(),
+    background: new Set(),
+  };
   #lastLine: Line = 'background';
   /** Undefined until large work looks at the clock in this turn. */
   #endsAt: number | undefined;
+  /** The length of this turn. */
+  #milliseconds: number;
+  /** The time for which other work ran before this turn. */
+  #gap = 0;
 
   constructor(options: TurnsOptions) {
     this.#options = options;
+    this.#milliseconds = options.milliseconds;
     this.backlog = new Backlog(options.promisedItems ?? turnLimits.promisedItems, () => this.later());
   }
 
@@ -173,6 +191,11 @@ export class Turns {
     const now = this.#options.elapsed();
     this.#endsAt ??= this.#begin(now);
     return now >= this.#endsAt;
+  }
+
+  /** L89. Whether other work keeps the event loop busy. */
+  get isStretched(): boolean {
+    return this.#milliseconds > this.#options.milliseconds;
   }
 
   /** Resolves in a later turn, in which the caller may go on. */
@@ -230,19 +253,27 @@ export class Turns {
 
   #begin(now: number): number {
     this.#options.next(() => this.#next());
-    return now + this.#options.milliseconds;
+    return now + this.#milliseconds;
   }
 
   #next(): void {
-    const other = this.#lastLine === 'requests' ? 'background' : 'requests';
-    if (this.#waiting[other].size > 0) this.#lastLine = other;
+    this.#lastLine = linesAfter[this.#lastLine].find((line) => this.#waiting[line].size > 0) ?? this.#lastLine;
     const waiting = this.#waiting[this.#lastLine];
-    this.#endsAt = waiting.size === 0 ? undefined : this.#begin(this.#options.elapsed());
-    this.#resume(waiting, this.#lastLine === 'requests' ? waiting.size : 1);
+    const now = this.#options.elapsed();
+    this.#stretch(waiting.size === 0 ? 0 : now - (this.#endsAt ?? now));
+    this.#endsAt = waiting.size === 0 ? undefined : this.#begin(now);
+    this.#resume(waiting, this.#lastLine === 'background' ? 1 : waiting.size);
+  }
+
+  /** L89. Waiting work gets half the time that other work has taken twice in a row. A single stall changes nothing. */
+  #stretch(gap: number): void {
+    const { milliseconds, mostMilliseconds = 0 } = this.#options;
+    this.#milliseconds = Math.max(milliseconds, Math.min(Math.min(gap, this.#gap) / 2, mostMilliseconds));
+    this.#gap = gap;
   }
 
   /**
-   * L76. Requests fill their turn: an operation may pause in many small parts, and a busy server has few turns.
+   * L76. Requests and events fill their turn: an operation may pause in many small parts, and a busy server has few turns.
    * @param most leaves out those who begin to wait in this turn
    */
   #resume(waiting: Set<() => void>, most: number): void {

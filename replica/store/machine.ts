@@ -25,6 +25,7 @@ export const turns = new Turns({
   next: setImmediate,
   afterMicrotasks,
   milliseconds: turnLimits.turnMilliseconds,
+  mostMilliseconds: turnLimits.busyTurnMilliseconds,
   promisedItems: Math.min(turnLimits.promisedItems, heapBytes / turnLimits.heapBytesPerPromisedItem),
 });
 

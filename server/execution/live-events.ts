@@ -159,7 +159,9 @@ export class EventExecutor implements TopicExecutor {
     const { turns } = this.#services;
     // L80. Large first events wait before they begin, so that each finds the heap as those before it have left it.
     const admitted = () => (isWatched(event) && event.initial ? admissionOf(event.change.inserted, turns) : undefined);
-    return chained(chained(turns.pause('requests'), admitted), () => this.#show(event, use, recorded));
+    // L89. A first event belongs to the start of its subscription.
+    const line = isLiveResult(event) && event.initial ? 'requests' : 'events';
+    return chained(chained(turns.pause(line), admitted), () => this.#show(event, use, recorded));
   }
 
   /** The result shows at least the event's version, and has the event's own token if there is one. */

@@ -39,8 +39,13 @@ interface Start {
   readonly subscriber: Subscriber | undefined;
 }
 
+/** A reader waits so many turns for a topic that a colleague is opening. The colleague's client may be held back. */
+const mostAwaitedTurns = 16;
+
 export class SubscriptionStarter {
   readonly #services: StarterServices;
+  /** The audiences for which a source is being opened. */
+  readonly #opening = new Set<string>();
   #privateTopics = 0;
 
   constructor(services: StarterServices) {
@@ -71,7 +76,7 @@ export class SubscriptionStarter {
     const start = { prepared, reader, rights, keys, subscriber };
     let started: Result | Subscription | undefined;
     try {
-      started = (await this.#join(start)) ?? (await this.#open(start));
+      started = (await this.#join(start)) ?? (await this.#announced(start));
     } finally {
       if (!(started instanceof Subscription && started.subscriber)) member?.[Symbol.dispose]();
     }
@@ -82,12 +87,14 @@ export class SubscriptionStarter {
   async #join(start: Start): Promise<Subscription | undefined> {
     const { prepared, reader, keys, subscriber } = start;
     const { operation, request } = prepared;
-    const { subscriptions, runner, warns } = this.#services;
+    const { subscriptions, runner, turns, warns } = this.#services;
     const audience = keys.execution;
     // Warnings depend on all that a reader sees, and plugins may watch the resolver.
-    if (!audience || !subscriber || warns || request.ofPlugins || !subscriptions.has(audience)) return undefined;
+    if (!audience || !subscriber || warns || request.ofPlugins) return undefined;
+    const isAwaited = () => this.#opening.has(audience) && !subscriptions.has(audience);
+    for (let waited = 0; waited < mostAwaitedTurns && isAwaited(); waited += 1) await turns.later();
     const resumed = resumedToken(operation, request);
-    if (resumed === undefined) return undefined;
+    if (resumed === undefined || !subscriptions.has(audience)) return undefined;
     const { after } = resumed;
     if (after !== undefined && !(await this.#isReached(after))) return undefined;
     if (!reader.isWaiting() || this.#hasOtherRights(start)) return undefined;
@@ -108,6 +115,18 @@ export class SubscriptionStarter {
   /** A42. Whether a field was retired while the subscription waited. */
   #hasOtherRights({ prepared, rights }: Start): boolean {
     return this.#services.rightsOf(prepared.request.principal).key !== rights.key;
+  }
+
+  /** Like `#open`, but lets colleagues know. */
+  async #announced(start: Start): Promise<Result | Subscription | undefined> {
+    const audience = start.subscriber && start.keys.execution;
+    if (audience === undefined || this.#opening.has(audience)) return await this.#open(start);
+    this.#opening.add(audience);
+    try {
+      return await this.#open(start);
+    } finally {
+      this.#opening.delete(audience);
+    }
   }
 
   /** @returns undefined if the subscription must start again */

@@ -30,8 +30,10 @@ interface Queue {
   bytes: number;
 }
 
+type AdmittingTurns = Pick<Turns, 'isOver' | 'isStretched' | 'later'>;
+
 export class Admissions {
-  readonly #turns: Pick<Turns, 'isOver' | 'later'>;
+  readonly #turns: AdmittingTurns;
   readonly #mostBytes: number;
   readonly #byClient = new Map<string | undefined, Queue>();
   /** By the group of each next start, in the order of service. Colleagues start before a write outdates their event. */
@@ -39,7 +41,7 @@ export class Admissions {
   #bytes = 0;
   #hasNewSocket = false;
 
-  constructor(turns: Pick<Turns, 'isOver' | 'later'>, mostBytes = heapBytes * socketLimits.waitingHeapShare) {
+  constructor(turns: AdmittingTurns, mostBytes = heapBytes * socketLimits.waitingHeapShare) {
     this.#turns = turns;
     this.#mostBytes = mostBytes;
   }
@@ -111,6 +113,7 @@ export class Admissions {
     do {
       this.#hasNewSocket = false;
       await this.#turns.later();
-    } while (this.#hasNewSocket && ++yielded < mostYielded);
+      // L89. Turns that are long anyway bring the sockets no nearer.
+    } while (this.#hasNewSocket && !this.#turns.isStretched && ++yielded < mostYielded);
   }
 }

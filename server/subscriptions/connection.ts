@@ -9,6 +9,7 @@
  *      where.
  * L35. So the unread bytes are bounded. A connection is closed if its client takes nothing for too long, or if too much
  *      is unsent when there is more to send.
+ * L89. A connection also falls behind if the server does not keep up with executing its events.
  */
 import type { GraphQLError } from 'graphql';
 import { socketLimits } from '../../common/limits/sockets.ts';
@@ -60,6 +61,8 @@ export class Connection implements SubscriberConnection {
   /** Subscriptions that missed events, in the order in which they fell behind; undefined if there are none. */
   #behind: Set<Subscription> | undefined;
   #awaitsExecution = false;
+  /** The time since which the queue has not been empty. */
+  #queuedSince = 0;
   #heldUntil: Promise<void> | undefined;
   /** The last progress of the client: the number of received bytes, and the time. */
   #stall: { readonly bytes: number; readonly since: number } | undefined;
@@ -200,7 +203,8 @@ export class Connection implements SubscriberConnection {
 
   get #mustFallBehind(): boolean {
     const queued = (this.#queue?.length ?? 0) - this.#next;
-    return this.#behind !== undefined || queued >= socketLimits.queuedEvents || this.#isFull;
+    const isLate = queued > 0 && this.#elapsed() - this.#queuedSince >= socketLimits.queuedMilliseconds;
+    return this.#behind !== undefined || queued >= socketLimits.queuedEvents || isLate || this.#isFull;
   }
 
   #fallBehind(subscription: Subscription, first: unknown): void {
@@ -225,6 +229,7 @@ export class Connection implements SubscriberConnection {
   }
 
   #wait(waiting: Waiting): void {
+    if (this.#queue === undefined) this.#queuedSince = this.#elapsed();
     this.#queue ??= [];
     this.#queue.push(waiting);
   }

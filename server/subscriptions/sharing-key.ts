@@ -46,16 +46,28 @@ export interface SharingKeys {
 /** @param rights the rights of the subscriber */
 export function sharingKeys(operation: Operation, request: OperationRequest, rights: Rights): SharingKeys {
   const text = askedText(operation, request, rights);
-  const asked = shortHash(text);
+  const asked = `${queryHashOf(operation, request.query)}${text.length > longestUnhashed ? shortHash(text) : text}`;
   const person = personOf(operation, request, rights);
   const isExecutedAlone =
     rights.isUnlimited || request.principal.viewed || operation.runsForEachToken || readsPlugins(operation, request);
   return {
-    characters: text.length,
+    characters: request.query.length + text.length,
     topic: asked + rights.key + (person === undefined ? '' : ` ${shortHash(canonicalJson(person))}`),
     execution: isExecutedAlone ? undefined : asked + hiddenBy(rights),
     isJoinable: !isExecutedAlone && person === undefined && operation.definition.operation === 'subscription',
   };
+}
+
+/** A shorter text costs less to keep than to hash. */
+const longestUnhashed = 128;
+
+const queryHashes = new WeakMap<Operation, string>();
+
+/** @param query the text of the operation */
+function queryHashOf(operation: Operation, query: string): string {
+  const hash = queryHashes.get(operation) ?? shortHash(query);
+  queryHashes.set(operation, hash);
+  return hash;
 }
 
 /** What tells readers with equal rights apart; undefined if nothing does. */
@@ -76,7 +88,7 @@ const hiddenBy = memoized((rights: Rights) =>
 );
 
 function askedText(operation: Operation, request: OperationRequest, rights: Rights): string {
-  const { query, operationName, variables, principal } = request;
+  const { operationName, variables, principal } = request;
   const shared: Record<string, unknown> = { ...variables };
   const token = tokenVariableOf(operation).name;
   if (token !== undefined) delete shared[token];
@@ -89,7 +101,6 @@ function askedText(operation: Operation, request: OperationRequest, rights: Righ
     asksForIdentities(request),
     operationName ?? null,
     shared,
-    query,
   ]);
 }
 

@@ -8,6 +8,9 @@ import type { Turns } from '../../replica/environment/turns.ts';
 
 /** More than one, so that handshakes keep up with sockets that arrive in most turns. */
 const answeredInLull = 4;
+/** L89. A busy server has few turns, so each answers a handshake for so many of its milliseconds, up to a limit. */
+const millisecondsEach = 5;
+const mostAnswered = 32;
 
 export class Handshakes {
   readonly #elapsed: () => number;
@@ -15,6 +18,7 @@ export class Handshakes {
   /** Each with the time of its arrival, oldest first. */
   readonly #waiting = new Map<() => void, number>();
   #hasArrival = false;
+  #turnBegun = 0;
 
   /** @param elapsed a monotonic clock, in milliseconds */
   constructor(elapsed: () => number, turns: Pick<Turns, 'inNextTurn'>) {
@@ -28,21 +32,28 @@ export class Handshakes {
 
   /** @param answer is called in a later turn */
   add(answer: () => void): void {
-    if (this.#waiting.size === 0) this.#turns.inNextTurn(() => this.#answerSome());
+    if (this.#waiting.size === 0) this.#goOn();
     this.#waiting.set(answer, this.#elapsed());
     this.#hasArrival = true;
   }
 
   #answerSome(): void {
     const [oldest = 0] = this.#waiting.values();
-    const isOverdue = this.#elapsed() - oldest >= socketLimits.handshakeWaitMilliseconds;
-    let left = this.#hasArrival ? Number(isOverdue) : answeredInLull;
+    const now = this.#elapsed();
+    const isDue = !this.#hasArrival || now - oldest >= socketLimits.handshakeWaitMilliseconds;
+    const share = Math.min(Math.floor((now - this.#turnBegun) / millisecondsEach), mostAnswered);
+    let left = isDue ? Math.max(share, this.#hasArrival ? 1 : answeredInLull) : 0;
     this.#hasArrival = false;
     for (const answer of this.#waiting.keys()) {
       if (left-- === 0) break;
       this.#waiting.delete(answer);
       answer();
     }
-    if (this.#waiting.size > 0) this.#turns.inNextTurn(() => this.#answerSome());
+    if (this.#waiting.size > 0) this.#goOn();
+  }
+
+  #goOn(): void {
+    this.#turnBegun = this.#elapsed();
+    this.#turns.inNextTurn(() => this.#answerSome());
   }
 }

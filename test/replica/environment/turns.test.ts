@@ -101,3 +101,44 @@ describe('L80: shared steps whose caller meets an objection', () => {
     expect([[...ends], atOnce(other)]).toEqual([[], 'result']);
   });
 });
+
+describe('L89: on a busy server', () => {
+  it('waiting requests get their turns, however many events wait', async () => {
+    const { turns, steps, trace } = setUp();
+    const events = ['eee', 'fff', 'ggg', 'hhh'].map((letters) =>
+      turns.later('events').then(() => atOnce(steps(letters))),
+    );
+    await Promise.all([...events, turns.runLater(steps('aaaaaa'))]);
+    expect(trace()).toBe('eee aaa fff aaa ggg hhh');
+  });
+
+  it.each([
+    ['half the time of other work', [20, 20, 20, 20], [3, 10, 10, 10]],
+    ['no more than the limit', [90, 90, 90], [3, 12, 12]],
+    ['no more after a single stall', [0, 90, 0, 0], [3, 3, 3, 3]],
+    ['the usual time once the rush is over', [20, 20, 0, 0], [3, 10, 3, 3]],
+  ])('waiting work gets %s', async (_, gaps, expected) => {
+    let now = 0;
+    const due: (() => void)[] = [];
+    const turns = new Turns({
+      elapsed: () => now,
+      next: (call) => due.push(call),
+      milliseconds: 3,
+      mostMilliseconds: 12,
+    });
+    const lengths = [];
+    while (!turns.isOver) now += 1;
+
+    for (const gap of gaps) {
+      const resumed = turns.later();
+      now += gap;
+      for (const call of due.splice(0)) call();
+      await resumed;
+      const begun = now;
+      while (!turns.isOver) now += 1;
+      lengths.push(now - begun);
+    }
+
+    expect(lengths).toEqual(expected);
+  });
+});

@@ -1,5 +1,5 @@
 /** The order in which waiting subscriptions start. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { Turns } from '../../../replica/environment/turns.ts';
 import { Admissions } from '../../../server/subscriptions/admissions.ts';
 
@@ -11,13 +11,19 @@ function open(maximum?: number) {
       trace += ' ';
       call();
     });
-  const admissions = new Admissions(new Turns({ elapsed: () => trace.length, next, milliseconds: 3 }), maximum);
+  const turns = new Turns({ elapsed: () => trace.length, next, milliseconds: 3 });
+  const admissions = new Admissions(turns, maximum);
   const start = async (client: string) => {
     const admitted = admissions.enter({ client, group: client.toLowerCase(), bytes: 1 });
     if (admitted) await admitted;
     trace += client;
   };
-  return { admissions, start: (clients: string) => Promise.all([...clients].map(start)), trace: () => trace.trim() };
+  return {
+    admissions,
+    turns,
+    start: (clients: string) => Promise.all([...clients].map(start)),
+    trace: () => trace.trim(),
+  };
 }
 
 it('L79: starts a few in each turn, and lets no client hold up the others', async () => {
@@ -55,4 +61,13 @@ it('L79: keeps turns short while sockets arrive, but not for ever', async () => 
   for (; !trace().endsWith('a'); await new Promise(setImmediate)) admissions.socketArrived();
   await started;
   expect(trace()).toMatch(/^xxx {8,}a$/);
+});
+
+it('L89: does not wait for sockets while the turns are long anyway', async () => {
+  const { admissions, turns, start, trace } = open();
+  vi.spyOn(turns, 'isStretched', 'get').mockReturnValue(true);
+  const started = start('xxxa');
+  for (; !trace().endsWith('a'); await new Promise(setImmediate)) admissions.socketArrived();
+  await started;
+  expect(trace()).toBe('xxx a');
 });

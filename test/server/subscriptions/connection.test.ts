@@ -207,3 +207,26 @@ describe('a connection', () => {
     expect(other.unread).toHaveLength(4);
   });
 });
+
+it('L89: merges the events that come while earlier ones have waited too long for their execution', async () => {
+  const { counter, open } = opened();
+  let now = 0;
+  const reader = new TestReader({}, () => now);
+  let free = () => {};
+  const isFree = new Promise<void>((resolve) => {
+    free = resolve;
+  });
+  open(reader, { execute: (event) => isFree.then(() => ({ data: { event } })) });
+
+  counter.add();
+  now += socketLimits.queuedMilliseconds;
+  for (let n = 0; n < 50; n += 1) counter.add();
+  free();
+  await new Promise(setImmediate);
+
+  expect(received(reader)).toEqual([
+    [0, 0, 1],
+    [0, 1, 1],
+    [1, 51, 50],
+  ]);
+});

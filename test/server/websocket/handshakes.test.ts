@@ -32,5 +32,10 @@ it('L79: keeps up with sockets that arrive in most turns', () => {
 });
 
 it('L79: answers after a while, even if sockets never stop arriving', () => {
-  expect(answersTo('abcde.', socketLimits.handshakeWaitMilliseconds / 2)).toEqual(['', '', 'a', 'b', 'c', 'de']);
+  const turns = answersTo(`${'a'.repeat(socketLimits.handshakeWaitMilliseconds + 3)}${'.'.repeat(3_000)}`);
+  expect(turns.indexOf('a')).toBe(socketLimits.handshakeWaitMilliseconds);
+});
+
+it('L89: answers more in each turn if the turns are long', () => {
+  expect(answersTo('abcdefgh..', 30).slice(-2)).toEqual(['abcdef', 'gh']);
 });
