@@ -19,7 +19,7 @@ export const frameHeadBytes = 8;
 export const gap = '\0';
 
 /** How far back DEFLATE can refer. */
-const dictionaryBytes = 32_768;
+export const dictionaryBytes = 32_768;
 
 export function nextDictionary(dictionary: Uint8Array, text: Uint8Array): Uint8Array {
   const added = text.subarray(-dictionaryBytes);

@@ -1,5 +1,6 @@
 /** Pages of the changes of a collection, for clients that keep a copy. */
 
+import type { Position } from './crdt/version.ts';
 import type { Steps } from './environment/turns.ts';
 import type { Filter, Mask } from './query/filters/filter.ts';
 import type { DocumentReader } from './query/indexes/document-reader.ts';
@@ -46,6 +47,15 @@ export interface ReadRule {
 export interface LoggedTimeline extends Timeline {
   /** A digest of what they do; undefined if they turn no condition. */
   readonly unlogged: string | undefined;
+}
+
+/** For a caller that has all documents of a new copy at one version: the tokens that `changes` would give its pages. */
+export interface FirstPages {
+  /** L50. */
+  positionOf(document: StoredDocument): Position;
+  /** For a client that has the documents up to this one. */
+  upTo(place: { readonly position: Position; readonly id: string }): string;
+  readonly last: string;
 }
 
 export interface ChangesPage {

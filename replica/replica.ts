@@ -20,6 +20,7 @@ import type { IndexStatus, ReplicaCounters, ReplicaStatus } from './status.ts';
 import type { CommitCheck, EarlierWrite, Transaction } from './transaction.ts';
 import type { Versions } from './versions.ts';
 import type { View } from './view.ts';
+import type { WrittenDocuments } from './written-documents.ts';
 
 /** Consecutive writes, by their number since this replica started. */
 export interface WriteRange {
@@ -291,6 +292,9 @@ export interface WholeReplica {
 
   /** Get it anew for each request. @throws {StoreUnavailableError} before it is ready */
   readonly recollection: Recollection;
+
+  /** Get it anew in each turn. @throws {StoreUnavailableError} before it is ready */
+  readonly writtenDocuments: WrittenDocuments;
 
   /**
    * Delivers transactions of the log as they are applied here; with `after`, first those since that token, in order and

@@ -16,6 +16,7 @@ import { type Json, jsonFromValue } from '../replica/values/json.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import type { Value } from '../replica/values/value.ts';
 import type { Manifest } from '../resolvers/manifest.ts';
+import { shared } from '../resolvers/sync/shared-json.ts';
 import { lastingClaims } from '../resolvers/typed/shared-tools.ts';
 import { hasSharedResolvers, isCustomField } from './extension.ts';
 import { claimsUsedBy, manifestCollection, type SeenCollection } from './manifest-collections.ts';
@@ -122,7 +123,10 @@ function newPart(
   const members: SharedPart['members'] = { ...api, types: manifestTypes(schema, names, api, omitted) };
   // The round trip drops undefined members.
   const text = JSON.stringify(members);
-  return { members: JSON.parse(text), claims: seen.flatMap(claimsUsedBy), hash: sha256Hex(text) };
+  const parsed: SharedPart['members'] = JSON.parse(text);
+  shared(parsed.types);
+  shared(parsed.collections);
+  return { members: parsed, claims: seen.flatMap(claimsUsedBy), hash: sha256Hex(text) };
 }
 
 /** The claims without all that is not at one of the keypaths. */

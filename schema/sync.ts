@@ -1,6 +1,10 @@
 /** Adds the subscription `sync` to the schema. */
-import { type GraphQLResolveInfo, getVariableValues, Kind, parseType } from 'graphql';
+import { type GraphQLResolveInfo, type GraphQLSchema, getVariableValues, Kind, parseType } from 'graphql';
+import { LRUCache } from 'lru-cache';
+import { textOf } from '../access/text.ts';
 import { BadUserInputError } from '../common/errors.ts';
+import { syncLimits } from '../common/limits/devices.ts';
+import { memoized } from '../common/memoized.ts';
 import type { Json } from '../replica/values/json.ts';
 import { selectedFields } from '../resolvers/selection.ts';
 import type { ScopeInput } from '../resolvers/sync/scope-input.ts';
@@ -119,9 +123,25 @@ export function addSync(builder: Builder): void {
   }));
 }
 
+/** Colleagues name the same filters, and a device names its own at each return. */
+const typedValuesOf = memoized(
+  (_: GraphQLSchema) =>
+    new LRUCache<string, object>({
+      maxSize: syncLimits.keptFilterBytes,
+      sizeCalculation: (_, key) => 500 + 4 * key.length,
+    }),
+);
+
 /** Reads JSON as GraphQL reads a variable of a type. @throws {BadUserInputError} */
 function typedValue<Value>(name: string, type: string, json: unknown, info: GraphQLResolveInfo): Value | undefined {
   if (json == null) return undefined;
+  const key = type + textOf(json);
+  const value = typedValuesOf(info.schema).get(key) ?? coerced(name, type, json, info);
+  typedValuesOf(info.schema).set(key, value);
+  return value as Value;
+}
+
+function coerced(name: string, type: string, json: unknown, info: GraphQLResolveInfo): object {
   const variable = { kind: Kind.VARIABLE, name: { kind: Kind.NAME, value: name } } as const;
   const declared = { kind: Kind.VARIABLE_DEFINITION, variable, type: parseType(type) } as const;
   const read = getVariableValues(info.schema, [declared], { [name]: json }, { maxErrors: 1 });

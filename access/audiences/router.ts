@@ -13,7 +13,7 @@ import { shortHash, textOf } from '../text.ts';
 import { Audiences } from './audiences.ts';
 import { Grants } from './grants.ts';
 import { interestsOf, type Latecomer, route } from './routing.ts';
-import type { Transition } from './turned-documents.ts';
+import { type Transition, TurnedDocuments } from './turned-documents.ts';
 import { Crowd, type Follower, formOf, Viewer } from './viewers.ts';
 
 /** Watches a collection for the crowds that follow it, or whose rules read it. */
@@ -80,6 +80,15 @@ export class Router implements Watcher {
     route(latecomer.viewer.crowd, this.#transition(changes, readerBefore(changes, this.#watches.reader)), latecomer);
   }
 
+  /** At least the documents that these turns, or changes behind references, may turn. Undefined above `most`. */
+  turned(crowd: Crowd, changes: readonly DocumentChange[], turns: Transition['turns'], most: number) {
+    if (changes.length + turns.size === 0) return [];
+    const transition = this.#transition(changes, readerBefore(changes, this.#watches.reader), turns);
+    const turned = new TurnedDocuments(crowd, transition);
+    const filter = turned.filter(most);
+    return filter && turned.matches(crowd.form.collection, filter, most);
+  }
+
   judge(touched: Touched | undefined): void {
     this.version += 1;
     this.#present = undefined;
@@ -121,8 +130,7 @@ export class Router implements Watcher {
     for (const follower of viewer.followers) this.wake(follower);
   }
 
-  #transition(all: readonly DocumentChange[], before: DocumentReader): Transition {
-    const turns = this.#grants.turnsBy(all);
+  #transition(all: readonly DocumentChange[], before: DocumentReader, turns = this.#grants.turnsBy(all)): Transition {
     const collections = new Set(all.map(({ collection }) => collection));
     const changes = new Map(Array.from(collections, (collection) => [collection, changesById(all, collection)]));
     return { changes, turns, before: new Audiences(before, this.#grants, turns), after: this.present };

@@ -1,7 +1,7 @@
 /** A replica as far as a principal may see it: its status, and the streams of its changes. */
 
 import { asError } from '../../common/as-error.ts';
-import type { ChangesPage, ChangesRequest, ReadRule } from '../../replica/changes-page.ts';
+import type { ChangesPage, ChangesRequest, FirstPages, ReadRule } from '../../replica/changes-page.ts';
 import { converted, type Steps } from '../../replica/environment/turns.ts';
 import type { OwnersOf } from '../../replica/erasure/tombstones.ts';
 import { withoutTag } from '../../replica/names/causality-token.ts';
@@ -218,14 +218,33 @@ export class GuardedReplica {
   }
 
   /** The matches as the principal sees them now. The filter must bound their number. */
-  *matching({ collection, filter }: ReadFrom): Steps<readonly StoredDocument[]> {
-    using view = this.#replica.read();
+  *matching(query: ReadFrom): Steps<readonly StoredDocument[]> {
     const documents: StoredDocument[] = [];
-    for (const matches of new GuardedReader(view, this.rights, undefined).matching(collection, filter)) {
+    for (const matches of this.batches(query)) {
       documents.push(...matches);
       yield;
     }
     return documents;
+  }
+
+  /** The matches as the principal sees them at the first batch. The caller may pause after each. */
+  *batches({ collection, filter }: ReadFrom): Generator<readonly StoredDocument[], void, undefined> {
+    using view = this.#replica.read();
+    yield* new GuardedReader(view, this.rights, undefined).matching(collection, filter);
+  }
+
+  /** Those of these documents that the principal sees now. */
+  documents(collection: string, ids: Iterable<string>): readonly StoredDocument[] {
+    using view = this.#replica.read();
+    const reader = new GuardedReader(view, this.rights, undefined);
+    return [...ids].flatMap((id) => reader.get(collection, id) ?? []);
+  }
+
+  /** @see WrittenDocuments.firstPages */
+  firstPages(collection: string): FirstPages | undefined {
+    const pages = this.#replica.writtenDocuments.firstPages(collection);
+    const tagged = (token: string) => taggedFor(this.rights, token);
+    return pages && { ...pages, upTo: (place) => tagged(pages.upTo(place)), last: tagged(pages.last) };
   }
 
   /** @see Replica.transactions @param shows whether the reader wants the changes of a collection */

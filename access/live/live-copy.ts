@@ -10,12 +10,14 @@ import type { Filter } from '../../replica/query/filters/filter.ts';
 import { sortDocuments } from '../../replica/query/filters/order.ts';
 import { DocumentList } from '../../replica/query/live/document-list.ts';
 import { wholeResult } from '../../replica/query/live/live-query.ts';
-import type { ResultChange } from '../../replica/query/live/result-change.ts';
+import type { DocumentChange, ResultChange } from '../../replica/query/live/result-change.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { type Router, routerOf } from '../audiences/router.ts';
 import type { Crowd, Follower, Interest, SeenChange, Viewer } from '../audiences/viewers.ts';
 import { GuardedReader } from '../guarded-reader.ts';
+import { MissedChanges } from '../returns/missed-changes.ts';
+import { idsApart, type Outlook, outlookOf } from '../returns/outlook.ts';
 import type { Rights } from '../rights.ts';
 import type { ReadFrom } from '../rule-filter.ts';
 import { textOf } from '../text.ts';
@@ -118,22 +120,50 @@ export class LiveCopy implements Follower, Disposable {
 
   /** L36. The change since the version of a token; undefined if the replica cannot tell (L37). */
   since(token: string): ResultChange | undefined {
-    const missed = this.editsSince(token);
+    const missed = this.#editsBy(this.#allChangesSince(token));
     return missed && changeOfEdits([missed.edits]);
   }
 
-  /** Like `since`, with the former version of each document. */
+  /** V120. Files the writes since a token in steps, for `editsSince`. */
+  prepareEdits(token: string): Steps<unknown> {
+    return new MissedChanges(this.#replica, this.#copies.viewer, token).prepare();
+  }
+
+  /** Like `since`, with the former version of each document. It also knows a token before recent history (V121). */
   editsSince(token: string): Pick<ViewerCopies, 'edits'> | undefined {
+    const concerning = new MissedChanges(this.#replica, this.#copies.viewer, token).read();
+    return this.#editsBy(concerning ?? this.#allChangesSince(token));
+  }
+
+  /** Undefined once the copy is closed: the router then no longer knows its viewer's grants. */
+  outlook(): Outlook | undefined {
+    const { viewer, open } = this.#copies;
+    return open.has(this) ? outlookOf(viewer, this.#group.name, this.#replica.copyToken) : undefined;
+  }
+
+  /** V123. At least the documents in which this copy differs from an outlook of its kind. Undefined above `most`. */
+  idsApartFrom(outlook: Outlook, most: number): ReadonlySet<string> | undefined {
     const { viewer } = this.#copies;
-    const changes = [...viewer.crowd.fields.keys()].map((name) => this.#replica.changesSince(name, token));
-    if (!changes.every((known) => known !== undefined)) return undefined;
+    const { token, grants } = outlook;
+    const changes = new MissedChanges(this.#replica, viewer, token).read(grants) ?? this.#allChangesSince(token);
+    return changes && idsApart(this.#router, viewer, outlook, changes, most);
+  }
+
+  #allChangesSince(token: string): readonly DocumentChange[] | undefined {
+    const changes = [...this.#copies.viewer.crowd.fields.keys()].map((name) => this.#replica.changesSince(name, token));
+    return changes.every((known) => known !== undefined) ? changes.flat() : undefined;
+  }
+
+  #editsBy(changes: readonly DocumentChange[] | undefined): Pick<ViewerCopies, 'edits'> | undefined {
+    if (changes === undefined) return undefined;
+    const { viewer } = this.#copies;
     const own: Pick<ViewerCopies, 'edits' | 'isLost'> = { edits: undefined, isLost: false };
     const [{ collection, filter, edits }, copies] = [this.#group, new Map([[viewer, own]])];
     const take = (change: SeenChange) => edits.append(change, copies, () => {});
     const loseTrack = () => {
       own.isLost = true;
     };
-    this.#router.catchUp({ viewer, interests: [{ collection, filter, take, loseTrack }] }, changes.flat());
+    this.#router.catchUp({ viewer, interests: [{ collection, filter, take, loseTrack }] }, changes);
     return own.isLost ? undefined : own;
   }
 

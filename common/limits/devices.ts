@@ -29,6 +29,15 @@ export const syncLimits = {
   eventBytes: mebibyte,
   /** The same for the first events of a sync with a `mode`. They pass 32 kbit/s in some seconds. */
   firstEventBytes: 24 * kibibyte,
+  /** V122. The memory of the rows that loads keep for colleagues: some 60,000 small ones. A scope may take half. */
+  keptLoadBytes: 48 * mebibyte,
+  keptLoadNames: 10_000,
+  /** The same for windows, whose documents it keeps, too. */
+  keptWindowBytes: 16 * mebibyte,
+  /** The filters and orders of scopes that are kept as GraphQL has read them. */
+  keptFilterBytes: 8 * mebibyte,
+  /** V123. The rows that a load reads again in one turn. If more may differ, it reads all rows in steps. */
+  adaptedRows: 2_000,
   /** A LIVE sync leaves the rest of a larger version to a load, which is compressed. */
   liveBytes: 256 * kibibyte,
   liveRows: 1_000,

@@ -26,6 +26,8 @@ export const liveLimits = {
   liveAggregateBytes: 64 * mebibyte,
   /** Changes since a resuming reader's token, which are applied in one turn. After more, it gets the whole result. */
   resumedChanges: 4_000,
+  /** V120. The writes in the index of one crowd: some 30 MB, and eight minutes at 200 writes a second. */
+  indexedWrites: 100_000,
   /** Writes to one collection that are checked for lost rights at a cache's hit. After more, the query is cheaper. */
   cachedResultChanges: 200,
   /** Documents that a page of `changes` tests before it takes a newer version: a fifth of a second, in turns. */

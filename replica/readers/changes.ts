@@ -10,7 +10,8 @@
 
 import { liveLimits } from '../../common/limits/live-queries.ts';
 import { logLimits } from '../../common/limits/log.ts';
-import type { ChangesPage, ChangesRequest } from '../changes-page.ts';
+import type { ChangesPage, ChangesRequest, FirstPages } from '../changes-page.ts';
+import { touchPosition } from '../crdt/document.ts';
 import type { Position } from '../crdt/version.ts';
 import type { Random } from '../environment/random.ts';
 import { asLongAs, type Steps } from '../environment/turns.ts';
@@ -101,6 +102,28 @@ export class Changes {
     return this.#copyToken.token;
   }
 
+  /** Undefined while readers see anything else than the log. */
+  firstPages(collection: string): FirstPages | undefined {
+    const { prefix, head, shownAt } = this.#state;
+    const last = this.copyToken;
+    const token = decodeToken(last, 'token');
+    const { progress } = token;
+    if (progress === undefined || shownAt.position !== head.position) return undefined;
+    prefix.documents.indexes.touches.buildSome(collection, prefix);
+    this.#prepareLater(collection);
+    return {
+      positionOf: ({ state }) => touchPosition(state, head.log),
+      upTo: (place) => encodeToken({ ...token, progress: { ...progress, begun: head.position, place } }),
+      last,
+    };
+  }
+
+  /** Whether it is known what has changed since a token (L53). */
+  reachBackTo(token: Token): boolean {
+    this.#watch();
+    return this.#from(token) !== undefined;
+  }
+
   /** Makes the order of a collection, in steps if it is large. */
   *#prepare(collection: string): Steps<void> {
     const state = this.#state;
@@ -139,8 +162,7 @@ export class Changes {
 
   /** L54. Goes on until the page is full or the last one. Undefined if the copy must begin anew. */
   *#pageAfter(request: ChangesRequest, token: Token | undefined): Steps<ChangesPage | Unordered | undefined> {
-    const { prefix } = this.#state;
-    if (this.#watched.prefix !== prefix) this.#watched = watchedFromNow(prefix);
+    const prefix = this.#watch();
     for (const [collection, fields] of ruleOf(request).fields)
       prefix.documents.indexes.histories.keep(collection, fields, prefix.head.position);
     const from = token === undefined ? this.#beginning() : this.#from(token);
@@ -189,6 +211,12 @@ export class Changes {
     for (const [id, versions] of unlogged) page.set(id, changes.unloggedChangeOf(id, versions));
     // L69. What was written meanwhile is one more page. After an empty page that could go on for ever.
     return { token: lastToken, hasMore: page.size > 0 && past.isOutdated, ...(unlogged.size === 0 && parts()) };
+  }
+
+  #watch(): Prefix {
+    const { prefix } = this.#state;
+    if (this.#watched.prefix !== prefix) this.#watched = watchedFromNow(prefix);
+    return prefix;
   }
 
   /** The client has no copy yet. */

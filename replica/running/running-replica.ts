@@ -18,6 +18,7 @@ import type { LiveQueryDefinition } from '../query/live/result-change.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
 import { changesSince, openedLiveAggregate, openedLiveQuery, statesSince } from '../readers/live.ts';
 import { type LoggedPast, recentPast } from '../readers/logged-past.ts';
+import { LoggedWrites } from '../readers/logged-writes.ts';
 import { ReplicaRecollection } from '../readers/recollection.ts';
 import { StatusWatch } from '../readers/status-watch.ts';
 import { Waiters } from '../readers/waiters.ts';
@@ -246,6 +247,10 @@ class RunningReplica implements WholeReplica {
 
   get versions(): Replica['versions'] {
     return new StoredVersions(this.#check().state);
+  }
+
+  get writtenDocuments(): Replica['writtenDocuments'] {
+    return new LoggedWrites(this.#check());
   }
 
   get recollection(): Replica['recollection'] {

@@ -2,12 +2,12 @@
 
 import { documentExists, showsSame } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
-import type { Position } from '../crdt/version.ts';
 import type { DocumentKey, DocumentReader } from '../query/indexes/document-reader.ts';
 import type { DocumentChange } from '../query/live/result-change.ts';
 import type { Evictions } from './evictions.ts';
 import type { Overlay } from './prefix/overlay.ts';
 import type { Prefix } from './prefix/prefix.ts';
+import type { Formers } from './prefix/recent-history.ts';
 import type { SpokeState } from './spoke-state.ts';
 
 export interface Present {
@@ -18,14 +18,11 @@ export interface Present {
   readonly durable: Pick<DocumentReader, 'get'>;
 }
 
-/** @returns undefined if the changes are not known any more @param position not after the prefix's head */
-export function changesSince(
+export function changesFrom(
   { prefix, journaled, evictions, spoke, durable }: Present,
   collection: string,
-  position: Position,
-): readonly DocumentChange[] | undefined {
-  const formers = prefix.recent.since(collection, position);
-  if (formers === undefined) return undefined;
+  formers: Formers,
+): readonly DocumentChange[] {
   const changes: DocumentChange[] = [];
   /** @param states in the log, oldest first */
   const compare = (id: string, states: readonly (DocumentState | undefined)[]) => {

@@ -15,13 +15,14 @@ import { type CopyProgress, encodeToken, tokenMarkDigits } from '../names/causal
 import { readObserver } from '../query/indexes/read-observer.ts';
 import type { DocumentChange } from '../query/live/result-change.ts';
 import type { StoredDocument } from '../query/stored-document.ts';
-import { changesOverLog, changesSince } from './changes-since.ts';
+import { changesFrom, changesOverLog } from './changes-since.ts';
 import { DocumentCounts } from './document-counts.ts';
 import { Evictions } from './evictions.ts';
 import { JournaledNumbers, noNumbers } from './journaled-numbers.ts';
 import { shownChanges } from './prefix/changes-ahead.ts';
 import { Overlay } from './prefix/overlay.ts';
 import type { Missing, Prefix, PreparedTransaction } from './prefix/prefix.ts';
+import type { Formers } from './prefix/recent-history.ts';
 import { RecentWrites } from './recent-writes.ts';
 import type { LogPlace, NextState, Shown, StateWatcher } from './roles.ts';
 import { ShownIndexes } from './shown-indexes.ts';
@@ -163,8 +164,14 @@ export class ReplicaState implements LogPlace, Shown {
    * @param position not after the head
    */
   changesSince(collection: string, position: Position): readonly DocumentChange[] | undefined {
+    const formers = this.prefix.recent.since(collection, position);
+    return formers && this.changesBy(collection, formers);
+  }
+
+  /** The changes from these former states, and from the log's state of the other documents. */
+  changesBy(collection: string, formers: Formers): readonly DocumentChange[] {
     const besides = { journaled: this.#journaled, evictions: this.#evictions, spoke: this.spoke };
-    return changesSince({ prefix: this.prefix, durable: this.durable, ...besides }, collection, position);
+    return changesFrom({ prefix: this.prefix, durable: this.durable, ...besides }, collection, formers);
   }
 
   reasonToBeMissing(collection: string, id: string) {

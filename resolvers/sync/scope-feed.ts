@@ -20,6 +20,7 @@ import { compareStrings } from '../../replica/values/value.ts';
 import { attachmentRecord, fieldsOf, type RecordFields } from '../../uploads/records/attachments.ts';
 import type { OpenLive } from '../live-selection.ts';
 import { EachWindows, type WindowSet } from './each-windows.ts';
+import { FirstLoad, type LaterEdits } from './first-load.ts';
 import type { Recounts } from './recounts.ts';
 import type { ScopeChange, SyncMode } from './rows.ts';
 import {
@@ -36,8 +37,9 @@ import {
 } from './scope-pages.ts';
 import type { Summary } from './summary.ts';
 import { partialToken, placeIn, type ScopeHashes, type SyncToken, spellHashes, wholeToken } from './sync-token.ts';
-import { addEdit, type Room, type RowEdit, rowOf, takeRows, type UnsentRows } from './unsent-rows.ts';
+import { addEdit, type Room, type RowEdit, rowOf, takeRows, takeRun, type UnsentRows } from './unsent-rows.ts';
 import { edgeOf, sharedWindowEdits, type Window, type WindowEdits, windowEdits } from './window-edits.ts';
+import { windowRuns } from './window-runs.ts';
 
 export interface CheckedScope extends ScopeHashes {
   readonly key: string;
@@ -65,10 +67,12 @@ export interface FeedHost {
   fail(error: Error, scope: string): void;
 }
 
+type Changing = { -readonly [Name in keyof ScopeChange]: ScopeChange[Name] };
+
 /** What a page without rows takes of an event. */
 const emptyPageBytes = 2 * 1024;
 
-export class ScopeFeed implements CopyListener, Disposable {
+export class ScopeFeed implements CopyListener, LaterEdits, Disposable {
   readonly scope: CheckedScope;
   /** The token from which `changes` brings the device's rows up to date; undefined if none does. */
   place: string | undefined;
@@ -79,6 +83,8 @@ export class ScopeFeed implements CopyListener, Disposable {
   #edits: UnsentRows | undefined;
   /** Undefined unless further pages are due. */
   #pages: Pages | undefined;
+  /** Undefined once its pages have ended. */
+  #firstLoad: FirstLoad | undefined;
   /** The page that is being sent. */
   #page: Page | undefined;
   /** Travels with the next rows. */
@@ -129,7 +135,11 @@ export class ScopeFeed implements CopyListener, Disposable {
     const missed = exact === undefined ? undefined : copy.editsSince(exact);
     if (scope.windows && missed === undefined) this.#beginWindows(scope.windows, start);
     else if (start.kind === 'summary') this.#begin(comparedPages(this.#paged, start.summary));
-    else if (missed === undefined) this.#begin(changedPages(this.#paged, this.place, start.kind === 'nothing'));
+    else if (start.kind === 'nothing' && recounts === undefined) {
+      const load = new FirstLoad(this.#paged, scope.definition, copy, this);
+      this.#begin(load.pages());
+      this.#firstLoad = load;
+    } else if (missed === undefined) this.#begin(changedPages(this.#paged, this.place, start.kind === 'nothing'));
     else if (missed.edits !== undefined) this.edited(missed.edits);
   }
 
@@ -151,7 +161,21 @@ export class ScopeFeed implements CopyListener, Disposable {
 
   /** How many rows a device gets that has none. */
   *count(): Steps<number> {
-    return this.#isList ? this.editCount : yield* this.#host.replica.count(this.#paged);
+    if (this.#isList) return this.editCount;
+    return yield* this.#firstLoad?.count() ?? this.#host.replica.count(this.#paged);
+  }
+
+  /** The bytes of the next rows, if no event may have just a part of them. */
+  get runBytes(): number {
+    return this.#page?.run?.bytes ?? 0;
+  }
+
+  isEdited(id: string): boolean {
+    return this.#edits?.has(id) ?? false;
+  }
+
+  dropEdits(): void {
+    this.#edits = undefined;
   }
 
   /** The token of this scope alone, for a device that has all that was taken. */
@@ -186,7 +210,7 @@ export class ScopeFeed implements CopyListener, Disposable {
     if (pages !== this.#pages) return;
     this.#page = page;
     this.#note = page.note;
-    if (isLast) this.#pages = undefined;
+    if (isLast) this.#pages = this.#firstLoad = undefined;
     if (page.note?.differs !== undefined) this.#windows = undefined;
     this.#addOfWindows();
   }
@@ -196,26 +220,17 @@ export class ScopeFeed implements CopyListener, Disposable {
     const page = this.#page;
     const unsent = this.isPaging ? page?.rows : this.#edits;
     if (unsent === undefined || room.bytes <= 0) return undefined;
-    if (this.#pages && unsent.size === 0) room.bytes -= emptyPageBytes;
-    const rows = takeRows(
-      unsent,
-      this.scope.definition,
-      room,
-      this.#isExact,
-      (id) => this.#recordOf(id),
-      this.#recounts,
-    );
+    if (this.#pages && unsent.size === 0 && !page?.run?.bytes) room.bytes -= emptyPageBytes;
+    const recordOf = (id: string) => this.#recordOf(id);
+    const rows = page?.run
+      ? takeRun(page.run, room, recordOf)
+      : takeRows(unsent, this.scope.definition, room, this.#isExact, recordOf, this.#recounts);
     const edge = this.#edge;
     const edges = page ? undefined : this.#edges;
     if (edges) this.#edges = undefined;
-    const change = {
-      scope: this.scope.key,
-      ...this.#note,
-      ...rows,
-      ...this.#recounts?.take(),
-      ...(edge !== undefined && { edge }),
-      ...(edges && { edges }),
-    };
+    const change: Changing = Object.assign({ scope: this.scope.key }, this.#note, rows, this.#recounts?.take());
+    if (edge !== undefined) change.edge = edge;
+    if (edges !== undefined) change.edges = edges;
     this.#note = this.#edge = undefined;
     this.place = this.#placeAfter(change, page);
     if (unsent.size > 0) return change;
@@ -285,6 +300,7 @@ export class ScopeFeed implements CopyListener, Disposable {
       collection: definition.name,
       filter,
       compares: mode !== undefined,
+      runsOf: (documents) => (this.#recounts ? done(undefined) : windowRuns(replica.keys, definition, documents)),
       rowOf: (document) => {
         this.#recounts?.check(document);
         return rowOf(document, definition, (id) => this.#recordOf(id));
@@ -302,7 +318,7 @@ export class ScopeFeed implements CopyListener, Disposable {
   /** Drops all that is unsent. */
   #begin(pages: Pages | undefined): void {
     this.#pages = pages;
-    this.#page = this.#note = this.#edits = this.#edges = undefined;
+    this.#page = this.#note = this.#edits = this.#edges = this.#firstLoad = undefined;
     this.#isExact = false;
   }
 

@@ -1,4 +1,5 @@
 /** Checks a scope of the subscription `sync`, and opens it. */
+import type { ReadFrom } from '../../access/rule-filter.ts';
 import { shortHash, textOf } from '../../access/text.ts';
 import { asError } from '../../common/as-error.ts';
 import { BadUserInputError } from '../../common/errors.ts';
@@ -6,6 +7,7 @@ import { syncLimits } from '../../common/limits/devices.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { completeFilter } from '../../definitions/non-null.ts';
+import type { Steps } from '../../replica/environment/turns.ts';
 import type { Context } from '../context.ts';
 import { prepare, waitForAfter } from '../live.ts';
 import { type TypedInput, typedOrder } from '../typed/filters.ts';
@@ -78,6 +80,18 @@ async function startOf(
   return { kind: 'token', token };
 }
 
+/** V120. Files the writes since a version in steps. @returns what keeps them filed until the scope's own copy opens */
+function* preparedReturn({ replica }: Context, query: ReadFrom, version: string): Steps<Disposable> {
+  const copy = replica.copy(query, { edited() {}, ended() {} });
+  try {
+    yield* copy.prepareEdits(version);
+    return copy;
+  } catch (error) {
+    copy[Symbol.dispose]();
+    throw error;
+  }
+}
+
 /** @param after for a scope without a token of its own */
 export async function addScope(
   source: SyncSource,
@@ -111,6 +125,8 @@ export async function addScope(
     const isList = window !== undefined || live.sources.length > 0;
     using _ = isList ? await prepare(context, context.replica.prepareLive(live.definition), live.sources) : undefined;
     if (!isList) context.replica.keepRuleHistory(collection);
+    const exact = !isList && start.kind === 'token' && start.token.isWhole ? start.token.version : undefined;
+    using _copy = exact ? await context.turns.run(preparedReturn(context, live.definition, exact)) : undefined;
     const sight = sightOf(context, definition, query.where) + (among ? textOf(among) : '');
     const hasGrown = window && formerFirst && formerFirst > 0 && formerFirst < window.first;
     const former = hasGrown

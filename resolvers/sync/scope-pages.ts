@@ -12,6 +12,7 @@ import type { Filter } from '../../replica/query/filters/filter.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { compare } from './comparison.ts';
 import type { EachWindows } from './each-windows.ts';
+import type { Run } from './row-runs.ts';
 import type { ScopeChange, SyncRow } from './rows.ts';
 import { rowDigester, type Summary } from './summary.ts';
 import type { UnsentRows } from './unsent-rows.ts';
@@ -20,6 +21,8 @@ export interface Page {
   /** Travels with the first of the rows. */
   readonly note?: Omit<ScopeChange, 'scope'>;
   readonly rows: UnsentRows;
+  /** V122. Stands in the place of `rows`, and goes into one event. */
+  readonly run?: Run | undefined;
   /** The token from which `changes` goes on once the device has all of the page. */
   readonly place?: string | undefined;
   /** The same, for a device that has the rows up to a document. */
@@ -36,6 +39,8 @@ export interface PagedScope {
   /** Whether the device compares its rows where no token serves. Otherwise it gets them all again. */
   readonly compares: boolean;
   rowOf(document: StoredDocument): SyncRow;
+  /** V122. Undefined if each row is encoded for this device. */
+  runsOf(documents: readonly StoredDocument[]): Steps<readonly Run[] | undefined>;
 }
 
 /** A comparison of rows with so little memory would save nothing. */
@@ -127,7 +132,10 @@ export function* windowPages(scope: PagedScope, windows: EachWindows, summary: S
   const initial: Page = { note: { initial: true, ...(scope.compares && { due: rows.size }) }, rows };
   const page = summary ? yield* comparedList(scope, summary, documents) : initial;
   if (page.note?.differs !== undefined) return page;
-  yield page;
+  const runs = summary || documents.length === 0 ? undefined : yield* scope.runsOf(documents);
+  if (runs === undefined) yield page;
+  for (const [place, run] of runs?.entries() ?? [])
+    yield { note: place === 0 ? (page.note ?? {}) : {}, rows: new Map(), run };
   return { note: { edges }, rows: new Map() };
 }
 

@@ -52,6 +52,8 @@ const [fewRows, smallBytes] = [16, 32 * 1024];
 /** V35. An event has at most this share of what came before it, so a cut wastes little on a line of any speed. */
 const eventShare = 1 / 64;
 
+const none: readonly never[] = [];
+
 export interface SyncSourceOptions {
   /** The hash under which the device writes. */
   readonly client: string | undefined;
@@ -245,6 +247,7 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
     while (this.#state === 'making' && room.bytes > 0) {
       const paging = this.#feeds.find(({ isPaging }) => isPaging);
       if (paging?.needsPage) await this.#turns.run(this.#pageOf(paging));
+      else if (paging && room.bytes < bytes && paging.runBytes > room.bytes) room.bytes = 0;
       else if (paging) take(paging);
       else if (this.replica.isWhole) break;
       else await this.replica.waitFor(this.replica.token, operationLimits.tokenWaitMilliseconds).catch(unlessBehind);
@@ -296,9 +299,13 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
   #wholeEvent(taken: readonly ScopeChange[]): SyncEvent {
     const { token, copyToken } = this.replica;
     const isLast = this.mode === 'LOAD';
+    const lostTokens = this.#takeLostTokens();
     this.#hashes ??= spellHashes(this.scopes);
     const event = {
-      changes: this.#changesOf(taken.concat(this.#takeLostTokens()), isLast ? this.#feeds : []),
+      changes: this.#changesOf(
+        lostTokens.length === 0 ? taken : [...taken, ...lostTokens],
+        isLast ? this.#feeds : none,
+      ),
       hasMore: false,
       isLast,
       token,
@@ -318,7 +325,7 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
   /** V51. A token has a tag only for a scope whose sight is the same. */
   #takeLostTokens(): readonly ScopeChange[] {
     const lost = this.#lost;
-    if (lost === undefined) return [];
+    if (lost === undefined) return none;
     this.#lost = undefined;
     for (const feed of this.#feeds) feed.endRecounts();
     return this.scopes.map((scope) => ({
@@ -331,8 +338,10 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
 
   /** @param resumed the feeds that get a token of their own */
   #changesOf(taken: readonly ScopeChange[], resumed: readonly ScopeFeed[]): readonly ScopeChange[] {
+    const isFull = (change: ScopeChange) => Object.keys(change).length > 1;
+    if (this.#notes === undefined && resumed.length === 0 && taken.every(isFull)) return taken;
     const tokens = resumed.map((feed) => ({ scope: feed.scope.key, after: feed.tokenAt(this.replica.token) }));
-    return [...(this.#notes ?? []), ...taken.filter((change) => Object.keys(change).length > 1), ...tokens];
+    return [...(this.#notes ?? []), ...taken.filter(isFull), ...tokens];
   }
 }
 

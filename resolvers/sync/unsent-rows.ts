@@ -11,7 +11,9 @@ import { attachmentsIn } from '../../replica/values/value.ts';
 import type { RecordFields } from '../../uploads/records/attachments.ts';
 import { conflictsIn } from '../document.ts';
 import type { Recounts } from './recounts.ts';
+import type { PlacedRow, Run } from './row-runs.ts';
 import type { RowPatch, ScopeChange, SyncRow } from './rows.ts';
+import { shared } from './shared-json.ts';
 
 export interface RowEdit {
   readonly id: string;
@@ -46,7 +48,11 @@ interface Encoded {
   readonly sent: SyncRow | RowPatch | string;
   /** Undefined if the device has the records of just these attachments. */
   readonly attachments?: readonly string[] | undefined;
+  /** The change that has just this edit. */
+  alone?: Taken;
 }
+
+type Taken = { rows?: SyncRow[]; patches?: RowPatch[]; removed?: string[] };
 
 /** Reads the record of an attachment that the reader sees in a document. */
 export type RecordReader = (id: string) => RecordFields | undefined;
@@ -60,16 +66,33 @@ function attachmentsOf(document: StoredDocument | undefined, definition: Collect
 
 function encoded({ id, was, is }: RowEdit, definition: CollectionDefinition): Encoded {
   if (is === undefined) return { bytes: removalBytes, sent: id };
-  const [value, conflicts] = [documentJson(is), conflictsIn(is, definition)];
-  const row = was ? { _id: id, patch: patchBetween(documentJson(was), value) } : { value };
-  const sent = conflicts.length > 0 ? { ...row, conflicts } : row;
+  const whole = wholeRow(is, definition);
   const { memoryBytes } = sizeOfDocument(is.state);
-  const ids = attachmentsOf(is, definition);
+  if (was === undefined) return { ...whole, bytes: memoryBytes };
+  const { value, ...rest } = whole.sent;
+  const sent = { _id: id, patch: patchBetween(documentJson(was), value), ...rest };
+  const ids = whole.attachments ?? [];
   return {
-    bytes: was ? JSON.stringify(sent).length + memoryBytes / patchedBytesPerByte : memoryBytes,
+    bytes: JSON.stringify(sent).length + memoryBytes / patchedBytesPerByte,
     sent,
     attachments: ids.join() === attachmentsOf(was, definition).join() ? undefined : ids,
   };
+}
+
+/** The row for a device that lacks it, without the records of its attachments. */
+function wholeRow(is: StoredDocument, definition: CollectionDefinition): Pick<PlacedRow, 'sent' | 'attachments'> {
+  const value = documentJson(is);
+  const conflicts = conflictsIn(is, definition);
+  const ids = attachmentsOf(is, definition);
+  return {
+    sent: conflicts.length > 0 ? { value, conflicts } : { value },
+    attachments: ids.length > 0 ? ids : undefined,
+  };
+}
+
+export function placedRow(is: StoredDocument, definition: CollectionDefinition, position: number): PlacedRow {
+  const { sent, attachments } = wholeRow(is, definition);
+  return { position, id: is.id, sent, bytes: JSON.stringify(sent).length, attachments };
 }
 
 function withRecords<Row extends object>(
@@ -109,7 +132,8 @@ export function takeRows(
   recordOf: RecordReader,
   recounts: Recounts | undefined,
 ): Omit<ScopeChange, 'scope'> {
-  const taken: { rows?: SyncRow[]; patches?: RowPatch[]; removed?: string[] } = {};
+  const taken: Taken = {};
+  const isAlone = isExact && unsent.size === 1;
   for (const [id, edit] of unsent) {
     if (room.bytes <= 0) break;
     unsent.delete(id);
@@ -117,11 +141,32 @@ export function takeRows(
     const one = isExact ? encoderOf(definition)(edit) : encoded({ id, is: edit.is }, definition);
     const sent = typeof one.sent === 'string' ? one.sent : withRecords(one.sent, one.attachments, recordOf, room);
     room.bytes -= one.bytes;
-    if (typeof sent === 'string') taken.removed = appended(taken.removed, sent);
-    else if ('patch' in sent) taken.patches = appended(taken.patches, sent);
-    else taken.rows = appended(taken.rows, sent);
+    if (isAlone && sent === one.sent) return aloneOf(one);
+    append(taken, sent);
   }
   return taken;
+}
+
+/** Most events have one edit for a scope, so a team also pays for its JSON once. */
+function aloneOf(one: Encoded): Taken {
+  if (one.alone !== undefined) return one.alone;
+  one.alone = {};
+  append(one.alone, one.sent);
+  for (const list of Object.values(one.alone)) shared(list);
+  return one.alone;
+}
+
+function append(taken: Taken, sent: Encoded['sent']): void {
+  if (typeof sent === 'string') taken.removed = appended(taken.removed, sent);
+  else if ('patch' in sent) taken.patches = appended(taken.patches, sent);
+  else taken.rows = appended(taken.rows, sent);
+}
+
+export function takeRun(run: Run, room: Room, recordOf: RecordReader): Omit<ScopeChange, 'scope'> {
+  room.bytes -= run.bytes;
+  if (run.rows.length === 0) return {};
+  if (!run.hasAttachments) return { rows: run.sent };
+  return { rows: run.rows.map(({ sent, attachments }) => withRecords(sent, attachments, recordOf, room)) };
 }
 
 function appended<Item>(items: Item[] | undefined, item: Item): Item[] {

@@ -5,6 +5,7 @@
 import { type FieldNode, Kind, type SelectionSetNode, valueFromASTUntyped } from 'graphql';
 import { gap } from '../../common/bulk-format.ts';
 import type { Prepared } from '../operation/request.ts';
+import { isPartGap, type SharedPart } from './part-gaps.ts';
 import { type Guarded, hasCredential, type Secrets } from './secrets.ts';
 
 export interface SplitResult {
@@ -25,6 +26,8 @@ const fieldsIn = (set: SelectionSetNode | undefined): FieldNode[] =>
 /** Source: RFC 6901, section 4. */
 const keysIn = (pointer: unknown): string[] =>
   typeof pointer === 'string' ? pointer.split('/').map((key) => key.replaceAll('~1', '/').replaceAll('~0', '~')) : [];
+
+const nothingGuarded: Guarded = { names: new Set(), mayHoldFiles: false };
 
 export class SyncSecrets {
   readonly #secrets: Secrets;
@@ -54,6 +57,20 @@ export class SyncSecrets {
       this.#guardedByScope.set(key, secrets.guardedIn(collection));
   }
 
+  /** The fields that are secrets in a shared part. */
+  guardedIn({ scope }: SharedPart): Guarded {
+    return scope === undefined ? nothingGuarded : this.#guardedAt(scope);
+  }
+
+  /** Like `split`, for the value that `split` has left as a gap. */
+  splitPart(part: SharedPart): SplitResult {
+    const guarded = this.guardedIn(part);
+    const { value, json } = part.shared;
+    if (guarded.names.size === 0 && !hasCredential(json)) return { open: json, secrets: [] };
+    this.#found = [];
+    return { open: this.#rows(value, guarded), secrets: this.#found };
+  }
+
   split(json: string): SplitResult {
     if (this.#secrets.guarded.names.size === 0 && !hasCredential(json)) return { open: json, secrets: [] };
     this.#found = [];
@@ -62,6 +79,10 @@ export class SyncSecrets {
       return key === 'extensions' ? this.#other(value) : this.#secret(value);
     });
     return { open, secrets: this.#found };
+  }
+
+  #guardedAt(scope: unknown): Guarded {
+    return this.#guardedByScope.get(scope) ?? this.#secrets.guarded;
   }
 
   #event(event: unknown): string {
@@ -76,15 +97,19 @@ export class SyncSecrets {
 
   #change(change: unknown): string {
     const scope = isObject(change) ? change.scope : undefined;
-    const guarded = this.#guardedByScope.get(scope) ?? this.#secrets.guarded;
+    const guarded = this.#guardedAt(scope);
     return this.#object(change, (value, key) => {
       // A row's digest would confirm a guess of its guarded values.
       if ((key === 'dropped' || key === 'kept') && guarded.names.size > 0) return this.#secret(value);
       if (key === 'removed') return this.#without(guarded.names, value);
       if (key !== 'rows' && key !== 'patches') return this.#other(value);
-      if (guarded.names.size === 0) return this.#without(guarded.names, value);
-      return this.#list(value, (row) => this.#row(row, guarded));
+      return isPartGap(value) ? JSON.stringify(value) : this.#rows(value, guarded);
     });
+  }
+
+  #rows(rows: unknown, guarded: Guarded): string {
+    if (guarded.names.size === 0) return this.#without(guarded.names, rows);
+    return this.#list(rows, (row) => this.#row(row, guarded));
   }
 
   #row(row: unknown, { names, mayHoldFiles }: Guarded): string {

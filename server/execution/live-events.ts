@@ -23,7 +23,8 @@ import { jsonText } from '../traffic/json-pieces.ts';
 import { asksForExplain, type Explainer } from './explainer.ts';
 import type { Runner, RunnerOptions } from './runner.ts';
 import { findExecution, offer, type SharedExecution, tokenGap, withTokenGaps } from './shared-executions.ts';
-import { filled, isSmallSyncEvent, piecesOf, withGaps } from './sync-frames.ts';
+import { PartedEvent, PartedPayload } from './shared-parts.ts';
+import { filled, isSyncEvent, piecesOf, withGaps } from './sync-frames.ts';
 
 export interface EventServices extends Pick<RunnerOptions, 'replica' | 'rightsOf' | 'turns'> {
   readonly runner: Runner;
@@ -79,7 +80,8 @@ export class EventExecutor implements TopicExecutor {
 
   /** Never fails. */
   execute(event: unknown): MaybePromise<Result | Payload> {
-    if (isSmallSyncEvent(event) && !this.#executed.operation.runsCustomResolvers) return this.#filled(event);
+    if (isSyncEvent(event) && !this.#executed.operation.runsCustomResolvers)
+      return event.isSmall ? this.#filled(event) : this.#parted(event);
     if (!isLiveResult(event)) return this.#alone(event);
     if (event.loading !== undefined) {
       return event.loading.then(
@@ -101,6 +103,16 @@ export class EventExecutor implements TopicExecutor {
       if (result.errors !== undefined) return this.#alone(event);
       this.#syncPieces = piecesOf(result);
       return this.#filled(event);
+    });
+  }
+
+  #parted(event: SyncEvent): MaybePromise<Result | Payload> {
+    const parted = new PartedEvent(event);
+    if (parted.parts.length === 0) return this.#alone(event);
+    return chained(this.#showInTurn(parted.withGaps), (result) => {
+      if (result.errors !== undefined) return this.#alone(event);
+      event.source.taken(event);
+      return new PartedPayload(result, parted);
     });
   }
 

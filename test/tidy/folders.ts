@@ -98,6 +98,7 @@ export const folders: readonly Folder[] = [
   { path: 'definitions/' },
   { path: 'access/', packages: [...hashing, 'lru-cache'] },
   { path: 'access/audiences/', packages: [] },
+  { path: 'access/returns/', packages: [] },
   { path: 'access/live/', packages: [] },
   { path: 'uploads/blobs/' },
   // node:zlib for its CRC-32.
@@ -111,7 +112,7 @@ export const folders: readonly Folder[] = [
   { path: 'resolvers/', packages: ['graphql'] },
   { path: 'resolvers/typed/', packages: ['graphql'] },
   { path: 'resolvers/undo/', packages: nothing },
-  { path: 'resolvers/sync/', packages: ['graphql', 'zod'] },
+  { path: 'resolvers/sync/', packages: ['graphql', 'lru-cache', 'zod'] },
   { path: 'device/', packages: ['graphql'], seenBy: ['device/', 'clients/sync/', 'clients/client/'] },
   { path: 'clients/client/scopes.ts', seenBy: ['clients/'] },
   { path: 'clients/sync/', seenBy: ['clients/sync/', 'clients/client/', 'clients/encryption/'] },

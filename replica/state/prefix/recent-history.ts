@@ -28,6 +28,8 @@ interface Collection {
   lastTouched: Position;
   /** X24. Nobody gets the former states up to this position. */
   forgotten: Position;
+  /** Undefined until somebody asks for single documents. */
+  byId: Map<string, Former[]> | undefined;
 }
 
 /** By document, oldest first; no list is empty. */
@@ -81,7 +83,9 @@ export class RecentHistory {
     client?: string,
   ): void {
     const touched = this.#collectionOf(collection, position);
-    touched.formers.add({ position, id, state: former, bytes, client });
+    const record = { position, id, state: former, bytes, client };
+    touched.formers.add(record);
+    if (touched.byId) file(touched.byId, record);
     touched.lastTouched = position;
     this.#order.add(touched);
     this.#bytes += bytes;
@@ -97,6 +101,29 @@ export class RecentHistory {
     const touched = this.#collections.get(collection);
     if (position < this.#complete && position < (touched?.lastTouched ?? this.#begun)) return undefined;
     return position < (touched?.forgotten ?? 0) ? undefined : formersAfter(touched, position);
+  }
+
+  /** Like `since`, for some documents. @param position not before `startOf` */
+  among(collection: string, position: Position, ids: Iterable<string>): Formers {
+    const touched = this.#collections.get(collection);
+    const formers = new Map<string, [Former, ...Former[]]>();
+    if (touched === undefined) return formers;
+    for (const id of ids) {
+      touched.byId ??= byIdOf(touched.formers);
+      const [first, ...later] = touched.byId.get(id)?.filter((former) => former.position > position) ?? [];
+      if (first !== undefined) formers.set(id, [first, ...later]);
+    }
+    return formers;
+  }
+
+  /** The touches after a position, up to the end of the transaction that has the last wanted one. */
+  next(collection: string, position: Position, wanted: number): readonly Former[] {
+    const formers = this.#collections.get(collection)?.formers;
+    if (formers === undefined) return [];
+    const first = formers.partitionPoint((former) => former.position <= position);
+    const last = formers.at(first + wanted - 1)?.position ?? Number.POSITIVE_INFINITY;
+    const end = formers.partitionPoint((former) => former.position <= last);
+    return formers.slice(first, end);
   }
 
   /** The oldest position for which `since` has an answer. */
@@ -132,17 +159,31 @@ export class RecentHistory {
     if (known !== undefined) return known;
     // Only made-up names lead to so many collections.
     if (this.#collections.size >= this.#limits.collections) this.restart(position - 1);
-    const made = { formers: new Queue<Former>(), lastTouched: position, forgotten: 0 };
+    const made = { formers: new Queue<Former>(), lastTouched: position, forgotten: 0, byId: undefined };
     this.#collections.set(name, made);
     return made;
   }
 
   #forgetOldest(): void {
-    const former = this.#order.removeOldest()?.formers.removeOldest();
+    const touched = this.#order.removeOldest();
+    const former = touched?.formers.removeOldest();
     if (former === undefined) return;
+    const ofDocument = touched?.byId?.get(former.id);
+    ofDocument?.shift();
+    if (ofDocument?.length === 0) touched?.byId?.delete(former.id);
     this.#bytes -= former.bytes;
     this.#complete = former.position;
   }
+}
+
+function file(byId: Map<string, Former[]>, former: Former): void {
+  if (!byId.get(former.id)?.push(former)) byId.set(former.id, [former]);
+}
+
+function byIdOf(formers: Iterable<Former>): Map<string, Former[]> {
+  const byId = new Map<string, Former[]>();
+  for (const former of formers) file(byId, former);
+  return byId;
 }
 
 function formersAfter(touched: Collection | undefined, position: Position): Formers {

@@ -6,6 +6,7 @@ import { BlockedError, RequestError } from '../../../clients/connection/request-
 import { signature } from '../../../common/bulk-format.ts';
 import { openWorld } from '../../world/present.ts';
 import { World } from '../../world/world.ts';
+import { tokenOf } from '../identity/tokens.ts';
 import { connectionTo, Load, notesOf, openSite } from './bulk-site.ts';
 
 beforeEach(openWorld);
@@ -28,6 +29,26 @@ it.each([
   expect(byId(valuesOf(load))).toEqual(byId(notesOf(2_000)));
   expect(line.bytes.down).toBeLessThan(1.2 * gzipSync(JSON.stringify(valuesOf(load))).length);
   expect(connection.status.get().isConnected).toBe(true);
+});
+
+it('V47, V122: colleagues get shared blocks with all their secrets, and none of these is compressed', async () => {
+  const { server, upsert } = await openSite();
+  const cards = notesOf(600).map((note, n) => ({ ...note, pin: `the pin ${n}.` }));
+  await upsert('cards', cards);
+
+  for (const sub of ['ann', 'bob']) {
+    let body = '';
+    const spy: Fetch = async (url, request) => {
+      const response = await fetch(url, request);
+      body = await response.clone().text();
+      return response;
+    };
+    const load = new Load(connectionTo(server, await tokenOf({ sub }), spy), 'cards');
+    await load.attempt();
+
+    expect(byId(valuesOf(load))).toEqual(byId(cards));
+    expect(cards.filter(({ pin }) => !body.includes(pin))).toEqual([]);
+  }
 });
 
 it('V46: COMPRESSION=off sends plain frames', async () => {
