@@ -8,6 +8,7 @@ const soaks = {
       'test/access/non-interference.test.ts',
       'test/access/crowds/alone.test.ts',
       'test/access/merged-worlds.test.ts',
+      'test/world/members.test.ts',
       'test/access/sight-histories.test.ts',
     ],
   },

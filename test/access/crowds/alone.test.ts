@@ -10,7 +10,7 @@ import { scaled, seed } from '../../seed.ts';
 import { TestReader } from '../../server/subscriptions/test-reader.ts';
 import { there } from '../../servers/there.ts';
 import { operator } from '../rights.ts';
-import { type Asked, clubs, names, scenarioOf, type Write } from './scenario.ts';
+import { type Asked, clubs, mutationOf, names, scenarioOf, type Write } from './scenario.ts';
 
 type Row = { readonly _id: string };
 
@@ -97,14 +97,8 @@ class Follower {
   }
 }
 
-function write(api: Api, writes: readonly Write[], causality?: object) {
-  const literal = (value: object) => JSON.stringify(value).replace(/"(\w+)":/g, '$1:');
-  const fields = writes.map(([name, _id, given], n) => {
-    const field = given ? `upsert(document: ${literal({ _id, ...given })}` : `remove(id: "${_id}"`;
-    return `w${n}: ${field} collection: "${name}") { __typename }`;
-  });
-  return api.as(operator, causality).run(`mutation { ${fields.join(' ')} }`);
-}
+const write = (api: Api, writes: readonly Write[], causality?: object) =>
+  api.as(operator, causality).run(mutationOf(writes));
 
 let rightsOf = rightsByRules(clubs());
 let calm: Api;

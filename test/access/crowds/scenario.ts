@@ -33,7 +33,9 @@ const ofClub = [
 ];
 
 /** @param random undefined for no rules */
-export function clubs(random?: Random) {
+export const clubs = (random?: Random) => checkDefinitions(clubsFile(random));
+
+function clubsFile(random?: Random) {
   const any = <Choices extends unknown[]>(...choices: Choices): Choices[number] | undefined =>
     random && choices[random.below(choices.length)];
   const usual = any(...ofClub);
@@ -43,66 +45,64 @@ export function clubs(random?: Random) {
     random && { access: { read: [...where.map((one) => signedIn(there(one, 'condition'))), role('judge')] } };
   const masked = (...where: object[]) =>
     string({ read: any(undefined, role('judge'), ...where.map((one) => anyone(one))) });
-  return checkDefinitions(
-    defineCollections(
-      {
-        clubs: collection('Club', { n: int(), isOpen: boolean(), secret: masked(captain) }, access(usual)),
-        sailors: collection(
-          'Sailor',
-          { n: int(), secret: masked({ _id: me }, { _id: me }, { seats: { some: { club: { is: captain } } } }) },
-          access({ _id: me }, { seats: { some: inClub() } }),
-        ),
-        seats: collection(
-          'Seat',
-          {
-            ...{ n: int(), secret: string(), isCaptain: boolean() },
-            club: reference('clubs', { reverse: 'seats' }),
-            sailor: reference('sailors', { reverse: 'seats' }),
-          },
-          access(inClub()),
-        ),
-        boats: collection(
-          'Boat',
-          {
-            n: int({ index: true }),
-            secret: masked({ skipperId: me }, { club: { is: captain } }),
-            club: reference('clubs', { reverse: 'boats' }),
-            skipper: reference('sailors', { reverse: 'boats' }),
-          },
-          access(onBoat()),
-        ),
-        trips: collection(
-          'Trip',
-          {
-            n: int(),
-            secret: masked({ boat: { is: { skipperId: me } } }),
-            boat: reference('boats', { reverse: 'trips' }),
-          },
-          access({ boat: { is: onBoat() } }),
-        ),
-      },
-      {
-        extend(builder, { reader, asAdmin }) {
-          builder.objectFields('Boat', (t) => ({
-            isMine: t.boolean({
-              extensions: { shared: true },
-              resolve: (boat, _, { principal }) => boat.skipper === principal.subject,
-            }),
-            ...Object.fromEntries(
-              Object.entries({ seen: false, told: true }).map(([name, isAdmin]) => [
-                name,
-                t.string({
-                  nullable: true,
-                  extensions: { shared: true },
-                  resolve: (boat, _, context) =>
-                    reader(isAdmin ? asAdmin(context) : context).get('sailors', boat.skipper ?? 'none')?.secret,
-                }),
-              ]),
-            ),
-          }));
+  return defineCollections(
+    {
+      clubs: collection('Club', { n: int(), isOpen: boolean(), secret: masked(captain) }, access(usual)),
+      sailors: collection(
+        'Sailor',
+        { n: int(), secret: masked({ _id: me }, { _id: me }, { seats: { some: { club: { is: captain } } } }) },
+        access({ _id: me }, { seats: { some: inClub() } }),
+      ),
+      seats: collection(
+        'Seat',
+        {
+          ...{ n: int(), secret: string(), isCaptain: boolean() },
+          club: reference('clubs', { reverse: 'seats' }),
+          sailor: reference('sailors', { reverse: 'seats' }),
         },
+        access(inClub()),
+      ),
+      boats: collection(
+        'Boat',
+        {
+          n: int({ index: true }),
+          secret: masked({ skipperId: me }, { club: { is: captain } }),
+          club: reference('clubs', { reverse: 'boats' }),
+          skipper: reference('sailors', { reverse: 'boats' }),
+        },
+        access(onBoat()),
+      ),
+      trips: collection(
+        'Trip',
+        {
+          n: int(),
+          secret: masked({ boat: { is: { skipperId: me } } }),
+          boat: reference('boats', { reverse: 'trips' }),
+        },
+        access({ boat: { is: onBoat() } }),
+      ),
+    },
+    {
+      extend(builder, { reader, asAdmin }) {
+        builder.objectFields('Boat', (t) => ({
+          isMine: t.boolean({
+            extensions: { shared: true },
+            resolve: (boat, _, { principal }) => boat.skipper === principal.subject,
+          }),
+          ...Object.fromEntries(
+            Object.entries({ seen: false, told: true }).map(([name, isAdmin]) => [
+              name,
+              t.string({
+                nullable: true,
+                extensions: { shared: true },
+                resolve: (boat, _, context) =>
+                  reader(isAdmin ? asAdmin(context) : context).get('sailors', boat.skipper ?? 'none')?.secret,
+              }),
+            ]),
+          ),
+        }));
       },
-    ),
+    },
   );
 }
 
@@ -171,6 +171,15 @@ function askedBy(random: Random, isTeam: boolean): Asked {
 /** Without fields, it removes the document. */
 export type Write = readonly [collection: string, id: string, fields?: object];
 
+export function mutationOf(writes: readonly Write[]): string {
+  const literal = (value: object) => JSON.stringify(value).replace(/"(\w+)":/g, '$1:');
+  const fields = writes.map(([name, _id, given], n) => {
+    const field = given ? `upsert(document: ${literal({ _id, ...given })}` : `remove(id: "${_id}"`;
+    return `w${n}: ${field} collection: "${name}") { __typename }`;
+  });
+  return `mutation { ${fields.join(' ')} }`;
+}
+
 const counts = { clubs: 3, sailors: 4, seats: 8, boats: 5, trips: 6 };
 
 function writeBy(random: Random, name: (typeof names)[number], number: number, isWhole: boolean): Write {
@@ -196,7 +205,7 @@ export type Step =
 /** @param isTeam whether all readers begin in one club and ask for lists, so that they share topics */
 export function scenarioOf(seed: number, isTeam = false) {
   const random = new Random(seed);
-  const definitions = clubs(random);
+  const collections = clubsFile(random);
   const asked = Array.from({ length: 3 }, () => askedBy(random, isTeam));
   // More viewers, documents and memberships than the router takes for few.
   const isLarge = random.chance(0.15);
@@ -227,5 +236,5 @@ export function scenarioOf(seed: number, isTeam = false) {
       return { kind: 'write', writes, isBlind: random.chance(0.1) };
     }),
   ];
-  return { definitions, asked, readers, steps };
+  return { collections, definitions: checkDefinitions(collections), asked, readers, steps };
 }
