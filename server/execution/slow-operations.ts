@@ -12,28 +12,33 @@ export interface SlowRun {
   readonly milliseconds: number;
 }
 
+type Tally = { -readonly [Member in keyof SlowOperation]: SlowOperation[Member] };
+
+const unused = { count: 0, totalMilliseconds: 0, longestMilliseconds: 0, lastAtMilliseconds: 0, explain: [] };
+
 export class SlowOperations {
   readonly #now: () => number;
-  readonly #byKey = new Map<string, SlowOperation>();
+  readonly #byKey = new Map<string, Tally>();
 
   /** @param now milliseconds since 1970 */
   constructor(now: () => number) {
     this.#now = now;
   }
 
+  /** Under load, every write waits long enough to come here. So a known operation is only counted. */
   add({ operation, plans, explain, milliseconds }: SlowRun): void {
     const key = plans === '' ? operation.key : keyOf(operation.key + plans);
     const known = this.#byKey.get(key);
-    const longest = known && known.longestMilliseconds >= milliseconds ? known : undefined;
-    this.#byKey.set(key, {
-      ...operation,
-      key,
-      count: (known?.count ?? 0) + 1,
-      totalMilliseconds: (known?.totalMilliseconds ?? 0) + milliseconds,
-      longestMilliseconds: longest?.longestMilliseconds ?? milliseconds,
-      lastAtMilliseconds: this.#now(),
-      explain: longest?.explain ?? explain,
-    });
+    const tally: Tally = known ?? { ...operation, key, ...unused };
+    tally.count += 1;
+    tally.totalMilliseconds += milliseconds;
+    tally.lastAtMilliseconds = this.#now();
+    if (known === undefined || milliseconds > tally.longestMilliseconds) {
+      tally.longestMilliseconds = milliseconds;
+      tally.explain = explain;
+    }
+    if (known !== undefined) return;
+    this.#byKey.set(key, tally);
     if (this.#byKey.size <= inspectionLimits.operations) return;
     for (const fastest of this.list().slice(inspectionLimits.operations)) this.#byKey.delete(fastest.key);
   }
@@ -43,6 +48,7 @@ export class SlowOperations {
     const oldest = this.#now() - inspectionLimits.operationKeptMilliseconds;
     for (const { key, lastAtMilliseconds } of this.#byKey.values())
       if (lastAtMilliseconds < oldest) this.#byKey.delete(key);
-    return [...this.#byKey.values()].sort((a, b) => b.longestMilliseconds - a.longestMilliseconds);
+    const copies = Array.from(this.#byKey.values(), (tally) => ({ ...tally }));
+    return copies.sort((a, b) => b.longestMilliseconds - a.longestMilliseconds);
   }
 }
