@@ -26,7 +26,8 @@ const looksPerWindow = 4;
 export class LeastRate {
   readonly #elapsed: () => number;
   readonly #pace: Pace;
-  readonly #exchanges = new Set<Exchange>();
+  /** A Set would move every request to the old generation of the heap: see replica/sync/outbox/pending.ts. */
+  readonly #exchanges: Exchange[] = [];
   readonly #timer: NodeJS.Timeout;
   readonly #tooSlow: (response: ServerResponse) => void;
 
@@ -44,33 +45,38 @@ export class LeastRate {
 
   /** Called for each new request. @returns the exchange to pass to `end` */
   begin(request: IncomingMessage, response: ServerResponse): Exchange {
-    const exchange = new Exchange(request, response);
-    this.#exchanges.add(exchange);
+    const exchange = new Exchange(request, response, this.#exchanges.length);
+    this.#exchanges.push(exchange);
     return exchange;
   }
 
+  /** Idempotent. The last exchange takes its place. */
   end(exchange: Exchange): void {
-    this.#exchanges.delete(exchange);
+    if (this.#exchanges[exchange.place] !== exchange) return;
+    const last = this.#exchanges.pop();
+    if (last === undefined || last === exchange) return;
+    last.place = exchange.place;
+    this.#exchanges[last.place] = last;
   }
 
   /** Waits for the running exchanges, and cuts off those that take longer than this. */
   async close(milliseconds: number): Promise<void> {
-    const running = [...this.#exchanges].map(({ response }) => {
+    const running = this.#exchanges.map(({ response }) => {
       response.shouldKeepAlive = false;
       return new Promise((closed) => response.once('close', closed));
     });
     if (!(await withinTime(Promise.all(running), milliseconds)))
-      for (const { response } of this.#exchanges) response.destroy();
+      for (const { response } of [...this.#exchanges]) response.destroy();
     clearInterval(this.#timer);
   }
 
   #look(): void {
     const now = this.#elapsed();
-    for (const exchange of this.#exchanges) {
+    for (const exchange of [...this.#exchanges]) {
       const { response } = exchange;
       if (exchange.isUnread(now, this.#pace.unreadMilliseconds)) response.destroy();
       else if (exchange.isLate(now, this.#pace.windowMilliseconds)) {
-        this.#exchanges.delete(exchange);
+        this.end(exchange);
         if (response.headersSent) response.destroy();
         else this.#tooSlow(response);
       }
@@ -82,11 +88,14 @@ export class LeastRate {
 export class Exchange {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
+  /** Its index among the running exchanges. */
+  place: number;
   /** The last time with progress, and the byte count then; undefined while nothing is awaited. */
   #received: Mark | undefined;
   #taken: Mark | undefined;
 
-  constructor(request: IncomingMessage, response: ServerResponse) {
+  constructor(request: IncomingMessage, response: ServerResponse, place: number) {
+    this.place = place;
     this.request = request;
     this.response = response;
   }
