@@ -9,6 +9,7 @@ import {
 } from 'graphql';
 import { isCustomField } from './extension.ts';
 import { fieldsOf } from './graphql-versions.ts';
+import { type Wrapper, wrapField } from './wrappers.ts';
 
 const name = 'clientMutationId';
 
@@ -27,12 +28,16 @@ export function addClientMutationIds(schema: GraphQLSchema): void {
 }
 
 function addArgument(field: GraphQLField<unknown, unknown>): void {
-  const { args, resolve } = field;
+  const { args } = field;
   const argument = { type: GraphQLString, description: 'Any text, which the payload repeats.' };
   const twins = fieldsOf('Mutation', { [field.name]: { type: field.type, args: { [name]: argument } } });
   field.args = [...args, ...twins.flatMap((twin) => twin.args)];
-  field.resolve = (source, given, context, info) => {
-    const payload: unknown = resolve?.(source, given, context, info);
+  wrapField(field, repeating);
+}
+
+const repeating: Wrapper = {
+  wrap: (resolve) => (source, given, context, info) => {
+    const payload: unknown = resolve(source, given, context, info);
     const id: unknown = given[name];
     if (typeof id !== 'string') return payload;
     const noted = (made: unknown) => {
@@ -40,8 +45,9 @@ function addArgument(field: GraphQLField<unknown, unknown>): void {
       return made;
     };
     return payload instanceof Promise ? payload.then(noted) : noted(payload);
-  };
-}
+  },
+  isPlanned: (node) => node.arguments?.some((argument) => argument.name.value === name) ?? false,
+};
 
 function addField(payload: GraphQLObjectType): void {
   const config = {

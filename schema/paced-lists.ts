@@ -8,6 +8,7 @@ import {
   isObjectType,
 } from 'graphql';
 import type { Context } from '../resolvers/context.ts';
+import { wrapField } from './wrappers.ts';
 
 type Resolver = GraphQLFieldResolver<unknown, Pick<Context, 'turns'> | undefined>;
 
@@ -18,7 +19,7 @@ export function paceLists(schema: GraphQLSchema): void {
   for (const type of Object.values(schema.getTypeMap()))
     for (const field of isObjectType(type) ? Object.values(type.getFields()) : []) {
       const { resolve = defaultFieldResolver } = field;
-      if (isListType(getNullableType(field.type)) && !pacedAlready.has(resolve)) field.resolve = paced(resolve);
+      if (isListType(getNullableType(field.type)) && !pacedAlready.has(resolve)) wrapField(field, { wrap: paced });
     }
 }
 

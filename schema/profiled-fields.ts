@@ -4,6 +4,7 @@ import type { Context } from '../resolvers/context.ts';
 import { hasNextPage, hasPreviousPage, totalCount } from '../resolvers/documents.ts';
 import { readsOthers } from '../resolvers/recording.ts';
 import { isCustomField } from './extension.ts';
+import { wrapField } from './wrappers.ts';
 
 type Resolver = GraphQLFieldResolver<unknown, Pick<Context, 'turns'> | undefined>;
 
@@ -22,9 +23,10 @@ export function profileFields(schema: GraphQLSchema): void {
       const { resolve, subscribe, extensions, args } = field;
       if (subscribe) field.subscribe = profiled(subscribe);
       if (resolve === undefined) continue;
-      if (roots.includes(type) || ofPages.has(resolve)) field.resolve = profiled(resolve, ofPages.get(resolve));
+      const levels = ofPages.get(resolve);
+      if (roots.includes(type) || levels !== undefined) wrapField(field, { wrap: (inner) => profiled(inner, levels) });
       else if (extensions.readsOthers === readsOthers.readsOthers)
-        field.resolve = args.length > 0 || isCustomField(field) ? profiled(resolve) : ifExplained(resolve);
+        wrapField(field, { wrap: args.length > 0 || isCustomField(field) ? profiled : ifExplained });
     }
   }
 }

@@ -37,6 +37,7 @@ import {
   visit,
 } from 'graphql';
 import { PacedList } from '../../../resolvers/operation-turns.ts';
+import { plannedResolver } from '../../../schema/wrappers.ts';
 import { planArguments, planVariables, refuse, type Variables } from './input.ts';
 import { Promised } from './promised.ts';
 
@@ -181,7 +182,8 @@ export class Plan {
     // The document is valid, so these are at the root of a query.
     const field = schemaFields.get(fieldName) ?? parentType.getFields()[fieldName];
     if (field === undefined) throw new NotPlannedError();
-    const { type: returnType, resolve = defaultFieldResolver } = field;
+    const returnType = field.type;
+    const resolve = plannedResolver(field.resolve ?? defaultFieldResolver, fieldNodes[0]);
     const readArguments = planArguments(field.args, argumentNodes);
     const complete = this.#planCompletion(returnType, fieldNodes);
     const schema = this.#schema;
