@@ -21,6 +21,30 @@ export function readJson(request: IncomingMessage, response: ServerResponse, has
   const announced = Number(request.headers['content-length'] ?? 0);
   if (announced > httpLimits.requestBytes) return refuse(request, response, announced);
   askForBody(request, response);
+  // A request whose response has no socket yet waits behind another, and must not overtake it.
+  const mayBeBuffered = announced > 0 && announced <= httpLimits.smallBodyBytes && response.socket !== null;
+  if (!mayBeBuffered) return readArriving(request, response, hasRoom, announced);
+  // A small body mostly comes with its head, and Node buffers it before the next microtask: it needs no listeners.
+  return Promise.resolve().then(() =>
+    request.readableLength === announced && !request.destroyed
+      ? parse(takeBuffered(request))
+      : readArriving(request, response, hasRoom, announced),
+  );
+}
+
+function takeBuffered(request: IncomingMessage): Buffer {
+  const bytes: Buffer = request.read();
+  // Node ends a request that somebody has begun to read only if it flows.
+  request.resume();
+  return bytes;
+}
+
+function readArriving(
+  request: IncomingMessage,
+  response: ServerResponse,
+  hasRoom: HasRoom,
+  announced: number,
+): Promise<unknown> {
   return readUpTo(request, httpLimits.requestBytes, hasRoom).then(
     (bytes) => (bytes === undefined ? refuse(request, response, announced) : parse(bytes)),
     (error: unknown) => {
