@@ -11,7 +11,7 @@ import { sizeOfDocument } from '../replica/crdt/memory.ts';
 import { conflictsBeside } from '../replica/crdt/unsettled.ts';
 import { isIdPath } from '../replica/query/filters/fields.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
-import { documentJson } from '../replica/store/documents.ts';
+import { documentJsonIn } from '../replica/store/documents.ts';
 import { type Json, jsonFromValue } from '../replica/values/json.ts';
 import { formatKeypath, parseKeypath } from '../replica/values/keypath.ts';
 import { AttachmentToken } from '../replica/values/value.ts';
@@ -24,7 +24,8 @@ export const globalId = ({ collection, id }: Pick<StoredDocument, 'collection' |
 
 export function value(document: StoredDocument, _: unknown, { memory }: Pick<Context, 'memory'>): Json {
   memory.retain(sizeOfDocument(document.state).memoryBytes, document);
-  return documentJson(document);
+  // V8 makes, walks and prints an object without a prototype several times as slowly.
+  return documentJsonIn({}, document);
 }
 
 export function at(

@@ -92,6 +92,8 @@ class FieldProfile implements ReadObserver {
   readonly #profile: Profile;
   readonly #above: FieldProfile | undefined;
   readonly #key: string;
+  /** Most operations have one field that reads, and need no map. */
+  #first: FieldProfile | undefined;
   #below: Map<string, FieldProfile> | undefined;
   #last: Reads | undefined;
   /** Undefined as long as it reads one collection. */
@@ -115,6 +117,8 @@ class FieldProfile implements ReadObserver {
   }
 
   below(key: string): FieldProfile {
+    this.#first ??= new FieldProfile(this.#profile, this, key);
+    if (this.#first.#key === key) return this.#first;
     this.#below ??= new Map();
     let field = this.#below.get(key);
     if (field === undefined) {

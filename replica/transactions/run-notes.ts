@@ -20,6 +20,10 @@ export class RunNotes {
     this.#ends.push(work);
   }
 
+  get hasEnds(): boolean {
+    return this.#ends !== undefined;
+  }
+
   /** Does the work that its requests have left. Call it once. */
   *end(): Steps<void> {
     for (const work of this.#ends ?? []) yield* work();

@@ -38,7 +38,8 @@ export function* writesOf(
   if (erased && earlier) written = yield* erased.withoutLate(written, new ClientSight(earlier, prefix, standing));
   const shared = hubCollections();
   const operations = shared ? yield* withDepartures(shared, prefix, view, written) : written;
-  const atSpoke = yield* observedAtSpoke(prefix, view, operations, earlier !== undefined);
+  const isSpoke = prefix.hub.settings.name !== '';
+  const atSpoke = isSpoke ? yield* observedAtSpoke(prefix, view, operations, earlier !== undefined) : undefined;
   const token = earlier && tokenForUndos({ state, standing, order }, view, earlier, written);
   if (atSpoke) {
     const observed = erased ? yield* erased.withSeenTombstones(written, atSpoke) : atSpoke;

@@ -17,7 +17,6 @@ import type { PrivateView } from './private-view.ts';
 
 /**
  * A collection may be shared by the time at which the transaction enters the log, so all documents count.
- * @returns undefined unless the site is a spoke
  * @throws {ForbiddenError} @throws {StoreUnavailableError}
  */
 export function* observedAtSpoke(
@@ -25,10 +24,9 @@ export function* observedAtSpoke(
   view: Pick<PrivateView, 'origin' | 'number' | 'time' | 'formerOf'>,
   operations: readonly DocumentOperations[],
   isEarlier: boolean,
-): Steps<Numbers | undefined> {
+): Steps<Numbers> {
   const { hub } = logged;
-  const { name, shared, writable } = hub.settings;
-  if (name === '') return undefined;
+  const { shared, writable } = hub.settings;
   const { origin, number, time } = view;
   const judgedOperations = withoutErased(operations);
   const written = judgedOperations.filter(({ collection }) => shared.includes(collection));

@@ -12,7 +12,7 @@ import type { HybridClock } from '../crdt/clock.ts';
 import { type Context, noOthers, type Origin } from '../crdt/version.ts';
 import type { Random } from '../environment/random.ts';
 import type { Timers } from '../environment/timers.ts';
-import { atOnce, done, type Steps, type Turns } from '../environment/turns.ts';
+import { atOnce, type Steps, type Turns } from '../environment/turns.ts';
 import type { StagingObserver } from '../environment/write-observer.ts';
 import type { StagedTransaction } from '../history/staged.ts';
 import { backfillFormat, orderedFormat } from '../log/formats.ts';
@@ -252,14 +252,16 @@ export class Transactions {
     let prepared: Prepared | undefined;
     try {
       const { results, again } = base ? yield* runAgain(transaction, view, base) : firstRunOf(transaction);
-      yield* view.end();
+      if (view.hasEnds) yield* view.end();
       commit.conditions = view.conditions();
       const origin = this.#originFor(view.isConditional);
       if (origin !== view.origin) {
         if (view.isBoundToOrigin || state.prefix.head !== head) return undefined;
         context = this.#contextOf(origin);
       }
-      yield* this.#paced(view, view.judged(commit.check));
+      const judging = view.judged(commit.check);
+      if (this.#isLarge(view)) yield* judging;
+      else atOnce(judging);
       const staged = yield* this.#staged(commit, { view, results, origin, context, head });
       // C10. Only the log can tell whether what was built on holds.
       const isInDoubt = view.hasMissed || (view.hasBuiltOn && staged === undefined);
@@ -289,7 +291,8 @@ export class Transactions {
   *#staged(commit: Sent, { view, results, origin, context, head }: Ran): Steps<StagedTransaction | undefined> {
     const { idempotent, format } = this.#options;
     const { transaction, principal, conditions } = commit;
-    const { operations, observed } = yield* this.#paced(view, writesOf(this.#options, view, transaction.earlier));
+    const writing = writesOf(this.#options, view, transaction.earlier);
+    const { operations, observed } = this.#isLarge(view) ? yield* writing : atOnce(writing);
     const { claim } = transaction;
     const idempotency = claim && { key: claim.key, fingerprint: claim.fingerprint, results: recorded(results) };
     // A key is recorded even if nothing was written: a later repetition must not write either.
@@ -312,7 +315,7 @@ export class Transactions {
       undoes: view.undoes,
       asAdmin: subject === undefined ? undefined : view.asAdmin,
     };
-    const bytes = yield* this.#paced(view, encodeDelta(delta));
+    const bytes = this.#isLarge(view) ? yield* encodeDelta(delta) : atOnce(encodeDelta(delta));
     if (bytes.length > transactionLimits.transactionBytes)
       throw new PayloadTooLargeError('what this operation writes', bytes.length, transactionLimits.transactionBytes);
     return { origin, number, numberBefore: context.numberBefore, bytes, context: head, delta };
@@ -351,8 +354,8 @@ export class Transactions {
   }
 
   /** A small transaction never pauses, however busy the replica is: all other commits would wait for it. */
-  #paced<Result>(view: PrivateView, steps: Steps<Result>): Steps<Result> {
-    return view.documentCount > this.#options.appliedDocuments ? steps : done(atOnce(steps));
+  #isLarge(view: PrivateView): boolean {
+    return view.documentCount > this.#options.appliedDocuments;
   }
 
   /** @param answered settles once the transaction is durable, with its token */

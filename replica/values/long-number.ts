@@ -20,15 +20,18 @@ export function numberFrom(digits: string): number | LongNumber {
 }
 
 /** Not an instance of a class, such as an uploaded file. */
-const isPlain = (json: unknown): json is object =>
-  typeof json === 'object' && json !== null && [Object.prototype, null].includes(Object.getPrototypeOf(json));
+function isPlain(json: unknown): json is Readonly<Record<string, unknown>> {
+  if (typeof json !== 'object' || json === null) return false;
+  const prototype: unknown = Object.getPrototypeOf(json);
+  return prototype === Object.prototype || prototype === null;
+}
 
 export function hasLongNumber(json: unknown): boolean {
   if (typeof json !== 'object') return false;
   if (Array.isArray(json)) return json.some(hasLongNumber);
   if (json instanceof LongNumber) return true;
-  // For an object with very many keys, Object.values takes twice as long.
-  return isPlain(json) && Object.keys(json).some((key) => hasLongNumber(Reflect.get(json, key)));
+  if (isPlain(json)) for (const key in json) if (hasLongNumber(json[key])) return true;
+  return false;
 }
 
 /** The JSON as JSON.parse reads it; the same if it has no long number. */

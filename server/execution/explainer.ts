@@ -58,7 +58,7 @@ export class Explainer {
 
   /** The result with the explanation that its client asked for, and with warnings. */
   shown(result: Result, profile: Profile, isAsked: boolean): Result {
-    if (!isAsked && !this.#options.warns) return result;
+    if (!isAsked && !profile.reads.some(isLargeScan)) return result;
     const scans = this.#largeScans(profile).map((reads) => this.#warningOf(reads));
     const added = isAsked && !profile.isExplained ? [refusal, ...scans] : scans;
     if (!isAsked && added.length === 0) return result;
@@ -105,8 +105,7 @@ export class Explainer {
   }
 
   #largeScans({ reads }: Profile): readonly Reads[] {
-    if (!this.#options.warns) return [];
-    return reads.filter((one) => one.lastScan && one.documents >= telemetryLimits.scanWarningDocuments && isShown(one));
+    return this.#options.warns ? reads.filter(isLargeScan) : [];
   }
 
   #warningOf(reads: Reads): string {
@@ -140,6 +139,9 @@ export class Explainer {
 const isShown = ({ collection }: Reads): boolean => !isSystemCollection(collection);
 
 const isQuery = (reads: Reads): boolean => reads.lastQuery !== undefined && isShown(reads);
+
+const isLargeScan = (reads: Reads): boolean =>
+  reads.lastScan !== undefined && reads.documents >= telemetryLimits.scanWarningDocuments && isShown(reads);
 
 const shapeOf = ({ path, collection, index, suggestedIndex }: Explanation): string =>
   JSON.stringify([path, collection, index, suggestedIndex]);

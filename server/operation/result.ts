@@ -69,6 +69,7 @@ export function wrote(
 ): Result {
   const messages = warnings?.messages ?? [];
   if (causality === undefined && messages.length === 0) return extended(shown, undefined);
+  if (!isReplayed && messages.length === 0) return extended(shown, { causality });
   return extended(shown, {
     ...(causality && { causality }),
     ...(isReplayed && { idempotency: { replayed: true } }),
@@ -83,14 +84,19 @@ export function answerTo(
   isMutation: boolean,
   compressUnless?: SecretFinder,
 ): Answer {
-  const { causality, ...others } = shown.extensions ?? {};
+  const causality = shown.extensions?.causality;
   const isComplete = causality === undefined || isTokenAsked(request);
   return {
-    result: isComplete ? shown : extended(shown, Object.keys(others).length > 0 ? others : undefined),
+    result: isComplete ? shown : withoutCausality(shown),
     token: causality?.token,
     hasWritten: isMutation && causality !== undefined,
     compressUnless,
   };
+}
+
+function withoutCausality(shown: Result): Result {
+  const { causality: _, ...others } = shown.extensions ?? {};
+  return extended(shown, Object.keys(others).length > 0 ? others : undefined);
 }
 
 /** The code of the first error. */
