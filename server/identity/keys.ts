@@ -11,6 +11,7 @@ import { jwtVerify } from 'jose/jwt/verify';
 import { ConfigurationError, StoreUnavailableError } from '../../common/errors.ts';
 import { accessLimits } from '../../common/limits/access.ts';
 import type { Logger } from '../../common/logger.ts';
+import { once } from '../../common/once.ts';
 import type { KeySource } from './settings.ts';
 
 /** Equal for the same key in each version of a JWKS. */
@@ -66,15 +67,22 @@ export async function openKeys(source: KeySource, options: KeysOptions): Promise
   return keys;
 }
 
-const sharedSecret = (secret: Uint8Array): Keys => ({
-  async verify(token, options) {
-    const { payload } = await jwtVerify(token, secret, { ...options, algorithms: symmetric });
-    return { payload, key: 'secret' };
-  },
-  has: () => true,
-  refresh: () => Promise.resolve(),
-  isOverdue: false,
-});
+function sharedSecret(secret: Uint8Array<ArrayBuffer>): Keys {
+  // Given bytes, jose would import them for each token, which takes longer than the verification.
+  const importFor = (algorithm: string) =>
+    crypto.subtle.importKey('raw', secret, { name: 'HMAC', hash: algorithm.replace('HS', 'SHA-') }, false, ['verify']);
+  const keysByAlgorithm = new Map(symmetric.map((algorithm) => [algorithm, once(() => importFor(algorithm))]));
+  const keyFor: JWTVerifyGetKey = ({ alg }) => keysByAlgorithm.get(alg)?.() ?? secret;
+  return {
+    async verify(token, options) {
+      const { payload } = await jwtVerify(token, keyFor, { ...options, algorithms: symmetric });
+      return { payload, key: 'secret' };
+    },
+    has: () => true,
+    refresh: () => Promise.resolve(),
+    isOverdue: false,
+  };
+}
 
 interface Key {
   readonly kid: string | undefined;
