@@ -78,14 +78,20 @@ export class SharedRead implements Interest {
   isAlike(one: Viewer, other: Viewer, present: Audiences): boolean {
     if (one.crowd !== other.crowd) return false;
     if (one === other || one.signature === other.signature) return true;
-    return this.questionsAt(present)?.every((audience) => audience.has(one) === audience.has(other)) ?? false;
+    const asked = askedAt(present);
+    if (!asked.has(this)) asked.set(this, this.questionsAt(present));
+    return asked.get(this)?.every((audience) => audience.has(one) === audience.has(other)) ?? false;
   }
 
   /** A33. Undefined if there are too many. */
   questionsAt(present: Audiences): readonly Audience[] | undefined {
-    const asked = askedAt(present);
-    if (!asked.has(this)) asked.set(this, this.#questions(present));
-    return asked.get(this);
+    const { hasCursor, unshown, found, filter } = this.read;
+    // A3. A cursor may name a document outside the filter.
+    if (hasCursor) return undefined;
+    const { visible, masks } = this.crowd.form;
+    const isCount = found.dependsOn === 'number' && !readsMasked(filter, masks);
+    const shown = isCount ? [] : masks.filter((_, place) => !unshown?.includes(place));
+    return questionsOf(present, this.crowd, [visible, ...shown.map(({ term }) => term)], this.filter);
   }
 
   /** @param isCurrent whether the read holds for the holder at present @returns how many of its owners hold it now */
@@ -151,16 +157,6 @@ export class SharedRead implements Interest {
     const matters = (document: StoredDocument | undefined) =>
       document !== undefined && (dependsOn === 'each' || dependsOn(document));
     return (matters(was) || matters(is)) && !showsSame(was?.state, is?.state);
-  }
-
-  #questions(present: Audiences): readonly Audience[] | undefined {
-    const { hasCursor, unshown, found, filter } = this.read;
-    // A3. A cursor may name a document outside the filter.
-    if (hasCursor) return undefined;
-    const { visible, masks } = this.crowd.form;
-    const isCount = found.dependsOn === 'number' && !readsMasked(filter, masks);
-    const shown = isCount ? [] : masks.filter((_, place) => !unshown?.includes(place));
-    return questionsOf(present, this.crowd, [visible, ...shown.map(({ term }) => term)], this.filter);
   }
 
   #withdraw(holder: ReadHolder, owners: number): void {

@@ -156,14 +156,26 @@ export class WebSockets {
 
   #opened(socket: WebSocket, request: IncomingMessage, client: Upgraded): void {
     const stream = request.socket;
-    const { identity, sockets, dismissals, logger } = this.#options;
+    const { execution, admissions, presence, identity, audit, failures, logger } = this.#options;
+    const { socketBuffers, costs, limited, elapsed, sockets, dismissals } = this.#options;
+    // Each socket keeps these, and a spread of all the server's options would take three kilobytes.
     const session = new WebSocketSession(socket, stream, {
-      ...this.#options,
-      ...client,
       shares: this.#shares,
       intercept: this.#options.interceptorOf?.(request),
       deflates: socket.extensions !== '' && takesWholeWindow(request),
       isClosing: () => this.#isClosing,
+      execution,
+      admissions,
+      presence,
+      identity,
+      audit,
+      failures,
+      logger,
+      socketBuffers,
+      costs,
+      limited,
+      elapsed,
+      ...client,
     });
     const { outlet } = session;
     const closed = this.#protocol.opened(
