@@ -119,45 +119,50 @@ const recordOf = (content: Content) => (content instanceof Uint8Array ? decodeIn
 interface Recent {
   readonly record: IndexRecord;
   readonly memoryBytes: number;
+  /** Whether it was read since it was put at the end. */
+  isUsed: boolean;
 }
 
-/** As RecentDocuments: once the younger generation has half of the limit, the older one is forgotten. */
+/**
+ * Forgets the oldest record, unless that was read meanwhile and gets a second chance. Two generations, as documents
+ * have, would keep only half of the limit for an index that is read all over.
+ */
 class RecentRecords {
   readonly #maximumBytes: number;
-  #younger = new Map<number, Recent>();
-  #older = new Map<number, Recent>();
-  #youngerBytes = 0;
+  /** The oldest first. */
+  readonly #byNumber = new Map<number, Recent>();
+  #bytes = 0;
 
   constructor(maximumBytes: number) {
     this.#maximumBytes = maximumBytes;
   }
 
   get(number: number): IndexRecord | undefined {
-    const young = this.#younger.get(number);
-    if (young !== undefined) return young.record;
-    const old = this.#older.get(number);
-    if (old !== undefined) this.#keep(number, old);
-    return old?.record;
+    const recent = this.#byNumber.get(number);
+    if (recent !== undefined) recent.isUsed = true;
+    return recent?.record;
   }
 
   set(number: number, record: IndexRecord | undefined): void {
+    this.#bytes -= this.#byNumber.get(number)?.memoryBytes ?? 0;
+    this.#byNumber.delete(number);
     // A block is read once.
-    if (record !== undefined && !isBlock(record)) {
-      this.#keep(number, { record, memoryBytes: bytesOf(record) });
-      return;
-    }
-    this.#youngerBytes -= this.#younger.get(number)?.memoryBytes ?? 0;
-    this.#younger.delete(number);
-    this.#older.delete(number);
+    if (record === undefined || isBlock(record)) return;
+    const memoryBytes = bytesOf(record);
+    this.#shrinkTo(this.#maximumBytes - memoryBytes);
+    this.#byNumber.set(number, { record, memoryBytes, isUsed: false });
+    this.#bytes += memoryBytes;
   }
 
-  #keep(number: number, recent: Recent): void {
-    this.#youngerBytes += recent.memoryBytes - (this.#younger.get(number)?.memoryBytes ?? 0);
-    this.#younger.set(number, recent);
-    if (this.#youngerBytes <= this.#maximumBytes / 2) return;
-    this.#older = this.#younger;
-    this.#younger = new Map();
-    this.#youngerBytes = 0;
+  #shrinkTo(bytes: number): void {
+    if (this.#bytes <= bytes) return;
+    for (const [number, recent] of this.#byNumber) {
+      this.#byNumber.delete(number);
+      if (recent.isUsed) this.#byNumber.set(number, recent);
+      else this.#bytes -= recent.memoryBytes;
+      recent.isUsed = false;
+      if (this.#bytes <= bytes) return;
+    }
   }
 }
 
