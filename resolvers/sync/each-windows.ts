@@ -6,7 +6,7 @@
  *      device's rows and the present ones, as the edits have both sides of each document that differs.
  */
 import type { Steps } from '../../replica/environment/turns.ts';
-import { compileFilter, type Filter } from '../../replica/query/filters/filter.ts';
+import { compileFilter, type Filter, type Predicate } from '../../replica/query/filters/filter.ts';
 import { compilePrecedes, type Precedes } from '../../replica/query/filters/order.ts';
 import { QueryIndex } from '../../replica/query/live/query-index.ts';
 import { cursorOf } from '../../replica/query/pages/cursor.ts';
@@ -40,6 +40,7 @@ interface ValueWindow {
   readonly condition: Filter;
   /** Undefined until it is read. */
   head?: Head;
+  isMatch?: Predicate;
 }
 
 /** So many rows can leave a window before it is read again. */
@@ -105,8 +106,13 @@ export class EachWindows {
       const before = this.#isAnew ? emptyHead : this.#headAt(window, 'was');
       const after = this.#headAt(window, 'is');
       heads.set(window, after);
-      for (const document of this.#rowsOf(before)) had.set(document.id, document);
-      for (const document of this.#rowsOf(after)) has.set(document.id, document);
+      const [former, present] = [this.#rowsOf(before), this.#rowsOf(after)];
+      // Among several windows, a row that stays in one may leave another.
+      const differing = this.#touched.size === 1 ? this.#withoutStaying(former, present) : { former, present };
+      for (const document of differing.former) had.set(document.id, document);
+      for (const document of differing.present) has.set(document.id, document);
+      const { first } = this.#set;
+      if (!this.#isAnew && before.documents[first] === after.documents[first]) continue;
       const edge = this.#edgeOf(after);
       if (this.#isAnew || edge !== this.#edgeOf(before)) edges[window.place] = edge;
     }
@@ -125,6 +131,23 @@ export class EachWindows {
 
   #rowsOf({ documents }: Head): readonly StoredDocument[] {
     return documents.slice(0, this.#set.first);
+  }
+
+  /** Leaves out the unedited rows that both lists have. They stand in the same order in both. */
+  #withoutStaying(before: readonly StoredDocument[], after: readonly StoredDocument[]) {
+    const former: StoredDocument[] = [];
+    const present: StoredDocument[] = [];
+    let place = 0;
+    for (const was of before) {
+      if (this.#edits.has(was.id)) {
+        former.push(was);
+        continue;
+      }
+      for (let is = after[place]; is !== undefined && is !== was; is = after[++place]) present.push(is);
+      if (place < after.length) place += 1;
+      else former.push(was);
+    }
+    return { former, present: present.concat(after.slice(place)) };
   }
 
   #edgeOf({ documents }: Head): string | null {
@@ -163,7 +186,8 @@ export class EachWindows {
 
   #edited(head: Head, window: ValueWindow, side: 'was' | 'is'): Head {
     const ids = this.#touched.get(window) ?? new Set();
-    const isMatch = compileFilter(window.condition);
+    window.isMatch ??= compileFilter(window.condition);
+    const { isMatch } = window;
     const end = head.hasAll ? undefined : head.documents.at(-1);
     const documents = head.documents.filter(({ id }) => !ids.has(id));
     let count = documents.length;
