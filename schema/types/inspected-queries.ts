@@ -52,7 +52,7 @@ const subscriptionType = (builder: Builder) =>
       name: t.exposeString('name', name),
       text: t.exposeString('text', text),
       variants: t.exposeInt('variants', {
-        description: 'How many differ in values or rights. The readers of a variant share the work for each event.',
+        description: 'How many differ in values or results. The readers of a variant share the work for each event.',
       }),
       readers: t.exposeInt('readers', { description: 'The subscribers of all variants.' }),
       stalledReaders: t.exposeInt('stalledReaders', { description: 'Those who do not keep up with their events.' }),
