@@ -14,17 +14,6 @@ const root = resolve(import.meta.dirname, '..');
 /** An application, its clients and its server share their objects. So no chunk has these, or what they import. */
 const sharedSources = ['definitions/language.ts', 'common/errors.ts'];
 
-/**
- * Each of these is one chunk with all that it imports, except what an earlier one has. esbuild would make a chunk for
- * each set of commands that uses some of their modules, which are more than a hundred.
- */
-const heads = [
-  'cli/client/server.js',
-  'server/inspection/release.js',
-  'replica/store/library.js',
-  'server/tideline.js',
-];
-
 /** The server uses a small part of its many modules, and shares none of its objects with an application. */
 const containedPackage = 'zod';
 
@@ -34,6 +23,8 @@ const mark = 'unbundled:';
 const common = { bundle: true, splitting: true, platform: 'node', format: 'esm', metafile: true, write: false };
 const bundle = (options) => require('esbuild').build({ ...common, logLevel: 'warning', ...options });
 const withSlashes = (path) => path.replaceAll(sep, '/');
+/** Whether a path from the build's folder is no part of a package. */
+const isOwn = (path) => !path.startsWith('..');
 const compiledPathOf = (source) => source.replace(/\.ts$/, '.js');
 
 /**
@@ -49,18 +40,18 @@ export async function bundleServer(folder, clients, libraries) {
   const options = { absWorkingDir: folder, outdir: '.', outbase: '.', allowOverwrite: true };
   const leavingOut = leaving(folder, unbundled);
   const graph = (await bundle({ ...options, entryPoints: entries, plugins: [leavingOut] })).metafile.inputs;
-  const headOf = headsByModule(graph);
+  const layerOf = layersByModule(graph);
   const { outputFiles } = await bundle({
     ...options,
-    // An entry within a chunk would divide it.
+    // An entry within a layer would divide it.
     entryPoints: entries.map((path) => ({
-      in: headOf.has(path) ? `entry:${path}` : path,
+      in: layerOf.has(path) ? `entry:${path}` : path,
       out: path.replace(/\.js$/, ''),
     })),
     chunkNames: 'chunks/[name]-[hash]',
-    plugins: [inWholeChunks(folder, graph, headOf), leavingOut],
+    plugins: [inWholeLayers(folder, graph, layerOf), leavingOut],
   });
-  for (const path of Object.keys(graph)) if (!path.startsWith('..') && !ofClients.has(path)) rmSync(join(folder, path));
+  for (const path of Object.keys(graph)) if (isOwn(path) && !ofClients.has(path)) rmSync(join(folder, path));
   for (const { path, text } of outputFiles) {
     const toFolder = withSlashes(relative(dirname(path), folder));
     mkdirSync(dirname(path), { recursive: true });
@@ -103,41 +94,68 @@ const leaving = (folder, unbundled) => ({
       const module = withSlashes(relative(folder, file));
       if (unbundled.has(module)) return { path: mark + module, external: true };
       // Resolved here, our modules keep their side effects, whatever package.json tells other bundlers.
-      return module.startsWith('..') ? undefined : { path: file };
+      return isOwn(module) ? { path: file } : undefined;
     });
   },
 });
 
-const staticImportsOf = (graph, path) =>
-  graph[path].imports.filter(({ kind, external }) => kind === 'import-statement' && !external).map(({ path }) => path);
+const importsOf = (graph, path, wanted = 'import-statement') =>
+  graph[path].imports.filter(({ kind, external }) => kind === wanted && !external).map(({ path }) => path);
 
-/** @returns the head of each module that has one */
-function headsByModule(graph) {
-  const found = new Map();
-  const add = (path, head) => {
-    if (found.has(path)) return;
-    found.set(path, head);
-    for (const imported of staticImportsOf(graph, path)) add(imported, head);
+/** The modules and all that they import, each after its imports. */
+function reachedFrom(graph, paths) {
+  const seen = new Set();
+  const reach = (path) => {
+    if (seen.has(path)) return [];
+    seen.add(path);
+    return [...importsOf(graph, path).flatMap(reach), path];
   };
-  for (const head of heads.filter((path) => path in graph)) add(head, head);
+  return paths.filter((path) => path in graph).flatMap(reach);
+}
+
+/**
+ * Each layer becomes one chunk. esbuild would make a chunk for each set of commands that uses some of their modules,
+ * which are more than a hundred. A command that only talks to a server loads only the first layer.
+ * @returns the name of the layer of each module that has one
+ */
+function layersByModule(graph) {
+  const server = reachedFrom(graph, ['server/tideline.js']);
+  const needsGraphql = (command) =>
+    reachedFrom(graph, [command]).some((module) => graph[module].imports.some(({ path }) => path === 'graphql'));
+  const clients = importsOf(graph, 'cli/main.js', 'dynamic-import').filter((command) => !needsGraphql(command));
+  const ofClients = new Set(reachedFrom(graph, ['cli/main.js', ...clients]));
+  const layers = {
+    basics: server.filter((module) => ofClients.has(module)),
+    replica: reachedFrom(graph, ['replica/store/library.js']),
+    server,
+  };
+  const found = new Map();
+  for (const [name, modules] of Object.entries(layers))
+    for (const module of modules.filter(isOwn)) if (!found.has(module)) found.set(module, name);
   return found;
 }
 
-/** Whoever imports a module also imports its head, so that the same entries reach all modules of a head. */
-const inWholeChunks = (folder, graph, headOf) => ({
-  name: 'in whole chunks',
+/** Whoever imports a module also imports its whole layer, so that the same entries reach all modules of a layer. */
+const inWholeLayers = (folder, graph, layerOf) => ({
+  name: 'in whole layers',
   setup(build) {
-    const quoted = (module) => JSON.stringify(`./${module}`);
-    build.onResolve({ filter: /^entry:/ }, ({ path }) => ({ path: path.replace('entry:', ''), namespace: 'entry' }));
-    build.onLoad({ filter: /./, namespace: 'entry' }, ({ path }) => ({
-      contents: `import ${quoted(headOf.get(path))}; export * from ${quoted(path)};`,
-      resolveDir: folder,
-    }));
+    const importOf = (path) => `import ${JSON.stringify(path)};`;
+    const made = (lines) => ({ contents: lines.join('\n'), resolveDir: folder });
+    build.onResolve({ filter: /^(?:entry|layer):/ }, ({ path: given }) => {
+      const [namespace, path] = given.split(':');
+      return { namespace, path };
+    });
+    build.onLoad({ filter: /./, namespace: 'layer' }, ({ path: name }) =>
+      made([...layerOf].flatMap(([module, layer]) => (layer === name ? importOf(`./${module}`) : []))),
+    );
+    build.onLoad({ filter: /./, namespace: 'entry' }, ({ path }) =>
+      made([importOf(`layer:${layerOf.get(path)}`), `export * from ${JSON.stringify(`./${path}`)};`]),
+    );
     build.onLoad({ filter: /\.js$/, namespace: 'file' }, ({ path }) => {
       const module = withSlashes(relative(folder, path));
-      const others = new Set(staticImportsOf(graph, module).flatMap((imported) => headOf.get(imported) ?? []));
-      others.delete(headOf.get(module));
-      const imports = [...others].map((head) => `import ${quoted(withSlashes(relative(dirname(module), head)))};`);
+      const others = new Set(importsOf(graph, module).flatMap((imported) => layerOf.get(imported) ?? []));
+      others.delete(layerOf.get(module));
+      const imports = [...others].map((layer) => importOf(`layer:${layer}`));
       return { contents: [readFileSync(path, 'utf8'), ...imports].join('\n') };
     });
   },

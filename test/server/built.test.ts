@@ -93,6 +93,18 @@ it('The first request for a feature loads its libraries', async () => {
   expect(server.packages()).toEqual(expect.arrayContaining(['file-type', 'graphql-yoga', 'multer']));
 });
 
+it('A command that only talks to a server does not load one', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'tideline-built-'));
+  const list = join(folder, 'imports.txt');
+
+  node('--import', listingImports(list), 'dist/cli/main.js', 'import', '--help');
+
+  const packages = readFileSync(list, 'utf8').split('\n').map(packageOf);
+  rmSync(folder, { recursive: true });
+  expect(packages).toContain('commander');
+  expect(packages.filter((name) => name === 'graphql' || name === 'lmdb')).toEqual([]);
+});
+
 it('The part of zod that the bundle contains still says what is wrong', async () => {
   await using server = await startServer();
 
