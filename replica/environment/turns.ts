@@ -265,7 +265,7 @@ export class Turns {
     this.#resume(waiting, this.#lastLine === 'background' ? 1 : waiting.size);
   }
 
-  /** L89. Waiting work gets half the time that other work has taken twice in a row: one stall changes nothing. */
+  /** L89. Waiting work gets half the time that other work took twice in a row: one stall changes nothing. */
   #stretch(gap: number): void {
     const { milliseconds, mostMilliseconds = 0 } = this.#options;
     this.#milliseconds = Math.max(milliseconds, Math.min(Math.min(gap, this.#gap) / 2, mostMilliseconds));
