@@ -273,7 +273,7 @@ export class Turns {
   }
 
   /**
-   * L76. Requests and events fill their turn: an operation may pause in many small parts, and a busy server has few turns.
+   * L76. Requests and events fill their turn: an operation may pause in many small parts, and turns may be few.
    * @param most leaves out those who begin to wait in this turn
    */
   #resume(waiting: Set<() => void>, most: number): void {
