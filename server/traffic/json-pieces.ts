@@ -34,18 +34,15 @@ export function* allRoughBytes(value: unknown): Steps<number> {
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null;
 
-const scalarBytes = (value: unknown): number => valueBytes + (typeof value === 'string' ? value.length : 0);
-
-/** The size of a value with the scalars among its members. @param unseen takes the other members, and all items */
+/** The size of a value without its members. @param unseen takes the members */
 function ownBytes(value: unknown, unseen: unknown[]): number {
-  let bytes = scalarBytes(value);
-  if (Array.isArray(value)) for (const element of value) unseen.push(element);
+  let bytes = valueBytes;
+  if (typeof value === 'string') bytes += value.length;
+  else if (Array.isArray(value)) for (const element of value) unseen.push(element);
   else if (isObject(value)) {
     for (const key in value) {
-      const member = value[key];
       bytes += key.length;
-      if (isObject(member)) unseen.push(member);
-      else bytes += scalarBytes(member);
+      unseen.push(value[key]);
     }
   }
   return bytes;
