@@ -29,26 +29,27 @@ const messageTail = (json: string): string => `,"type":"next","payload":${json}}
 
 export class WebSocketFrames {
   readonly #flags: number;
-  readonly #tail: Buffer;
+  /** The characters of a string are its bytes. */
+  readonly #tail: Buffer | string;
   /** Set if the frame is so large that its readers must share its cost. */
   readonly shared: SharedBytes | undefined;
-  #tailCharacters: string | undefined;
   #head: string | undefined;
   #frame = '';
 
   /** @param json the result */
   constructor(json: string, isDeflated = false) {
-    const tail = messageTail(json);
+    const text = messageTail(json);
+    const tail = isDeflated ? smallAsString(deflated(text)) : bytesOf(text);
     this.#flags = isDeflated ? finalDeflatedText : finalText;
-    this.#tail = isDeflated ? deflated(tail) : Buffer.from(tail);
-    this.shared = sharedBytes(this.#tail);
+    this.#tail = tail;
+    this.shared = typeof tail === 'string' ? undefined : sharedBytes(tail);
   }
 
   /** @param plainHead from `messageHead` @param taken called once the stream no longer holds the shared bytes */
   write(stream: Writable, plainHead: string, taken?: () => void): void {
     const head = this.#flags === finalText ? plainHead : storedBlocks(plainHead);
     const length = head.length + this.#tail.length;
-    if (length > socketLimits.copiedFrameBytes) {
+    if (typeof this.#tail !== 'string') {
       stream.cork();
       stream.write(frameHead(this.#flags, length) + head, 'latin1');
       stream.write(this.#tail, taken);
@@ -57,12 +58,20 @@ export class WebSocketFrames {
     }
     // Clients that number their operations use the same id for many.
     if (head !== this.#head) {
-      this.#tailCharacters ??= this.#tail.toString('latin1');
       this.#head = head;
-      this.#frame = frameHead(this.#flags, length) + head + this.#tailCharacters;
+      this.#frame = frameHead(this.#flags, length) + head + this.#tail;
     }
     stream.write(this.#frame, 'latin1');
   }
+}
+
+const smallAsString = (bytes: Buffer): Buffer | string =>
+  bytes.length > socketLimits.copiedFrameBytes ? bytes : bytes.toString('latin1');
+
+/** A short text in ASCII needs no buffer. Each member of a topic has a text of its own (A49). */
+function bytesOf(text: string): Buffer | string {
+  const isShortAscii = text.length <= socketLimits.copiedFrameBytes && Buffer.byteLength(text) === text.length;
+  return isShortAscii ? text : smallAsString(Buffer.from(text));
 }
 
 /** L86. A long event in pieces. The first piece has the reader's id, and all readers share the others. */

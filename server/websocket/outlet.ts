@@ -41,6 +41,8 @@ export interface WebSocketOutletOptions {
 }
 
 export class WebSocketOutlet implements Outlet, Line {
+  /** One tick serves all readers of an event. */
+  static readonly #corked: WebSocketOutlet[] = [];
   readonly #socket: WebSocket;
   readonly #stream: Socket;
   readonly #buffer: SocketBuffer;
@@ -253,11 +255,15 @@ export class WebSocketOutlet implements Outlet, Line {
     if (this.#isCorked) return;
     this.#isCorked = true;
     this.#stream.cork();
-    process.nextTick(() => {
-      this.#isCorked = false;
-      this.#stream.uncork();
-      this.#measure();
-    });
+    if (WebSocketOutlet.#corked.push(this) === 1) process.nextTick(WebSocketOutlet.#uncorkAll);
+  }
+
+  static #uncorkAll(): void {
+    for (const outlet of WebSocketOutlet.#corked.splice(0)) {
+      outlet.#isCorked = false;
+      outlet.#stream.uncork();
+      outlet.#measure();
+    }
   }
 }
 
