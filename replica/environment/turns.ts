@@ -198,6 +198,11 @@ export class Turns {
     return this.#milliseconds > this.#options.milliseconds;
   }
 
+  /** L89. Whether events wait for their execution. */
+  get hasWaitingEvents(): boolean {
+    return this.#waiting.events.size > 0;
+  }
+
   /** Resolves in a later turn, in which the caller may go on. */
   later(line: Line = 'requests'): Promise<void> {
     this.#endsAt ??= this.#begin(this.#options.elapsed());

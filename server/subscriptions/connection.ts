@@ -203,7 +203,9 @@ export class Connection implements SubscriberConnection {
 
   get #mustFallBehind(): boolean {
     const queued = (this.#queue?.length ?? 0) - this.#next;
-    const isLate = queued > 0 && this.#elapsed() - this.#queuedSince >= socketLimits.queuedMilliseconds;
+    // A slow resolver or plugin on a calm server loses no event.
+    const isOverloaded = this.#queue?.[this.#next]?.subscription.topic.isOverloaded ?? false;
+    const isLate = isOverloaded && this.#elapsed() - this.#queuedSince >= socketLimits.queuedMilliseconds;
     return this.#behind !== undefined || queued >= socketLimits.queuedEvents || isLate || this.#isFull;
   }
 

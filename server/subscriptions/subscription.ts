@@ -44,6 +44,8 @@ export interface SubscribedTopic {
   readonly isMerged: boolean;
   /** Undefined if its events must not be compressed. */
   readonly compressUnless?: SecretFinder | undefined;
+  /** L89. Whether the server has events that it has not got round to. */
+  readonly isOverloaded: boolean;
   /** The number of events so far. */
   readonly count: number;
   leave(subscription: Subscription): void;

@@ -36,7 +36,7 @@ export interface SubscriptionsOptions {
   readonly heap?: (SubscriptionRoom & { subscribed(change: 1 | -1): void }) | undefined;
   readonly maximum?: number;
   /** Without it, topics never unite (A52). */
-  readonly turns?: Pick<Turns, 'inNextTurn'>;
+  readonly turns?: Pick<Turns, 'inNextTurn' | 'hasWaitingEvents'>;
 }
 
 /** A subscriber, and the connection that writes to it. */
@@ -88,6 +88,10 @@ export class Subscriptions implements TopicHost {
   /** The events so far, counted for each reader. */
   get offeredEvents(): number {
     return this.#offered;
+  }
+
+  get isOverloaded(): boolean {
+    return this.#options.turns?.hasWaitingEvents ?? false;
   }
 
   topics(): readonly Topic[] {

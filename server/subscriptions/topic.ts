@@ -22,6 +22,7 @@ import type { SubscribedTopic, Subscriber, Subscription } from './subscription.t
 
 /** The services that all topics share. */
 export interface TopicHost {
+  readonly isOverloaded: boolean;
   publicError(error: unknown): GraphQLError;
   /** The first event for subscribers with a token, created once for all who join with it at the same version. */
   shareFirst(name: string, make: () => SharedEvent | undefined): SharedEvent | undefined;
@@ -126,6 +127,10 @@ export class Topic implements SubscribedTopic {
   /** Whether several events can be merged into one. */
   get isMerged(): boolean {
     return this.#source.merging !== undefined;
+  }
+
+  get isOverloaded(): boolean {
+    return this.#host.isOverloaded;
   }
 
   get hasEnded(): boolean {

@@ -108,7 +108,9 @@ describe('L89: on a busy server', () => {
     const events = ['eee', 'fff', 'ggg', 'hhh'].map((letters) =>
       turns.later('events').then(() => atOnce(steps(letters))),
     );
+    expect(turns.hasWaitingEvents).toBe(true);
     await Promise.all([...events, turns.runLater(steps('aaaaaa'))]);
+    expect(turns.hasWaitingEvents).toBe(false);
     expect(trace()).toBe('eee aaa fff aaa ggg hhh');
   });
 

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { socketLimits } from '../../../common/limits/sockets.ts';
 import type { Result } from '../../../server/operation/result.ts';
 import type { Subscription } from '../../../server/subscriptions/subscription.ts';
@@ -208,8 +208,12 @@ describe('a connection', () => {
   });
 });
 
-it('L89: merges the events that come while earlier ones have waited too long for their execution', async () => {
-  const { counter, open } = opened();
+it.each([
+  ['merges later events on an overloaded server', true, [1, 1, 50]],
+  ['sends each event on a calm server', false, Array.from({ length: 52 }, () => 1)],
+])('L89: behind a slow execution, a connection %s', async (_, isOverloaded, merged) => {
+  const { counter, subscriptions, open } = opened();
+  vi.spyOn(subscriptions, 'isOverloaded', 'get').mockReturnValue(isOverloaded);
   let now = 0;
   const reader = new TestReader({}, () => now);
   let free = () => {};
@@ -224,9 +228,5 @@ it('L89: merges the events that come while earlier ones have waited too long for
   free();
   await new Promise(setImmediate);
 
-  expect(received(reader)).toEqual([
-    [0, 0, 1],
-    [0, 1, 1],
-    [1, 51, 50],
-  ]);
+  expect(received(reader)).toEqual(merged.map((count) => [expect.any(Number), expect.any(Number), count]));
 });
