@@ -36,9 +36,11 @@ export class PartialDecoder {
   /** The fields that the document has, in its order. Only the first `#count` belong to the present one. */
   readonly #found: number[];
   #count = 0;
+  readonly #hasSets: boolean;
 
-  /** @param fields keys at the top level, each once */
-  constructor(fields: readonly string[]) {
+  /** @param fields keys at the top level, each once @param hasSets whether a set with a default is among them */
+  constructor(fields: readonly string[], hasSets = false) {
+    this.#hasSets = hasSets;
     this.#texts = fields.map((key) => encoder.encode(key));
     // Half a surrogate pair is encoded as another character, which is the one that a document has.
     this.#keys = this.#texts.map((text) => readText(text, 0, text.length));
@@ -84,7 +86,7 @@ export class PartialDecoder {
    * @throws {MalformedBytesError}
    */
   value(field: number): Value | undefined {
-    return readPlainNode(this.#readerAt(field), 1);
+    return readPlainNode(this.#readerAt(field), 1, this.#hasSets);
   }
 
   /** Tests the bytes of a field that the document has; undefined unless it is one string. @throws as `value` does */
@@ -116,10 +118,10 @@ export class PartialDecoder {
 }
 
 /** The value of a single register, or of a map of such nodes; undefined for any other node. */
-function readPlainNode(reader: SkippingReader, depth: number): Value | undefined {
+function readPlainNode(reader: SkippingReader, depth: number, hasSets: boolean): Value | undefined {
   const has = partsOfNode(reader, depth);
   if (has > allParts) skipStamp(reader, has - loneRegister);
-  else if ((has & ~partsOfMaps) === 0) return readPlainMap(reader, has, depth);
+  else if ((has & ~partsOfMaps) === 0) return readPlainMap(reader, has, depth, hasSets);
   else if (has === parts.registers && reader.varint() === 1) skipStamp(reader, reader.varint());
   else return undefined;
   const value = reader.fork();
@@ -128,15 +130,17 @@ function readPlainNode(reader: SkippingReader, depth: number): Value | undefined
   return readValue(value, documentLimits.documentDepth - depth);
 }
 
-function readPlainMap(reader: SkippingReader, has: number, depth: number): Value | undefined {
+function readPlainMap(reader: SkippingReader, has: number, depth: number, hasSets: boolean): Value | undefined {
   const presences = skipStamps(reader, has & parts.presence);
+  // D19. A set without presence has the default's members, even if none of its own keys is a member.
+  if (presences === 0 && hasSets) return undefined;
   const object = emptyObject();
   for (let left = countOf(reader, has & parts.children); left > 0; left--) {
     const key = readKey(reader.fork());
     // D19. A value cannot say that its set lacks presence, or has that of two writes.
     if (presences !== 1 && memberOfKey(key) !== undefined) return undefined;
     reader.skipString();
-    const value = readPlainNode(reader, depth + 1);
+    const value = readPlainNode(reader, depth + 1, hasSets);
     if (value === undefined) return undefined;
     object[key] = value;
   }

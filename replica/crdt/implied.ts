@@ -21,6 +21,8 @@ export interface ImpliedField {
   readonly isSet: boolean;
 }
 
+export const hasSet = ({ isSet, members }: ImpliedField): boolean => isSet || members.some(hasSet);
+
 const impliedStamp = /* @__PURE__ */ makeStamp(undefined, 0, '', 0, 0, true);
 
 const storedKey = Symbol('stored');

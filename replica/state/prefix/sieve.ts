@@ -4,7 +4,7 @@
  */
 import type { PartialDecoder } from '../../codec/partial-decoder.ts';
 import { memberAt } from '../../crdt/document.ts';
-import { type ImpliedField, valueWithImplied } from '../../crdt/implied.ts';
+import { hasSet, valueWithImplied } from '../../crdt/implied.ts';
 import { formAt, isIdPath, withoutForm } from '../../query/filters/fields.ts';
 import { type Comparison, compileComparison, type Filter } from '../../query/filters/filter.ts';
 import { mergeTestAt } from '../../query/filters/merge-paths.ts';
@@ -89,8 +89,6 @@ function compileCondition(condition: Condition, { keys, implied: all }: Part): S
     return holds(impliedField ? valueWithImplied(value, impliedField) : value);
   };
 }
-
-const hasSet = ({ isSet, members }: ImpliedField): boolean => isSet || members.some(hasSet);
 
 /** False for the keypaths at which a document has computed values. */
 const isStored = (path: Path): boolean =>

@@ -3,7 +3,7 @@ import { isUndecodable, MalformedBytesError, UnknownFormatError } from '../../..
 import { decodeDocument } from '../../codec/document-codec.ts';
 import { PartialDecoder } from '../../codec/partial-decoder.ts';
 import type { DocumentState } from '../../crdt/document-node.ts';
-import { type ImpliedField, partWithImplied } from '../../crdt/implied.ts';
+import { hasSet, type ImpliedField, partWithImplied } from '../../crdt/implied.ts';
 import type { Filter } from '../../query/filters/filter.ts';
 import type { ImpliedValues } from '../../query/implied-values.ts';
 import type { StoredDocument } from '../../query/stored-document.ts';
@@ -80,7 +80,7 @@ export class PartReader {
     this.collection = collection;
     this.fields = [...fields];
     this.#implied = part.implied;
-    this.#decoder = new PartialDecoder(part.keys);
+    this.#decoder = new PartialDecoder(part.keys, part.implied.some(hasSet));
     this.#sieve = filter && compileSieve(filter, part);
   }
 

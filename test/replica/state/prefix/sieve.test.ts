@@ -16,6 +16,7 @@ import { membersPath } from '../../../../replica/query/members.ts';
 import { PrefixDocuments } from '../../../../replica/state/prefix/prefix-documents.ts';
 import { compileSieve } from '../../../../replica/state/prefix/sieve.ts';
 import { inRanges } from '../../../../replica/state/prefix/states.ts';
+import { PartReader } from '../../../../replica/state/prefix/stored-records.ts';
 import { type Form, forms, sortKey } from '../../../../replica/values/forms.ts';
 import type { Path } from '../../../../replica/values/keypath.ts';
 import { isValueObject, type Value } from '../../../../replica/values/value.ts';
@@ -194,6 +195,34 @@ describe('Q93: a test on stored bytes', () => {
 
     expect(verdictOf(bytes, { kind: 'or', filters })).toBeUndefined();
     expect(verdictOf(bytes, { kind: 'and', filters })).toBe(false);
+  });
+});
+
+describe('Q70: a partial document with implied values', () => {
+  function valuesOf(bytes: Uint8Array, fields: readonly ImpliedField[]) {
+    const implied = new ImpliedValues(new Map([['cars', fields]]));
+    const reader = new PartReader('cars', ['a', 'b', 'c'], undefined, implied);
+    reader.fails(bytes);
+    return [reader.document('a'), implied.document('cars', 'a', decodeDocument(bytes))].map((document) => {
+      const value = document && documentValue(document.state);
+      return value && [value.a, value.b, value.c];
+    });
+  }
+
+  it('shows what the whole one shows', () => {
+    let partial = 0;
+    const strayKey = encodeDocument(written(undefined, 1, [create, assign(['a', 'a'], 1)]));
+    const set: ImpliedField = { key: 'a', aliases: [], value: { ':a': true }, members: [], isSet: true };
+    fc.assert(
+      fc.property(records, impliedFields, (bytes, fields) => {
+        const [part, whole] = valuesOf(bytes, fields);
+        if (part === undefined) return;
+        partial += 1;
+        expect(part).toEqual(whole);
+      }),
+      { numRuns: scaled(1_000), examples: [[strayKey, [set]]] },
+    );
+    expect(partial).toBeGreaterThan(scaled(1_000) / 10);
   });
 });
 
