@@ -139,6 +139,22 @@ it('V123: a user who loses their rights during a load gets no further run', asyn
   expect([bob.rowsOf('issues'), bob.rowsOf('comments')]).toEqual([{}, {}]);
 });
 
+it('L89: a load that an overloaded server kept waiting beyond the life of its view may be repeated', async () => {
+  const { batches } = GuardedReplica.prototype;
+  vi.spyOn(GuardedReplica.prototype, 'batches').mockImplementationOnce(function (this: GuardedReplica, query) {
+    const view = api.replica.read();
+    view.close();
+    vi.spyOn(api.replica, 'read').mockReturnValueOnce(view);
+    return batches.call(this, query);
+  });
+  const ann = deviceOf('ann');
+
+  await expect(ann.sync()).rejects.toThrow(/"code":"SERVER_BUSY".*"retry":"elsewhere"/);
+
+  await ann.sync();
+  expect(Object.keys(ann.rowsOf('issues'))).toHaveLength(40);
+});
+
 it('V123: a closed copy has no outlook, so an abandoned load leaves no rows for colleagues', () => {
   const replica = new GuardedReplica(api.replica, rightsIn(definitions, 'cy'));
   const open = (collection: string) => replica.copy({ collection, filter: undefined }, { edited() {}, ended() {} });
