@@ -4,6 +4,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { GraphQLSchema } from 'graphql';
 import { anonymous, type Principal } from '../access/principal.ts';
 import type { Rights } from '../access/rights.ts';
+import { lateImport } from '../common/late-import.ts';
 import { httpLimits } from '../common/limits/http.ts';
 import { socketLimits } from '../common/limits/sockets.ts';
 import { once } from '../common/once.ts';
@@ -69,9 +70,9 @@ export interface ApiParts extends AttachmentParts {
   readonly siteRights: Pick<SiteRights, 'start' | 'onNarrowed'>;
 }
 
-export const loadAttachments = once(() => import('../uploads/http/handler.ts'));
-export const loadSpokeFiles = once(() => import('./sites/attachment-routes.ts'));
-export const loadRest = once(() => import('./rest/rest.ts'));
+export const loadAttachments = lateImport(() => import('../uploads/http/handler.ts'));
+export const loadSpokeFiles = lateImport(() => import('./sites/attachment-routes.ts'));
+export const loadRest = lateImport(() => import('./rest/rest.ts'));
 
 export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): Router {
   const { configuration, definitions, system, schema, documents, identity, audit, attachments, rightsOf, sinks } =
@@ -229,7 +230,10 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     spokeSockets: sites.spokes,
     spokeFiles: onFirstRequest(async () => {
       const routes = new (await loadSpokeFiles()).AttachmentRoutes({
-        ...{ replica, attachments, admission: sites.admission, logger },
+        replica,
+        attachments,
+        admission: sites.admission,
+        logger,
         beginUploads: (spoke) => attachments.beginUploads((bytes) => uploads.spend(`spoke ${spoke}`, bytes)),
         refused: (request, code) => audit?.refused({ principal: anonymous, address: addressOf(request) }, code),
       });

@@ -3,6 +3,7 @@
  * yoga.ts, which the first of them loads.
  */
 import type { ServerResponse } from 'node:http';
+import { lateImport } from '../../common/late-import.ts';
 import { once } from '../../common/once.ts';
 import { mediaTypeOf } from './accept.ts';
 import { runBatch } from './batch.ts';
@@ -20,7 +21,7 @@ import { sendBatch, sendJson } from './json-response.ts';
 import { readJson } from './request-body.ts';
 import type { YogaHandler } from './yoga.ts';
 
-export const loadYoga = once(() => import('./yoga.ts'));
+export const loadYoga = lateImport(() => import('./yoga.ts'));
 
 export function graphqlHandler(options: GraphQLHandlerOptions): GraphQLHandler {
   const { execution, budget } = options;

@@ -193,6 +193,7 @@ export class Router {
     const failed = (err: unknown) => {
       logger.error({ err, pathname }, 'a request failed unexpectedly');
       if (response.headersSent) response.destroy();
+      else if (err instanceof StoreUnavailableError) answerThrown(response, err, logger);
       else answerError(response, 'INTERNAL_SERVER_ERROR', hiddenMessage);
     };
     try {

@@ -1,6 +1,6 @@
 /** The bundled server, as a process: what it loads, and what a bundle could break. */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -28,11 +28,11 @@ function listingImports(list: string): string {
 
 const packageOf = (path: string) => /node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1];
 
-async function startServer() {
+async function startServer(checkout = root) {
   const folder = mkdtempSync(join(tmpdir(), 'tideline-built-'));
   const list = join(folder, 'imports.txt');
   const port = await freePort();
-  const args = ['--import', listingImports(list), join(root, 'dist/server/main.js')];
+  const args = ['--import', listingImports(list), join(checkout, 'dist/server/main.js')];
   const child = startChild(process.execPath, args, { cwd: folder, env: { PORT: `${port}` } });
   const url = `http://127.0.0.1:${port}`;
   await child.said('/graphql\n');
@@ -91,6 +91,22 @@ it('The first request for a feature loads its libraries', async () => {
   expect(await byGet.json()).toMatchObject({ data: { __typename: 'Query' } });
   expect(await uploaded.text()).toContain('"contentType":"application/pdf"');
   expect(server.packages()).toEqual(expect.arrayContaining(['file-type', 'graphql-yoga', 'multer']));
+});
+
+it('A server whose package is gone keeps what it has loaded, and tells other requests to try again', async () => {
+  const copy = mkdtempSync(join(tmpdir(), 'tideline-replaced-'));
+  for (const name of ['dist', 'package.json']) cpSync(join(root, name), join(copy, name), { recursive: true });
+  symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'));
+  await using server = await startServer(copy);
+
+  rmSync(copy, { recursive: true });
+
+  for (const path of ['/graphql?query={__typename}', '/api/openapi.json', '/attachments/any']) {
+    const answer = await fetch(server.url + path);
+    expect([answer.status, answer.headers.get('retry-after')], path).toEqual([503, '1']);
+    expect(await answer.text()).toContain('needs a restart');
+  }
+  expect(await (await server.post('/graphql', { query: '{ __typename }' })).text()).toContain('Query');
 });
 
 it('A command that only talks to a server does not load one', () => {

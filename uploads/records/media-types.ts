@@ -3,10 +3,10 @@
  * guesses, from a few bytes, and knows neither text nor what a container holds. No type makes an upload active content:
  * download-http.ts sees to that.
  */
-import { once } from '../../common/once.ts';
+import { lateImport } from '../../common/late-import.ts';
 import { contentTypeOf, unknownContentType } from './names.ts';
 
-export const loadFileTypes = once(() => import('file-type'));
+export const loadFileTypes = lateImport(() => import('file-type'));
 
 /** The first bytes of a file that are looked at: all that file-type needs for nearly all types. */
 export const sampleBytes = 4_100;
