@@ -204,6 +204,7 @@ describe('The built template', patient, () => {
     await expectNothing('Sign in when you are online');
     await start('users');
     await app.signUp(tab, 'eve');
+    await untilKept(tab);
     await expectNothing('You are not in this team');
     await app.stop();
     await browser.restart();
