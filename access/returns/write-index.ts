@@ -94,7 +94,8 @@ export class WriteIndex {
   }
 
   *#fileEarlier(): Steps<boolean> {
-    const [written, since] = [this.#written, this.since];
+    const written = this.#written;
+    const { since } = this;
     for (const [place, role] of this.#roles.entries()) {
       const { collection, term, upTo } = role;
       if (upTo === since) continue;

@@ -32,7 +32,9 @@ const { values: options } = parseArgs({
     'only-online': { type: 'string' },
   },
 });
-const isChosen = (part: string) => options.only?.split(',').includes(part) ?? true;
+const allParts = ['writes', 'zero', 'joins', 'devices', 'return'];
+const chosenParts = z.array(z.enum(allParts)).parse(options.only?.split(',') ?? allParts);
+const isChosen = (part: string) => chosenParts.includes(part);
 
 const limitSeconds = Number(options.limit);
 const workloads = z.array(z.enum(allWorkloads)).parse(options['only-members']?.split(',') ?? allWorkloads);

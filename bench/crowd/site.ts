@@ -26,7 +26,8 @@ import {
 const upsert =
   'mutation ($collection: String!, $document: JSON!) { upsert(collection: $collection, document: $document) { __typename } }';
 const answered = z.object({ extensions: z.object({ causality: z.object({ token: z.string() }) }) });
-const row = z.custom<Row>((value) => typeof Object(value)._id === 'string');
+const withId = z.object({ _id: z.string() });
+const row = z.custom<Row>((value) => withId.safeParse(value).success);
 
 /** A built checkout, and a place for its data. */
 export interface Version {

@@ -106,7 +106,8 @@ export class EachWindows {
       const before = this.#isAnew ? emptyHead : this.#headAt(window, 'was');
       const after = this.#headAt(window, 'is');
       heads.set(window, after);
-      const [former, present] = [this.#rowsOf(before), this.#rowsOf(after)];
+      const former = this.#rowsOf(before);
+      const present = this.#rowsOf(after);
       // Among several windows, a row that stays in one may leave another.
       const differing = this.#touched.size === 1 ? this.#withoutStaying(former, present) : { former, present };
       for (const document of differing.former) had.set(document.id, document);

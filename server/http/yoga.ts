@@ -175,7 +175,8 @@ function operations(options: GraphQLHandlerOptions, streams: Set<ServerResponse>
         const answer = await execution.run(prepared);
         const { result, token } = answer;
         if (isUndone(result)) held.uploads?.undo();
-        const [isInPieces, mediaType] = [isLarge(result), mediaTypeOf(req.headers.accept)];
+        const isInPieces = isLarge(result);
+        const mediaType = mediaTypeOf(req.headers.accept);
         const prefersJson = mediaType === acceptedTypes(req.headers.accept)[0];
         if (mediaType !== undefined && (isInPieces || (prefersJson && mayBeCompressed(res, answer)))) {
           await sendJson(res, [], mediaType, answer, budget);
