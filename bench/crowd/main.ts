@@ -93,7 +93,7 @@ The factor compares it with a write that nobody watches plus the time in which a
 and includes buffers. The clients share the machine with the server.
 
 After a restart, all members return at once and in a mixed order, while ${writesPerSecond} writes a second go to all teams. A return that takes longer than
-${limitSeconds} s is finished without writes. The figures at rest are of 20 s with the same writes. The server of the other commit runs first, and alone.
+${limitSeconds} s is finished without writes. The figures at rest are of 20 s with the same writes. The server of the other commit runs afterwards, and alone.
 
 Zero has one sync worker, the same rules for rows, and indexes for them; it is not tuned otherwise. Its times include PostgreSQL and the query server.
 It gets its writes by SQL without checks, syncs the comments because it has no counts, and stores each client's view.
@@ -103,6 +103,7 @@ build(root);
 using baseline = new Baseline(options.with ?? root);
 using compiled = new Compiled();
 const plan: Plan = { compiled, teams, workloads, cases, limitSeconds };
+await measure({ suffix: '', checkout: root, folder: join(baseline.folder, 'site') }, plan);
 if (options.with !== undefined) {
   const other = {
     suffix: `, at ${baseline.commit}`,
@@ -112,7 +113,6 @@ if (options.with !== undefined) {
   const compared = workloads.filter((workload) => workload === 'boards' || workload === 'devices');
   await measure(other, { ...plan, workloads: compared, cases: cases.slice(0, 1) });
 }
-await measure({ suffix: '', checkout: root, folder: join(baseline.folder, 'site') }, plan);
 const blocks = Array.from(tables.values(), (rows) => markdownTable(rows));
 if (isChosen('zero')) blocks.push(await measureZero());
 publish('Many members online', [blocks.join('\n\n'), '', '## Method', '', method]);
