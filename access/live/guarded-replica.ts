@@ -8,7 +8,7 @@ import { withoutTag } from '../../replica/names/causality-token.ts';
 import { readPaths } from '../../replica/query/aggregates/grouping.ts';
 import { checkSize, type GroupsChange, type LiveAggregateDefinition } from '../../replica/query/live/live-aggregate.ts';
 import type { LiveQueryDefinition } from '../../replica/query/live/result-change.ts';
-import { countMatches } from '../../replica/query/plans/matching.ts';
+import { costOfMatching, countMatches } from '../../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { LiveEvent, OpenLiveQuery, Replica, TransactionListener, WriteRange } from '../../replica/replica.ts';
 import type { ReplicaStatus } from '../../replica/status.ts';
@@ -215,6 +215,13 @@ export class GuardedReplica {
     using view = this.#replica.read();
     const visible = yield* new GuardedReader(view, this.rights, undefined).visibleFilter(collection, filter);
     return visible === undefined ? view.count(collection) : yield* countMatches(view, collection, visible);
+  }
+
+  /** About how many documents it takes to find the matches that the principal sees now. */
+  *costOf({ collection, filter }: ReadFrom): Steps<number> {
+    using view = this.#replica.read();
+    const visible = yield* new GuardedReader(view, this.rights, undefined).visibleFilter(collection, filter);
+    return costOfMatching(view, collection, visible).documents;
   }
 
   /** The matches as the principal sees them now. The filter must bound their number. */

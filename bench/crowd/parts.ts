@@ -88,6 +88,7 @@ export async function* measureReturn(site: Site, { teams, workloads, limitSecond
     const members = await membersOfAll(site, teams);
     const count = members.length.toLocaleString('en-US');
     if (workload !== 'boards') {
+      site.dropDevices(members, workload);
       await site.join(members, workload);
       await site.leave(workload);
     }

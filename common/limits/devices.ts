@@ -25,6 +25,8 @@ export const syncLimits = {
   customMutations: 1_000,
   /** Documents that are read at once. */
   pageRows: 1_000,
+  /** V124. To compare a row takes as long as to look at so many writes of others. */
+  writesPerComparedRow: 10,
   /** The memory of the documents of one event, but for the last. They are encoded in some milliseconds. */
   eventBytes: mebibyte,
   /** The same for the first events of a sync with a `mode`. They pass 32 kbit/s in some seconds. */

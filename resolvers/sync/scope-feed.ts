@@ -30,6 +30,7 @@ import {
   comparedPages,
   differingPage,
   hasJournaled,
+  missedPages,
   type Page,
   type PagedScope,
   type Pages,
@@ -139,8 +140,10 @@ export class ScopeFeed implements CopyListener, LaterEdits, Disposable {
       const load = new FirstLoad(this.#paged, scope.definition, copy, this);
       this.#begin(load.pages());
       this.#firstLoad = load;
-    } else if (missed === undefined) this.#begin(changedPages(this.#paged, this.place, start.kind === 'nothing'));
-    else if (missed.edits !== undefined) this.edited(missed.edits);
+    } else if (missed === undefined) {
+      if (exact !== undefined && recounts === undefined) this.#begin(missedPages(this.#paged, exact));
+      else this.#begin(changedPages(this.#paged, this.place, start.kind === 'nothing'));
+    } else if (missed.edits !== undefined) this.edited(missed.edits);
   }
 
   get isPaging(): boolean {

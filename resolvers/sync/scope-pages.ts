@@ -4,6 +4,7 @@ import { both } from '../../access/sight.ts';
 import type { Digest } from '../../common/comparison/digest.ts';
 import { PayloadTooLargeError } from '../../common/errors.ts';
 import { syncLimits } from '../../common/limits/devices.ts';
+import { liveLimits } from '../../common/limits/live-queries.ts';
 import type { ChangesPage } from '../../replica/changes-page.ts';
 import { sizeOfDocument } from '../../replica/crdt/memory.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
@@ -75,6 +76,16 @@ export function* changedPages(scope: PagedScope, place: string | undefined, isAn
     yield pageOf(read, after);
     after = read.token;
   }
+}
+
+/** V124. Pages look at all writes since a token, of any team. A comparison looks only at the rows of the scope. */
+export function* missedPages(scope: PagedScope, token: string): Pages {
+  const missed = decodeToken(scope.replica.token, 'token').position - decodeToken(token, 'after').position;
+  if (scope.compares && missed > liveLimits.resumedChanges) {
+    const rows = yield* scope.replica.costOf(scope);
+    if (rows * syncLimits.writesPerComparedRow <= missed) return differingPage(0);
+  }
+  return yield* changedPages(scope, token, false);
 }
 
 /** V2. The pages may show several versions, as the edits follow them. @throws {PayloadTooLargeError} */

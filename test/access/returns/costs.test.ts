@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { GuardedReplica } from '../../../access/live/guarded-replica.ts';
 import { rightsByRules } from '../../../access/rules.ts';
 import { syncLimits } from '../../../common/limits/devices.ts';
+import { liveLimits } from '../../../common/limits/live-queries.ts';
 import { logLimits } from '../../../common/limits/log.ts';
 import { PrefixDocuments } from '../../../replica/state/prefix/prefix-documents.ts';
 import { type Api, openApi } from '../../schema/api.ts';
@@ -109,6 +110,26 @@ it('V121: a device that has missed nothing before recent history gets patches, a
 
   expect(sentTo(ann)).toEqual({ rows: [], patches: ['team 3'] });
   expect(sentTo(di).rows).toHaveLength(40);
+});
+
+it('V124: after far more writes than it has rows, a device compares them, and no write is looked at', async () => {
+  await write(joins('ed', 'own'));
+  const [small, large] = [await loaded('ed'), await loaded('ann')];
+  for (const device of devices) device.close();
+  limit(liveLimits, 'resumedChanges', 10);
+  limit(liveLimits, 'indexedWrites', 10);
+  await otherTeamWrites();
+  await write(put('issues', 'own 0', { rank: -1 }), put('issues', 'team 3', { rank: -1 }));
+  const pages = vi.spyOn(GuardedReplica.prototype, 'changes');
+  const resumedPages = () => pages.mock.calls.filter(([{ after }]) => after !== undefined).length;
+
+  await small.sync();
+  expect(resumedPages()).toBe(0);
+  await large.sync();
+  expect(resumedPages()).toBe(scopes.length);
+
+  expect(small.rowsOf('issues')).toMatchObject({ 'own 0': { rank: -1 } });
+  expect(sentTo(large).rows).toEqual(['team 3']);
 });
 
 it("V122, V123: a colleague's first load reads only what was written since, and their second workspace", async () => {
