@@ -1,8 +1,10 @@
 /** A device that returns gets only what differs. */
 
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { GuardedReplica } from '../../../../access/live/guarded-replica.ts';
+import { liveLimits } from '../../../../common/limits/live-queries.ts';
 import { string } from '../../../../definitions/language.ts';
-import { tokenOf } from '../../../server/identity/tokens.ts';
+import { bearer, tokenOf } from '../../../server/identity/tokens.ts';
 import { openWorld } from '../../../world/present.ts';
 import {
   definitions,
@@ -81,6 +83,28 @@ it('V36: compares at a new replica, and sends nothing for a change of hidden fie
   device.line.leadTo(site.at(2));
 
   expect(await costOfReturn(rows)).toBeLessThan(allowed(10));
+});
+
+it('V124: compares after many writes of another team, and keeps the vote that it made offline', async () => {
+  using _ = vi.spyOn(liveLimits as { resumedChanges: number }, 'resumedChanges', 'get').mockReturnValue(2);
+  const { world, site, device, openTab, edit, remove, upsert, expectInSync } = await openWorkspaces(5);
+  const { client } = openTab(issues, workspaces);
+  await client.synced();
+  device.line.cut();
+  await client.execute(vote, { id: idOf(0) });
+  await edit([1, 2]);
+  await remove(3);
+  for (const rank of ranks(100, 160)) await upsert('issues', [{ _id: idOf(rank), workspace: 'theirs', rank }]);
+  using pages = vi.spyOn(GuardedReplica.prototype, 'changes');
+
+  device.line.heal();
+  await world.settled();
+
+  await expectInSync(client, 4);
+  expect(pages.mock.calls.filter(([{ after }]) => after === undefined)).not.toEqual([]);
+  expect(pages.mock.calls.filter(([{ after }]) => after !== undefined)).toEqual([]);
+  const voted = await site.at(0).ask(`{ issue(id: "${idOf(0)}") { votes } }`, {}, bearer(device.token ?? ''));
+  expect(voted.data).toEqual({ issue: { votes: 1 } });
 });
 
 it('V36: gets a large difference through a slow line with cuts and reloads, and shows it at once', async () => {
