@@ -26,7 +26,7 @@ const { values: options } = parseArgs({
   options: {
     teams: { type: 'string', default: '500' },
     with: { type: 'string' },
-    limit: { type: 'string', default: '600' },
+    limit: { type: 'string', default: '300' },
     only: { type: 'string' },
     'only-members': { type: 'string' },
     'only-online': { type: 'string' },
