@@ -42,6 +42,6 @@ async function tokenOf(subject: string): Promise<string> {
   const { SignJWT } = await import('jose');
   return new SignJWT({ sub: subject })
     .setProtectedHeader({ alg: 'HS256' })
-    .setExpirationTime('1h')
+    .setExpirationTime('1d')
     .sign(Buffer.from(secret));
 }

@@ -16,6 +16,14 @@ export interface Load {
   readonly untilEvent: number;
 }
 
+interface Written {
+  readonly position: number;
+  readonly due: number;
+}
+
+/** An overloaded server sends the events of one load during the next, so a site's writes outlast their load. */
+const writesBySite = new WeakMap<Site, ReadonlyMap<Team, Written[]>>();
+
 const positionOf = (token: string) => decodeToken(token, 'token').position;
 const p99 = (values: number[]) => values.sort((a, b) => a - b)[Math.floor(values.length * 0.99)] ?? 0;
 const mix = ['title', 'comment', 'title', 'comment', 'title', 'comment', 'issue'] as const;
@@ -25,7 +33,8 @@ export async function underLoad(site: Site, teams: readonly Team[], work: () => 
   const arrivals: (readonly [team: Team, message: string, time: number])[] = [];
   for (const member of site.online)
     member.heard = (message) => arrivals.push([member.team, message, performance.now()]);
-  const written = new Map(teams.map((team) => [team, [] as { position: number; due: number }[]]));
+  const written = writesBySite.get(site) ?? new Map(teams.map((team): [Team, Written[]] => [team, []]));
+  writesBySite.set(site, written);
   const answers: Promise<number | undefined>[] = [];
   const write = async (number: number, due: number) => {
     const [team, kind] = [teams[(number * 37) % teams.length], mix[number % mix.length]];
@@ -45,7 +54,7 @@ export async function underLoad(site: Site, teams: readonly Team[], work: () => 
   // The token of a late event is that of a later write, of any team. That of a device begins with it.
   const delays = arrivals.map(([team, text, at]) => {
     const shown = positionOf(/"token":"(.+?)["~!]/.exec(text)?.[1] ?? '');
-    return at - (written.get(team)?.findLast(({ position }) => position <= shown)?.due ?? 0);
+    return at - (written.get(team)?.findLast(({ position }) => position <= shown)?.due ?? begun);
   });
   return {
     ...{ seconds: milliseconds / 1_000, cores: time / milliseconds },

@@ -88,7 +88,7 @@ Devices keep the same collections with the requests of \`tideline/client\`: a fi
 With \`autoSync\`, they have the scopes that it derives for the board: four windows and the assignees. The counts of comments are left to the boards.
 The large team has 5,000 issues, the teams of 20 have 300 each, and each issue has two comments. Each member's result is checked at the end.
 
-The first table has the server's processor time for one write, in milliseconds: the median of ${rounds.measured} rounds of ${rounds.writes}, with ten other teams online.
+Joins, loads and writes are the server's processor time. That of a write is the median of ${rounds.measured} rounds of ${rounds.writes}, with ten other teams online.
 The factor compares it with a write that nobody watches plus the time in which a bare \`ws\` server sends the same bytes. Heap is measured after a collection,
 and includes buffers. The clients share the machine with the server.
 

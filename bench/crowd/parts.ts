@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { idle } from '../app/server.ts';
 import type { Compiled } from '../children.ts';
 import { formatNumber } from '../results.ts';
+import type { DeviceKind } from './device-scopes.ts';
 import { costsOfDevices } from './first-loads.ts';
 import { underLoad, writesPerSecond } from './load.ts';
 import type { Member, Workload } from './member.ts';
@@ -87,11 +88,7 @@ export async function* measureReturn(site: Site, { teams, workloads, limitSecond
   for (const workload of workloads.filter((one) => one !== 'copies')) {
     const members = await membersOfAll(site, teams);
     const count = members.length.toLocaleString('en-US');
-    if (workload !== 'boards') {
-      site.dropDevices(members, workload);
-      await site.join(members, workload);
-      await site.leave(workload);
-    }
+    if (workload !== 'boards') await loadDevices(site, members, workload);
     await site.restart();
     const heading = [
       `${count} return after a restart`,
@@ -112,6 +109,16 @@ export async function* measureReturn(site: Site, { teams, workloads, limitSecond
       [title, 'heap (MB)', 'cores', 'p99 from write to event (ms)', 'failed writes'],
       [...rowOf(workload, figures), `${failedWrites}`],
     ];
+  }
+}
+
+/** The devices leave in batches, as 0697735b has no memory for more than 4,600 that stay after their first load. */
+async function loadDevices(site: Site, members: readonly Member[], kind: DeviceKind): Promise<void> {
+  const batch = 2_000;
+  site.dropDevices(members, kind);
+  for (let start = 0; start < members.length; start += batch) {
+    await site.join(members.slice(start, start + batch), kind);
+    await site.leave(kind);
   }
 }
 
