@@ -1,9 +1,9 @@
 /** An application's store that hangs, is slow, or ends a call late. */
-import { readdir } from 'node:fs/promises';
+import { readdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { handled } from '../../../common/handled.ts';
 import { attachmentLimits } from '../../../common/limits/attachments.ts';
 import { diagnoseBlobStore } from '../../../server/inspection/blob-store-findings.ts';
@@ -244,6 +244,17 @@ it('lets a late put read no part of the next transfer of its content', async () 
 
   expect(await textIn(blobs, hash)).toBe('text');
   expect(await readdir(join(folder, 'partial'))).toHaveLength(1);
+});
+
+it("has the guide's store reject a put whose file is gone, and not end the process", async () => {
+  const { store, folder } = await openVolume();
+  // Without its volume, the store never begins to read. A stream that it has opened would fail unheard.
+  const away = `${folder}.away`;
+  await rename(folder, away);
+  onTestFinished(() => rename(away, folder));
+
+  await expect(store.put('key', join(away, 'gone'))).rejects.toMatchObject({ code: 'ENOENT' });
+  expect(await readdir(away)).toEqual([]);
 });
 
 it('has doctor name a store that hangs', async () => {
