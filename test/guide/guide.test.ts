@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { compilerErrors } from '../servers/compiler.ts';
 import { root } from '../tidy/source-files.ts';
-import { elsewhere } from './elsewhere.ts';
 import { type Block, blocksOf, guidePages } from './pages.ts';
 import { RunningPage } from './running-page.ts';
 
@@ -26,8 +25,7 @@ const runElsewhere: ReadonlySet<string> = new Set([
   'test',
 ]);
 
-const isRunElsewhere = ({ tag, text }: Block): boolean =>
-  runElsewhere.has(tag) || elsewhere.some(([part]) => text.includes(part));
+const isRunElsewhere = ({ tag, testNote }: Block): boolean => runElsewhere.has(tag) || testNote !== undefined;
 
 const isRunHere = (block: Block): boolean =>
   !isRunElsewhere(block) &&
@@ -62,18 +60,22 @@ describe.each(guidePages)('%s', (page) => {
   }
 });
 
-it('blocks that other tests run exist in the guide', () => {
-  const texts = guidePages.flatMap(blocksOf).map(({ text }) => text);
-  expect(elsewhere.filter(([part]) => !texts.some((text) => text.includes(part)))).toEqual([]);
-  const tests = elsewhere.flatMap(([, reason]) => reason.match(/test\/\S+\.ts/g) ?? []);
+it('the tests that the pages name exist', () => {
+  const tests = guidePages.flatMap(blocksOf).flatMap(({ testNote }) => testNote?.match(/test\/\S+\.ts/g) ?? []);
+  expect(tests).not.toEqual([]);
   expect(tests.filter((file) => !existsSync(join(root, file)))).toEqual([]);
 });
 
-/** Each block is a module in a folder beside the examples, where the compiler finds the packages of the examples. */
+/**
+ * Each block is a module in a folder beside the examples, where the compiler finds the packages of the examples.
+ * GUIDE_PAGES is a pattern that chooses pages.
+ */
 it('the TypeScript of the guide passes the type checker', { timeout: 120_000 }, async () => {
   const folder = await mkdtemp(join(root, 'examples/.guide-'));
   try {
-    const blocks = guidePages.flatMap(blocksOf).filter(isTypeScript);
+    const chosen = new RegExp(process.env.GUIDE_PAGES ?? '');
+    const pages = guidePages.filter((page) => chosen.test(page));
+    const blocks = pages.flatMap(blocksOf).filter(isTypeScript);
     expect(blocks.length).toBeGreaterThan(0);
     for (const { page, line, text } of blocks) {
       const name = `${page.replace(/^.*\//, '').replace('.md', '')}-line-${line}.ts`;

@@ -11,6 +11,8 @@ export interface Block {
   readonly language: string;
   readonly tag: string;
   readonly text: string;
+  /** What the comment `<!-- test: … -->` before the fence says: which other test runs the block, or why none can. */
+  readonly testNote: string | undefined;
 }
 
 export const guidePages: readonly string[] = [
@@ -36,6 +38,7 @@ export function blocksOf(page: string): readonly Block[] {
     language,
     tag,
     text: body.replaceAll(new RegExp(`^${indent}`, 'gm'), ''),
+    testNote: /<!-- test: (.+) -->\s*$/.exec(text.slice(0, index))?.[1],
   }));
 }
 
