@@ -2,10 +2,10 @@
 import { existsSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { compilerErrors } from '../servers/compiler.ts';
 import { root } from '../tidy/source-files.ts';
-import { type Block, blocksOf, guidePages } from './pages.ts';
+import { type Block, blocksOf, guidePages, partOfPage, senderOf } from './pages.ts';
 import { RunningPage } from './running-page.ts';
 
 /** The tags (the word after the language) of blocks that other tests run, such as test/guide/proxies.test.ts. */
@@ -36,12 +36,13 @@ const isRunHere = (block: Block): boolean =>
 /** Blocks with these tags import other files: see test/clients/typed.test.ts and test/guide/testing.test.ts. */
 const isTypeScript = ({ language, tag }: Block): boolean => language === 'ts' && !/^(generated|test)$/.test(tag);
 
+const offlineParts: ReadonlySet<string> = new Set(['Start', 'Build', 'Offline']);
+const partsForApps: ReadonlySet<string> = new Set([...offlineParts, 'Clients', 'Coming from']);
+
 describe.each(guidePages)('%s', (page) => {
   const blocks = blocksOf(page);
-  let running: RunningPage;
-  beforeAll(() => {
-    running = new RunningPage();
-  });
+  const part = partOfPage.get(page) ?? 'Start';
+  const running = new RunningPage({ hasUsers: blocks.some(senderOf), isOffline: offlineParts.has(part) });
   afterAll(() => running[Symbol.asyncDispose]());
 
   it('has no block that no test runs', () => {
@@ -58,6 +59,18 @@ describe.each(guidePages)('%s', (page) => {
       if (block.language === 'graphql' && !showsErrors) expect(running.errors).toBeUndefined();
     });
   }
+});
+
+const pagesForApps = guidePages.filter((page) => partsForApps.has(partOfPage.get(page) ?? 'Start'));
+
+it.each(pagesForApps)('%s runs under the options of a generated app', (page) => {
+  const blocks = blocksOf(page);
+  const definitions = blocks.filter(({ tag }) => tag === 'collections');
+  const others = definitions.filter(({ text }) => !text.includes('generic: false, nonNull: true'));
+  expect(others.map(({ line }) => `line ${line} lacks api: { generic: false, nonNull: true }`)).toEqual([]);
+
+  const first = blocks.filter(isRunHere).find(({ language, tag }) => language === 'graphql' || tag === 'collections');
+  expect(first?.language, 'the page defines its collections before its first operation').not.toBe('graphql');
 });
 
 it('the tests that the pages name exist', () => {

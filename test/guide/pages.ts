@@ -1,6 +1,6 @@
 /** The fenced blocks in the pages of the guide, and of the clients. */
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
 import { root } from '../tidy/source-files.ts';
 
 export interface Block {
@@ -26,6 +26,24 @@ export const guidePages: readonly string[] = [
 ];
 
 export const readPage = (page: string): string => readFileSync(join(root, page), 'utf8');
+
+/** The part of the manual, such as Build, under which docs/README.md lists each page. */
+export const partOfPage: ReadonlyMap<string, string> = new Map(
+  readPage('docs/README.md')
+    .split(/^## /m)
+    .slice(1)
+    .flatMap((section) => {
+      const [part = ''] = section.split('\n', 1);
+      return [...section.matchAll(/^- \[.+?\]\((.+?)\)/gm)].map(([, link = '']) => [posix.join('docs', link), part]);
+    }),
+);
+
+export const admin = 'the admin';
+export const visitor = 'a visitor';
+
+/** @returns the user whom a first line `# As ada` or `# As the admin` names */
+export const senderOf = ({ language, text }: Block): string | undefined =>
+  language === 'graphql' ? /^# As (the admin|a visitor|\w+)/.exec(text)?.[1] : undefined;
 
 const fence = /^( *)```(\w*) *([\w-]*)\n([\s\S]*?)^\1```$/gm;
 

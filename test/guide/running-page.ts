@@ -10,14 +10,26 @@ import { WebSocket } from 'ws';
 import { checkTable } from '../../cli/access/access-table.ts';
 import { importFile } from '../../cli/import/import-file.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
+import { adminSecret, bearer, jwtSecret, tokenOf } from '../server/identity/tokens.ts';
 import { type Child, startChild } from '../servers/child.ts';
 import { type Answer, type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { root } from '../tidy/source-files.ts';
-import { type Block, withAddress } from './pages.ts';
+import { OfflineTwin } from './offline-twin.ts';
+import { admin, type Block, senderOf, visitor, withAddress } from './pages.ts';
+
+export interface PageOptions {
+  /** Whether the server knows tokens, and so enforces rules. */
+  readonly hasUsers?: boolean;
+  /** Whether offline devices run the operations, too, except those with the tag `server`. */
+  readonly isOffline?: boolean;
+}
 
 export class RunningPage implements AsyncDisposable {
+  readonly #options: PageOptions;
   #server: EmbeddedServer | undefined;
-  #client: Client | undefined;
+  #twin: OfflineTwin | undefined;
+  /** By sender. */
+  readonly #clients = new Map<string, Client>();
   #events: AsyncIterableIterator<unknown> | undefined;
   #collections = join(root, 'collections.ts');
   /** The answer to the last operation, for comparison with the next block. */
@@ -26,6 +38,10 @@ export class RunningPage implements AsyncDisposable {
   #watching: Child | undefined;
   readonly #folders: string[] = [];
 
+  constructor(options: PageOptions = {}) {
+    this.#options = options;
+  }
+
   /** Starts a new server: without documents if the page defines its collections, otherwise with the sample data. */
   async open(collections?: string): Promise<EmbeddedServer> {
     await this.#close();
@@ -33,8 +49,10 @@ export class RunningPage implements AsyncDisposable {
       this.#collections = join(await this.#folder(), 'collections.ts');
       await writeFile(this.#collections, collections);
     }
-    this.#server = await openServer({ COLLECTIONS: this.#collections });
+    const secrets = this.#options.hasUsers && { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
+    this.#server = await openServer({ COLLECTIONS: this.#collections, ...secrets });
     if (collections === undefined) await importSample(this.#server);
+    else if (this.#options.isOffline) this.#twin = await OfflineTwin.open(this.#collections);
     return this.#server;
   }
 
@@ -45,7 +63,7 @@ export class RunningPage implements AsyncDisposable {
     } else if (language === 'yaml') {
       expect(checkTable(text, await loadDefinitions(this.#collections)).faults).toEqual([]);
     } else if (language === 'graphql') {
-      await this.#runOperation(text, tag === 'socket');
+      await this.#runOperation(block);
     } else if (language === 'json' && tag === 'event') {
       const { value } = await (this.#events ?? fail('no subscription stands before it')).next();
       expect(value).toMatchObject(JSON.parse(text));
@@ -62,20 +80,31 @@ export class RunningPage implements AsyncDisposable {
     }
   }
 
-  /** @param isOverSocket whether a mutation is sent over the WebSocket */
-  async #runOperation(text: string, isOverSocket: boolean): Promise<void> {
+  async #runOperation(block: Block): Promise<void> {
+    const { tag, text } = block;
     const server = this.#server ?? (await this.open());
+    const sender = senderOf(block) ?? visitor;
+    const headers = await headersOf(sender);
     const isSubscription = getOperationAST(parse(text))?.operation === 'subscription';
-    if (isSubscription || isOverSocket) {
-      this.#client ??= createClient({ url: server.socketUrl, webSocketImpl: WebSocket });
-      const results = this.#client.iterate({ query: text });
+    if (isSubscription || tag === 'socket') {
+      const client =
+        this.#clients.get(sender) ??
+        createClient({ url: server.socketUrl, webSocketImpl: WebSocket, connectionParams: headers });
+      this.#clients.set(sender, client);
+      const results = client.iterate({ query: text });
       if (isSubscription) this.#events = results;
       const { value } = await results.next();
       this.#answer = value;
     } else {
-      const { data, errors }: Answer = await server.ask(text);
+      const { data, errors }: Answer = await server.ask(text, {}, headers);
       this.#answer = errors.length > 0 ? { errors, data } : { data };
     }
+    if (isSubscription) return;
+
+    // A server without tokens allows everything, as the twin does for its admin.
+    const twinSender = this.#options.hasUsers ? sender : admin;
+    if (tag === 'server' || this.errors !== undefined) await this.#twin?.runOnline(text, twinSender);
+    else await this.#twin?.runOffline(text, twinSender);
   }
 
   /** The errors of the last operation; undefined if it had none. */
@@ -109,15 +138,22 @@ export class RunningPage implements AsyncDisposable {
   async #close(): Promise<void> {
     await this.#watching?.end('SIGTERM');
     await this.#events?.return?.();
-    await this.#client?.dispose();
+    for (const client of this.#clients.values()) await client.dispose();
+    this.#clients.clear();
+    await this.#twin?.[Symbol.asyncDispose]();
     await this.#server?.[Symbol.asyncDispose]();
-    this.#events = this.#client = this.#server = this.#watching = undefined;
+    this.#events = this.#twin = this.#server = this.#watching = undefined;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#close();
     for (const folder of this.#folders) await rm(folder, { recursive: true, force: true });
   }
+}
+
+async function headersOf(sender: string): Promise<Record<string, string>> {
+  if (sender === visitor) return {};
+  return bearer(sender === admin ? adminSecret : await tokenOf({ sub: sender }));
 }
 
 /** Starts a block as a program in the root of the repository. A module can import the packages of the clients. */
