@@ -96,7 +96,12 @@ type WithNames<Row, Names, Above extends string = ''> = [Extract<keyof Names, `$
 /**
  * A row of a defined collection in TanStack DB or RxDB: `RowOf<typeof collections, 'issues'>`. Import the definitions
  * with `import type`, so that none of their code reaches the browser. `Renamed` is the type of the adapter's option
- * `renamed`.
+ * `renamed`; without it, a renamed field has its stored name.
+ *
+ * A field is optional and nullable, unless it is `required`. A required field stays optional if it has a default, is
+ * set by the server, or has a `read` rule. A document can still lack a required field if it is older than the
+ * definition, or if an edit brought it back after a concurrent removal. A reference is an `_id`, an attachment is
+ * `{ $attachment }`, and a set is an object that you read with `membersOf`.
  */
 export type RowOf<
   Collections extends Readonly<Record<string, { readonly fields: unknown }>>,

@@ -11,7 +11,7 @@ import { observed, type ReadObserver, readObserver } from '../replica/query/inde
 
 type ResponsePath = GraphQLResolveInfo['path'];
 
-/** What one field has read in one collection. docs/guide/indexes.md, section "Explain a query". */
+/** What one field has read in one collection. docs/guide/filters.md, section "Explanations". */
 export interface Explanation {
   readonly path: string;
   readonly collection: string;

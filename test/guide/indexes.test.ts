@@ -1,12 +1,14 @@
-/** Sends each filter of the table in docs/guide/indexes.md, and reads in the metrics how the server served it. */
+/** Sends each filter of the table in docs/guide/filters.md, and reads in the metrics how the server served it. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { EmbeddedServer } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
 import { blockOf, blocksOf, readPage } from './pages.ts';
 import { RunningPage } from './running-page.ts';
 
+/** The page that defines the table's collection. */
 const page = 'docs/guide/indexes.md';
-const rows = [...readPage(page).matchAll(/^\| `(\{.*\})` +\| (index|scan) +\|/gm)].map(([, where, way]) => ({
+const table = readPage('docs/guide/filters.md');
+const rows = [...table.matchAll(/^\| `(\{.*\})` +\| (index|scan) +\|/gm)].map(([, where, way]) => ({
   where,
   way,
 }));

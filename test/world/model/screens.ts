@@ -30,7 +30,7 @@ function* judgeField(state: State, screen: Screen, document: Name, field: Field)
       if (!values.includes(value))
         yield { kind: 'lost value', text: `lacks ${value} in ${place}, and has [${values}]` };
 
-  // mutations.md: "The later value wins".
+  // mutations.md: "the later value wins".
   const shown = facts.filter(({ value }) => value === values[0]).map(({ write }) => write);
   if (facts.some((fact) => state.mayBeUnsent(fact)) || !isRegister(field) || shown.length === 0) return;
   for (const { write, value } of due.filter((fact) => fact.write.hasTrueTime)) {

@@ -76,7 +76,7 @@ export class State {
   #reaches(act: Act, fact: Fact): Truth {
     const saw = any(this.past.saw(act.write, fact.write), this.mayBeUnsent(act) ? maybe : no);
     if (act.document === fact.document) return saw;
-    // references.md: the hub's cascade for a spoke "covers the notes that the hub has when the removal arrives".
+    // fields.md: the hub's cascade for a spoke "covers the dependents that the hub has when the removal arrives".
     // A redo removes the document anew, with the dependents that it has then.
     const isLate = act.write.isAtSpoke || undosOf(act.write).length > 1;
     return all(any(saw, isLate ? maybe : no), this.#cascades(act, fact.document));
