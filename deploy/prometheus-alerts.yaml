@@ -1,4 +1,4 @@
-# Alert rules for Prometheus: list this file under rule_files. docs/guide/monitoring.md explains the metrics.
+# Alert rules for Prometheus: list this file under rule_files. docs/guide/metrics.md explains the metrics.
 # They assume one scrape job for each site, with each replica as a target.
 # increase() misses what a replica has counted before its first scrape. So the rules for rare events also compare a
 # counter with its last earlier value, if there is one.

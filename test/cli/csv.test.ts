@@ -52,7 +52,7 @@ describe.each([
 });
 
 it("reads the guide's table", async () => {
-  const { text } = blockOf('docs/guide/import-export.md', 'csv');
+  const { text } = blockOf('docs/guide/file-formats.md', 'csv');
   expect(await documentsIn(text)).toEqual([{ name: 'Ada', age: 36, address: { city: 'London' } }]);
 });
 

@@ -1,4 +1,4 @@
-/** nginx with the blocks of docs/guide/deploy.md. */
+/** nginx with the blocks of docs/guide/proxies.md and docs/guide/scaling.md. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startChild } from '../servers/child.ts';
@@ -7,14 +7,14 @@ import { program } from '../servers/programs.ts';
 import { eventually } from '../servers/wait.ts';
 import { blockOf, withAddress } from './pages.ts';
 
-const block = (tag: string) => blockOf('docs/guide/deploy.md', 'nginx', tag).text;
+const block = (page: string, tag: string) => blockOf(`docs/guide/${page}`, 'nginx', tag).text;
 
-export const forServer = (url: string): string => withAddress(block('proxy'), url);
+export const forServer = (url: string): string => withAddress(block('proxies.md', 'proxy'), url);
 
 /** @param ports of the replicas, which take the places of the guide's three @param down the port of one to leave out */
 export function forReplicas(ports: readonly number[], down?: number): string {
   const left = [...ports];
-  const upstream = block('replicas').replaceAll(/(?<=server )[\d.:]+/g, () => {
+  const upstream = block('scaling.md', 'replicas').replaceAll(/(?<=server )[\d.:]+/g, () => {
     const port = left.shift();
     return `127.0.0.1:${port}${port === down ? ' down' : ''}`;
   });

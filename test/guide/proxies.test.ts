@@ -1,4 +1,4 @@
-/** Real proxies in front of a server, with the configurations of docs/guide/deploy.md. */
+/** Real proxies in front of a server, with the configurations of the guide. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { type IncomingMessage, request } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -19,7 +19,7 @@ import { root } from '../tidy/source-files.ts';
 import { forReplicas, forServer, startNginx } from './nginx.ts';
 import { blockOf, withAddress } from './pages.ts';
 
-const page = 'docs/guide/deploy.md';
+const page = 'docs/guide/proxies.md';
 
 /** The headers that a browser sends from a page of the proxy. */
 interface Visitor {
@@ -77,6 +77,14 @@ async function answers(port: number, child: Child): Promise<void> {
   await expect.poll(ask, { timeout: 20_000, message: child.lastWords }).toBeGreaterThan(0);
 }
 
+/** Serves plain HTTP, as a test cannot get a certificate. */
+async function startCaddy(block: string, port: number): Promise<Child> {
+  const file = join(folder, 'Caddyfile');
+  await writeFile(file, `{\n  admin off\n}\n${block.replace(/^\w+\.example\.org \{/, `http://:${port} {`)}`);
+  const env = { ...process.env, HOME: folder, XDG_DATA_HOME: folder, XDG_CONFIG_HOME: folder };
+  return startChild(program('caddy'), ['run', '--config', file, '--adapter', 'caddyfile'], { env });
+}
+
 describe('behind a proxy from the guide', { timeout: 60_000 }, () => {
   const visitor = { host: 'api.example.org', origin: 'https://api.example.org' };
   let server: EmbeddedServer;
@@ -92,14 +100,24 @@ describe('behind a proxy from the guide', { timeout: 60_000 }, () => {
 
   it('a page of the public address can write and subscribe through Caddy', async () => {
     const port = await freePort();
-    const block = withAddress(blockOf(page, 'caddy', 'proxy').text, server.url);
-    const file = join(folder, 'Caddyfile');
-    // Serve plain HTTP, as a test cannot get a certificate.
-    await writeFile(file, `{\n  admin off\n}\n${block.replace('api.example.org {', `http://:${port} {`)}`);
-    const env = { ...process.env, HOME: folder, XDG_DATA_HOME: folder, XDG_CONFIG_HOME: folder };
-    await using caddy = startChild(program('caddy'), ['run', '--config', file, '--adapter', 'caddyfile'], { env });
+    await using caddy = await startCaddy(withAddress(blockOf(page, 'caddy', 'proxy').text, server.url), port);
     await answers(port, caddy);
     await expectThrough(port, visitor);
+  });
+
+  it("Caddy serves an app's page beside its API and console, and hides the routes of operators", async () => {
+    const port = await freePort();
+    await writeFile(join(folder, 'index.html'), 'the page');
+    const block = withAddress(blockOf('docs/guide/deploy.md', 'caddy', 'app').text, server.url);
+    await using caddy = await startCaddy(block.replace('/srv/notes/dist', folder), port);
+    await answers(port, caddy);
+    await expectThrough(port, visitor);
+    const isPage = async (path: string) =>
+      (await (await fetch(`http://127.0.0.1:${port}${path}`)).text()) === 'the page';
+    for (const path of ['/', '/notes/7', '/metrics', '/health/ready']) expect(await isPage(path), path).toBe(true);
+    for (const path of ['/console', '/attachments/unused', '/api/v1/openapi.json', '/sinks']) {
+      expect(await isPage(path), path).toBe(false);
+    }
   });
 });
 

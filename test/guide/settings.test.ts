@@ -1,4 +1,4 @@
-/** Writes the file of settings as docs/guide/deploy.md says. */
+/** Writes the file of settings as docs/guide/deploy.md and docs/guide/proxies.md say. */
 import { execFile } from 'node:child_process';
 import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -11,11 +11,14 @@ import { blocksOf } from './pages.ts';
 it('The server accepts the settings of the guide, which other users cannot read', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'tideline-settings-'));
   try {
-    const blocks = blocksOf('docs/guide/deploy.md').filter(({ tag }) => tag === 'settings');
+    const blocks = ['docs/guide/deploy.md', 'docs/guide/proxies.md']
+      .flatMap(blocksOf)
+      .filter(({ tag }) => tag === 'settings');
     for (const { text } of blocks) await promisify(execFile)('bash', ['-euc', text], { cwd: folder });
     const file = join(folder, 'tideline.env');
     const { identity, port } = readConfiguration(parseEnv(await readFile(file, 'utf8')), 'test', folder);
-    expect(identity).toMatchObject({ keys: { kind: 'URL' }, adminSecret: expect.stringMatching(/^[0-9a-f]{64}$/) });
+    const secret = expect.stringMatching(/^[0-9a-f]{64}$/);
+    expect(identity).toMatchObject({ keys: { kind: 'SECRET', secret }, adminSecret: secret });
     expect(port).toBe(443);
     expect((await stat(file)).mode & 0o777).toBe(0o600);
   } finally {

@@ -1,4 +1,4 @@
-/** A server with SHUTDOWN_DELAY_SECONDS: docs/guide/deploy.md, section "Rolling restarts". */
+/** A server with SHUTDOWN_DELAY_SECONDS: docs/guide/scaling.md, section "Rolling restarts". */
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';

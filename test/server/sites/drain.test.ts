@@ -1,4 +1,4 @@
-/** A rolling restart of a hub behind nginx, with the configuration of docs/guide/deploy.md. */
+/** A rolling restart of a hub behind nginx, with the configuration of docs/guide/scaling.md. */
 import { expect, it } from 'vitest';
 import { forReplicas, startNginx } from '../../guide/nginx.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';

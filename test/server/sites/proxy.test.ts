@@ -1,4 +1,4 @@
-/** A spoke reaches its hub over TLS: through a forward proxy, and nginx with the configuration of docs/guide/deploy.md. */
+/** A spoke reaches its hub over TLS: through a forward proxy, and nginx with the configuration of docs/guide/proxies.md. */
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer } from 'node:http';
