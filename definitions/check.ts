@@ -24,7 +24,7 @@ import type {
 import { checkIndexes, indexesOf, withIndexesOfExpiry } from './indexes.ts';
 import { reservedSingulars, singularField } from './names.ts';
 import { incompleteIndexOf } from './non-null.ts';
-import { connectReferences } from './references.ts';
+import { connectReferences, refersOutside } from './references.ts';
 import { defaultsOf, requiredPaths } from './required.ts';
 import { noRules } from './rules.ts';
 import { checkSearch, textIndexOf } from './search.ts';
@@ -46,6 +46,9 @@ export function checkDefinitions(source: unknown): Definitions {
     faults,
   );
   const others = new Map(withoutRules.map(({ name, fields }) => [name, fields]));
+  // Rules follow references, so each rule behind a reference that leads nowhere would add wrong advice.
+  if (withoutRules.some((definition) => refersOutside(definition, others)))
+    throw new DefinitionError(faults.join('\n'));
   const collections = withoutRules.map((definition): CollectionDefinition => {
     const { name, fields } = definition;
     const given = source[name];

@@ -6,6 +6,7 @@ import type { Jiti } from 'jiti';
 import { DefinitionError } from '../common/errors.ts';
 import { checkDefinitions } from './check.ts';
 import type { Definitions } from './definitions.ts';
+import { describeFailure, placeOf } from './error-place.ts';
 import * as helpers from './language.ts';
 
 /** The file gets the copies that the server uses: graphql-js does not accept objects of another copy. */
@@ -47,10 +48,8 @@ function problemOf(cause: unknown): string {
     /^(\w+) is not defined$/.exec(cause.message) ??
     /^\(0 ?, ?_tideline\.(\w+)\) is not a function$/.exec(cause.message);
   const name = missing?.[1];
-  if (name === undefined) return cause.message;
-  // The first line of the stack is the place where the name is used.
-  const place = /\((?:file:\/\/)?([^()\s]+:\d+):\d+\)|at (?:file:\/\/)?(\/[^()\s]+:\d+):\d+/.exec(cause.stack ?? '');
-  const at = place === null ? '' : ` (${place[1] ?? place[2]})`;
+  if (name === undefined) return describeFailure(cause);
+  const at = placeOf(cause);
   const known = Object.keys(helpers).sort();
   if (known.includes(name)) return `${name} is not defined${at}: import it from 'tideline'`;
   const typed = name.toLowerCase();

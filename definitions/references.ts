@@ -40,6 +40,13 @@ export function connectReferences(
   return [...connected.values()];
 }
 
+/** Whether a reference of the collection leads to none of the given collections. */
+export const refersOutside = (definition: CollectionDefinition, collections: ReadonlyMap<string, unknown>): boolean =>
+  definedFields(definition).some(({ field }) => {
+    const reference = referenceIn(field);
+    return reference !== undefined && !collections.has(reference.to);
+  });
+
 /** Why the documents of a collection cannot have a reverse field of this name. */
 function problemOf(reverse: string, { name, fields, referencedBy = [] }: CollectionDefinition): string | undefined {
   if (!isGraphqlName(reverse) || reservedFields.has(reverse))

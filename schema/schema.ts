@@ -4,6 +4,7 @@ import { DefinitionError } from '../common/errors.ts';
 import { handled } from '../common/handled.ts';
 import { ApiNames } from '../definitions/api-names.ts';
 import type { Definitions, Extension } from '../definitions/definitions.ts';
+import { describeFailure } from '../definitions/error-place.ts';
 import type { IssueToken } from '../definitions/extension.ts';
 import { extensionTools } from '../resolvers/typed/extension-tools.ts';
 import { prepareForApps } from './app-schema.ts';
@@ -90,7 +91,7 @@ function extendedBy(extend: Extension, definitions: Definitions, issueToken: Iss
     prepareCustomFields(schema, generatedSchema(definitions, names), names);
     return withoutPrivateCollections(schema, definitions.collections, names);
   } catch (cause) {
-    throw new DefinitionError(`extend: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
+    throw new DefinitionError(`extend: ${describeFailure(cause)}`, { cause });
   }
 }
 

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DefinitionError } from '../../common/errors.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
 import { objectFromJson } from '../../replica/values/json.ts';
+import { buildSchema } from '../../schema/schema.ts';
 
 let folder: string;
 beforeAll(async () => {
@@ -115,5 +116,34 @@ describe('the sample definitions', () => {
       expect(defined).toEqual(expect.arrayContaining(Object.keys(country)));
     }
     expect(countries).toHaveLength(250);
+  });
+});
+
+describe('a mistake in the code of a definitions file is named with its line', () => {
+  const fileWith = (name: string, atTop: string, inExtend: string) =>
+    file(
+      name,
+      `import { collection, defineCollections, int } from 'tideline';
+      const settings: { limits?: object } = {};
+      ${atTop}
+      export default defineCollections({ as: collection('A', { n: int() }) }, {
+        extend(builder) {
+          ${inExtend}
+        },
+      });`,
+    );
+
+  it('at its top', async () => {
+    const path = await fileWith('at top.ts', 'settings.limits.most = 1;', '');
+    await expect(loadDefinitions(path)).rejects.toThrow(`(${path}:3)`);
+  });
+
+  it.each([
+    ['type.ts', 'builder.queryFeld();'],
+    ['reference.ts', 'bilder.queryField();'],
+  ])('in extend: %s', async (name, code) => {
+    const path = await fileWith(name, '', code);
+    const definitions = await loadDefinitions(path);
+    expect(() => buildSchema(definitions)).toThrow(`(${path}:6)`);
   });
 });

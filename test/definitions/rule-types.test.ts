@@ -130,6 +130,14 @@ describe('a rule that does not fit its collection is an error in the editor and 
     expect(faultsOf(defineCollections({ notes, project: collection('P', { name: string() }) }))).toEqual([]);
   });
 
+  it('for a misspelt reference, and not for the rules that follow it', () => {
+    const access = { read: signedIn({ project: { is: { name: { eq: 'Atlas' } } } }) };
+    const notes = collection('Note', { project: reference('project') }, { access });
+    // @ts-expect-error
+    const misspelt = defineCollections({ notes, projects: collection('Project', { name: string() }) });
+    expect(faultsOf(misspelt)).toEqual([expect.stringContaining('there is no collection project')]);
+  });
+
   it('for a collection or a field of a scope that is not defined', () => {
     const notes = collection('Note', { title: string() });
     // @ts-expect-error
