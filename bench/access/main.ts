@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- access` measures what access control costs.
  * Options: `--rounds R` (of each comparison of two servers), `--subscribers N`, `--seconds S` (of a turn beside a busy client, and
- * without one), `--only rules|neighbours` (prints, and leaves the guide alone).
+ * without one), `--only rules|neighbours` (prints, and leaves results.md alone).
  */
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';

@@ -8,7 +8,7 @@
  *
  * `postgres` measures queries beside PostgreSQL behind PostGraphile, and needs Linux and PostgreSQL.
  * Options: `--issues N` (the other sizes follow it), `--requests N` (of each round), `--only KEY,KEY` (prints, and
- * leaves the guide alone). The keys are those of works.ts, `use`, and `workspaces` and `issues`, which repeat the chosen
+ * leaves results.md alone). The keys are those of works.ts, `use`, and `workspaces` and `issues`, which repeat the chosen
  * lists on a larger site. The import always runs. Without `--part`, `--only` leaves out the other parts.
  */
 import { execFileSync } from 'node:child_process';

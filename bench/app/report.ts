@@ -1,4 +1,4 @@
-/** The results as a section of the guide. */
+/** The results as a section of results.md. */
 import { formatNumber } from '../results.ts';
 import { markdownTable } from '../table.ts';
 import type { Comparison } from './comparison.ts';

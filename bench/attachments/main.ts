@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- attachments` measures large files beside servers that do a part of the same.
  * Options: `--megabytes M` (of each file), `--rounds R`, `--seconds S` (of each measurement of the propagation),
- * `--only downloads|uploads|transfers|bucket|propagation` (prints, and leaves the guide alone).
+ * `--only downloads|uploads|transfers|bucket|propagation` (prints, and leaves results.md alone).
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

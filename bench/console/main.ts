@@ -1,7 +1,7 @@
 /**
  * npm run bench -- console [--documents 1000000 --seconds 10 --folder PATH --only]
  * Measures the console's table in Chromium. `--folder` keeps the documents for the next run. With `--only`, the results
- * are printed and not written into the guide.
+ * are printed and not written into results.md.
  */
 import { mkdir, mkdtemp, readdir, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

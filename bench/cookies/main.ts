@@ -47,7 +47,7 @@ const folder = await mkdtemp(join(tmpdir(), 'tideline-bench-'));
 const rows = await measure(folder).finally(() => rm(folder, { recursive: true, force: true }));
 
 publish('What a cookie costs', [
-  "One user sends requests with a browser's headers, and with either the cookie of [Better Auth](better-auth.md) or a token.",
+  "One user sends requests with a browser's headers, and with either the cookie of [Better Auth](../../docs/guide/better-auth.md) or a token.",
   `The table has the server's processor time for a request in microseconds, as the median of ${options.rounds} alternating rounds.`,
   '',
   markdownTable([['', 'cookie', 'token', 'ratio'], ...rows]),

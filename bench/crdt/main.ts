@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- crdt` compares the merge core with other CRDT libraries at the same work.
  * Options: `--documents N`, `--seconds S` (the most that one kind of work of one subject may take), `--runs R`,
- * `--only NAME` (prints, and leaves the guide alone).
+ * `--only NAME` (prints, and leaves results.md alone).
  */
 import { parseArgs } from 'node:util';
 import { Compiled } from '../children.ts';

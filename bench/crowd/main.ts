@@ -1,7 +1,8 @@
 /**
  * `npm run bench -- crowd` measures many members online at one embedded server on default settings.
- * Options: `--teams N` (of 20 members), `--with COMMIT` (also measures its boards and devices), and `--only PART,PART`
- * (prints, and leaves the guide alone) with the parts `writes`, `zero`, `joins`, `devices` and `return`.
+ * Options: `--teams N` (of 20 members), `--with COMMIT` (then measures its boards and devices, and only prints),
+ * and `--only PART,PART` (prints, and leaves results.md alone) with the parts `writes`, `zero`, `joins`, `devices`
+ * and `return`.
  * `--only-members KIND,KIND` chooses among `boards`, `copies`, `devices` and `autoSync`, and `--only-online N,N`
  * measures writes just with so many of the large team. `--limit S` is the longest return under writes.
  */
@@ -11,7 +12,7 @@ import { parseArgs } from 'node:util';
 import { z } from 'zod';
 import { Baseline, build, root } from '../checkout.ts';
 import { Compiled } from '../children.ts';
-import { publish } from '../publish.ts';
+import { printResults, publish } from '../publish.ts';
 import { formatNumber } from '../results.ts';
 import { markdownTable } from '../table.ts';
 import { writesPerSecond } from './load.ts';
@@ -93,7 +94,7 @@ The factor compares it with a write that nobody watches plus the time in which a
 and includes buffers. The clients share the machine with the server.
 
 After a restart, all members return at once and in a mixed order, while ${writesPerSecond} writes a second go to all teams. A return that takes longer than
-${limitSeconds} s is finished without writes. The figures at rest are of 20 s with the same writes. The server of the other commit runs afterwards, and alone.
+${limitSeconds} s is finished without writes. The figures at rest are of 20 s with the same writes.
 
 Zero has one sync worker, the same rules for rows, and indexes for them; it is not tuned otherwise. Its times include PostgreSQL and the query server.
 It gets its writes by SQL without checks, syncs the comments because it has no counts, and stores each client's view.
@@ -115,4 +116,5 @@ if (options.with !== undefined) {
 }
 const blocks = Array.from(tables.values(), (rows) => markdownTable(rows));
 if (isChosen('zero')) blocks.push(await measureZero());
-publish('Many members online', [blocks.join('\n\n'), '', '## Method', '', method]);
+const report = options.with === undefined ? publish : printResults;
+report('Many members online', [blocks.join('\n\n'), '', '## Method', '', method]);

@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- device` measures `tideline/client` in Chromium, beside Zero's client and the adapter for TanStack DB.
- * Options: `--rows N,N`, `--runs N`, `--limit SECONDS` for one step, and `--only NAME,NAME` (prints, and leaves the guide
+ * Options: `--rows N,N`, `--runs N`, `--limit SECONDS` for one step, and `--only NAME,NAME` (prints, and leaves results.md
  * alone) with the names `client`, `zero` and `tanstack`. `--part lists` measures only that, and `--part field` only
  * field-app.ts, with `--photos N` and `--documents N`.
  * The parts `load`, `lines`, `returns` and `tasks` measure the sync beside the former release, whose name is `release`.
@@ -132,7 +132,7 @@ they are right in a restarted browser. Bytes are all that pass a TCP proxy, head
 another issue. The proxy then delays each direction by 100 ms, and the time runs from the client's first byte until the database has the last operation, which is asked every 100 ms.
 The peers send a queue only at the first size.
 
-TanStack DB uses [Tideline's adapter](../clients/tanstack.md), with its automatic indexes, at the same server, whose rate limit slows its load of 100,000 rows. Zero has PostgreSQL, one sync worker, and the same rule in its query and its mutator.
+TanStack DB uses [Tideline's adapter](../../docs/clients/tanstack.md), with its automatic indexes, at the same server, whose rate limit slows its load of 100,000 rows. Zero has PostgreSQL, one sync worker, and the same rule in its query and its mutator.
 It preloads the issues, and its lists are local queries that cost its server nothing. By default it refuses writes after a minute offline, so that time is raised. It stores rows and
 writes in the background, which no time here waits for. Neither server compresses WebSockets by default, and Tideline compresses a first load, which travels over HTTP.
 \`npm ci --prefix bench/crowd/zero\` installs Zero.`;

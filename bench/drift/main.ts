@@ -2,13 +2,13 @@
  * `npm run bench -- drift` compares the cost of the plainest work with its cost at a fixed release, and fails if it
  * has grown. A comparison with the commit before would hide a few per cent each time.
  * Options: `--with COMMIT` (or the folder of a built checkout), `--pairs P` (of servers), `--rounds R` (for each pair),
- * `--documents N` (to write and scan), `--only start|all` (prints, and leaves the guide alone).
+ * `--documents N` (to write and scan), `--only start|all`.
  */
 import { parseArgs } from 'node:util';
 import { Baseline } from '../checkout.ts';
 import { Compiled } from '../children.ts';
 import { ratioOf, rowOf, rowOfPairs, type Times } from '../pairs.ts';
-import { publish } from '../publish.ts';
+import { printResults } from '../publish.ts';
 import { markdownTable } from '../table.ts';
 import { measurePair, warmUpRounds } from './pair.ts';
 
@@ -39,7 +39,7 @@ for (let pair = 0; pair < pairs; pair += 1) {
   }
 }
 
-publish('Drift since a release', [
+printResults('Drift since a release', [
   `The table compares this commit with ${baseline.commit}. Both servers are embedded, and answer the generic API without`,
   'rules. Times are the processor time of the server, and a start ends when the server is ready.',
   '',

@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- history` measures what the history adds to a write, a page of it, an undo and an erasure.
- * Options: `--pairs P` (of servers), `--only writes|rest` (prints, and leaves the guide alone).
+ * Options: `--pairs P` (of servers), `--only writes|rest` (prints, and leaves results.md alone).
  */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -41,7 +41,7 @@ for (let step = 0; step <= steps; step += 1) {
 }
 
 publish('What rendered requests leave', [
-  `${users.length} users with cookies load a page of a production build of [Next.js](../clients/next.md) at once, after`,
+  `${users.length} users with cookies load a page of a production build of [Next.js](../../docs/clients/next.md) at once, after`,
   `${warmUpRequests} requests that warm it up. The heap is that of Next's process after a collection. The sockets are`,
   'all WebSockets that it has opened to Tideline. A connection is in use unless HTTP keeps it idle.',
   '',

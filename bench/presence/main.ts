@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- presence` measures a room whose members all move, at one replica and at two.
- * Options: `--members N`, `--seconds S` (of a round), `--rounds R`, `--only 1|2` (replicas; prints, and leaves the guide alone).
+ * Options: `--members N`, `--seconds S` (of a round), `--rounds R`, `--only 1|2` (replicas; prints, and leaves results.md alone).
  */
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';

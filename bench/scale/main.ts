@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- scale` measures how an embedded server bears many documents, beside SQLite.
- * Options: `--documents N,M` (such as 10000,1000000,10000000), `--only tideline|sqlite` (prints, and leaves the guide alone).
+ * Options: `--documents N,M` (such as 10000,1000000,10000000), `--only tideline|sqlite` (prints, and leaves results.md alone).
  */
 import { parseArgs } from 'node:util';
 import { Compiled } from '../children.ts';

@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- site --part bucket --documents N` measures a site whose snapshots are in a bucket. Each size is a row of its
- * table, and a run keeps the other rows. `--only print` leaves the guide alone.
+ * table, and a run keeps the other rows. `--only print` leaves results.md alone.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

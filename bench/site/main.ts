@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- site --part NAME` runs one part of the benchmark of a site; `mutations` by default. Each part names its
- * other options in its file, and writes its own section of the guide.
+ * other options in its file, and writes its own section of results.md.
  */
 import { parseArgs } from 'node:util';
 

@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- site` measures a mutation's way through a site, and compares it with other servers, as far as they do the same.
  * Options: `--seconds S` (of each measurement), `--rounds R`, `--documents N,M` (to start with), `--only rates|replicas|delays|start`
- * (prints, and leaves the guide alone).
+ * (prints, and leaves results.md alone).
  */
 import { parseArgs } from 'node:util';
 import { Compiled } from '../children.ts';

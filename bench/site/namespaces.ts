@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- site --part namespaces` measures what a write costs each node of a Redis Cluster with a namespace on each.
- * Options: `--seconds S` (of each measurement), `--only print` (leaves the guide alone).
+ * Options: `--seconds S` (of each measurement), `--only print` (leaves results.md alone).
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,7 +1,7 @@
 /**
- * `npm run bench -- sites` measures linked sites. `--part cut,delay` runs some parts; each writes its own section of the guide.
+ * `npm run bench -- sites` measures linked sites. `--part cut,delay` runs some parts; each writes its own section of results.md.
  * `--scale 0.1` makes all sizes a tenth, and only prints. `--with COMMIT` and `--pairs P` are for the part `unlinked`,
- * which only prints, too: the guide compares no commits.
+ * which only prints, too: results.md compares no commits.
  */
 import { parseArgs } from 'node:util';
 import { Compiled } from '../children.ts';

@@ -92,7 +92,7 @@ if (batches === 0) throw new Error('the collector has got no spans');
 
 publish('What tracing costs', [
   `A signed-in member works on the ${formatNumber(tasks)} tasks of a project, under a rule that follows the reference to the`,
-  'project. The server uses Redis, and sends its [traces](tracing.md) to a collector as protobuf. The table has its',
+  'project. The server uses Redis, and sends its [traces](../../docs/guide/monitoring.md) to a collector as protobuf. The table has its',
   'processor time for a request, relative to that without tracing, by the share of the operations that it samples.',
   '',
   markdownTable([['', 'off (microseconds)', '1 %', '10 %', '100 %', 'off against off'], ...rows]),

@@ -57,7 +57,7 @@ export const load: MakePart = async (issues, isChosen) => {
   return {
     title: 'Sync: a first load',
     method: `One of 30 members syncs all issues of a workspace into IndexedDB, under a membership rule, in headless Chromium.
-      An issue has about ${Math.round(JSON.stringify(issues).length / issues.length)} bytes of JSON, with random UUIDs, and English text from a Markov chain over this guide.
+      An issue has about ${Math.round(JSON.stringify(issues).length / issues.length)} bytes of JSON, with random UUIDs, and English text from a Markov chain over the manual.
       The server runs on Redis with default settings, but allows the page's origin. Each release has its own server and client. Each figure is of one run.
 
       Bytes are all that pass a TCP proxy in both directions, headers included. The gzipped rows are one JSON array at level 6.

@@ -1,5 +1,5 @@
 /** A part of the benchmark that measures this checkout beside the former release, and holds both against aims. */
-import { publish } from '../../publish.ts';
+import { printResults } from '../../publish.ts';
 import { markdownTable } from '../../table.ts';
 import type { Issue } from '../lists.ts';
 import { openBuild, release } from './builds.ts';
@@ -38,5 +38,5 @@ export async function runPart(make: MakePart, rows: number, isChosen: IsChosen):
     }
   }
   const head = [`${rows.toLocaleString('en-US')} rows`, 'aim', ...names.map((name) => titles[name])];
-  publish(part.title, [markdownTable([head, ...cellsByName.values()]), part.method]);
+  printResults(part.title, [markdownTable([head, ...cellsByName.values()]), part.method]);
 }

@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- site --part rolling` restarts three replicas behind nginx, and counts what their clients notice.
- * Options: `--subscribers N`, `--rate R` (writes per second), `--only restart|upgrade` (prints, and leaves the guide
+ * Options: `--subscribers N`, `--rate R` (writes per second), `--only restart|upgrade` (prints, and leaves results.md
  * alone). The upgrade needs nginx 1.27.4 or later on PATH.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -72,7 +72,7 @@ try {
 }
 
 publish('Rolling restarts', [
-  `Three replicas run behind nginx, with [the guide's configuration](deploy.md#rolling-restarts) and`,
+  `Three replicas run behind nginx, with [the guide's configuration](../../docs/guide/scaling.md) and`,
   `\`SHUTDOWN_DELAY_SECONDS=${delaySeconds}\`. Each gets SIGTERM and starts again, ${pauseSeconds} seconds after the one before is ready.`,
   `${counted(load.subscribers)} signed-in members, ${membersOfProject} to a project, watch their tasks with graphql-ws, under a rule that follows the`,
   `reference to the project. Half of the projects get ${load.rate} new tasks per second in all, and the others none. No request is repeated.`,
@@ -81,6 +81,6 @@ publish('Rolling restarts', [
   '',
   'Each subscriber builds its result from events alone. A task that it lacks at the end or got twice counts as a lost event,',
   `and so does an answered write that is not stored. \`${release}\` has no delay, so it is`,
-  '[taken out of nginx](upgrades.md#upgrade-behind-nginx) before its SIGTERM, with `keepalive_min_timeout`. Under a rule,',
-  '[no later version continues its tokens](upgrades.md#coming-from-2786244), so each of its subscribers gets the whole result once.',
+  '[taken out of nginx](../../docs/guide/older-releases.md#upgrade-behind-nginx) before its SIGTERM, with `keepalive_min_timeout`. Under a rule,',
+  'no later version continues its tokens, so each of its subscribers gets the whole result once.',
 ]);

@@ -55,7 +55,7 @@ export class Member implements AsyncDisposable {
     this.#tally = tally;
   }
 
-  /** With the options of docs/clients/graphql-ws.md. */
+  /** With the options of docs/clients/plain.md. */
   subscribe(): void {
     this.#client = createClient({
       url: clientOf(this.#url).socketUrl,
