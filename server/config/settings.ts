@@ -71,7 +71,7 @@ export const processSettings = {
     kind: textThat((text) => /^[A-Za-z0-9.:_-]+$/.test(text), 'give a host name or an address to listen on'),
     default: '127.0.0.1',
     help: 'The address to listen on; `0.0.0.0` for all.',
-    see: 'deploy.md#before-you-begin',
+    see: 'deploy.md',
   },
   definitionsFile: {
     variable: 'COLLECTIONS',
@@ -84,7 +84,7 @@ export const processSettings = {
     variable: 'TLS_CERT_FILE',
     kind: existingFile('a certificate in PEM form'),
     help: 'The certificate with its chain, in PEM form. With it, the server speaks TLS.',
-    see: 'deploy.md#tls',
+    see: 'proxies.md',
   },
   key: {
     variable: 'TLS_KEY_FILE',
@@ -96,7 +96,7 @@ export const processSettings = {
     kind: wholeNumber(1, 86_400, 'give a number of seconds from 1 to 86400'),
     default: String(httpLimits.idleConnectionMilliseconds / 1_000),
     help: 'The server closes an HTTP connection that is idle for so long. Give it more time than your proxy has.',
-    see: 'deploy.md#other-proxies',
+    see: 'proxies.md',
   },
 } satisfies Settings;
 
@@ -116,7 +116,7 @@ export const commonSettings = {
     variable: 'BLOB_STORE',
     kind: bucketAddress,
     help: 'A bucket that keeps the bytes of attachments in place of the data folder: `s3://bucket/prefix`.',
-    see: 'file-storage.md#in-a-bucket',
+    see: 'storage.md',
   },
   redirectsToBucket: {
     variable: 'BLOB_REDIRECT',
@@ -140,13 +140,13 @@ export const commonSettings = {
     variable: 'FORMER_SNAPSHOT_STORE',
     kind: bucketAddress,
     help: 'The bucket that the snapshots move out of, into Redis or into another bucket.',
-    see: 'snapshots.md#move-back-or-to-another-bucket',
+    see: 'snapshots.md',
   },
   seedFrom: {
     variable: 'SEED_FROM',
     kind: peerOrBackups,
     help: 'Where a new replica copies its tables from: the URL of a running replica, or a folder or bucket of backups.',
-    see: 'new-replicas.md',
+    see: 'scaling.md',
   },
   namespace: {
     variable: 'NAMESPACE',
@@ -191,7 +191,7 @@ export const commonSettings = {
     kind: existingFiles,
     default: '',
     help: 'A list of JSON files: manifests of the documents that clients may send by their ids.',
-    see: 'deploy.md#trusted-documents',
+    see: 'deploy.md',
   },
   trustedDocumentsOnly: {
     variable: 'TRUSTED_DOCUMENTS_ONLY',
@@ -204,7 +204,7 @@ export const commonSettings = {
     kind: listOfNames,
     default: '',
     help: 'A list of the collections that the adapters may read and write if the server runs only trusted documents.',
-    see: 'deploy.md#trusted-documents',
+    see: 'deploy.md',
   },
   introspection: {
     variable: 'INTROSPECTION',
@@ -217,7 +217,7 @@ export const commonSettings = {
     kind: oneOf(['auto', 'http', 'all', 'off'], 'give auto, http, all or off'),
     default: 'auto',
     help: '`http` compresses large responses, `all` also the messages of WebSockets, and `off` neither. `auto` is `http`, except where a proxy may use `fetch`.',
-    see: 'deploy.md#compression',
+    see: 'proxies.md',
   },
   corsOrigins: {
     variable: 'CORS_ORIGINS',
@@ -258,7 +258,7 @@ export const commonSettings = {
     kind: wholeNumber(leastMilliseconds, Number.MAX_SAFE_INTEGER, `give a whole number from ${leastMilliseconds} on`),
     defaultInWords: `\`${rateLimits.clientMillisecondsPerMinute}\`, or a tenth of \`CLIENT_COST_PER_MINUTE\` if that is set`,
     help: 'How much processor time the operations of one client may take at a replica in a minute.',
-    see: 'rate-limits.md#processor-time',
+    see: 'rate-limits.md',
   },
   clientUploadBytesPerDay: {
     variable: 'CLIENT_UPLOAD_BYTES_PER_DAY',
@@ -306,7 +306,7 @@ export const commonSettings = {
     kind: parsedBy(parseRequiredClaims, 'Readonly<Record<string, unknown>> | string'),
     default: '{}',
     help: 'An object of claims, and the values that every token must have in them: `{"is_anonymous":false}`.',
-    see: 'tokens.md#required-claims',
+    see: 'tokens.md',
     otherNames: /^JWTCLAIMS(?:REQUIRED)?$/,
   },
   rolesClaim: {
@@ -351,20 +351,20 @@ export const commonSettings = {
     kind: wholeNumber(0, 3_600_000, 'give a number of milliseconds from 0 to 3600000'),
     default: '200',
     help: 'The log names an operation whose queries take this long.',
-    see: 'indexes.md#find-slow-operations',
+    see: 'indexes.md',
   },
   shutdownDelaySeconds: {
     variable: 'SHUTDOWN_DELAY_SECONDS',
     kind: wholeNumber(0, 3_600, 'give a number of seconds from 0 to 3600'),
     default: '0',
     help: 'Before it shuts down, the server is not ready but serves for this long, and moves its clients to other replicas.',
-    see: 'deploy.md#rolling-restarts',
+    see: 'scaling.md',
   },
   auditFile: {
     variable: 'AUDIT_LOG',
     kind: anyPath,
     help: 'A file for the audit log; `/dev/stdout` for standard output.',
-    see: 'monitoring.md#audit-log',
+    see: 'monitoring.md',
   },
 } satisfies Settings;
 
