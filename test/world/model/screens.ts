@@ -12,10 +12,10 @@ function* judgeField(state: State, screen: Screen, document: Name, field: Field)
   if (values.length === 0 && facts.length === 0) return;
   const place = `${field} of ${document}`;
   const isReadable = mayRead(state, screen.user, document, field);
-  // client.md: "The server alone checks rules", so a device shows what its own user has typed.
+  // client.md: "Only the server checks access rules", so a device shows what its own user has typed.
   const foreign = values.filter((value) => !facts.some((fact) => fact.value === value && state.mayBeUnsent(fact)));
   if (isReadable === no && foreign.length > 0) yield { kind: 'leak', text: `may not read ${foreign} in ${place}` };
-  // undo.md: until the site has completed a reset, readers see "the opposite increment".
+  // merge-cases.md: until the site has completed a reset, readers see "the opposite increment".
   const isUndone = facts.some(({ write }) => undosOf(write, screen.at).length > 0);
   const isReset = state.past.actsOn(document).some((act) => act.kind === 'clear' && act.field === field);
   if (field === 'visits' && !screen.isSettled && isUndone && (isReset || state.past.endsOf(document).length > 0))
@@ -70,7 +70,7 @@ function* judgeOrder(past: Past, screen: Screen, end: Screen): Generator<Fault> 
   }
 }
 
-/** client.md: "A new document has the same `_id` at both ends", and the server gets each mutation once. */
+/** forms.md: "A new document has the same `_id` at both ends", and the server gets each mutation once. */
 function* judgeSlips(past: Past, { slips, receipts }: Screen, end: Screen): Generator<Fault> {
   if (!slips) return;
   for (const { number } of past.journal.writes.filter(({ form }) => form === 'custom')) {
@@ -92,7 +92,7 @@ export function* judgeScreen(past: Past, screen: Screen, end: Screen): Generator
   yield* judgeSlips(past, screen, end);
 }
 
-/** history.md: the user must be able to read the document now, and "each version must pass the rules with its own values". */
+/** history.md: the user must be able to read the document now. rules.md: "Each version must pass the rules with its own values". */
 export function* judgeVersions(past: Past, { screen, document, rows }: Versions): Generator<Fault> {
   const { user } = screen;
   if (user === admin || isPublic(document)) return;

@@ -44,8 +44,8 @@ export class State {
     const undone = takers.filter((act) => this.#hasUndo(act) && this.#reaches(act, fact) !== no);
     const isRestored = undone.length > 0 || this.#hasUndo(fact);
     const isTaken = takers.map((act) => {
-      // undo.md: until the site has completed a removal, "readers see the restored value". Beside an assignment that
-      // had not seen the undo, the restored value is a concurrent write.
+      // merge-cases.md: until the site has completed a removal, "readers see the restored value". Beside an assignment
+      // that had not seen the undo, the restored value is a concurrent write.
       const mayMiss = isRestored && !undone.includes(act) && (act.kind === 'set' || !this.moment.isSettled);
       const isSure = !mayMiss && !this.past.mayHaveLostToken(act.write);
       return all(this.#isInEffect(act, fact), this.#reaches(act, fact), sureIf(isSure));
@@ -98,7 +98,7 @@ export class State {
     return all(truthOf(this.moment.receipts.has(act.write.number)), sureIf(!mayMiss));
   }
 
-  /** The reasons for which undo.md lets an undo leave a field or a document alone. */
+  /** The reasons for which merge-cases.md lets an undo leave a field or a document alone. */
   #mayBeSkipped(act: Act, { document, field }: Fact): boolean {
     const { past } = this;
     const { write } = act;
@@ -133,7 +133,7 @@ export class State {
     });
   }
 
-  /** undo.md, CONFLICT: "The shown value is back, and the others are only in the history". */
+  /** merge-cases.md, CONFLICT: "The shown value is back, and the others are only in the history". */
   #tookConflict(act: Act, fact: Fact): boolean {
     if (!isRegister(fact.field)) return false;
     const { past } = this;
