@@ -1,4 +1,4 @@
-/** Tests each row of the table in docs/guide/schema-changes.md with stored documents. */
+/** Tests the first table of docs/guide/migrations.md with stored documents. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -11,7 +11,7 @@ import { temporaryFolder } from '../../replica/replicas.ts';
 import { root } from '../../tidy/source-files.ts';
 
 /**
- * Vite's first chunk is the aim; the others are a little above the sizes in docs/clients/client.md. Code that a page
+ * Vite's first chunk is the aim; the others are a little above what bench/device/bundle.ts measures. Code that a page
  * does not need to read and write its stored documents belongs into second-chunk.ts.
  */
 const mostGzippedBytes = {

@@ -1,4 +1,4 @@
-/** erasure.md and erased-data.md. */
+/** erasure.md and clients/reference.md, section "Erased data". */
 import type { Fault, Write } from './journal.ts';
 import { type Act, clockToleranceMilliseconds, type Fact, type Past } from './past.ts';
 import type { State } from './state.ts';

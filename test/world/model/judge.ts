@@ -10,7 +10,7 @@ import { judgeScreen, judgeVersions } from './screens.ts';
 import { State } from './state.ts';
 import { all, no } from './truth.ts';
 
-/** erased-data.md: a device "deletes every row that leaves it, with the row's files". */
+/** clients/reference.md: a device "deletes each row that leaves it, with the row's files". */
 function* keptOnDevices(end: State): Generator<Fault> {
   for (const { place, user, values } of end.past.journal.holdings) {
     if (user === undefined) continue;

@@ -1,4 +1,4 @@
-/** lost-rows.md: after a restore, a device "lists what the site has lost". The receipts stand for all rows. */
+/** clients/reference.md: after a restore, a device "lists the lost rows". The receipts stand for all rows. */
 import type { Fault, Receipts } from './journal.ts';
 import { mayBeCancelled } from './outcomes.ts';
 import { type Fact, type Past, undosOf } from './past.ts';

@@ -11,7 +11,7 @@ export function isAccountant({ roleChanges }: Journal, user: string, at = Number
   return (user === 'ann') === (changes.length % 2 === 0);
 }
 
-/** client.md: after a change of the token, "a mounted query changes over within a second". */
+/** clients/reference.md: after a change of the token, "a mounted query changes over within a second". */
 const changeOverMilliseconds = 3_000;
 
 /** A watch shows the rows of a former token until it has synced, as a later write of somebody else proves. */

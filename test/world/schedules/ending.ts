@@ -29,7 +29,7 @@ function difference(one: unknown, other: unknown): string | undefined {
   return `…${around(left)}… instead of …${around(right)}…`;
 }
 
-/** erased-data.md: such a row "shows `null` there. Online, the server answers such a query." */
+/** X50. Such a row shows `null` for its file. Online, the server answers such a query. */
 async function namesErasedFile(stage: Stage): Promise<boolean> {
   const lists = ['charts', 'notes', 'topics', 'replies'].map(
     (name) => `${name} { nodes { photo { id } document { at(path: "photo") } } }`,
@@ -121,7 +121,7 @@ async function searchStorages(stage: Stage): Promise<void> {
   }
 }
 
-/** lost-rows.md: after a restore, entries stay until the app dismisses them, but a check drops erased and hidden rows. */
+/** V54. After a restore, entries stay until the app dismisses them, but a check drops erased and hidden rows. */
 async function dismissLostRows(stage: Stage): Promise<void> {
   const { holdings, losses } = stage.recorder.journal;
   if (stage.seats.some(({ front }) => front.client.status.get().lost.length > 0))

@@ -167,7 +167,8 @@ it("the guide's recipe empties another device of a deleted account", async () =>
   const file = join(newFolder(), 'recipe.ts');
   writeFileSync(
     file,
-    blocksOf('docs/clients/erased-data.md')
+    blocksOf('docs/clients/reference.md')
+      .filter(({ text }) => text.includes('hasAccount'))
       .map(({ text }) => text)
       .join('\n')
       .replace("'tideline'", JSON.stringify(join(import.meta.dirname, '../../../../definitions/language.ts'))),
