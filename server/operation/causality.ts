@@ -1,4 +1,4 @@
-/** Causality tokens in requests, and whether the response has one in its body. docs/guide/read-your-writes.md */
+/** Causality tokens in requests, and whether the response has one in its body. docs/guide/retries.md */
 import { BadUserInputError } from '../../common/errors.ts';
 import { decodeToken } from '../../replica/names/causality-token.ts';
 import type { OperationRequest } from './request.ts';

@@ -1,4 +1,4 @@
-/** What a mutation says about when it was made, and by which client. docs/guide/offline-writes.md */
+/** What a mutation says about when it was made, and by which client. docs/guide/syncing.md */
 import { authorOf, clientHashOf } from '../../access/author.ts';
 import type { Principal } from '../../access/principal.ts';
 import { BadUserInputError } from '../../common/errors.ts';

@@ -78,7 +78,7 @@ const causalitySchema = z
     writtenAt: member('number', 'When the user made the write, in milliseconds since 1970. The later value is shown.'),
     client: member('string', 'A name of the device or outbox. A write replaces what the same client wrote before.'),
   })
-  .meta({ description: 'Says that the write was made earlier. docs/guide/offline-writes.md' })
+  .meta({ description: 'Says that the write was made earlier. docs/guide/syncing.md' })
   .register(components, { id: 'Causality' });
 const causality = causalitySchema.optional();
 

@@ -133,7 +133,7 @@ describe('a manifest of GraphQL Code Generator', () => {
     if (document === undefined) throw new Error(`${name} was not generated`);
     return document;
   };
-  /** As clients.md has it. */
+  /** As plain.md has it. */
   const generateHash = async (document: DocumentNode): Promise<string> => {
     const { hash } = '__meta__' in document ? Object(document.__meta__) : {};
     return String(hash);

@@ -12,23 +12,35 @@ import {
   parse,
   printSchema,
 } from 'graphql';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { blockOf, taggedIn } from '../guide/pages.ts';
+import { type Block, blocksOf, taggedIn } from '../guide/pages.ts';
 import { compilerErrors } from '../servers/compiler.ts';
-import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
+import { openServer } from '../servers/tideline.ts';
 import { root } from '../tidy/source-files.ts';
 
-let server: EmbeddedServer;
-let sdl: string;
-beforeAll(async () => {
-  server = await openServer();
+async function schemaOf(environment: Record<string, string> = {}): Promise<string> {
+  await using server = await openServer(environment);
   const introspection = z.custom<Parameters<typeof buildClientSchema>[0]>(
     (data) => z.object({ __schema: z.object({}) }).safeParse(data).success,
   );
-  sdl = printSchema(buildClientSchema(introspection.parse(await server.run(getIntrospectionQuery()))));
+  return printSchema(buildClientSchema(introspection.parse(await server.run(getIntrospectionQuery()))));
+}
+
+let sampleSdl: string;
+/** The page's components are for a generated app. */
+let templateSdl: string;
+beforeAll(async () => {
+  sampleSdl = await schemaOf();
+  templateSdl = await schemaOf({ COLLECTIONS: join(root, 'create-tideline/template/collections.ts') });
 });
-afterAll(() => server[Symbol.asyncDispose]());
+
+function componentWith(path: string): Block {
+  const blocks = blocksOf('docs/clients/codegen.md');
+  const block = blocks.find(({ tag, text }) => tag === 'generated' && text.includes(`from '${path}'`));
+  if (block === undefined) throw new Error(`no component of the page imports from ${path}`);
+  return block;
+}
 
 const compilerOptions = {
   noEmit: true,
@@ -69,7 +81,7 @@ const onDevice = `import type { Client } from '${join(root, 'clients/client/type
 const errorsOnDevice = [expect.stringContaining("'wehre'"), expect.stringContaining("'poeple'")];
 
 describe('GraphQL Code Generator with its client preset', () => {
-  async function generate(query: string): Promise<Record<string, string>> {
+  async function generate(query: string, sdl = sampleSdl): Promise<Record<string, string>> {
     const schemaAst = buildASTSchema(parse(sdl));
     const sections = await preset.buildGeneratesSection({
       baseOutputDir: 'gql/',
@@ -107,20 +119,22 @@ describe('GraphQL Code Generator with its client preset', () => {
   });
 
   it('generates types with which the component of its page compiles', async () => {
-    const block = blockOf('docs/clients/codegen.md', 'ts', 'generated');
-    expect(await check({ ...(await generate(taggedIn(block).join('\n'))), 'app.ts': block.text })).toBe('');
+    const block = componentWith('./gql');
+    expect(await check({ ...(await generate(taggedIn(block).join('\n'), templateSdl)), 'app.ts': block.text })).toBe(
+      '',
+    );
   });
 });
 
 describe('gql.tada', () => {
-  const typesOfSchema = () =>
+  const typesOfSchema = (sdl = sampleSdl) =>
     outputIntrospectionFile(minifyIntrospection(introspectionFromSchema(buildASTSchema(parse(sdl)))), {
       fileType: '.d.ts',
     });
 
   it('infers types with which the component of its page compiles', async () => {
-    const { text } = blockOf('docs/clients/gql-tada.md', 'ts', 'generated');
-    expect(await check({ 'introspection.d.ts': typesOfSchema(), 'app.ts': text })).toBe('');
+    const { text } = componentWith('gql.tada');
+    expect(await check({ 'introspection.d.ts': typesOfSchema(templateSdl), 'app.ts': text })).toBe('');
   });
 
   it('infers types from the schema, and rejects an unknown field, in the device client too', async () => {

@@ -1,65 +1,79 @@
 /**
- * The clients of docs/clients outlast an absence of their server. With its default options, graphql-ws would give up.
+ * The clients of docs/clients/plain.md outlast an absence of their server. With its default options, graphql-ws would
+ * give up.
  */
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'vitest';
 import { freePort } from '../servers/free-port.ts';
 import { openServer, startServer } from '../servers/tideline.ts';
-import { blockOf, withAddress } from './pages.ts';
+import { blockOf, blocksOf, withAddress } from './pages.ts';
 import { startProgram } from './running-page.ts';
 
-const visit = (id: string) =>
-  `mutation { upsertCountry(country: { _id: "${id}", cca3: "${id}" }) { country { _id } } updateCountry(id: "${id}", increment: { visits: 1 }) { country { visits } } }`;
+const page = 'docs/clients/plain.md';
+
+/** The page's first program that imports from this package. */
+function programWith(name: string): string {
+  const block = blocksOf(page).find(({ tag, text }) => tag === 'watch' && text.includes(`from '${name}'`));
+  if (block === undefined) throw new Error(`${page} has no program with ${name}`);
+  return block.text;
+}
+
+async function environmentIn(folder: string) {
+  const COLLECTIONS = join(folder, 'collections.ts');
+  await writeFile(COLLECTIONS, blockOf(page, 'ts', 'collections').text);
+  return { COLLECTIONS, PORT: String(await freePort()), DATA_DIR: join(folder, 'data') };
+}
+
+const add = (text: string) => `mutation { createNote(note: { text: "${text}" }) { note { _id } } }`;
 
 it.concurrent('a client with the options from the guide resumes from its last event after its server was away', {
   timeout: 90_000,
 }, async ({ expect }) => {
   const folder = await mkdtemp(join(tmpdir(), 'tideline-reconnect-'));
-  const environment = { PORT: String(await freePort()), DATA_DIR: join(folder, 'data') };
+  const environment = await environmentIn(folder);
   const before = await startServer(environment);
-  const program = withAddress(blockOf('docs/clients/graphql-ws.md', 'ts', 'watch').text, before.url);
   {
-    await using client = await startProgram('ts', program, folder);
+    await using client = await startProgram('ts', withAddress(programWith('graphql-ws'), before.url), folder);
     await client.said('all: \n');
     await before.kill();
     // The client waits for some seconds between its attempts.
     const attempts = () => client.lastWords.split('connecting again').length - 1;
     await expect.poll(attempts, { timeout: 40_000 }).toBeGreaterThanOrEqual(3);
     await using after = await openServer(environment);
-    await after.run(visit('ISL'));
-    await client.said('changed: ISL\n');
+    await after.run(add('After'));
+    await client.said('changed: After\n');
     expect(client.lastWords.match(/^all:/gm)).toHaveLength(1);
   }
   await rm(folder, { recursive: true });
 });
 
-it.concurrent('the lists of the pages of other clients live on after their server was away', {
+it.concurrent('the lists of the other clients live on after their server was away', {
   timeout: 90_000,
 }, async ({ expect }) => {
   const folder = await mkdtemp(join(tmpdir(), 'tideline-reconnect-'));
-  const environment = { PORT: String(await freePort()), DATA_DIR: join(folder, 'data') };
+  const environment = await environmentIn(folder);
   const before = await startServer(environment);
-  await before.run(visit('ISL'));
   const clients = await Promise.all(
-    ['apollo', 'graphql-request', 'graphql-sse', 'urql'].map(async (name) => {
-      const program = withAddress(blockOf(`docs/clients/${name}.md`, 'ts', 'watch').text, before.url);
-      return startProgram('ts', program, await mkdtemp(join(folder, name)));
-    }),
+    ['@apollo/client', 'graphql-sse', '@urql/core'].map(async (name) =>
+      startProgram('ts', withAddress(programWith(name), before.url), await mkdtemp(join(folder, 'program'))),
+    ),
   );
-  const allShow = (list: string) => Promise.all(clients.map((client) => client.said(`visited: ${list}\n`)));
+  const allShow = (text: string) => Promise.all(clients.map((client) => client.said(`"text":"${text}"`)));
   try {
-    await expect
-      .poll(() => before.run('{ country(id: "ISL") { visits } }'), { timeout: 30_000 })
-      .toEqual({ country: { visits: 1 + clients.length } });
-    // By the time of this event, each program has the answer to its own write.
-    await before.run(visit('NOR'));
-    await allShow('ISL,NOR');
+    // The program with graphql-sse writes this note, and subscribes once it has the answer.
+    await allShow('Hello');
+    await before.run(add('Before'));
+    await allShow('Before');
     await before.kill();
     await using after = await openServer(environment);
-    await after.run(visit('SWE'));
-    await allShow('ISL,NOR,SWE');
+    await after.run(add('After'));
+    await allShow('After');
+    for (const { lastWords } of clients) {
+      const list = lastWords.split('\n').find((line) => line.includes('"After"')) ?? '';
+      expect(list.match(/(?<="text":")\w+/g)?.sort()).toEqual(['After', 'Before', 'Hello']);
+    }
   } finally {
     await Promise.all(clients.map((client) => client.end('SIGKILL')));
   }

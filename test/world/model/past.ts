@@ -81,7 +81,7 @@ export class Past {
   }
 
   /**
-   * client.md: "A mutation replaces only what the device showed", and offline-writes.md: "also what this client of this
+   * conflicts.md: "A mutation replaces only the values that the device had", and syncing.md: "what this client of this
    * user wrote before". "An ordinary write replaces whatever the field holds when the write arrives."
    */
   saw(write: Write, other: Write): Truth {
@@ -98,7 +98,7 @@ export class Past {
     return whichever(no, truthOf(after?.has(other.number) ?? true));
   }
 
-  /** offline-writes.md: a write whose token is of "a lost history" "replaces only what its own client wrote". */
+  /** earlier-writes.md: a write whose token is of "a lost history" "replaces only what its own client wrote". */
   mayHaveLostToken(write: Write): boolean {
     if (!write.queued && !write.isAtSpoke) return false;
     return this.journal.restores.some(({ at, kept }) => !kept.has(write.number) && write.at <= at);

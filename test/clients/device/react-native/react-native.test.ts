@@ -1,4 +1,4 @@
-/** The installed package under React Native's tools. docs/clients/react-native.md says what this proves. */
+/** The installed package under React Native's tools. docs/guide/clients-tested.md says what this proves. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
