@@ -27,7 +27,7 @@ const mediaTypes: Readonly<Record<string, string>> = {
 const builtFolder = () =>
   join(dirname(createRequire(import.meta.url).resolve('tideline/package.json')), 'console/dist');
 
-/** The data for the sample definitions. A clone has the package, and so has the folder of the tour. */
+/** The data for the sample definitions. A clone has the package. */
 function sampleFile(): string | undefined {
   try {
     return createRequire(import.meta.url).resolve('world-countries/countries.json');

@@ -170,7 +170,7 @@ it('prints the file that the guide shows, and proposes for stored documents too'
     startCommand('infer', '--collection', 'products', '--url', server.url).ended,
   ]);
 
-  expect(ofFile.stdout.replace(`${folder.path}/`, '')).toBe(blockOf(page, 'ts', 'collections').text);
+  expect(ofFile.stdout.replace(`${folder.path}/`, '')).toBe(blockOf(page, 'ts').text);
   expect(ofStored.stdout).toContain("netPrice: float({ was: 'Net price' }),");
   expect(ofStored.stdout).toContain("proto: string({ was: '_proto_' }),");
 });

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import type { Locator, Page } from 'playwright-core';
 import { expect } from 'vitest';
 import { blocksOf, withAddress } from '../guide/pages.ts';
+import { addNotes } from '../guide/teams-page.ts';
 import { type Child, startChild } from '../servers/child.ts';
 import { freePort } from '../servers/free-port.ts';
 import { emptyFolder, installed, npmInstall, run } from './installed.ts';
@@ -37,7 +38,7 @@ export class NextApp implements AsyncDisposable {
     };
   }
 
-  /** The app also has the files of the guide's page, at /tasks, as a second build would take long. */
+  /** A second build would take long, so the app also has next.md's files, at /tasks, and the notes of teams.md. */
   static async create(): Promise<NextApp> {
     const { tarball, modules } = await installed();
     const folder = await emptyFolder();
@@ -49,6 +50,7 @@ export class NextApp implements AsyncDisposable {
       await mkdir(dirname(file), { recursive: true });
       await writeFile(file, withAddress(text, `http://127.0.0.1:${port}`));
     }
+    await addNotes(folder.path);
     return new NextApp(folder, folder.path, port);
   }
 

@@ -125,6 +125,23 @@ describe('The built template', patient, () => {
     await bob.tab.getByText('Your change was not saved: the task is gone').waitFor();
   });
 
+  it('shows the notes of docs/guide/teams.md, and keeps one that is posted offline', async () => {
+    await start('notes');
+    const { tab } = await newUser('ann');
+    await submit(tab, 'Post', { 'New note': 'First' });
+    await tab.getByText('ann: First', { exact: true }).waitFor();
+    await untilKept(tab);
+
+    await app.stop();
+    await submit(tab, 'Post', { 'New note': 'Hello' });
+    await expectStatus(tab, 'Offline, 1 waiting');
+    await tab.reload();
+    await tab.getByText('Hello (not sent)').waitFor();
+    await start('notes');
+
+    await tab.getByText('ann: Hello', { exact: true }).waitFor();
+  });
+
   it("W80: renders each user's own rows and no other's", async () => {
     await start('html');
     const ann = await newUser('ann');

@@ -7,13 +7,11 @@ import { readPage } from '../../guide/pages.ts';
 import { silentLogger } from '../../servers/silent-logger.ts';
 import { serveKeys } from './issuer.ts';
 
-/** The variables in the table of a service: those whose value is given as code. */
+/** The variables in the section of a service. */
 function settingsOf(service: string): Readonly<Record<string, string>> {
   const [, section = ''] = readPage('docs/guide/identity-providers.md').split(`\n## ${service}\n`);
   const [own = ''] = section.split('\n## ');
-  return Object.fromEntries(
-    [...own.matchAll(/^\| `(JWT_\w+)` +\| `([^`]+)`/gm)].map(([, name, value]) => [name, value]),
-  );
+  return Object.fromEntries([...own.matchAll(/^(JWT_\w+)='?([^'\n]+)'?$/gm)].map(([, name, value]) => [name, value]));
 }
 
 /** The documented claims, without those that say nothing to a server. */

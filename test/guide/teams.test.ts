@@ -1,0 +1,292 @@
+/**
+ * The app of docs/guide/teams.md, with the page's edits and production settings. Its own server runs, with a stand-in
+ * for Next.js: test/package/next.test.ts builds the pages, and opens them in a browser.
+ */
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { WebSocket } from 'ws';
+import { createClient } from '../../clients/client/client.ts';
+import { run } from '../package/installed.ts';
+import { type Child, startChild } from '../servers/child.ts';
+import { compilerErrors } from '../servers/compiler.ts';
+import { freePort } from '../servers/free-port.ts';
+import { startProxy } from '../servers/proxy.ts';
+import { clientOf } from '../servers/tideline.ts';
+import { root } from '../tidy/source-files.ts';
+import { taggedIn } from './pages.ts';
+import { addNotes, blockWith, saveFile } from './teams-page.ts';
+
+const patient = { timeout: 300_000 };
+const template = join(
+  root,
+  'create-tideline',
+  `template-${/--template (\w+)/.exec(blockWith('--template').text)?.[1]}`,
+);
+const settings = blockWith('PUBLIC_URL=').text;
+const origin = /^PUBLIC_URL=(.+)$/m.exec(settings)?.[1] ?? '';
+const [notesQuery = '', addNote = ''] = taggedIn(blockWith('// components/Notes.tsx'));
+
+const port = await freePort();
+const url = `http://127.0.0.1:${port}`;
+const withTypes = ['--import', join(root, 'node_modules/tsx/dist/loader.mjs')];
+const command = [...withTypes, join(root, 'cli/main.ts')];
+
+const mails: Record<string, string | undefined>[] = [];
+const mailService = createServer(async (request, response) => {
+  mails.push({ ...JSON.parse(await text(request)), authorization: request.headers.authorization });
+  response.end();
+});
+
+let folder: string;
+let env: NodeJS.ProcessEnv;
+let server: Child;
+
+/** Leads `tideline` to the sources. The folder lies in test/clients, which has the template's other packages. */
+async function writeConfigurations(): Promise<void> {
+  const ofRoot = (await readFile(join(root, 'tsconfig.json'), 'utf8')).matchAll(/"(tideline[\w/-]*)": \["(.+)"\]/g);
+  const paths = {
+    ...Object.fromEntries([...ofRoot].map(([, name, path = '']) => [name, [join(root, path)]])),
+    'better-auth': ['../node_modules/better-auth/dist/index.mts', '../node_modules/better-auth/dist/index.mjs'],
+    'better-auth/*': ['../node_modules/better-auth/dist/*/index.mts', '../node_modules/better-auth/dist/*/index.mjs'],
+  };
+  const write = (name: string, options: object) =>
+    writeFile(
+      join(folder, name),
+      JSON.stringify({ extends: './tsconfig.json', compilerOptions: options, include: ['**/*.ts', '**/*.tsx'] }),
+    );
+  await write('check.json', { paths, incremental: false });
+  await write('run.json', { paths: { ...paths, next: ['./no-pages.js'] }, useDefineForClassFields: false });
+  const noPages = 'export default () => ({ prepare() {}, getRequestHandler: () => (_, response) => response.end() });';
+  await writeFile(join(folder, 'no-pages.js'), noPages);
+}
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(root, 'test/clients/.guide-'));
+  await cp(template, folder, { recursive: true });
+  await addNotes(folder);
+  await saveFile(folder, 'server/mail.ts');
+  await writeConfigurations();
+  env = { PATH: process.env.PATH, HOME: folder, TSX_TSCONFIG_PATH: join(folder, 'run.json') };
+  await run('bash', ['-euc', settings], { cwd: folder, env });
+
+  const mailPort = await freePort();
+  await once(mailService.listen(mailPort, '127.0.0.1'), 'listening');
+  // The environment goes before .env.local.
+  const local = { PORT: String(port), MAIL_URL: `http://127.0.0.1:${mailPort}` };
+  server = startChild(process.execPath, [...withTypes, 'server/main.ts'], { cwd: folder, env: { ...env, ...local } });
+  await server.said(`Ready at ${origin}`);
+}, patient.timeout);
+
+afterAll(async () => {
+  await server?.end('SIGTERM');
+  mailService.close();
+  await rm(folder, { recursive: true, force: true });
+});
+
+let browsers = 0;
+
+/** Sends requests as a page behind the proxy does. */
+class User {
+  id = '';
+  readonly email = `${randomUUID()}@example.com`;
+  readonly headers = { origin, cookie: '', 'x-forwarded-for': `203.0.113.${++browsers}` };
+
+  static async signedIn(name: string): Promise<User> {
+    const user = new User();
+    const account = { name, email: user.email, password: 'a long password' };
+    await user.auth('sign-up/email', account);
+    const link = new URL(await user.#linkInMail('Verify your address'));
+    expect(link.origin).toBe(origin);
+    expect((await user.auth('sign-in/email', account)).status, 'before the verification').toBe(403);
+    await fetch(url + link.pathname + link.search, { headers: user.headers, redirect: 'manual' });
+    const response = await user.auth('sign-in/email', account);
+    user.headers.cookie = response.headers.get('set-cookie')?.split(';')[0] ?? '';
+    user.id = (await response.json()).user.id;
+    return user;
+  }
+
+  async #linkInMail(subject: string): Promise<string> {
+    const find = () => mails.find((mail) => mail.to === this.email && mail.subject === subject);
+    await expect.poll(find).toMatchObject({ authorization: 'Bearer YOUR_KEY', from: expect.stringContaining('@') });
+    return find()?.text ?? '';
+  }
+
+  auth(path: string, body: object): Promise<Response> {
+    const headers = { ...this.headers, 'content-type': 'application/json' };
+    return fetch(`${url}/api/auth/${path}`, { method: 'POST', headers, body: JSON.stringify(body) });
+  }
+
+  ask(operation: string, variables = {}) {
+    return clientOf(url).ask(operation, variables, this.headers);
+  }
+
+  async createTeam(): Promise<string> {
+    return (await (await this.auth('organization/create', { name: 'Crew', slug: randomUUID() })).json()).id;
+  }
+
+  invite({ email }: User, organizationId: string): Promise<Response> {
+    return this.auth('organization/invite-member', { organizationId, email, role: 'member' });
+  }
+
+  accept(invitationId: string): Promise<Response> {
+    return this.auth('organization/accept-invitation', { invitationId });
+  }
+
+  remove({ email }: User, organizationId: string): Promise<Response> {
+    return this.auth('organization/remove-member', { organizationId, memberIdOrEmail: email });
+  }
+
+  /** A device that shows the component's query. */
+  async open(team: string) {
+    const network = await startProxy({ port });
+    const { headers } = this;
+    const client = createClient({
+      url: `http://127.0.0.1:${network.port}/graphql`,
+      autoSync: true,
+      waitFor: 'server',
+      fetch: (target, init) =>
+        fetch(target, { ...init, headers: { ...Object.fromEntries(new Headers(init?.headers)), ...headers } }),
+      webSocketImpl: class extends WebSocket {
+        constructor(target: string, protocols: string) {
+          super(target, protocols, { headers });
+        }
+      },
+    });
+    onTestFinished(async () => {
+      await client.close();
+      await network[Symbol.asyncDispose]();
+    });
+    let shown: unknown;
+    client.watch(notesQuery, { team }, ({ data }) => {
+      shown = data;
+    });
+    await expect.poll(() => shown).toBeDefined();
+    await client.synced();
+    async function goOffline(): Promise<void> {
+      network.cut();
+      await expect.poll(() => client.status.get().isConnected).toBe(false);
+    }
+    const shows = () => expect.poll(() => shown, { timeout: 60_000 });
+    return { client, goOffline, goOnline: network.heal, shows };
+  }
+}
+
+async function teamOfTwo() {
+  const ada = await User.signedIn('Ada');
+  const bob = await User.signedIn('Bob');
+  const team = await ada.createTeam();
+  const invitation: string = (await (await ada.invite(bob, team)).json()).id;
+  expect((await bob.accept(invitation)).status).toBe(200);
+  return { ada, bob, team, invitation };
+}
+
+const list = (...nodes: object[]) => ({ organization: { notes: { nodes } } });
+const forbidden = [{ extensions: { code: 'FORBIDDEN' } }];
+const allNotes = '{ notes { nodes { text } } }';
+const noNotes = { notes: { nodes: [] } };
+
+it('The page quotes the rule of the template', async () => {
+  expect(await readFile(join(template, 'collections.ts'), 'utf8')).toContain(blockWith('const byMember').text);
+});
+
+it('Two members post offline, and then both see both notes', patient, async () => {
+  const { ada, bob, team } = await teamOfTwo();
+  const laptop = await ada.open(team);
+  const phone = await bob.open(team);
+
+  for (const device of [laptop, phone]) await device.goOffline();
+  await laptop.client.execute(addNote, { team, text: 'By Ada' });
+  await phone.client.execute(addNote, { team, text: 'By Bob' });
+  await laptop.shows().toMatchObject(list({ text: 'By Ada', _pending: true }));
+  await phone.shows().toMatchObject(list({ text: 'By Bob', _pending: true }));
+  laptop.goOnline();
+  await laptop.shows().toMatchObject(list({ _pending: false }));
+  phone.goOnline();
+
+  const both = list(
+    { text: 'By Bob', _pending: false, author: { name: 'Bob' } },
+    { text: 'By Ada', _pending: false, author: { name: 'Ada' } },
+  );
+  for (const device of [laptop, phone]) await device.shows().toMatchObject(both);
+});
+
+it('A stranger can neither read, write nor join, and a plain member cannot invite or remove', patient, async () => {
+  const { ada, bob, team } = await teamOfTwo();
+  const eve = await User.signedIn('Eve');
+  await ada.ask(addNote, { team, text: 'Secret' });
+  const forAnother: string = (await (await ada.invite(new User(), team)).json()).id;
+  const member = `{ organization: $team, user: "${eve.id}", role: "member", createdAt: "2030-01-01T00:00:00Z" }`;
+  const enter = `mutation ($team: ID!) { upsertMember(member: ${member}) { __typename } }`;
+
+  expect((await eve.accept(forAnother)).status).toBe(403);
+  expect((await eve.invite(eve, team)).ok).toBe(false);
+  expect((await bob.invite(eve, team)).status).toBe(403);
+  expect((await bob.remove(ada, team)).ok).toBe(false);
+  expect((await eve.ask(enter, { team })).errors).toMatchObject(forbidden);
+  expect((await eve.ask(addNote, { team, text: 'Spam' })).errors).toMatchObject(forbidden);
+  expect((await eve.ask(allNotes)).data).toEqual(noNotes);
+  expect((await eve.ask('{ users { nodes { name } } }')).data).toEqual({ users: { nodes: [{ name: 'Eve' }] } });
+  expect((await new User().ask(allNotes)).data).toEqual(noNotes);
+});
+
+it('Only the author changes a note, within their teams, and the note goes with its team', patient, async () => {
+  const { ada, bob, team } = await teamOfTwo();
+  const other = await bob.createTeam();
+  const id = randomUUID();
+  const update = (set: string) => `mutation { updateNote(id: "${id}", set: { ${set} }) { __typename } }`;
+  await ada.ask(`mutation { createNote(note: { _id: "${id}", organization: "${team}", text: "A" }) { __typename } }`);
+
+  expect((await ada.ask(update('text: "B"'))).errors).toEqual([]);
+  expect((await bob.ask(update('text: "C"'))).errors).toMatchObject(forbidden);
+  expect((await bob.ask(`mutation { removeNote(id: "${id}") { __typename } }`)).errors).toMatchObject(forbidden);
+  expect((await ada.ask(update(`organization: "${other}"`))).errors).toMatchObject(forbidden);
+  expect((await ada.ask(update('author: "bob"'))).errors).not.toEqual([]);
+
+  await ada.auth('organization/delete', { organizationId: team });
+  const secret = /^ADMIN_SECRET=(.+)$/m.exec(await readFile(join(folder, '.env.local'), 'utf8'))?.[1];
+  const { data } = await clientOf(url).ask(`{ note(id: "${id}") { text } }`, {}, { authorization: `Bearer ${secret}` });
+  expect(data).toEqual({ note: null });
+});
+
+it('One removal ends access, empties the device, and refuses its offline note', patient, async () => {
+  const { ada, bob, team, invitation } = await teamOfTwo();
+  expect((await ada.invite(bob, team)).ok, 'a second membership').toBe(false);
+  await bob.ask(addNote, { team, text: 'Early' });
+  const phone = await bob.open(team);
+  await phone.goOffline();
+  await phone.client.execute(addNote, { team, text: 'Too late' });
+
+  expect((await ada.remove(bob, team)).status).toBe(200);
+  phone.goOnline();
+
+  await phone.shows().toEqual({ organization: null });
+  await expect.poll(() => phone.client.status.get().refused).toMatchObject([{ error: { code: 'FORBIDDEN' } }]);
+  expect((await bob.accept(invitation)).ok).toBe(false);
+  expect((await bob.ask(allNotes)).data).toEqual(noNotes);
+  expect((await ada.ask(notesQuery, { team })).data).toMatchObject(list({ text: 'Early' }));
+});
+
+it('The commands of the page back the running app up, and no link is in its log', patient, async () => {
+  const script = blockWith('tideline backup')
+    .text.replace('npx tideline', [process.execPath, ...command].join(' '))
+    .replace('3000', String(port));
+
+  await run('bash', ['-euc', script], { cwd: folder, env });
+
+  expect(await readdir(join(folder, 'teams-backups'))).not.toEqual([]);
+  expect(await readdir(join(folder, 'teams-data'))).not.toEqual([]);
+  expect(server.lastWords).not.toContain('token=');
+});
+
+it('The app passes the type checker after `npm run types`', patient, async () => {
+  const { stdout } = await run(process.execPath, [...command, 'print-schema'], { cwd: folder, env });
+  await writeFile(join(folder, 'schema.graphql'), stdout);
+  await run(process.execPath, ['../node_modules/.bin/gql.tada', 'generate-output'], { cwd: folder, env });
+
+  expect(await compilerErrors(folder, ['--project', 'check.json'])).toBe('');
+});
