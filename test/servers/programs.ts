@@ -50,6 +50,13 @@ export const programs = {
   // On Debian, only root has /usr/sbin on PATH.
   nginx: { debian: 'nginx', conda: 'nginx=1.31.1', brew: 'nginx', others: ['/usr/sbin/nginx'] },
   caddy: { debian: 'caddy', conda: 'caddy=2.11.2', brew: 'caddy' },
+  // Debian has the server outside PATH, in a folder for each version. initdb and psql are beside it.
+  postgres: {
+    debian: 'postgresql',
+    conda: 'postgresql=18.6',
+    brew: 'postgresql',
+    others: [18, 17, 16, 15, 14].map((version) => `/usr/lib/postgresql/${version}/bin/postgres`),
+  },
   weed: { conda: 'seaweedfs=4.18', brew: 'seaweedfs' },
   node20: { conda: 'nodejs=20.20.2', condaFile: 'node', variable: 'TEST_NODE_20' },
   node22: { conda: 'nodejs=22.22.3', condaFile: 'node', variable: 'TEST_NODE_22' },
@@ -58,6 +65,7 @@ export const programs = {
   actionlint: { conda: 'actionlint=1.7.12', brew: 'actionlint' },
   openssl: { debian: 'openssl', brew: 'openssl' },
   curl: { debian: 'curl', brew: 'curl' },
+  jq: { debian: 'jq', brew: 'jq' },
   git: { debian: 'git', brew: 'git' },
   bash: { debian: 'bash', brew: 'bash' },
   script: { debian: 'bsdutils' },

@@ -37,7 +37,9 @@ async function installWithApt(packages: readonly string[]): Promise<void> {
   }
   await run('apt-get', 'update', '-qq');
   await run('apt-get', 'install', '-y', '-qq', '--no-install-recommends', ...packages);
-  const services = packages.filter((name) => ['redis-server', 'nginx', 'caddy', 'prometheus'].includes(name));
+  const services = packages.filter((name) =>
+    ['redis-server', 'nginx', 'caddy', 'prometheus', 'postgresql'].includes(name),
+  );
   for (const service of services) await run('systemctl', 'disable', '--quiet', service);
 }
 
@@ -59,7 +61,8 @@ function remedyFor(name: ProgramName): string {
 }
 
 const examples = ['examples/todo', 'examples/tracker', 'examples/inspections'];
-const known = [...Object.keys(programs), 'test/clients', 'test/clients/react-native', ...examples, 'console'];
+const clients = ['test/clients', 'test/clients/postgresql', 'test/clients/react-native'];
+const known = [...Object.keys(programs), ...clients, ...examples, 'console'];
 const asked = process.argv.length > 2 ? process.argv.slice(2) : known;
 if (!asked.every((name) => known.includes(name)))
   throw new Error(`name some of these, or nothing: ${known.join(', ')}`);
