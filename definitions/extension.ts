@@ -172,10 +172,18 @@ type Modes<Fields> = {
     : { readonly mode?: 'DEFAULT' | 'INSENSITIVE' };
 };
 
+interface IdConditions {
+  readonly eq?: string;
+  readonly ne?: string;
+  readonly in?: readonly string[];
+  /** With the last `_id` of a page, finds the next page. Unlike `offset`, this skips no document after a removal. */
+  readonly gt?: string;
+}
+
 /** A filter, as `where` takes it in GraphQL. */
 export type Where<Fields> = FieldConditions<Fields> &
   Modes<Fields> & {
-    readonly _id?: { readonly eq?: string; readonly in?: readonly string[] };
+    readonly _id?: IdConditions;
     readonly and?: readonly Where<Fields>[];
     readonly or?: readonly Where<Fields>[];
     readonly not?: Where<Fields>;
