@@ -19,7 +19,7 @@ const tideline = { name: 'tideline', configureServer: runServer, configurePrevie
 /** A service worker stores the built files, so the page starts without a network. */
 const offlineStart = VitePWA({
   manifest: false,
-  workbox: { navigateFallbackDenylist: [/^\/(graphql|attachments|api)\b/] },
+  workbox: { navigateFallbackDenylist: [/^\/(graphql|attachments|api|console)\b/] },
 });
 
 export default defineConfig({

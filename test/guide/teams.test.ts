@@ -283,6 +283,12 @@ it('The commands of the page back the running app up, and no link is in its log'
   expect(server.lastWords).not.toContain('token=');
 });
 
+it('The app serves the console', patient, async () => {
+  const response = await fetch(`${url}/console`);
+
+  expect(response.headers.get('content-security-policy')).toContain("default-src 'none'");
+});
+
 it('The app passes the type checker after `npm run types`', patient, async () => {
   const { stdout } = await run(process.execPath, [...command, 'print-schema'], { cwd: folder, env });
   await writeFile(join(folder, 'schema.graphql'), stdout);

@@ -33,7 +33,7 @@ await Promise.all([tideline.ready, pages.prepare()]);
 const answerAuth = toNodeHandler(auth);
 const answerPage = pages.getRequestHandler();
 const isTideline = ({ url = '' }: IncomingMessage) =>
-  /^\/(graphql|attachments|api\/v1|backup|health)(\/|\?|$)/.test(url);
+  /^\/(graphql|attachments|api\/v1|console|sinks|schedules|backup|health)(\/|\?|$)/.test(url);
 
 function addressOf({ headers, socket }: IncomingMessage): string | undefined {
   const forwarded = headers['x-forwarded-for']?.toString().split(',') ?? [];
