@@ -34,7 +34,7 @@ const commands: Readonly<Record<string, readonly [summary: string, load: () => P
 };
 
 const program = new Command('tideline')
-  .description('A GraphQL server that keeps accepting writes while its database is away.')
+  .description('A GraphQL backend that makes web apps live and offline.')
   .version(release, '-v, --version', 'print the version')
   .helpOption('-h, --help', 'print this help, or that of a command')
   .addHelpText(
@@ -48,7 +48,7 @@ defines, if there is one, with the data in ./data. Settings are environment vari
   npx tideline import notes notes.ndjson             fill a collection
   npx tideline watch notes                           see it change
 
-\`tideline serve --help\` lists all settings. The guide is in node_modules/tideline/docs/guide.`,
+\`tideline serve --help\` lists all settings. The manual begins at node_modules/tideline/docs/README.md.`,
   );
 
 allowSlowHandshakesInProcess();

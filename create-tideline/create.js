@@ -57,7 +57,7 @@ console.log(`Your app is in ${shown}. Start its server and its page:
 Then open http://localhost:${port} in two windows. README.md there says what each file is for.`);
 
 function readArguments() {
-  const usage = `Name a new folder and the package of the server: create-tideline my-app ./tideline-0.2.0.tgz
+  const usage = `Name a new folder and the package of the server: create-tideline my-app ./tideline-0.3.0.tgz
 --template chooses the app: ${Object.keys(templates).join(' or ')}`;
   try {
     const options = { template: { type: 'string', default: 'notes' } };

@@ -1,4 +1,4 @@
-# Two replicas of one site, and the Redis that holds their log: docs/guide/deploy.md, section "Kubernetes". Before you apply it, create
+# Two replicas of one site, and the Redis that holds their log: docs/guide/scaling.md, section "Kubernetes". Before you apply it, create
 # what is yours: the settings with the keys of your tokens, a password for Redis, and your collections.
 #
 #   kubectl create secret generic tideline --from-env-file=tideline.env
@@ -39,7 +39,7 @@ spec:
       containers:
         - name: tideline
           # The image that you have built and pushed.
-          image: registry.example.org/tideline:0.2.0
+          image: registry.example.org/tideline:0.3.0
           envFrom:
             - secretRef: { name: tideline }
           env:
