@@ -15,12 +15,21 @@ const read = (file: string) => readFileSync(join(root, file), 'utf8');
 const allMatches = (text: string, pattern: RegExp) =>
   [...new Set([...text.matchAll(pattern)].map((match) => match[1] ?? ''))].sort();
 
-it('docs/README.md links to every page of docs/, and leaves the decision records to their index', () => {
+it('docs/internals/README.md links to every page for contributors, and leaves the decision records to their index', () => {
   const pages = projectFiles()
     .map(({ path }) => path)
-    .filter((path) => /^docs\/(?!README|decisions\/\d).*\.md$/.test(path));
+    .filter((path) => /^docs\/(?!README|internals\/README|guide\/|clients\/|decisions\/\d).*\.md$/.test(path));
+  const index = read('docs/internals/README.md');
   expect(pages).toContain('docs/glossary.md');
-  expect(pages.filter((page) => !read('docs/README.md').includes(`](${relative('docs', page)})`))).toEqual([]);
+  expect(pages.filter((page) => !index.includes(`](${relative('docs/internals', page)})`))).toEqual([]);
+});
+
+it('every page that a message, a comment or a file of settings names exists', () => {
+  const named = projectFiles()
+    .filter(({ path }) => !path.endsWith('.md') && !path.startsWith('test/releases/'))
+    .flatMap(({ path, text }) => allMatches(text, /\b(docs\/[\w/-]+\.md)\b/g).map((page) => ({ path, page })));
+  expect(named).not.toEqual([]);
+  expect(named.filter(({ page }) => !existsSync(join(root, page)))).toEqual([]);
 });
 
 it('the pages for users show no rule numbers', () => {
@@ -39,10 +48,10 @@ it('docs/guide/command-line.md lists exactly the commands that tideline --help o
   const commands = allMatches(table, /^ {2}([a-z-]+)/gm).filter((name) => name !== 'help');
 
   expect(commands).toContain('serve');
-  expect(allMatches(read('docs/guide/command-line.md'), /^\| `tideline ([a-z-]+)`/gm)).toEqual(commands);
+  expect(allMatches(read('docs/guide/command-line.md'), /(?:^\||,) `tideline ([a-z-]+)`/gm)).toEqual(commands);
 });
 
-it('docs/guide/monitoring.md lists exactly the metrics that a server registers', async () => {
+it('docs/guide/metrics.md lists exactly the metrics that a server registers', async () => {
   await using server = await openServer();
   const served = await (await fetch(`${server.url}/metrics`)).text();
   // Only a store in Redis has a memory limit, and with it the metrics of snapshots. This suite has no Redis.
@@ -54,7 +63,7 @@ it('docs/guide/monitoring.md lists exactly the metrics that a server registers',
     const registered = allMatches(served + (await withRedis.metrics()), /^# TYPE (tideline_\w+)/gm);
 
     expect(registered).toContain('tideline_ready');
-    expect(allMatches(read('docs/guide/monitoring.md'), /`(tideline_\w+)`/g)).toEqual(registered);
+    expect(allMatches(read('docs/guide/metrics.md'), /`(tideline_\w+)`/g)).toEqual(registered);
   } finally {
     await store.close();
   }

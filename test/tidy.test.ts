@@ -23,7 +23,8 @@ const files = projectFiles();
 const code = files.filter(isCode);
 const tests = code.filter(isTest);
 const product = code.filter((file) => !isTest(file));
-const isBeside = ({ path }: { readonly path: string }): boolean => /^(bench|examples|create-tideline)\//.test(path);
+const isBeside = ({ path }: { readonly path: string }): boolean =>
+  /^(bench|examples|create-tideline|manual)\//.test(path);
 const byPath = new Map(files.map((file) => [file.path, file]));
 const documents = files.filter(({ path }) => /^(docs\/.*|README|CHANGELOG|CONTRIBUTING|SECURITY)\.md$/.test(path));
 
@@ -290,6 +291,9 @@ describe('packages', () => {
 });
 
 describe('documents', () => {
+  // The manual also speaks of the files and commands of a generated app.
+  const templates = ['create-tideline/template/', 'create-tideline/template-next/'];
+
   it('link only to existing files', () => {
     const faults = documents.flatMap(({ path, text }) =>
       [...text.matchAll(/\]\(([^)#\s]+)(?:#[^)]*)?\)/g)]
@@ -304,14 +308,15 @@ describe('documents', () => {
     const faults = documents.flatMap(({ path, text }) =>
       [...text.matchAll(/`([a-z][\w-]*\/[\w./-]+\.(?:ts|js|sh|md|lua|svg))`/g)]
         .map((match) => normalize(match[1] ?? ''))
-        .filter((name) => !byPath.has(name) && !byPath.has(`replica/${name}`))
+        .filter((name) => !['', 'replica/', ...templates].some((folder) => byPath.has(`${folder}${name}`)))
         .map((name) => `${path} names ${name}, which is not there: correct the path`),
     );
     expect(faults).toEqual([]);
   });
 
   it('name only existing commands of package.json', () => {
-    const commands = new Set(Object.keys(packageFile.scripts));
+    const ofTemplates = templates.map((folder) => JSON.parse(byPath.get(`${folder}package.json`)?.text ?? ''));
+    const commands = new Set([packageFile, ...ofTemplates].flatMap(({ scripts }) => Object.keys(scripts)));
     // Notes of a release name the commands that it had.
     const present = documents.filter(({ path }) => path !== 'CHANGELOG.md');
     const faults = present.flatMap(({ path, text }) =>

@@ -62,7 +62,7 @@ function remedyFor(name: ProgramName): string {
 
 const examples = ['examples/todo', 'examples/tracker', 'examples/inspections'];
 const clients = ['test/clients', 'test/clients/postgresql', 'test/clients/react-native'];
-const known = [...Object.keys(programs), ...clients, ...examples, 'console'];
+const known = [...Object.keys(programs), ...clients, ...examples, 'console', 'manual'];
 const asked = process.argv.length > 2 ? process.argv.slice(2) : known;
 if (!asked.every((name) => known.includes(name)))
   throw new Error(`name some of these, or nothing: ${known.join(', ')}`);

@@ -1,0 +1,64 @@
+/** How VitePress turns the pages that manual/build.ts has collected into a website. */
+import { readFileSync } from 'node:fs';
+import { slug } from 'github-slugger';
+import { type DefaultTheme, defineConfig, type MarkdownRenderer } from 'vitepress';
+import llms from 'vitepress-plugin-llms';
+import packageFile from '../../package.json' with { type: 'json' };
+
+/** Each part of the list of contents becomes a group. */
+function sidebarOf(contents: string): DefaultTheme.SidebarItem[] {
+  const [, ...parts] = contents.split(/^## /m);
+  return parts.map((part, index) => ({
+    text: part.slice(0, part.indexOf('\n')),
+    collapsed: index > 2,
+    items: [...part.matchAll(/^- \[(.+?)\]\((.+?)\.md\)/gm)].map(([, text, link]) => ({ text, link })),
+  }));
+}
+
+/** Vue would evaluate `{{ … }}` in prose and in inline code. */
+function keepBracesAsText({ renderer }: MarkdownRenderer): void {
+  for (const name of ['text', 'code_inline']) {
+    const render = renderer.rules[name];
+    renderer.rules[name] = (...args) => render?.(...args).replaceAll('{{', '<span v-pre>{{</span>') ?? '';
+  }
+}
+
+export default defineConfig({
+  title: 'Tideline',
+  description: packageFile.description,
+  srcDir: 'dist-pages',
+  outDir: 'dist',
+  cacheDir: 'node_modules/.cache',
+  ignoreDeadLinks: [/^https?:\/\/(localhost|127\.0\.0\.1)/],
+  head: [['link', { rel: 'icon', href: 'data:,' }]],
+  // The same Markdown is read on GitHub, so it has GitHub's anchors and none of VitePress's syntax.
+  markdown: {
+    attrs: { disable: true },
+    anchor: { slugify: slug },
+    config: keepBracesAsText,
+    languageAlias: { caddy: 'nginx', acl: 'shellscript' },
+  },
+  themeConfig: {
+    nav: [
+      { text: 'Start', link: '/docs/guide/install' },
+      { text: 'Exports', link: '/reference/exports/' },
+      { text: packageFile.version, link: '/docs/guide/upgrades' },
+    ],
+    sidebar: sidebarOf(readFileSync(new URL('../dist-pages/index.md', import.meta.url), 'utf8')),
+    search: {
+      provider: 'local',
+      options: {
+        detailedView: true,
+        miniSearch: {
+          // A written page answers more questions than a generated one.
+          searchOptions: { combineWith: 'AND', boostDocument: (id: string) => (id.startsWith('/docs/') ? 1 : 0.2) },
+        },
+      },
+    },
+  },
+  vite: {
+    plugins: [llms({ injectLLMHint: false })],
+    // The index of the search is large, and loads only when a reader searches.
+    build: { chunkSizeWarningLimit: 4_000 },
+  },
+});

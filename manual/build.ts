@@ -1,0 +1,41 @@
+/** `npm run build:manual`: builds the website of the manual into manual/dist, without a network. */
+import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { build } from 'vitepress';
+import { commandsPage } from './commands.ts';
+import { writeExports } from './exports.ts';
+import { checkLinks } from './links.ts';
+import { writtenPages } from './pages.ts';
+import { appSchemaPage, genericSchemaPage } from './schema.ts';
+
+const pagesFolder = join(import.meta.dirname, 'dist-pages');
+const websiteFolder = join(import.meta.dirname, 'dist');
+
+/** The sidebar is made from the list of contents, so this part appears in both. */
+const generatedContents = `
+## Generated reference
+
+- [Exports](/reference/exports/index.md): every function, option and type of the package.
+- [The schema of an app](/reference/schema.md): the GraphQL that a collection gets.
+- [The generic schema](/reference/generic-schema.md): the GraphQL for any document, and for operators.
+- [Commands and settings](/reference/commands.md): the help of each command.
+`;
+
+async function writePages(): Promise<void> {
+  const files = writtenPages();
+  files.set('index.md', `${files.get('index.md')}${generatedContents}`);
+  files.set('reference/schema.md', appSchemaPage());
+  files.set('reference/generic-schema.md', genericSchemaPage());
+  files.set('reference/commands.md', commandsPage());
+  await rm(pagesFolder, { recursive: true, force: true });
+  for (const [path, content] of files) {
+    await mkdir(dirname(join(pagesFolder, path)), { recursive: true });
+    await writeFile(join(pagesFolder, path), content);
+  }
+  await writeExports(join(pagesFolder, 'reference/exports'));
+}
+
+await writePages();
+await build(import.meta.dirname);
+await checkLinks(websiteFolder);
+console.log(`The website is in ${websiteFolder}`);

@@ -1,0 +1,2 @@
+/** Definitions for the reference of the generic schema. */
+export default {};
