@@ -26,6 +26,7 @@ export async function writeExports(folder: string): Promise<void> {
     excludeExternals: true,
     disableSources: true,
     placeInternalsInOwningModule: true,
+    groupOrder: ['Functions', 'Variables', 'Classes', '*'],
     router: 'module',
     entryFileName: 'index',
     hidePageHeader: true,

@@ -44,6 +44,7 @@ export default defineConfig({
       { text: 'Exports', link: '/reference/exports/' },
       { text: packageFile.version, link: '/docs/guide/upgrades' },
     ],
+    outline: [2, 3],
     sidebar: sidebarOf(readFileSync(new URL('../dist-pages/index.md', import.meta.url), 'utf8')),
     search: {
       provider: 'local',
