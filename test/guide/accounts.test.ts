@@ -2,12 +2,16 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
-import { bearer, jwtSecret } from '../server/identity/tokens.ts';
+import { decodeJwt } from 'jose';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { createClient } from '../../clients/client/client.ts';
+import { bearer, jwtSecret, tokenOf } from '../server/identity/tokens.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
-import { blocksOf } from './pages.ts';
+import { blockOf } from './pages.ts';
 
-const recipe = blocksOf('docs/guide/accounts.md').find(({ tag }) => tag === 'accounts')?.text ?? '';
+const page = 'docs/guide/accounts.md';
+const recipe = blockOf(page, 'ts', 'accounts').text;
+const lookUp = blockOf(page, 'ts', 'test').text;
 let folder: string;
 let server: EmbeddedServer;
 
@@ -22,7 +26,10 @@ const viewerOf = async (token: string) => (await server.ask('{ viewer { subject 
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'tideline-accounts-'));
-  await writeFile(join(folder, 'collections.ts'), recipe);
+  await writeFile(
+    join(folder, 'collections.ts'),
+    recipe.replace(/extend\(.*\n/, (line) => `${line}${lookUp}`),
+  );
   server = await open();
 });
 afterAll(async () => {
@@ -61,4 +68,30 @@ it('One operation cannot try a hundred passwords', async () => {
   const { errors } = await limited.ask(`mutation { ${guesses.join(' ')} }`, {}, { 'x-forwarded-for': '203.0.113.7' });
 
   expect(errors).toMatchObject([{ message: expect.stringContaining('cost') }]);
+});
+
+it('A user whose token has expired signs in again, and the device goes on', async () => {
+  const file = join(folder, 'request.mts');
+  await writeFile(file, blockOf(page, 'ts', 'request').text.replace('/graphql', `${server.url}/graphql`));
+  const { requestToken } = await import(file);
+  const { sub } = decodeJwt(await requestToken('signUp', 'cleo@example.org', 'a long password'));
+  let token = await tokenOf({ sub, exp: 1 });
+  const client = createClient({ url: `${server.url}/graphql`, accessToken: () => token });
+  onTestFinished(() => client.close());
+  const query = '{ userIdOf(email: "Cleo@example.org") }';
+  expect((await client.execute(query)).errors).toMatchObject([{ extensions: { code: 'UNAUTHENTICATED' } }]);
+
+  await expect(requestToken('signUp', 'cleo@example.org', 'a long password')).rejects.toThrow('This address is taken');
+  token = await requestToken('signIn', 'cleo@example.org', 'a long password');
+  await client.checkUser();
+
+  expect((await client.execute(query)).data).toEqual({ userIdOf: sub });
+});
+
+it('Only a signed-in user finds the id of an address', async () => {
+  const token = tokenIn(await send('signUp', 'dan@example.org', 'a long password'));
+  const query = '{ dan: userIdOf(email: "dan@example.org") nobody: userIdOf(email: "nobody@example.org") }';
+
+  expect((await server.ask(query, {}, bearer(token))).data).toEqual({ dan: decodeJwt(token).sub, nobody: null });
+  expect((await server.ask(query)).data).toEqual({ dan: null, nobody: null });
 });

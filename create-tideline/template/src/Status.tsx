@@ -1,6 +1,14 @@
 import { useSyncStatus } from 'tideline/react';
 import { client } from './client.ts';
 
+/** The server's messages are written for developers. */
+const reasons: Record<string, string> = {
+  FORBIDDEN: 'you may not make this change',
+  NOT_UNIQUE: 'the value is taken',
+  DOCUMENT_NOT_FOUND: 'the note is gone',
+  PRECONDITION_FAILED: 'it depends on something that has changed',
+};
+
 /** The server may refuse a write that was made offline. It leaves the list, and stays here until it is dismissed. */
 export function Status({ problem }: { readonly problem: Error | undefined }) {
   const { isConnected, waiting, error = problem, refused } = useSyncStatus(client);
@@ -13,7 +21,7 @@ export function Status({ problem }: { readonly problem: Error | undefined }) {
       {error && <p role="alert">{error.message}</p>}
       {refused.map(({ id, variables: { details, text = details }, error, dismiss }) => (
         <p key={id} role="alert">
-          {text ? `“${text}”` : 'Your change'} was not saved: {error.message}{' '}
+          {text ? `“${text}”` : 'Your change'} was not saved: {reasons[error.code] ?? error.message}{' '}
           <button type="button" onClick={dismiss}>
             Dismiss
           </button>
