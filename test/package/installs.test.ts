@@ -27,6 +27,13 @@ it('Packing and the examples install no packages of the tests', () => {
   expect(scripts.filter(([, command]) => command.includes('test/'))).toEqual([]);
 });
 
+// npm resolves the peers of an optional peer too, and fails if these conflict with an app that uses none of them.
+// pnpm and Yarn take a name in peerDependenciesMeta as a peer of any version, and npm passes over it.
+it('An optional peer of any version is listed only in peerDependenciesMeta', () => {
+  expect(Object.entries(packageFile.peerDependencies).filter(([, range]) => range === '*')).toEqual([]);
+  expect(packageFile.peerDependenciesMeta['better-auth']).toEqual({ optional: true });
+});
+
 it.each(['create-tideline/template', 'create-tideline/template-next', 'examples/tracker', 'examples/inspections'])(
   '%s tells pnpm to skip the install scripts that the repository skips',
   async (app) => {
