@@ -43,6 +43,7 @@ export function checkDefinitions(source: unknown): Definitions {
   }
   const withoutRules = connectReferences(
     Object.entries(source).flatMap(([name, value]) => checkCollection(name, value, faults) ?? []),
+    Object.keys(source),
     faults,
   );
   const others = new Map(withoutRules.map(({ name, fields }) => [name, fields]));

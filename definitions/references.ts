@@ -7,12 +7,15 @@ import { queriedPath } from './field-comparison.ts';
 import { idsField, referenceShownBy, reservedFields, shownNames, storedKey } from './names.ts';
 import { definedFields, referenceIn } from './values.ts';
 
-/** @returns the definitions, each with the references that lead to its documents */
+/**
+ * @param names those of all collections, including the invalid ones, which have faults of their own
+ * @returns the definitions, each with the references that lead to its documents
+ */
 export function connectReferences(
   collections: readonly CollectionDefinition[],
+  names: readonly string[],
   faults: string[],
 ): readonly CollectionDefinition[] {
-  const names = collections.map(({ name }) => name);
   const connected = new Map(collections.map((definition) => [definition.name, definition]));
   for (const { name: collection, fields } of collections) {
     for (const { path: stored, field } of definedFields({ fields })) {
@@ -24,7 +27,7 @@ export function connectReferences(
         faults.push(`collection ${JSON.stringify(collection)}, field ${stored.join('.')}: ${problem}`);
       const target = connected.get(to);
       if (target === undefined) {
-        fault(`there is no collection ${to}: ${suggestion(to, names)}`);
+        if (!names.includes(to)) fault(`there is no collection ${to}: ${suggestion(to, names)}`);
         continue;
       }
       const problem = reverse === undefined ? undefined : problemOf(reverse, target);

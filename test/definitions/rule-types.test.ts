@@ -138,6 +138,12 @@ describe('a rule that does not fit its collection is an error in the editor and 
     expect(faultsOf(misspelt)).toEqual([expect.stringContaining('there is no collection project')]);
   });
 
+  it('for an invalid collection, and not for the references to it', () => {
+    const sightings = collection('Sighting', { species: reference('species') });
+    const species = collection('Species', { name: string() });
+    expect(faultsOf(defineCollections({ sightings, species }))).toEqual([expect.stringContaining('allSpecies')]);
+  });
+
   it('for a collection or a field of a scope that is not defined', () => {
     const notes = collection('Note', { title: string() });
     // @ts-expect-error

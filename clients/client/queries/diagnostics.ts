@@ -23,7 +23,7 @@ function reasonsOf({ autoSync }: Session, request: ClientRequest, answer: LocalA
 }
 
 export const unreadableHint = (collection: string): string =>
-  `no read rule of ${collection} applies to this user, so it syncs as empty: give the collection access.read`;
+  `no read rule of ${collection} applies to this user, so it syncs as empty: sign in, or give the collection access.read`;
 
 function scopesOf({ store: { copy } }: Session): readonly InspectedScope[] {
   const unreadable = copy.manifest?.manifest.unreadable ?? [];
