@@ -24,7 +24,8 @@ let app: App;
 beforeAll(async () => {
   app = await emptyFolder();
   await writeFile(join(app.path, 'package.json'), '{ "type": "module" }');
-  for (const { text } of blocksOf('docs/guide/better-auth.md')) {
+  const files = blocksOf('docs/guide/better-auth.md').filter(({ testNote }) => testNote === undefined);
+  for (const { text } of files) {
     const name = text.slice('// '.length, text.indexOf('\n'));
     await writeFile(join(app.path, name), text.replace('4000', String(port)));
   }

@@ -18,7 +18,7 @@ import { freePort } from '../servers/free-port.ts';
 import { startProxy } from '../servers/proxy.ts';
 import { clientOf } from '../servers/tideline.ts';
 import { root } from '../tidy/source-files.ts';
-import { taggedIn } from './pages.ts';
+import { blocksOf, taggedIn } from './pages.ts';
 import { addNotes, blockWith, saveFile } from './teams-page.ts';
 
 const patient = { timeout: 300_000 };
@@ -65,10 +65,22 @@ async function writeConfigurations(): Promise<void> {
   await writeFile(join(folder, 'no-pages.js'), noPages);
 }
 
+/** Uses the rules of docs/guide/better-auth.md for a team's admins, and for nested data. */
+async function addManagedCollections(): Promise<void> {
+  const rule = blocksOf('docs/guide/better-auth.md').find((block) => block.text.includes('const byManager'))?.text;
+  const added = `${rule}
+    const collections = {
+      plans: collection('Plan', { organization: reference('organizations') }, { access: { read: byMember, create: byManager } }),
+      steps: collection('Step', { plan: reference('plans') }, { access: { create: signedIn({ plan: { is: inMyTeam } }) } }),`;
+  const file = join(folder, 'collections.ts');
+  await writeFile(file, (await readFile(file, 'utf8')).replace('const collections = {', added));
+}
+
 beforeAll(async () => {
   folder = await mkdtemp(join(root, 'test/clients/.guide-'));
   await cp(template, folder, { recursive: true });
   await addNotes(folder);
+  await addManagedCollections();
   await saveFile(folder, 'server/mail.ts');
   await writeConfigurations();
   env = { PATH: process.env.PATH, HOME: folder, TSX_TSCONFIG_PATH: join(folder, 'run.json') };
@@ -281,6 +293,34 @@ it('The commands of the page back the running app up, and no link is in its log'
   expect(await readdir(join(folder, 'teams-backups'))).not.toEqual([]);
   expect(await readdir(join(folder, 'teams-data'))).not.toEqual([]);
   expect(server.lastWords).not.toContain('token=');
+});
+
+it("Only a team's owners and admins pass the rule for managers, and a child follows its parent", patient, async () => {
+  const { ada, bob, team } = await teamOfTwo();
+  const eve = await User.signedIn('Eve');
+  await eve.createTeam();
+  const plan = (id: string) =>
+    `mutation { createPlan(plan: { _id: "${id}", organization: "${team}" }) { __typename } }`;
+  const step = 'mutation { createStep(step: { plan: "first" }) { __typename } }';
+
+  expect((await ada.ask(plan('first'))).errors).toEqual([]);
+  for (const user of [bob, eve]) expect((await user.ask(plan('second'))).errors).toMatchObject(forbidden);
+  expect((await bob.ask(step)).errors).toEqual([]);
+  expect((await eve.ask(step)).errors).toMatchObject(forbidden);
+
+  const membership = await ada.ask(`{ members(where: { userId: { eq: "${bob.id}" } }) { nodes { _id } } }`);
+  const [{ _id: memberId }] = (membership.data as { members: { nodes: [{ _id: string }] } }).members.nodes;
+  await ada.auth('organization/update-member-role', { organizationId: team, memberId, role: ['member', 'admin'] });
+
+  expect((await bob.ask(plan('second'))).errors).toEqual([]);
+});
+
+it('The app compresses a large response behind its proxy', patient, async () => {
+  const aliases = Array.from({ length: 200 }, (_, index) => `${'a'.repeat(100)}${index}: __typename`);
+
+  const { headers } = await new User().ask(`{ ${aliases.join(' ')} }`);
+
+  expect(headers.get('content-encoding')).toMatch(/gzip|br/);
 });
 
 it('The app serves the console', patient, async () => {

@@ -43,7 +43,7 @@ export function Header() {
         <Form button="Sign out" look="quiet" submit={signOut} />
       </nav>
       {error && <p role="alert">{error.message}</p>}
-      {refused.map(({ id, variables: { title }, error, dismiss }) => (
+      {refused.map(({ id, variables: { text, title = text }, error, dismiss }) => (
         <div key={id} role="alert">
           {title ? `“${title}”` : 'Your change'} was not saved: {reasons[error.code] ?? error.message}
           <Form button="Dismiss" look="quiet" submit={async () => dismiss()} />

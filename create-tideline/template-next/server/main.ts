@@ -13,11 +13,13 @@ import { isDevelopment, secret } from './environment.ts';
 const proxies = Number(process.env.TRUST_PROXY || 0);
 
 const auth = createAuth(secret);
+// createTideline reads no environment variables: pass each setting that you need.
 const tideline = await createTideline({
   collections,
   authenticate: authenticateWith(auth),
   publicUrl: publicUrl(),
   trustProxy: proxies,
+  compression: process.env.COMPRESSION === 'http' ? 'http' : 'auto',
   adminSecret: process.env.ADMIN_SECRET,
   dataDir: process.env.DATA_DIR,
   redisUrl: process.env.REDIS_URL,
