@@ -3,7 +3,8 @@ import type SchemaBuilder from '@pothos/core';
 import type { Json } from '../replica/values/json.ts';
 import type { ValueObject } from '../replica/values/value.ts';
 import type { FieldDefinition } from './definitions.ts';
-import type { FieldConditions, ValuesByKind } from './rule-language.ts';
+import type { Order, Where } from './query-types.ts';
+import type { ValuesByKind } from './rule-language.ts';
 import type { BuiltInScalars, CustomScalars } from './scalar-types.ts';
 
 declare module 'graphql' {
@@ -157,45 +158,6 @@ interface Changes<Fields> {
   /** Members to take out of sets, and keys to take out of mapOfs and json fields. */
   readonly discard?: Members<Fields, 'setOf' | 'mapOf' | 'json'>;
 }
-
-type Text = { readonly kind: 'string' };
-
-/** Filters of texts may ignore case. */
-type Modes<Fields> = {
-  readonly [Name in keyof Fields as Fields[Name] extends
-    | Text
-    | { readonly kind: 'list' | 'setOf'; readonly of: Text }
-    | { readonly kind: 'map' }
-    ? Name
-    : never]?: Fields[Name] extends { readonly fields: infer Inner }
-    ? Modes<Inner>
-    : { readonly mode?: 'DEFAULT' | 'INSENSITIVE' };
-};
-
-interface IdConditions {
-  readonly eq?: string;
-  readonly ne?: string;
-  readonly in?: readonly string[];
-  /** With the last `_id` of a page, finds the next page. Unlike `offset`, this skips no document after a removal. */
-  readonly gt?: string;
-}
-
-/** A filter, as `where` takes it in GraphQL. */
-export type Where<Fields> = FieldConditions<Fields> &
-  Modes<Fields> & {
-    readonly _id?: IdConditions;
-    readonly and?: readonly Where<Fields>[];
-    readonly or?: readonly Where<Fields>[];
-    readonly not?: Where<Fields>;
-  };
-
-type Order<Fields> = {
-  readonly [Name in keyof Fields | '_id']?: Name extends keyof Fields
-    ? Fields[Name] extends { readonly kind: 'map'; readonly fields: infer Inner }
-      ? Order<Inner>
-      : 'ASC' | 'DESC'
-    : 'ASC' | 'DESC';
-};
 
 /** A filter that a client has sent. */
 interface SentFilter<Type> {

@@ -1,0 +1,41 @@
+/** The types of the filters and orders that a custom resolver passes to `find`. */
+import type { FieldConditions } from './rule-language.ts';
+
+type Text = { readonly kind: 'string' };
+
+/** Filters of texts may ignore case. */
+type Modes<Fields> = {
+  readonly [Name in keyof Fields as Fields[Name] extends
+    | Text
+    | { readonly kind: 'list' | 'setOf'; readonly of: Text }
+    | { readonly kind: 'map' }
+    ? Name
+    : never]?: Fields[Name] extends { readonly fields: infer Inner }
+    ? Modes<Inner>
+    : { readonly mode?: 'DEFAULT' | 'INSENSITIVE' };
+};
+
+interface IdConditions {
+  readonly eq?: string;
+  readonly ne?: string;
+  readonly in?: readonly string[];
+  /** With the last `_id` of a page, finds the next page. Unlike `offset`, this skips no document after a removal. */
+  readonly gt?: string;
+}
+
+/** A filter, as `where` takes it in GraphQL. */
+export type Where<Fields> = FieldConditions<Fields> &
+  Modes<Fields> & {
+    readonly _id?: IdConditions;
+    readonly and?: readonly Where<Fields>[];
+    readonly or?: readonly Where<Fields>[];
+    readonly not?: Where<Fields>;
+  };
+
+export type Order<Fields> = {
+  readonly [Name in keyof Fields | '_id']?: Name extends keyof Fields
+    ? Fields[Name] extends { readonly kind: 'map'; readonly fields: infer Inner }
+      ? Order<Inner>
+      : 'ASC' | 'DESC'
+    : 'ASC' | 'DESC';
+};
