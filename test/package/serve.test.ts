@@ -51,8 +51,8 @@ it('The help lists the commands, and names a guide that is in the package', asyn
   await using app = await createApp();
   const { stdout } = await run(process.execPath, ['node_modules/.bin/tideline', '--help'], { cwd: app.path });
   expect(stdout).toMatch(/^ {2}import .*$/m);
-  const [guide = ''] = /node_modules\/\S+\/docs\/guide/.exec(stdout) ?? [];
-  expect(await readdir(join(app.path, guide))).toContain('configuration.md');
+  const [contents = ''] = /node_modules\/\S+\/docs\/README\.md/.exec(stdout) ?? [];
+  expect(await readFile(join(app.path, contents), 'utf8')).toContain('(guide/configuration.md)');
 });
 
 it('The package serves its console, whose libraries it does not install', async () => {
