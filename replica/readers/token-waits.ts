@@ -3,6 +3,7 @@ import { ReplicaBehindError, TokenUnreachableError } from '../../common/errors.t
 import { siteLimits } from '../../common/limits/linked-sites.ts';
 import type { Log } from '../log/log.ts';
 import { encodeToken, type Token, type TokenVersion } from '../names/causality-token.ts';
+import { isCursorLost } from '../sites/lost-cursor.ts';
 import { questionId } from '../sites/questions.ts';
 import type { ReplicaState } from '../state/state.ts';
 import type { Follower } from '../sync/follower.ts';
@@ -90,7 +91,8 @@ export class TokenWaits {
     const isHere = () => {
       const { cursor, settings } = state.prefix.hub;
       const hasPassed = cursor?.log === log && position <= cursor.position && journaled.size === 0;
-      if (hasPassed && (trustsPositions || cursor.mark.startsWith(mark))) return this.isWhole;
+      if (hasPassed && cursor.mark.startsWith(mark)) return this.isWhole;
+      if (hasPassed && trustsPositions && !isCursorLost(state.prefix, cursor)) return this.isWhole;
       const isReached = settings.answers.find(([answered]) => answered === id)?.[1];
       if (isReached === false) throw new TokenUnreachableError();
       return isReached === true && this.isWhole;

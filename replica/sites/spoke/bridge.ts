@@ -9,8 +9,10 @@ import type { Bridge, BridgeOptions, SiteSocket } from '../../sites.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import type { OwnSite } from '../connection/site.ts';
 import { Lane, Wire } from '../connection/wire.ts';
+import { isCursorLost, lostCursorKey, lostCursorNote } from '../lost-cursor.ts';
 import { bridgeStates, type ComparedRange, decodeMessage, linkFormat, type Message } from '../messages.ts';
 import { adopt, obstacleIn, scopeWithout, type Writer } from './adoption.ts';
+import { writeCommand } from './commands.ts';
 import { Comparison } from './comparison.ts';
 import { copiesIn } from './copies.ts';
 import { Credit } from './credit.ts';
@@ -275,6 +277,8 @@ export class SpokeBridge implements Bridge {
     if (!cursor) return undefined;
     const { hasCursor, isRecalled } = await check(noOthers);
     if (hasCursor) return undefined;
+    if (!isCursorLost(this.prefix, cursor))
+      await writeCommand(this.#site.replica, lostCursorKey, lostCursorNote(cursor));
     const needed = await turns.inBackground(neededNumbers(hub, confirmed));
     for (let waited = 0; ; waited += heartbeatMilliseconds) {
       const lower = await lowerNumbers(needed, check);

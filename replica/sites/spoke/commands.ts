@@ -1,4 +1,4 @@
-/** A replica reaches the one that has the bridge by a write to a system document. */
+/** The bridge and the other replicas of a spoke reach each other by a write to a system document. */
 import type { DocumentName } from '../../crdt/delta.ts';
 import type { ValueObject } from '../../values/value.ts';
 import type { Writer } from './adoption.ts';
