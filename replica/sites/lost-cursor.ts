@@ -1,6 +1,7 @@
 /**
- * S19. A hub that went back uses positions again, so a cursor that its history lacks cannot judge its tokens. The bridge
- * learns of such a cursor, and tells all replicas of the spoke by a write. The note lapses when the cursor moves.
+ * S19. A hub that went back uses positions again, so a cursor that its history lacks cannot judge its tokens. The
+ * bridge learns of such a cursor, and tells all replicas of the spoke by a write. The note lapses when the cursor
+ * moves.
  */
 import { valueAt } from '../crdt/document.ts';
 import type { Head } from '../crdt/version.ts';
