@@ -37,5 +37,5 @@ async function writePages(): Promise<void> {
 
 await writePages();
 await build(import.meta.dirname);
-await checkLinks(websiteFolder);
+checkLinks(websiteFolder);
 console.log(`The website is in ${websiteFolder}`);

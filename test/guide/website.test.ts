@@ -102,7 +102,7 @@ it.each(['missing.html', 'guide/other.html#missing'])(
     );
     await writeFile(join(folder.path, 'page.html'), `<a href="/${link}">broken</a>`);
     await writeFile(join(folder.path, 'guide/other.html'), '<h1 id="present">Other</h1>');
-    const program = `await (await import(${JSON.stringify(join(manual, 'links.ts'))})).checkLinks(process.argv[1])`;
+    const program = `(await import(${JSON.stringify(join(manual, 'links.ts'))})).checkLinks(process.argv[1])`;
 
     const checking = run(process.execPath, ['--import=tsx', '--input-type=module', '--eval', program, folder.path]);
 
