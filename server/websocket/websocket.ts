@@ -221,9 +221,10 @@ export class WebSockets {
       closed(code, String(reason)).catch((err: unknown) => logger.error({ err }, 'a WebSocket could not be left'));
     });
     // ws has closed the connection already, with the appropriate code.
-    socket.on('error', (err) => {
+    socket.on('error', ({ code, message }: NodeJS.ErrnoException) => {
       session.leaveRooms();
-      logger.info({ err }, 'a WebSocket was closed because of invalid data from its client');
+      // A stack would make the client's fault look like the server's.
+      logger.info({ code, reason: message }, 'a WebSocket was closed because of invalid data from its client');
     });
   }
 }

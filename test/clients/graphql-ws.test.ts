@@ -1,5 +1,6 @@
 /** GraphQL over WebSocket, with its own client and with malformed messages. */
 import { createClient } from 'graphql-ws';
+import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { httpLimits } from '../../common/limits/http.ts';
@@ -270,6 +271,22 @@ describe('a client that breaks the protocol', () => {
     other.send('{"type":"ping"}');
     expect(await answer).toEqual({ type: 'pong' });
     other.terminate();
+  });
+
+  it('by an unmasked frame is disconnected, and the log gives the reason without a stack', async () => {
+    const lines: string[] = [];
+    const logger = pino({}, { write: (line) => void lines.push(line) });
+    await using logging = await openServer({}, { logger });
+    const socket = new WebSocket(logging.socketUrl, 'graphql-transport-ws');
+    await new Promise((opened) => socket.once('open', opened));
+    const close = closed(socket);
+
+    socket.send('{}', { mask: false });
+
+    expect(await close).toBe(1002);
+    const line = JSON.parse(lines.find((text) => text.includes('invalid data')) ?? '');
+    expect(line).toMatchObject({ code: 'WS_ERR_EXPECTED_MASK', reason: expect.stringContaining('MASK') });
+    expect(lines.join()).not.toContain('stack');
   });
 
   it('by an unknown subprotocol is disconnected', async () => {
