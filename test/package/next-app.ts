@@ -100,6 +100,7 @@ export class NextApp implements AsyncDisposable {
     await tab.goto(`${this.url}/sign-up`);
     await submit(tab, 'Sign up', { Name: name, Email: `${name}@example.com`, Password: 'a long password' });
     await tab.goto(await this.linkInMail(name, 'Verify your address'));
+    await expectStatus(tab, 'Your address is verified.');
     await signIn(tab, name, 'a long password');
   }
 

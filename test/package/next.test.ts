@@ -123,6 +123,12 @@ describe('The built template', patient, () => {
     await bob.tab.getByText('You are not in this team').waitFor();
     await bob.tab.getByText('“Too late” was not saved: you may not change this team.').waitFor();
     await bob.tab.getByText('Your change was not saved: the task is gone').waitFor();
+
+    const logged: string[] = [];
+    bob.tab.on('console', (message) => logged.push(message.text()));
+    await submit(bob.tab, 'Sign out');
+    await bob.tab.getByRole('heading', { name: 'Sign in' }).waitFor();
+    expect(logged.filter((text) => text.includes('the client is closed'))).toEqual([]);
   });
 
   it('shows the notes of docs/guide/teams.md, and keeps one that is posted offline', async () => {
@@ -276,6 +282,23 @@ describe('The built template', patient, () => {
 
     await expect.poll(async () => (await fetch(`${app.url}/health/ready`)).status, within).toBe(503);
     expect(await ended).toBe(0);
+  });
+
+  it('says that a link to verify an address is invalid, and sends another at the sign-in', async () => {
+    await start('verify');
+    await using browser = await openBrowser();
+    const tab = await openTab(browser, `${app.url}/sign-up`);
+    const account = { Email: 'ann@example.com', Password: 'a long password' };
+    await submit(tab, 'Sign up', { Name: 'ann', ...account });
+    const link = await app.linkInMail('ann', 'Verify your address');
+
+    await tab.goto(link.replace('token=', 'token=x'));
+    await expectStatus(tab, 'This link is no longer valid. Sign in to get another.');
+    await submit(tab, 'Sign in', account);
+    await expect.poll(() => app.output.match(/Verify your address/g), within).toHaveLength(2);
+    await tab.goto(await app.linkInMail('ann', 'Verify your address'));
+
+    await expectStatus(tab, 'Your address is verified.');
   });
 
   it('resets a password, which ends the other sessions', async () => {

@@ -8,6 +8,13 @@ import { sendMail } from './mail.ts';
 /** Better Auth limits the attempts of each address. server/main.ts sets this header, so no client can forge it. */
 export const addressHeader = 'x-client-address';
 
+/** Leads the link in a mail to the sign-in, which says whether the link has worked. */
+function toSignIn(link: string): string {
+  const url = new URL(link);
+  url.searchParams.set('callbackURL', '/sign-in?verified=1');
+  return url.href;
+}
+
 export const authOptions = {
   emailAndPassword: {
     enabled: true,
@@ -18,7 +25,7 @@ export const authOptions = {
   emailVerification: {
     sendOnSignIn: true,
     // The link does not sign in: a stranger may have made the account, and would know its password.
-    sendVerificationEmail: ({ user, url }) => sendMail(user.email, 'Verify your address', url),
+    sendVerificationEmail: ({ user, url }) => sendMail(user.email, 'Verify your address', toSignIn(url)),
   },
   plugins: [
     organization({

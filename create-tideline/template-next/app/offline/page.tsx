@@ -1,7 +1,8 @@
 'use client';
 import { useSuspenseQuery } from '@apollo/client/react';
 import { usePathname } from 'next/navigation';
-import { Suspense, useEffect } from 'react';
+import { Suspense, useEffect, useState } from 'react';
+import { useTideline } from 'tideline/next';
 import { Frame } from '../../components/Frame.tsx';
 import { Home } from '../../components/Home.tsx';
 import { Team } from '../../components/Team.tsx';
@@ -11,12 +12,20 @@ import { useHydrated } from '../../lib/use-hydrated.ts';
 
 /** Offline, public/sw.js answers with this page. Its HTML has no data: the device fills it for the present user. */
 export default function Page() {
-  const isHydrated = useHydrated();
   return (
     <Frame>
-      <Suspense>{isHydrated && <Screen />}</Suspense>
+      <Content />
     </Frame>
   );
+}
+
+function Content() {
+  const client = useTideline();
+  const isHydrated = useHydrated();
+  const [isCleared, setCleared] = useState(false);
+  // A sign-out closes the client, so the screen's queries would fail.
+  useEffect(() => client.onClear(() => setCleared(true)), [client]);
+  return <Suspense>{isHydrated && !isCleared && <Screen />}</Suspense>;
 }
 
 function Screen() {
