@@ -57,6 +57,9 @@ export const siteLimits = {
   /** S19. The questions of one connection that wait at the hub, and the answers that a spoke keeps. */
   openQuestions: 1_000,
   answers: 128,
+  /** S19. The positions of the hub whose marks a spoke keeps, and those that one page brings: up to 4 bytes each. */
+  keptMarks: 1_000_000,
+  pageMarks: 100_000,
   /** X16. Of one spoke. An erasure or a connection adds some, and they end with the backlog that they are about. */
   horizons: 100,
   /** S17. The documents of which a replica remembers that they left the scope, and were not removed. */

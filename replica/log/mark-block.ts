@@ -7,9 +7,15 @@ export interface MarkBlock {
 }
 
 export const blockPositions = 1_024;
-export const markBytes = 3;
+const markBytes = 3;
 const runBytes = markBytes + 1;
 const longestRun = 255;
+
+/** An earlier version applied the position, or its block is damaged. */
+export const notStored = 0;
+
+/** The part of a mark that a block keeps. */
+export const shortened = (mark: string): number => Number.parseInt(mark.slice(0, 2 * markBytes), 16);
 
 /** @param marks one for each position of a block */
 export function packMarks(marks: Uint32Array): Buffer {
@@ -26,8 +32,8 @@ export function packMarks(marks: Uint32Array): Buffer {
 }
 
 /** The positions after the last run have the mark 0. */
-export function unpackMarks(bytes: Buffer): Uint32Array {
-  const marks = new Uint32Array(blockPositions);
+export function unpackMarks(bytes: Buffer, positions = blockPositions): Uint32Array {
+  const marks = new Uint32Array(positions);
   for (let at = 0, from = 0; at + runBytes <= bytes.length; at += runBytes) {
     const count = bytes.readUInt8(at + markBytes);
     marks.fill(bytes.readUIntBE(at, markBytes), from, from + count);

@@ -3,7 +3,7 @@ import { ReplicaBehindError, TokenUnreachableError } from '../../common/errors.t
 import { siteLimits } from '../../common/limits/linked-sites.ts';
 import type { Log } from '../log/log.ts';
 import { encodeToken, type Token, type TokenVersion } from '../names/causality-token.ts';
-import { isCursorLost } from '../sites/lost-cursor.ts';
+import { marksProve } from '../sites/hub-marks.ts';
 import { questionId } from '../sites/questions.ts';
 import type { ReplicaState } from '../state/state.ts';
 import type { Follower } from '../sync/follower.ts';
@@ -51,8 +51,8 @@ export class TokenWaits {
   }
 
   /**
-   * V39. A hub that went back within its log uses positions again, which a spoke's cursor cannot tell. So a spoke asks
-   * the hub, and vouches for no token on which the hub stays silent.
+   * V39. A hub that went back within its log uses positions again. So a spoke vouches only for a token that its marks
+   * prove, or that the hub confirms.
    * @throws {ReplicaBehindError} @throws {TokenUnreachableError}
    */
   async untilVerified(token: Token, maximumMilliseconds: number): Promise<void> {
@@ -77,7 +77,11 @@ export class TokenWaits {
     return name !== '' && token.spoke?.name !== name && !standing.knows(token);
   }
 
-  /** At a spoke. @param wanted a version of the hub, for all that this site knows */
+  /**
+   * At a spoke.
+   * @param wanted a version of the hub, for all that this site knows
+   * @param trustsPositions whether a passed position counts if an earlier release has left no mark for it
+   */
   async #untilRefreshed(
     wanted: TokenVersion,
     maximumMilliseconds: number,
@@ -92,7 +96,7 @@ export class TokenWaits {
       const { cursor, settings } = state.prefix.hub;
       const hasPassed = cursor?.log === log && position <= cursor.position && journaled.size === 0;
       if (hasPassed && cursor.mark.startsWith(mark)) return this.isWhole;
-      if (hasPassed && trustsPositions && !isCursorLost(state.prefix, cursor)) return this.isWhole;
+      if (hasPassed && (marksProve(state.prefix, wanted) ?? trustsPositions)) return this.isWhole;
       const isReached = settings.answers.find(([answered]) => answered === id)?.[1];
       if (isReached === false) throw new TokenUnreachableError();
       return isReached === true && this.isWhole;

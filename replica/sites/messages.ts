@@ -149,7 +149,10 @@ const range = { after: text, upTo: optional(text) };
 const comparedRange = record({ ...range, digest: text });
 /** With `rest`, it lists only some documents, and `rest` is the digest of the others. */
 const listedRange = record({ ...range, digests: list(record({ id: text, digest: text })), rest: optional(text) });
+/** S19. Packed, for the positions up to the page's cursor. With `continues`, the spoke has those before them. */
+const pageMarks = record({ after: count, continues: flag, bytes });
 
+export type PageMarks = ReturnType<typeof pageMarks.read>;
 export type ComparedRange = ReturnType<typeof comparedRange.read>;
 export type ListedRange = ReturnType<typeof listedRange.read>;
 
@@ -172,7 +175,8 @@ const kinds = {
   check: record({ cursor: optional(head), seen: numbers }),
   /** S38. With `isRecalled`, the hub asks for the spoke's copies. */
   checked: record({ hasCursor: flag, lower: numbers, isRecalled: optionalFlag(1) }),
-  open: record({ cursor: optional(head) }),
+  /** S19. With `wantsMarks`, the spoke keeps marks, and says where its own end. */
+  open: record({ cursor: optional(head), wantsMarks: optionalField(1, record({ after: optional(head) })) }),
   opened: record({ continues: flag }),
   /** S21. With the records of the attachments that the writes name. S7. `refused` has indexes of `deltas`. */
   push: withDetectedTypes(record({ deltas: list(bytes), refused: list(count), records: attachments, isOverdue: flag })),
@@ -185,13 +189,14 @@ const kinds = {
   /**
    * With `end`, the pages so far lead to one state of the hub. `confirmed` has the numbers that changed.
    * `untouched` names those of its documents that no write has touched since the cursor of `open`.
-   * S37. `atCursor` goes with `end`: see `CursorNumbers`.
+   * S37. `atCursor` goes with `end`: see `CursorNumbers`. So does `marks`.
    */
   page: record({
     documents,
     untouched: names,
     end: optional(record({ cursor: head, confirmed: numbers, answers: list(answer) })),
     atCursor: optionalField(1, record({ isWhole: flag, numbers })),
+    marks: optionalField(2, pageMarks),
   }),
   took: record({ messages: count }),
   /** For operators. `clockAhead` is in seconds, the other times are in milliseconds. */

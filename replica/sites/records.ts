@@ -43,6 +43,8 @@ export type Settings = {
   /** S16. Shared collections that may still have documents from before. */
   readonly adopting: readonly string[];
   readonly cursor: readonly [log: string, position: number, mark: string, scope: string] | null;
+  /** S19. `__hubMarks` has the positions after this one, for as long as the cursor has this mark. */
+  readonly marks: readonly [after: number, cursorMark: string] | null;
   /** S10. The last comparison, and the documents in which it found a difference without a cause. */
   readonly comparedAt: number;
   readonly differences: number;
@@ -58,7 +60,7 @@ export type Settings = {
 };
 
 export const noSettings: Settings = {
-  ...{ name: '', shared: [], writable: [], adopting: [], cursor: null, comparedAt: 0, placing: null },
+  ...{ name: '', shared: [], writable: [], adopting: [], cursor: null, marks: null, comparedAt: 0, placing: null },
   ...{ dropped: 0, confirmedAt: [], filters: '[]', answers: [], differences: 0, stored: 0, comparedFilters: null },
 };
 

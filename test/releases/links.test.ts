@@ -94,6 +94,21 @@ it('H45: a released hub takes the offline writes whose tokens a spoke has record
   expect(await hub.run(refusedWrites)).toEqual({ replica: { refusedWrites: { nodes: [] } } });
 });
 
+it.each(['hub', 'spoke'] as const)('S19: with a released %s, an old token needs no link', async (role) => {
+  const { hub, spoke, link, bothShow } = await linked(role);
+  const { token } = await hub.send(card('ada', 'visits: 1'));
+  await hub.did(visit);
+  await bothShow({ _id: 'ada', visits: 2 });
+  link.cut();
+
+  const { data } = await spoke.post('graphql', {
+    query: '{ document(collection: "cards", id: "ada") { value } }',
+    extensions: { causality: { token } },
+  });
+
+  expect(data).toEqual({ document: { value: { _id: 'ada', visits: 2 } } });
+});
+
 const notice = { reason: expect.stringContaining('cards "ada"'), writes: [] };
 const told = { replica: { refusedWrites: { nodes: [notice] } } };
 

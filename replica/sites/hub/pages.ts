@@ -3,12 +3,13 @@ import { siteLimits } from '../../../common/limits/linked-sites.ts';
 import { type DocumentName, keyOf } from '../../crdt/delta.ts';
 import type { Head, Origin, Position } from '../../crdt/version.ts';
 import type { Turns } from '../../environment/turns.ts';
+import { packMarks } from '../../log/mark-block.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import { retainedBytes } from '../../state/prefix/retained-bytes.ts';
 import { attachmentsCollection } from '../../values/collections.ts';
 import { Unanswered } from '../connection/unanswered.ts';
 import type { Wire } from '../connection/wire.ts';
-import type { ListedDocument } from '../messages.ts';
+import type { ListedDocument, PageMarks } from '../messages.ts';
 import type { SpokeAttachments } from './attachments.ts';
 import type { Scope } from './scope.ts';
 import { ScopeWriters } from './scope-writers.ts';
@@ -33,6 +34,8 @@ export class Pages {
   isFollowed = false;
   /** The position of the cursor at which the connection has continued. */
   continuedAt: Position | undefined;
+  /** S19. The position up to which the spoke has this history's marks. Undefined if the spoke wants no marks. */
+  marksUpTo: Position | 'none' | undefined;
 
   constructor(prefix: Prefix, scope: Scope, attachments: SpokeAttachments, wire: Wire, turns: Turns) {
     this.writers = new ScopeWriters(scope.spoke);
@@ -140,8 +143,18 @@ export class Pages {
     if (end) this.#answers.clear();
     const knowsWriters = this.continuedAt !== undefined || this.#toldUpTo !== undefined;
     const atCursor = end && this.writers.take(knowsWriters ? undefined : this.#prefix.origins);
-    this.noteSent(this.#wire.send({ kind: 'page', documents, untouched, end, atCursor }));
+    const marks = end && this.#takeMarks();
+    this.noteSent(this.#wire.send({ kind: 'page', documents, untouched, end, atCursor, marks }));
     if (end) [this.#confirmed, this.#isEndDue, this.#toldUpTo] = [new Map(), false, end.cursor];
+  }
+
+  #takeMarks(): PageMarks | undefined {
+    const { marksUpTo } = this;
+    if (marksUpTo === undefined) return undefined;
+    const { head, storedMarks } = this.#prefix;
+    const after = Math.max(marksUpTo === 'none' ? 0 : marksUpTo, head.position - siteLimits.pageMarks);
+    this.marksUpTo = head.position;
+    return { after, continues: after === marksUpTo, bytes: packMarks(storedMarks.last(head.position - after)) };
   }
 
   #isUntouched({ collection, id }: DocumentName): boolean {

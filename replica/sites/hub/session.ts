@@ -211,6 +211,11 @@ export class Session implements SiteConnection {
     return this.#prefix.history.has(log, position, mark);
   }
 
+  /** Undefined unless the present log has this version. */
+  #positionOf(version: Head | undefined): Position | undefined {
+    return version?.log === this.#prefix.head.log && this.#has(version) ? version.position : undefined;
+  }
+
   /** S15 */
   #check({ cursor, seen }: Message<'check'>): void {
     const own = Array.from(seen.keys(), (origin) => [origin, this.#prefix.origins.get(origin) ?? 0] as const);
@@ -221,8 +226,9 @@ export class Session implements SiteConnection {
     this.#wire.send({ kind: 'checked', hasCursor, lower, isRecalled: this.#recall !== undefined });
   }
 
-  async #open({ cursor }: Message<'open'>): Promise<void> {
+  async #open({ cursor, wantsMarks }: Message<'open'>): Promise<void> {
     this.#stage = 'open';
+    if (wantsMarks) this.pages.marksUpTo = this.#positionOf(wantsMarks.after) ?? 'none';
     if (cursor?.log === this.#prefix.head.log) this.#since = cursor.position;
     this.#watch();
     for (const [origin, number] of this.#numbers()) this.pages.confirm(origin, number);
@@ -237,8 +243,8 @@ export class Session implements SiteConnection {
 
   /** S10. By collection; undefined if recent history cannot say that. */
   #changedSince(cursor: Head): ReadonlyMap<string, Formers> | undefined {
-    const { head, recent } = this.#prefix;
-    if (cursor.log !== head.log || !this.#has(cursor)) return undefined;
+    const { recent } = this.#prefix;
+    if (this.#positionOf(cursor) === undefined) return undefined;
     const changed = new Map<string, Formers>();
     for (const { collection } of this.scope.collections) {
       const formers = recent.since(this.scope.sourceOf(collection), cursor.position);

@@ -9,10 +9,9 @@ import type { Bridge, BridgeOptions, SiteSocket } from '../../sites.ts';
 import type { Prefix } from '../../state/prefix/prefix.ts';
 import type { OwnSite } from '../connection/site.ts';
 import { Lane, Wire } from '../connection/wire.ts';
-import { isCursorLost, lostCursorKey, lostCursorNote } from '../lost-cursor.ts';
+import { marksBeginAfter, marksEndAt } from '../hub-marks.ts';
 import { bridgeStates, type ComparedRange, decodeMessage, linkFormat, type Message } from '../messages.ts';
 import { adopt, obstacleIn, scopeWithout, type Writer } from './adoption.ts';
-import { writeCommand } from './commands.ts';
 import { Comparison } from './comparison.ts';
 import { copiesIn } from './copies.ts';
 import { Credit } from './credit.ts';
@@ -139,7 +138,7 @@ export class SpokeBridge implements Bridge {
     await refreshes.place();
     const offered = await this.#ask({ kind: 'hello', format: linkFormat }, 'welcome');
     this.#checkName(offered.name);
-    const doubt = await this.#awaitLostWrites(offered.confirmed);
+    const doubt = await this.#awaitLostWrites(refreshes, offered.confirmed);
     await this.#dropLostPages(refreshes);
     this.#obstacles = await this.#obstaclesTo(offered);
     // A new spoke serves nobody yet, and can still run as a site of its own.
@@ -167,6 +166,7 @@ export class SpokeBridge implements Bridge {
     const open = {
       kind: 'open',
       cursor: cursor?.[3] === welcome.scope && stored === 0 ? hub.cursor : undefined,
+      wantsMarks: { after: marksEndAt(hub) },
     } as const;
     const { continues } = await this.#ask(open, 'opened');
     const compares = !continues || Math.abs(now - comparedAt) >= comparisonMilliseconds;
@@ -269,7 +269,7 @@ export class SpokeBridge implements Bridge {
    * S15. Waits while the hub lacks writes that this spoke has received.
    * @returns undefined if the hub's history has the cursor
    */
-  async #awaitLostWrites(confirmed: Numbers): Promise<Doubt | undefined> {
+  async #awaitLostWrites(refreshes: Refreshes, confirmed: Numbers): Promise<Doubt | undefined> {
     const { timers, turns, heartbeatMilliseconds, contextMilliseconds, isLossAccepted } = this.#site;
     const { hub } = this.prefix;
     const { cursor } = hub;
@@ -277,8 +277,9 @@ export class SpokeBridge implements Bridge {
     if (!cursor) return undefined;
     const { hasCursor, isRecalled } = await check(noOthers);
     if (hasCursor) return undefined;
-    if (!isCursorLost(this.prefix, cursor))
-      await writeCommand(this.#site.replica, lostCursorKey, lostCursorNote(cursor));
+    // S19. A spoke without marks trusts positions, which the hub now uses again. An empty range ends that trust.
+    if (marksBeginAfter(hub) === undefined)
+      await refreshes.append({ settings: { marks: [cursor.position, cursor.mark] } });
     const needed = await turns.inBackground(neededNumbers(hub, confirmed));
     for (let waited = 0; ; waited += heartbeatMilliseconds) {
       const lower = await lowerNumbers(needed, check);

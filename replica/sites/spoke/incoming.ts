@@ -13,6 +13,7 @@ import { withAnswers } from '../questions.ts';
 import type { Settings } from '../records.ts';
 import type { Comparison } from './comparison.ts';
 import { dropsOf } from './dropping.ts';
+import { IncomingMarks } from './incoming-marks.ts';
 import { LossAudit } from './loss-audit.ts';
 import { Owed } from './owed.ts';
 import type { Refreshes } from './refreshes.ts';
@@ -53,6 +54,7 @@ export class Incoming {
   #atCursor = { isWhole: false, numbers: new Map<string, number>() };
   /** S19. By question. */
   readonly #answers = new Map<string, boolean>();
+  #marks = new IncomingMarks();
   /** Undefined unless the last page had an end. */
   #cursor: Head | undefined;
   #differences = 0;
@@ -81,7 +83,7 @@ export class Incoming {
     return this.audit?.problem !== undefined && !this.#parts.isLossAccepted();
   }
 
-  async add({ untouched, end, atCursor, ...page }: Message<'page'>): Promise<void> {
+  async add({ untouched, end, atCursor, marks, ...page }: Message<'page'>): Promise<void> {
     const { site, heldBack } = this.#parts;
     const documents = page.documents.filter(({ collection }) => !heldBack.has(collection));
     const sizes = documents.map(bytesOf);
@@ -100,6 +102,7 @@ export class Incoming {
     this.#owed.ask();
     this.#cursor = end?.cursor;
     if (end) this.ends += 1;
+    if (end && marks) this.#marks.add(marks, end.cursor);
     for (const [origin, number] of end?.confirmed ?? []) this.#confirmed.set(origin, number);
     for (const { question, isReached } of end?.answers ?? []) this.#answers.set(question, isReached);
     const { numbers } = this.#atCursor;
@@ -132,10 +135,18 @@ export class Incoming {
     const losses = await site.turns.inBackground(
       changedLosses(prefix, this.#atCursor, forgetsAll ? 'all' : [...lowered.keys()]),
     );
+    const marks = this.#marks.changeOf(prefix, head);
     wire.check();
     await refreshes.append({
-      documents: [...this.#documents.values(), ...drops.documents, ...losses],
-      settings: { ...compared, ...drops.settings, ...answered, cursor, ...(placing && { placing, stored: 0 }) },
+      documents: [...this.#documents.values(), ...drops.documents, ...losses, ...marks.documents],
+      settings: {
+        ...compared,
+        ...drops.settings,
+        ...marks.settings,
+        ...answered,
+        cursor,
+        ...(placing && { placing, stored: 0 }),
+      },
       ...{ confirmed, checked, lowered, atCursor: this.#atCursor },
     });
     await refreshes.place();
@@ -143,6 +154,7 @@ export class Incoming {
     [this.#documents, this.#bytes, this.#confirmed] = [new Map(), 0, new Map()];
     [this.#cursor, this.compared] = [undefined, undefined];
     this.#atCursor = { isWhole: false, numbers: new Map() };
+    this.#marks = new IncomingMarks();
     this.#answers.clear();
     this.#storedKeys.clear();
     this.#owed.everMissing.clear();

@@ -100,7 +100,14 @@ export class Refreshes {
   /** S13. Keeps documents as the next page in `__incoming`. */
   store(documents: readonly ListedDocument[]): Promise<void> {
     const { stored } = this.#prefix.hub.settings;
-    const page = encodeMessage({ kind: 'page', documents, untouched: [], end: undefined, atCursor: undefined });
+    const page = encodeMessage({
+      kind: 'page',
+      documents,
+      untouched: [],
+      end: undefined,
+      atCursor: undefined,
+      marks: undefined,
+    });
     const listed = recordDocument(Buffer.from(page).toString('base64'));
     return this.append({ documents: [{ ...incomingKey(stored), listed }], settings: { stored: stored + 1 } });
   }

@@ -8,7 +8,7 @@ import { isUndecodable } from '../../../common/errors.ts';
 import { logLimits } from '../../../common/limits/log.ts';
 import type { Ancestry, Head, LogId, Position } from '../../crdt/version.ts';
 import type { DocumentRecord, LogEntry } from '../../log/log.ts';
-import { blockPositions, type MarkBlock, markBytes, packMarks, unpackMarks } from '../../log/mark-block.ts';
+import { blockPositions, type MarkBlock, notStored, packMarks, shortened, unpackMarks } from '../../log/mark-block.ts';
 import { recordDocument, recordIn } from '../../sites/records.ts';
 import { marksCollection as collection } from '../../values/collections.ts';
 import type { PrefixDocuments } from './prefix-documents.ts';
@@ -16,11 +16,8 @@ import type { PrefixDocuments } from './prefix-documents.ts';
 const chunkBlocks = 32;
 /** Before the one with the head. */
 const keptBlocks = Math.ceil(logLimits.storedMarks / blockPositions);
-/** An earlier version applied the position, or its block is damaged. */
-const notStored = 0;
 
 const blockOf = (count: number): number => Math.floor(count / blockPositions);
-const shortened = (mark: string): number => Number.parseInt(mark.slice(0, 2 * markBytes), 16);
 
 /** The blocks of one chunk. */
 interface BlockRange {
@@ -82,6 +79,19 @@ export class StoredMarks {
   /** Whether a position is too old for `contradicts` to tell. */
   hasForgotten({ log, position }: Omit<Head, 'mark'>): boolean {
     return this.#newest - this.#countOf(log, position) > logLimits.storedMarks;
+  }
+
+  /** S19. The marks of the last positions up to the head, oldest first. */
+  last(positions: number): Uint32Array {
+    const marks = new Uint32Array(positions);
+    const first = this.#newest - positions + 1;
+    for (let count = first; count <= this.#newest; ) {
+      const offset = count % blockPositions;
+      const part = this.#marksOf(blockOf(count)).subarray(offset, offset + this.#newest - count + 1);
+      marks.set(part, count - first);
+      count += part.length;
+    }
+    return marks;
   }
 
   /** Puts the newest block among the documents. Call it before a checkpoint. */

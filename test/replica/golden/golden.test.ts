@@ -25,7 +25,14 @@ import { encodeDelta } from '../encoders.ts';
 import { backfillDelta } from './backfill-values.ts';
 import { earlierDelta, earlierState, earlierVoidedState } from './earlier-values.ts';
 import { golden } from './golden.ts';
-import { factsOfSpoke, linkMessages, pageWithDocument, spokeFacts, spokeRecords } from './link-values.ts';
+import {
+  factsOfSpoke,
+  linkMessages,
+  messagesWithMarks,
+  pageWithDocument,
+  spokeFacts,
+  spokeRecords,
+} from './link-values.ts';
 import { observingDelta, refreshDelta } from './sites-values.ts';
 import {
   authoredDelta,
@@ -231,6 +238,12 @@ const formats: Readonly<Record<string, Format>> = {
   ...Object.fromEntries(
     Object.values(linkMessages).map((message): [string, Format] => [
       `message of a link 1, ${message.kind}`,
+      { write: () => link.encodeMessage(message), read: link.decodeMessage, value: message },
+    ]),
+  ),
+  ...Object.fromEntries(
+    messagesWithMarks.map((message): [string, Format] => [
+      `message of a link 1, ${message.kind} with marks`,
       { write: () => link.encodeMessage(message), read: link.decodeMessage, value: message },
     ]),
   ),

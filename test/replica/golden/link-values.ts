@@ -35,7 +35,7 @@ export const linkMessages: { readonly [Kind in Message['kind']]: Omit<Message<Ki
     known: seen,
   },
   returned: { kind: 'returned' },
-  open: { kind: 'open', cursor },
+  open: { kind: 'open', cursor, wantsMarks: undefined },
   opened: { kind: 'opened', continues: true },
   push: {
     ...{ kind: 'push', deltas: [Buffer.of(1, 2), Buffer.of(3)], refused: [1], isOverdue: true },
@@ -64,6 +64,7 @@ export const linkMessages: { readonly [Kind in Message['kind']]: Omit<Message<Ki
     ],
     untouched: [bmw],
     atCursor: undefined,
+    marks: undefined,
     end: { cursor, confirmed, answers: [{ question: 'q', isReached: true }] },
   },
   took: { kind: 'took', messages: 32 },
@@ -72,8 +73,14 @@ export const linkMessages: { readonly [Kind in Message['kind']]: Omit<Message<Ki
   ask: { kind: 'ask', tokens: ['t1', 't2'] },
 };
 
+/** The optional fields of S19. */
+export const messagesWithMarks: readonly Message[] = [
+  { ...linkMessages.open, wantsMarks: { after: cursor } },
+  { ...linkMessages.page, marks: { after: 298, continues: true, bytes: Buffer.of(0x01, 0x23, 0x45, 2) } },
+];
+
 export const pageWithDocument: Message<'page'> = {
-  ...{ kind: 'page', untouched: [], end: undefined, atCursor: undefined },
+  ...{ kind: 'page', untouched: [], end: undefined, atCursor: undefined, marks: undefined },
   documents: [{ ...vw, listed: state }],
 };
 

@@ -36,7 +36,7 @@ async function welcomed(name?: string): Promise<ScriptedSpoke> {
 /** The writes of a spoke that no other test uses. */
 const by = (name: string, delta: Delta): Delta => ({ ...delta, origin: `${name}.spoke.a.00000000` });
 const atHub = (collection: string) => shown(world.hub.nodes[1], collection);
-const open: Message = { kind: 'open', cursor: undefined };
+const open: Message = { kind: 'open', cursor: undefined, wantsMarks: undefined };
 const write = deltaOf(1, 'stock', 'forged');
 const long = 'x'.repeat(2_000);
 const comparing = (...starts: readonly string[]): Message => ({
@@ -52,7 +52,7 @@ describe('a hub', () => {
     [
       'a page',
       'out of its turn',
-      [{ kind: 'page', documents: [], untouched: [], end: undefined, atCursor: undefined }],
+      [{ kind: 'page', documents: [], untouched: [], end: undefined, atCursor: undefined, marks: undefined }],
     ],
     ['a second beginning', 'out of its turn', [open, open]],
     ['credit for nothing', 'never sent', [{ kind: 'took', messages: 2 ** 40 }]],

@@ -48,7 +48,7 @@ describe('a refresh', () => {
     expect(at(hub, 'stock')).toEqual({});
 
     const spoke = new ScriptedSpoke(behind);
-    spoke.send({ kind: 'open', cursor: undefined });
+    spoke.send({ kind: 'open', cursor: undefined, wantsMarks: undefined });
     await network.until('an answer', () => spoke.count('opened') > 0);
     spoke.send({ kind: 'follow' });
     await network.until('a page', () => spoke.count('page') > 0);

@@ -124,25 +124,28 @@ it('S15, S21: a restored hub gets the files that it failed to take before its ba
   await expect.poll(() => filesAt(hub)).toEqual(['owed', 'sent', 0]);
 });
 
-it('S19: a spoke that knows of a restored hub does not take its new tokens for old ones', async () => {
+it('S19: a spoke tells the new tokens of a restored hub from old ones, also while its link is down', async () => {
   await using folder = await temporaryFolder();
   const PORT = `${await freePort()}`;
   const first = await openRealHeadOffice({ PORT });
-  await first.admin.write(`${team('red', 'east')} ${task('t')}`);
+  const old = await first.admin.write(`${team('red', 'east')} ${task('t')}`);
   await using spoke = await withPeople(await first.openSpoke('east', { system }));
   const DATA_DIR = await restoredCopyOf(first, folder.path);
   // These take the cursor past the positions that the restored hub will use again.
   for (let lost = 0; lost < 10; lost += 1)
     await spoke.ann.read('tasks', 't', await first.ann.write(edit('t', `set: { text: "lost ${lost}" }`)));
+  spoke.link.cut();
   await first[Symbol.asyncDispose]();
   await using hub = await openRealHeadOffice({ PORT, DATA_DIR });
-  await expect
-    .poll(() => spoke.admin.query('{ replica { hub { state } } }'))
-    .toEqual({ replica: { hub: { state: 'PAUSED' } } });
 
   const token = await hub.ann.write(vote);
 
   expect((await spoke.ann.send('__typename', {}, { 'causality-token': token })).outcome).toBe('REPLICA_BEHIND');
+  expect(await spoke.ann.read('tasks', 't', old)).toMatchObject({ text: 'lost 9' });
+  spoke.link.heal();
+  await expect
+    .poll(() => spoke.admin.query('{ replica { hub { state } } }'))
+    .toEqual({ replica: { hub: { state: 'PAUSED' } } });
   await spoke.admin.write('acceptLoss');
   expect(await spoke.ann.read('tasks', 't', token)).toMatchObject({ votes: 1 });
 });
