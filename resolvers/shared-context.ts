@@ -47,5 +47,5 @@ export interface SharedContext {
   readonly transaction?: SharedTransaction | undefined;
   readonly device?: DeviceOperation | undefined;
   readonly mustRemove?: boolean | undefined;
-  readonly warnings?: Pick<Warnings, 'name'> | undefined;
+  readonly warnings?: Pick<Warnings, 'name' | 'query'> | undefined;
 }

@@ -76,6 +76,7 @@ async function openLive(
 ): Promise<Source<LiveResult>> {
   const reading = liveBy(definitionOf(context, collection), query, context, false);
   const { definition, sources, open } = await context.turns.run(reading);
+  context.warnings?.query(definition);
   return openLiveBy({ definition, sources, open }, context, query.after, { isPersonal: true });
 }
 

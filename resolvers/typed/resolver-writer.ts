@@ -39,6 +39,7 @@ export interface ResolverQuery extends TypedQueryArguments {
 function* pageOf(context: SharedContext, collection: string, query: ResolverQuery): Steps<Page> {
   const definition = definitionOf(context, collection);
   const request = yield* typedReads(definition).query(query, context);
+  context.warnings?.query(request);
   const filter = onlyComplete(definition, request.filter);
   return yield* context.reader.page({ ...request, filter, ...checkPage({ first: query.first, offset: query.offset }) });
 }
