@@ -27,7 +27,14 @@ const soaks = {
     tests: ['test/clients/adapters/together/schedules.test.ts', 'test/clients/adapters/together/updates.test.ts'],
   },
   query: { times: 20, tests: ['test/replica/query'] },
-  sites: { times: 100, tests: ['test/simulation/sites/schedules.test.ts', 'test/simulation/sites/nonsense.test.ts'] },
+  sites: {
+    times: 100,
+    tests: [
+      'test/simulation/sites/schedules.test.ts',
+      'test/simulation/sites/nonsense.test.ts',
+      'test/simulation/sites/hub-marks.test.ts',
+    ],
+  },
   undo: { times: 15, tests: ['test/together/undo/property.test.ts', 'test/together/undo/concurrent-removals.test.ts'] },
   crdt: { times: 250, tests: ['test/replica/crdt/convergence.test.ts'] },
 };

@@ -171,7 +171,9 @@ export class SpokeBridge implements Bridge {
     const { continues } = await this.#ask(open, 'opened');
     const compares = !continues || Math.abs(now - comparedAt) >= comparisonMilliseconds;
     if (compares) {
-      const settings = { shared: welcome.shared, comparedAt: now, comparedFilters: null };
+      // S19. The hub's earlier answers may be about the history that it has lost.
+      const forgotten = doubt && { answers: [] };
+      const settings = { shared: welcome.shared, comparedAt: now, comparedFilters: null, ...forgotten };
       incoming.compared = { comparison: await this.#compare(), settings, lowered: doubt?.lowered ?? noOthers };
     }
     if (doubt && audit) await this.#awaitAudit(incoming, audit);

@@ -128,7 +128,8 @@ export class Incoming {
     const cursor = [head.log, head.position, head.mark, scope] as const;
     const placing = stored > 0 ? ([0, stored] as const) : null;
     const compared = this.compared && { ...this.compared.settings, differences: this.#differences };
-    const answered = this.#answers.size > 0 && { answers: withAnswers(hub.settings.answers, this.#answers) };
+    const keptAnswers = compared?.answers ?? hub.settings.answers;
+    const answered = this.#answers.size > 0 && { answers: withAnswers(keptAnswers, this.#answers) };
     const lowered = this.compared?.lowered ?? noOthers;
     // Under other filters, a returning write may be new to the spoke.
     const forgetsAll = this.audit === undefined || this.#parts.isLossAccepted() || hub.settings.cursor?.[3] !== scope;

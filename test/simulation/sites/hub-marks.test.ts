@@ -112,6 +112,25 @@ describe('S19: a spoke whose hub went back', () => {
     expect(await outcomesAt(all, east, lost.slice(1))).toEqual(behind(9));
   });
 
+  it('forgets what the hub has said about the tokens of its lost history', async () => {
+    const all = await shops(10);
+    const { network, hub, east, west, write } = all;
+    const saved = hub.server.save();
+    // Only the hub can say that the east has the write of another spoke.
+    const lost = await write(west, upserting('stock', { _id: 'tea' }));
+    const ofHub = await write(hub, upserting('stock', { _id: 'milk' }));
+    expect(await outcomesAt(all, east, [ofHub, lost])).toEqual(reached(2));
+    west.line.cut();
+    hub.restore(saved);
+    await pauseOf(all);
+
+    await network.settled(east.nodes[0].replica.hub.acceptLoss());
+    await all.settle();
+
+    expect(at(east, 'stock')).toEqual({});
+    for (const site of [hub, east]) expect(await outcomesAt(all, site, [ofHub, lost])).toEqual(behind(2));
+  });
+
   it('waits for new tokens of a hub that sends no marks, once it has reached that hub', async () => {
     const all = await shops(5);
     all.east.line.changes = withoutMarks;
