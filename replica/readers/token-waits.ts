@@ -33,7 +33,7 @@ export class TokenWaits {
     const { settings } = state.prefix.hub;
     const atHub = token.spoke?.atHub ?? token;
     if (this.#isForeignAtSpoke(token))
-      return this.#untilRefreshed(atHub, maximumMilliseconds, { trustsPositions: true });
+      return this.#untilRefreshed(atHub, maximumMilliseconds, (proof) => proof !== false);
     const wanted = settings.name !== '' || standing.knows(token) ? token : atHub;
     const isHere = () => standing.knows(wanted) && standing.shows(wanted) && this.isWhole;
     if (isHere()) return;
@@ -56,10 +56,12 @@ export class TokenWaits {
    * @throws {ReplicaBehindError} @throws {TokenUnreachableError}
    */
   async untilVerified(token: Token, maximumMilliseconds: number): Promise<void> {
-    await this.until(token, maximumMilliseconds);
-    if (!this.#isForeignAtSpoke(token)) return;
+    if (!this.#isForeignAtSpoke(token)) return this.until(token, maximumMilliseconds);
+    const atHub = token.spoke?.atHub ?? token;
+    // Until the cursor has passed the token, the spoke is only behind.
+    await this.#untilRefreshed(atHub, maximumMilliseconds, () => true);
     try {
-      await this.#untilRefreshed(token.spoke?.atHub ?? token, maximumMilliseconds, { trustsPositions: false });
+      await this.#untilRefreshed(atHub, maximumMilliseconds, (proof) => proof === true);
     } catch (error) {
       throw error instanceof ReplicaBehindError ? new TokenUnreachableError() : error;
     }
@@ -80,12 +82,12 @@ export class TokenWaits {
   /**
    * At a spoke.
    * @param wanted a version of the hub, for all that this site knows
-   * @param trustsPositions whether a passed position counts if an earlier release has left no mark for it
+   * @param suffices whether a position that the cursor has passed counts with this result of `marksProve`
    */
   async #untilRefreshed(
     wanted: TokenVersion,
     maximumMilliseconds: number,
-    { trustsPositions }: { readonly trustsPositions: boolean },
+    suffices: (proof: boolean | undefined) => boolean,
   ): Promise<void> {
     const { state, waiters, questions } = this.#parts;
     const { log, position, mark, journaled } = wanted;
@@ -96,7 +98,7 @@ export class TokenWaits {
       const { cursor, settings } = state.prefix.hub;
       const hasPassed = cursor?.log === log && position <= cursor.position && journaled.size === 0;
       if (hasPassed && cursor.mark.startsWith(mark)) return this.isWhole;
-      if (hasPassed && (marksProve(state.prefix, wanted) ?? trustsPositions)) return this.isWhole;
+      if (hasPassed && suffices(marksProve(state.prefix, wanted))) return this.isWhole;
       const isReached = settings.answers.find(([answered]) => answered === id)?.[1];
       if (isReached === false) throw new TokenUnreachableError();
       return isReached === true && this.isWhole;

@@ -67,8 +67,11 @@ async function sourceOf(args: SyncArguments, context: Context, schema: SyncSchem
   const mode = checkedMode(args.mode);
   const after = args.after == null ? undefined : decodeSyncToken(args.after);
   const isReached = await waitForAfter(replica, after?.version);
-  await waitForAfter(replica, args.atLeast);
-  const unreachable = await unreachableAmong(args.answered ?? [], context);
+  const { atLeast } = args;
+  const answered = args.answered ?? [];
+  // V39. The check of an answered token waits too, and also ends at a spoke whose hub stays silent.
+  if (atLeast != null && !answered.includes(atLeast)) await waitForAfter(replica, atLeast);
+  const unreachable = await unreachableAmong(answered, context);
   const named = namedSyncsOf(replica.keys);
   const name = args.name == null || mode === 'LOAD' ? undefined : privateName(context, args.name);
   const manifest = schema.asksForManifest ? schema.manifest(args.scopes.map((one) => one.collection)) : undefined;
