@@ -15,7 +15,7 @@ const longestRun = 255;
 export const notStored = 0;
 
 /** The part of a mark that a block keeps. */
-export const shortened = (mark: string): number => Number.parseInt(mark.slice(0, 2 * markBytes), 16);
+export const shortMarkOf = (mark: string): number => Number.parseInt(mark.slice(0, 2 * markBytes), 16);
 
 /** @param marks one for each position of a block */
 export function packMarks(marks: Uint32Array): Buffer {

@@ -5,7 +5,7 @@
 import { siteLimits } from '../../common/limits/linked-sites.ts';
 import type { DocumentName } from '../crdt/delta.ts';
 import type { Head, Position } from '../crdt/version.ts';
-import { notStored, shortened, unpackMarks } from '../log/mark-block.ts';
+import { notStored, shortMarkOf, unpackMarks } from '../log/mark-block.ts';
 import { type HubRecords, recordIn, type StateReader } from './records.ts';
 
 /** Each refresh writes the newest block again, so blocks are small. */
@@ -52,5 +52,5 @@ export function marksProve(prefix: StateReader & { readonly hub: HubRecords }, v
   if (after === undefined) return undefined;
   if (position <= after) return false;
   const stored = hubMarksIn(prefix, hubBlockOf(position))[position % hubBlockPositions];
-  return stored === notStored ? undefined : stored === shortened(mark);
+  return stored === notStored ? undefined : stored === shortMarkOf(mark);
 }

@@ -60,8 +60,21 @@ export type Settings = {
 };
 
 export const noSettings: Settings = {
-  ...{ name: '', shared: [], writable: [], adopting: [], cursor: null, marks: null, comparedAt: 0, placing: null },
-  ...{ dropped: 0, confirmedAt: [], filters: '[]', answers: [], differences: 0, stored: 0, comparedFilters: null },
+  name: '',
+  shared: [],
+  writable: [],
+  filters: '[]',
+  answers: [],
+  adopting: [],
+  cursor: null,
+  marks: null,
+  comparedAt: 0,
+  differences: 0,
+  comparedFilters: null,
+  stored: 0,
+  placing: null,
+  dropped: 0,
+  confirmedAt: [],
 };
 
 export interface BacklogRecord {

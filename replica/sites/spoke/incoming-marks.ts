@@ -23,7 +23,7 @@ export class IncomingMarks {
   add({ after, continues, bytes }: PageMarks, cursor: Head): void {
     const count = cursor.position - after;
     if (count < 0 || count > siteLimits.keptMarks) throw new MalformedBytesError('the marks of a page are damaged');
-    const marks = (continues && this.#marks) || [];
+    const marks = continues ? (this.#marks ?? []) : [];
     for (const mark of unpackMarks(Buffer.from(bytes), count)) marks.push(mark);
     // A paused spoke gathers pages for as long as its operator takes.
     const dropped = marks.splice(0, marks.length - siteLimits.pageMarks);

@@ -8,7 +8,14 @@ import { isUndecodable } from '../../../common/errors.ts';
 import { logLimits } from '../../../common/limits/log.ts';
 import type { Ancestry, Head, LogId, Position } from '../../crdt/version.ts';
 import type { DocumentRecord, LogEntry } from '../../log/log.ts';
-import { blockPositions, type MarkBlock, notStored, packMarks, shortened, unpackMarks } from '../../log/mark-block.ts';
+import {
+  blockPositions,
+  type MarkBlock,
+  notStored,
+  packMarks,
+  shortMarkOf,
+  unpackMarks,
+} from '../../log/mark-block.ts';
 import { recordDocument, recordIn } from '../../sites/records.ts';
 import { marksCollection as collection } from '../../values/collections.ts';
 import type { PrefixDocuments } from './prefix-documents.ts';
@@ -54,7 +61,7 @@ export class StoredMarks {
 
   /** @param entry continues the log at the head */
   add({ first, last, mark }: Pick<LogEntry, 'first' | 'last' | 'mark'>): void {
-    const short = shortened(mark);
+    const short = shortMarkOf(mark);
     for (let position = first; position <= last; position += 1) {
       this.#newest += 1;
       const number = blockOf(this.#newest);
@@ -73,7 +80,7 @@ export class StoredMarks {
     const count = this.#countOf(log, position);
     if (position === 0 || count > this.#newest) return false;
     const stored = this.#marksOf(blockOf(count))[count % blockPositions];
-    return stored !== notStored && stored !== shortened(mark);
+    return stored !== notStored && stored !== shortMarkOf(mark);
   }
 
   /** Whether a position is too old for `contradicts` to tell. */
