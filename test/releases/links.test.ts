@@ -1,4 +1,4 @@
-/** Programs keep working: a running site of the last release is linked with a site of this code. */
+/** Programs keep working: a running site of a release is linked with a site of this code. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
@@ -16,18 +16,23 @@ export default defineCollections(
   { spokes: { shop: { cards: { write: true } } }, ${options} },
 );`;
 
-let release: Awaited<ReturnType<typeof buildRelease>>;
+const commits = ['1d97a457', '0697735b'] as const;
+const roles = ['hub', 'spoke'] as const;
+const sitesOfReleases = commits.flatMap((commit) => roles.map((role) => ({ commit, role })));
+
+const releases = {} as Record<(typeof commits)[number], Awaited<ReturnType<typeof buildRelease>>>;
 beforeAll(async () => {
-  release = await buildRelease('1d97a457', definitions());
+  for (const commit of commits) releases[commit] = await buildRelease(commit, definitions());
 });
-afterAll(() => release[Symbol.asyncDispose]());
+afterAll(() => Promise.all(Object.values(releases).map((release) => release[Symbol.asyncDispose]())));
 
 function closedLater<Part extends AsyncDisposable>(part: Part): Part {
   onTestFinished(async () => await part[Symbol.asyncDispose]());
   return part;
 }
 
-async function linked(released: 'hub' | 'spoke') {
+async function linked(released: (typeof roles)[number], commit: (typeof commits)[number] = '1d97a457') {
+  const release = releases[commit];
   const COLLECTIONS = join(closedLater(await temporaryFolder()).path, 'collections.ts');
   await writeFile(COLLECTIONS, definitions('history: { days: 1 }'));
   async function open(role: typeof released, settings: Environment) {
@@ -59,8 +64,8 @@ const card = (id: string, fields = '') =>
 const visit = update('cards', 'ada', '{ increment: { path: "visits" } }');
 const removal = 'remove(collection: "cards", id: "ada") { __typename }';
 
-it.each(['hub', 'spoke'] as const)('H24: undos reach a released %s, and both sites edit on', async (role) => {
-  const { hub, spoke, bothShow } = await linked(role);
+it.each(sitesOfReleases)('H24: undos reach a $role of $commit, and both sites edit on', async ({ role, commit }) => {
+  const { hub, spoke, bothShow } = await linked(role, commit);
   const [released, present] = role === 'hub' ? [hub, spoke] : [spoke, hub];
   let ada = { _id: 'ada', name: 'Lovelace', visits: 1 };
   await released.did(card('ada', 'name: "Lovelace", visits: 1'));
@@ -94,8 +99,8 @@ it('H45: a released hub takes the offline writes whose tokens a spoke has record
   expect(await hub.run(refusedWrites)).toEqual({ replica: { refusedWrites: { nodes: [] } } });
 });
 
-it.each(['hub', 'spoke'] as const)('S19: with a released %s, an old token needs no link', async (role) => {
-  const { hub, spoke, link, bothShow } = await linked(role);
+it.each(sitesOfReleases)('S19: with a $role of $commit, an old token needs no link', async ({ role, commit }) => {
+  const { hub, spoke, link, bothShow } = await linked(role, commit);
   const { token } = await hub.send(card('ada', 'visits: 1'));
   await hub.did(visit);
   await bothShow({ _id: 'ada', visits: 2 });
