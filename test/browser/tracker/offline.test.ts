@@ -63,6 +63,17 @@ async function bringAnnBack(): Promise<void> {
   await stateOf(ann).toEqual([]);
 }
 
+/** Resolves once a new WebSocket of the page carries an operation, and so has taken the place of any tunnel. */
+function untilOnWebSocket(page: Page): Promise<void> {
+  return new Promise((resolve) => {
+    page.on('websocket', (socket) => {
+      socket.on('framesent', ({ payload }) => {
+        if (payload.includes('"type":"subscribe"')) resolve();
+      });
+    });
+  });
+}
+
 async function inIssue(page: Page, title: string, act: () => Promise<unknown>): Promise<void> {
   await card(page, title).click();
   await act();
@@ -192,6 +203,7 @@ describe('A user of the tracker without a network', { timeout: 120_000 }, () => 
     await ann.keyboard.press('Enter');
     await comment(ann, 'Before March.');
     await typeAtEnd(ann, 'The long branch.');
+    const onWebSocket = untilOnWebSocket(ann);
 
     await bringAnnBack();
 
@@ -203,6 +215,8 @@ describe('A user of the tracker without a network', { timeout: 120_000 }, () => 
       await expect.poll(() => bob.getByRole('article').textContent()).toMatch(/Ann .*Before March\./);
     });
     await card(bob, 'Prune the pear tree').getByText('trees').waitFor();
+    // W43. A tunnel may win after a long outage. It would outlive her next cut, and keep her in the issue's room.
+    await onWebSocket;
   });
 
   it('finds that her older edit has lost, and settles the conflict with one click', async () => {
