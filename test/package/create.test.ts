@@ -97,6 +97,32 @@ describe('A new app', () => {
     await items(left).toEqual(['Buy milk♥ 1']);
   });
 
+  it('shows a refusal that arrives after its note has gone', async () => {
+    const { openTab, url } = await startApp({ DATA_DIR: 'data-gone' });
+    const server = clientOf(url);
+    await expect.poll(async () => (await fetch(`${url}/health/ready`)).status, within).toBe(200);
+    const created = await server.ask(
+      'mutation { createNote(note: { _id: "cream", text: "Buy cream" }) { __typename } }',
+    );
+    expect(created.errors).toEqual([]);
+    const tab = await openTab();
+    await items(tab).toEqual(['Buy cream♥ 0']);
+    const stored = async () => JSON.stringify(await tab.context().storageState({ indexedDB: true }));
+    await expect.poll(stored, within).toContain('Buy cream');
+    const removed = tab.getByRole('listitem').waitFor({ state: 'detached' });
+    await tab.route('**/graphql', async (route) => {
+      if (route.request().postData()?.includes('mutation')) await removed;
+      await route.continue();
+    });
+
+    await tab.getByRole('checkbox').click();
+    await tab.getByRole('checkbox', { checked: true }).waitFor();
+    await server.ask('mutation { removeNote(id: "cream") { __typename } }');
+    await removed;
+
+    await alert(tab).toContain('Your change was not saved: the note is gone');
+  });
+
   it('starts without a network once it is built, and sends what was written there', { timeout: 120_000 }, async () => {
     await run('npx', ['vite', 'build'], { cwd: app.path, env: { ...process.env, NODE_ENV: 'production' } });
     const { openTab, stop, pagePort } = await startApp({ DATA_DIR: 'data-built' }, 'preview');
@@ -131,11 +157,12 @@ describe('A new app', () => {
     await nobody.getByRole('button', { name: 'Add' }).click();
 
     await items(nobody).toEqual(['Buy milk by ann♥ 1']);
-    await alert(bob).toMatch(/may not update/);
+    // A device that is still loading the note hands the server's own message to the caller.
+    await alert(bob).toMatch(/you may not (make this change|update)/);
     await alert(nobody).toMatch(/may not create|token/);
     expect(await nobody.getByLabel('New note').inputValue()).toBe('Make tea');
     await expect.poll(() => bob.getByRole('checkbox').isChecked(), within).toBe(false);
-    expect(await bob.getByRole('button', { name: 'Dismiss' }).count()).toBe(0);
+    expect(await nobody.getByRole('button', { name: 'Dismiss' }).count()).toBe(0);
     await ann.getByLabel('Details of Buy milk').fill('Oat');
     await items(nobody).toEqual(['Buy milk by annOat♥ 1']);
     await ann.getByRole('checkbox').click();

@@ -131,6 +131,32 @@ describe('The built template', patient, () => {
     expect(logged.filter((text) => text.includes('the client is closed'))).toEqual([]);
   });
 
+  it('shows refusals that arrive after their part of the page has gone', async () => {
+    await start('gone');
+    const ann = await newUser('ann');
+    const bob = await newUser('bob');
+    await submit(ann.tab, 'Invite', { 'Email of a new member': 'bob@example.com' });
+    await bob.tab.goto(await app.linkInMail('bob', 'Join Team of ann'));
+    await submit(bob.tab, 'Accept');
+    await openTeam(bob.tab, 'Team of ann');
+    await bob.tab.getByLabel('New note').waitFor();
+    await untilKept(bob.tab);
+    const removed = bob.tab.getByText('You are not in this team').waitFor();
+    await bob.tab.route('**/graphql', async (route) => {
+      if (route.request().postData()?.includes('mutation')) await removed;
+      await route.continue();
+    });
+
+    await bob.tab.getByRole('checkbox', { name: 'Plan of ann' }).click();
+    await submit(bob.tab, 'Post', { 'New note': 'Goodbye' });
+    await bob.tab.getByText('Goodbye (not sent)').waitFor();
+    await submit(ann.tab, 'Remove');
+    await removed;
+
+    await bob.tab.getByText('Your change was not saved: the task is gone').waitFor();
+    await bob.tab.getByText('“Goodbye” was not saved: you may not change this team.').waitFor();
+  });
+
   it('shows the notes of docs/guide/teams.md, and keeps one that is posted offline', async () => {
     await start('notes');
     const { tab } = await newUser('ann');

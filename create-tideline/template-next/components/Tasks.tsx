@@ -2,11 +2,13 @@ import { useMutation } from '@apollo/client/react';
 import { addTask, finishTask, removeTask, type TeamData } from '../lib/operations.ts';
 import { Field, Form } from './Form.tsx';
 
+/** The list may be gone before the server answers, so the header shows refusals. */
+const context = { waitFor: 'device' };
+
 export function Tasks({ team }: { readonly team: TeamData }) {
-  // The user types the next task without a wait for the server. The header shows a later refusal.
-  const [add] = useMutation(addTask, { context: { waitFor: 'device' } });
-  const [finish, finished] = useMutation(finishTask, { errorPolicy: 'all' });
-  const [remove, removed] = useMutation(removeTask, { errorPolicy: 'all' });
+  const [add] = useMutation(addTask, { context });
+  const [finish, finished] = useMutation(finishTask, { context, errorPolicy: 'all' });
+  const [remove, removed] = useMutation(removeTask, { context, errorPolicy: 'all' });
   const error = finished.error ?? removed.error;
   return (
     <section>

@@ -41,10 +41,13 @@ export function App() {
   );
 }
 
+/** A note may be gone before the server answers, so `Status` shows its refusals. */
+const inBackground = { context: { waitFor: 'device' } };
+
 function Item({ note }: { readonly note: Note }) {
   const { _id: id, _pending, text, isMine, isDone, likes, author } = note;
-  const [finish, finishing] = useMutation(finishNote);
-  const [like, liking] = useMutation(likeNote);
+  const [finish, finishing] = useMutation(finishNote, inBackground);
+  const [like, liking] = useMutation(likeNote, inBackground);
   const [describe] = useMutation(describeNote);
   // Saves after a pause in the typing, and when the user leaves.
   const draft = useDraft(client, {

@@ -9,7 +9,7 @@ const reasons: Record<string, string> = {
   PRECONDITION_FAILED: 'it depends on something that has changed',
 };
 
-/** The server may refuse a write that was made offline. It leaves the list, and stays here until it is dismissed. */
+/** The server may refuse a write that already shows. It leaves the list, and stays here until it is dismissed. */
 export function Status({ problem }: { readonly problem: Error | undefined }) {
   const { isConnected, waiting, error = problem, refused } = useSyncStatus(client);
   return (

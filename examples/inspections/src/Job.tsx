@@ -59,7 +59,7 @@ export function Job({ id }: { id: string }) {
                   type="button"
                   className="grow"
                   disabled={open !== 0}
-                  onClick={() => complete({ variables: { id }, context: { waitFor: 'server' } })}
+                  onClick={() => complete({ variables: { id } })}
                 >
                   {open === 0 ? 'Complete job' : `${open} to check`}
                 </button>

@@ -20,9 +20,8 @@ const usePartMutation = graphql(`
 export function Parts({ job, company }: { job: string; company: string }) {
   const { data } = useQuery(partsQuery, { variables: { job, company } });
   const [write, problem] = useWrite(usePartMutation);
-  // Online, "out of stock" shows right here.
   const book = (part: string, quantity: number) =>
-    write({ variables: { job, part, stock: -quantity, quantity, now: now() }, context: { waitFor: 'server' } });
+    write({ variables: { job, part, stock: -quantity, quantity, now: now() } });
   return (
     <section className="card">
       <h2>Parts</h2>
