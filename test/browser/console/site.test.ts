@@ -40,6 +40,13 @@ afterAll(async () => {
 const section = (page: Page, name: string) => page.getByRole('region', { name, exact: true });
 const vote = 'mutation Vote { updateIssue(id: "issue-01", increment: { votes: 1 }) { __typename } }';
 
+/** A question moves the focus to Cancel just after it opens, so an earlier Enter could land there. */
+async function agree(page: Page, name: string): Promise<void> {
+  const dialog = page.getByRole('dialog');
+  await dialog.locator(':focus', { hasText: 'Cancel' }).waitFor();
+  await dialog.getByRole('button', { name }).press('Enter');
+}
+
 describe('the page Site', () => {
   it('shows a failing webhook with its error, sends its dead letter again, replays it, and runs a schedule', async () => {
     const page = await stage.open('/site', stage.b);
@@ -55,7 +62,7 @@ describe('the page Site', () => {
     expect(await page.getByRole('region', { name: /hub|Spokes|Refused/ }).count()).toBe(0);
 
     await press('Run now: digest');
-    await press('Run');
+    await agree(page, 'Run');
 
     await press('Skip the event: chat');
     await press('Dead letters: chat');
@@ -72,7 +79,7 @@ describe('the page Site', () => {
     await chat.getByText('paused', { exact: true }).waitFor();
     await press('Replay: chat');
     await page.getByRole('menuitem', { name: 'All stored events' }).press('Enter');
-    await press('Replay');
+    await agree(page, 'Replay');
     await chat.getByText(/^Waiting1$/).waitFor();
     await press('Resume: chat');
     await eventually('the receiver has the event again', () => receiver.taken === 2);
@@ -112,7 +119,7 @@ describe('the page Site', () => {
     const page = await stage.open('/site', hub);
 
     await page.getByRole('button', { name: 'Take back its copies: store-7' }).press('Enter');
-    await page.getByRole('dialog').getByRole('button', { name: 'Take back' }).press('Enter');
+    await agree(page, 'Take back');
 
     await section(page, 'Spokes').getByText('following', { exact: true }).waitFor();
     await soon(() => run(hub, '{ menu { nodes { _id } } }')).toEqual({ menu: { nodes: [{ _id: 'rum' }] } });
@@ -124,7 +131,6 @@ describe('the page Site', () => {
     const [atHub, atSpoke] = [await stage.open('/site', hub), await stage.open('/site', spoke)];
     const press = (page: Page, name: string | RegExp) =>
       page.getByRole('button', { name, exact: true }).last().press('Enter');
-    const agree = (page: Page, name: string) => page.getByRole('dialog').getByRole('button', { name }).press('Enter');
     for (let index = 0; index < 6; index += 1) await writeInVain(hub, spoke, `o${index}`, '7', '<img src=x>');
     for (const words of ['paused', '6 writes waiting'])
       await section(atSpoke, 'Link to the hub').getByText(words, { exact: true }).waitFor();
