@@ -357,7 +357,7 @@ export class DeviceClient {
       fileSettings: { cacheBytes: fileCacheBytes, sha256, pauseChoice: this.files.pauseChoice },
       absence: this.#absence,
     });
-    const mutations = new Mutations(session, later, formerUser, this.#checked.waitFor);
+    const mutations = new Mutations(session, later, formerUser, this.#checked);
     const queries: Queries = new Queries(session, this.#chunk, storage, device, this.#checked);
     await queries.open(session.open(() => later.open()));
     return { session, mutations, queries, later };

@@ -19,7 +19,7 @@ import { withoutErased } from './erased-operation.ts';
 import type { LaterParts } from './later-parts.ts';
 import { fileIdsOf, operationIn } from './operation-queue.ts';
 import { overdueCode } from './overdue.ts';
-import { type ClientRequest, checkedWaitFor, failure, requestOf, resultFrom } from './requests.ts';
+import { type ClientRequest, checkedFlag, checkedWaitFor, failure, requestOf, resultFrom } from './requests.ts';
 import {
   askServer,
   haveArrived,
@@ -31,7 +31,7 @@ import {
 } from './server-operations.ts';
 import type { Session } from './session.ts';
 import { neverSynced, withSchemaHint } from './shown-state.ts';
-import type { OperationOptions, RefusedOperation, Result, WaitFor } from './types.ts';
+import type { OperationOptions, RefusedOperation, Result } from './types.ts';
 import { descriptionOf, UnsentOperations } from './unsent-operations.ts';
 
 /** A mutation that the server has answered waits so long for its effects to show on the device. */
@@ -79,7 +79,10 @@ async function awaitVerdict(session: Session, hasVerdict: () => boolean): Promis
   await Promise.race([wait(), session.until(hasVerdict, patience)]);
 }
 
-interface Making extends Pick<OperationOptions, 'basedOn' | 'onShown' | 'waitFor'> {
+/** The options that a client sets for all its mutations, and a mutation for itself. */
+type VerdictOptions = Pick<OperationOptions, 'listRefusals' | 'waitFor'>;
+
+interface Making extends VerdictOptions, Pick<OperationOptions, 'basedOn' | 'onShown'> {
   /** The refused operation that this one replaces. Its seed stays, as later operations may name its new ids. */
   readonly replaced?: OutboxWrite;
 }
@@ -89,22 +92,22 @@ export class Mutations {
   readonly #later: LaterParts;
   readonly #status: Status;
   readonly #formerUser: User | undefined;
-  readonly #waitFor: WaitFor | undefined;
+  readonly #defaults: VerdictOptions;
   readonly #unsent: UnsentOperations;
   readonly #deferred = new Map<string, RequestError['errors']>();
   readonly #refused = new Map<string, { readonly write: OutboxWrite; readonly entry: RefusedOperation }>();
-  /** The keys of the operations whose callers get a refusal themselves. */
+  /** The keys of the operations whose refusals go to their callers alone. */
   readonly #unlisted = new Set<string>();
   /** Keeps mutations in their order while one of them asks whether the server answers. */
   #line: Promise<unknown> = Promise.resolve();
 
   /** @param formerUser see `OutboxWrite` */
-  constructor(session: Session, later: LaterParts, formerUser: User | undefined, waitFor: WaitFor | undefined) {
+  constructor(session: Session, later: LaterParts, formerUser: User | undefined, defaults: VerdictOptions) {
     const { store } = session.queue;
     this.#session = session;
     this.#later = later;
     this.#formerUser = formerUser;
-    this.#waitFor = waitFor;
+    this.#defaults = defaults;
     this.#status = session.status.part();
     this.#unsent = new UnsentOperations(store, session.signal);
     new Cancellations(session.queue, session.signal).follow();
@@ -128,7 +131,8 @@ export class Mutations {
   /** @returns the result in a list, so that the next mutation does not wait for it */
   async #begin(request: ClientRequest, making: Making): Promise<[Result | Promise<Result>]> {
     const { basedOn, replaced, onShown } = making;
-    const waitFor = checkedWaitFor(making.waitFor) ?? this.#waitFor;
+    const waitFor = checkedWaitFor(making.waitFor) ?? this.#defaults.waitFor;
+    const listRefusals = checkedFlag('listRefusals', making.listRefusals) ?? this.#defaults.listRefusals;
     const session = this.#session;
     const { shown, queue, store } = session;
     if (shown.engine === undefined) await whileOnline(session, () => shown.engine !== undefined || session.hasTried);
@@ -179,7 +183,9 @@ export class Mutations {
     const result = store.copy.manifest?.manifest.canUndo ? withAlias(local, write) : local;
     const guess = waitFor === 'server' ? asPending(result) : result;
     const needsServer = waitFor === 'server' || !isCovered;
-    const answered = stored.then(() => (needsServer ? this.#answerTo(write, guess, replaced !== undefined) : guess));
+    // V94. The caller may have left the page when its refusal arrives, and the client cannot tell.
+    const staysListed = replaced !== undefined || (listRefusals ?? waitFor !== undefined);
+    const answered = stored.then(() => (needsServer ? this.#answerTo(write, guess, staysListed) : guess));
     const withHoles = (answer: Result) =>
       answer === guess && trial.holes ? { ...asPending(guess), errors: trial.holes } : answer;
     return [answered.then((answer) => withId(withHoles(answer), write))];
@@ -215,9 +221,9 @@ export class Mutations {
 
   /**
    * V94. The server's result of a queued operation.
-   * @param guess stands in offline, unless it has errors @param isRetry whether a refusal must stay listed
+   * @param guess stands in offline, unless it has errors @param staysListed whether the list gets a refusal too
    */
-  async #answerTo(write: OutboxWrite, guess: Result, isRetry: boolean): Promise<Result> {
+  async #answerTo(write: OutboxWrite, guess: Result, staysListed: boolean): Promise<Result> {
     const session = this.#session;
     const [{ queue }, { key }] = [session, write];
     let last = write;
@@ -226,7 +232,7 @@ export class Mutations {
       return isJudged(last);
     };
     queue.answers.set(key, undefined);
-    if (!isRetry) this.#unlisted.add(key);
+    if (!staysListed) this.#unlisted.add(key);
     try {
       const { pending } = guess.extensions;
       // A form must get its answer, even if the device has no result to give.
@@ -239,7 +245,7 @@ export class Mutations {
       if (isCancelled(last) || (isGone && (await queue.store.hasReceipt(receiptOfCancelled(key)))))
         return resultFrom('device', { data: null, errors: cancellationErrors });
       if (last.state === 'refused') {
-        if (!isRetry) await queue.outbox.dismiss(key);
+        if (!staysListed) await queue.outbox.dismiss(key);
         return resultFrom('server', { data: null, errors: last.errors });
       }
       if (hasVerdict) {

@@ -3,7 +3,7 @@ import { deviceFileLimits, syncLimits } from '../../common/limits/devices.ts';
 import { badInput } from '../connection/request-error.ts';
 import type { NativeSha256 } from '../files/file-types.ts';
 import { type Budget, checkedBudget } from './auto-sync/options.ts';
-import { checkedPartial, checkedWaitFor } from './requests.ts';
+import { checkedFlag, checkedWaitFor } from './requests.ts';
 import { checkedName, type ScopeName, tooManyScopes } from './scopes.ts';
 import type { WaitFor } from './types.ts';
 
@@ -17,6 +17,7 @@ export interface CheckedOptions {
   /** Whether the app names an option under which an offline result may have data beside its errors. */
   readonly takesHoles: boolean;
   readonly waitFor: WaitFor | undefined;
+  readonly listRefusals: boolean | undefined;
 }
 
 interface GivenOptions {
@@ -29,6 +30,7 @@ interface GivenOptions {
   readonly resolvers?: unknown;
   readonly partial?: unknown;
   readonly waitFor?: unknown;
+  readonly listRefusals?: unknown;
 }
 
 /** @throws {RequestError} */
@@ -49,8 +51,9 @@ export function checkedOptions(options: GivenOptions): CheckedOptions {
     fileCacheBytes,
     sha256: options.sha256,
     budget: checkedBudget(options.autoSync),
-    allowsPartial: checkedPartial(options.partial) ?? false,
+    allowsPartial: checkedFlag('partial', options.partial) ?? false,
     takesHoles: Boolean(options.autoSync || options.resolvers),
     waitFor: checkedWaitFor(options.waitFor),
+    listRefusals: checkedFlag('listRefusals', options.listRefusals),
   };
 }

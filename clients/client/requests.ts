@@ -67,7 +67,7 @@ export function requestOf(given: unknown, values: unknown, options: LibraryOptio
     body: { query, operationName, variables, extensions: { trusted } },
     isFresh: options.fresh === true,
     headers: checkedHeaders(options.headers),
-    allowsPartial: checkedPartial(options.partial),
+    allowsPartial: checkedFlag('partial', options.partial),
     awaitsValues: options.awaitsValues,
   };
 }
@@ -80,9 +80,9 @@ export function identifying(request: ClientRequest): ClientRequest {
 }
 
 /** @throws {RequestError} */
-export function checkedPartial(given: unknown): boolean | undefined {
+export function checkedFlag(name: string, given: unknown): boolean | undefined {
   if (given == null || typeof given === 'boolean') return given ?? undefined;
-  throw badInput('partial: pass true or false');
+  throw badInput(`${name}: pass true or false`);
 }
 
 /** @throws {RequestError} */

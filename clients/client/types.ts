@@ -47,6 +47,8 @@ export interface OperationOptions {
   readonly basedOn?: string | undefined;
   /** For a mutation. By default, that of the client. */
   readonly waitFor?: WaitFor | undefined;
+  /** For a mutation: false if its caller is sure to show a refusal. By default, that of the client. */
+  readonly listRefusals?: boolean | undefined;
   /** For a mutation: is called just before its effect first shows, and never if it has no effect on the device. */
   readonly onShown?: (() => void) | undefined;
   /** For a query: online, its first answer is no older than the server's at the call. */
@@ -127,6 +129,8 @@ export interface ClientOptions<Collections = AnyCollections> extends ConnectionO
   readonly optimistic?: Optimistic<Collections> | undefined;
   /** By default, `'device'`. */
   readonly waitFor?: WaitFor | undefined;
+  /** Whether `status.refused` also lists a refusal that the caller gets. By default, true where `waitFor` is set. */
+  readonly listRefusals?: boolean | undefined;
   /** Offline, a query that the scopes do not cover answers from the rows that are there. */
   readonly partial?: boolean | undefined;
   /** How many bytes of files a user's device keeps, unless the server lacks more. By default, 1 GiB. */

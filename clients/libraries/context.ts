@@ -8,6 +8,7 @@ export const optionsIn = (context: Readonly<Record<string, unknown>> | null | un
   documentId: text(context?.documentId),
   // The client checks these values, and answers a wrong value with an error.
   waitFor: context?.waitFor as OperationOptions['waitFor'],
+  listRefusals: context?.listRefusals as OperationOptions['listRefusals'],
   partial: context?.partial as OperationOptions['partial'],
 });
 

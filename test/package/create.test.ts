@@ -157,8 +157,7 @@ describe('A new app', () => {
     await nobody.getByRole('button', { name: 'Add' }).click();
 
     await items(nobody).toEqual(['Buy milk by ann♥ 1']);
-    // A device that is still loading the note hands the server's own message to the caller.
-    await alert(bob).toMatch(/you may not (make this change|update)/);
+    await bob.getByText('Your change was not saved: you may not make this change').waitFor();
     await alert(nobody).toMatch(/may not create|token/);
     expect(await nobody.getByLabel('New note').inputValue()).toBe('Make tea');
     await expect.poll(() => bob.getByRole('checkbox').isChecked(), within).toBe(false);

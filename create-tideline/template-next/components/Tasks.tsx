@@ -2,7 +2,7 @@ import { useMutation } from '@apollo/client/react';
 import { addTask, finishTask, removeTask, type TeamData } from '../lib/operations.ts';
 import { Field, Form } from './Form.tsx';
 
-/** The list may be gone before the server answers, so the header shows refusals. */
+/** The user goes on without a wait for the server. The header shows its refusals. */
 const context = { waitFor: 'device' };
 
 export function Tasks({ team }: { readonly team: TeamData }) {

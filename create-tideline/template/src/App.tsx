@@ -9,7 +9,8 @@ import { Status } from './Status.tsx';
 export function App() {
   // The list follows every change, whoever makes it.
   const { data, error } = useQuery(allNotes);
-  const [add, adding] = useMutation(addNote);
+  // The form never leaves the page and keeps its text, so its refusals need no entry in the list.
+  const [add, adding] = useMutation(addNote, { context: { listRefusals: false } });
 
   function submit(event: FormEvent<HTMLFormElement>) {
     event.preventDefault();
@@ -41,7 +42,7 @@ export function App() {
   );
 }
 
-/** A note may be gone before the server answers, so `Status` shows its refusals. */
+/** A note does not wait for the server, whose refusals `Status` lists. */
 const inBackground = { context: { waitFor: 'device' } };
 
 function Item({ note }: { readonly note: Note }) {

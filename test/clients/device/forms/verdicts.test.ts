@@ -13,6 +13,7 @@ import { codeOf } from '../shop.ts';
 
 const forbidden = 'mutation { createNote(note: { _id: "f", job: "cellar" }) { note { _id } } }';
 const waiting = { waitFor: 'server' } as const;
+const unlisted = { listRefusals: false };
 const pending = { source: 'device', pending: true };
 
 describe.each(['sends', 'follows'])("V94: in the tab that %s, a mutation with waitFor: 'server'", (role) => {
@@ -39,7 +40,7 @@ describe.each(['sends', 'follows'])("V94: in the tab that %s, a mutation with wa
     expect(await stored()).toEqual({ notes: ['a'], visits: 1 });
   });
 
-  it('resolves with a refusal, which stays in no list, while its neighbours count', async () => {
+  it('resolves with a refusal, which each tab lists, while its neighbours count', async () => {
     const { world, client, other } = await openTabs();
     const results = await Promise.all([write(client, 'a'), client.execute(forbidden), write(client, 'b')]);
 
@@ -47,14 +48,85 @@ describe.each(['sends', 'follows'])("V94: in the tab that %s, a mutation with wa
     expect(results[1]).toMatchObject({ data: null, errors: [{ path: ['createNote'] }] });
     expect(await shownBy(client)).toEqual({ notes: ['a', 'b'], visits: 2 });
     await world.settled();
+    for (const tab of [client, other])
+      expect(tab.status.get().refused).toMatchObject([{ id: results[1].extensions.id, error: { code: 'FORBIDDEN' } }]);
+  });
+
+  it('lets its caller dismiss the refusal by the id of the result', async () => {
+    const { world, client, other } = await openTabs();
+    const { extensions } = await client.execute(forbidden);
+    const listed = client.status.get().refused.filter(({ id }) => id === extensions.id);
+
+    expect(listed).toHaveLength(1);
+    await listed[0]?.dismiss();
+    await world.settled();
     expect([...client.status.get().refused, ...other.status.get().refused]).toEqual([]);
   });
 
-  it('gets its refusal although another tab dismisses all refusals', async () => {
-    const { client, other } = await openTabs();
-    other.status.subscribe(() => void other.status.get().refused[0]?.dismiss());
+  it('keeps the input of a member who is removed meanwhile, through a restart', async () => {
+    const { world, site, line, client, other, openTab, stored } = await openTabs();
+    line.delay(400);
+    const result = write(client, 'a', 'Goodbye');
+    await asAdmin(site.at(1), 'mutation { removeCrews(where: { user: { eq: "ann" } }) { __typename } }');
 
-    expect(codeOf(await client.execute(forbidden))).toBe('FORBIDDEN');
+    expect(codeOf(await result)).toBe('FORBIDDEN');
+    await Promise.all([client.close(), other.close()]);
+    const restarted = openTab().client;
+    await restarted.synced();
+    expect(restarted.status.get().refused).toMatchObject([{ variables: { id: 'a', text: 'Goodbye' } }]);
+
+    await upsert(site.at(0), 'crews', { job: 'roof', user: 'ann' });
+    await world.pass(10_000);
+    expect((await restarted.status.get().refused[0]?.retry())?.errors).toBeUndefined();
+    expect(await stored()).toEqual({ notes: ['a'], visits: 1 });
+    expect(restarted.status.get().refused).toEqual([]);
+  });
+
+  it('gives the refusal to its caller alone with listRefusals: false', async () => {
+    const { world, client, other } = await openTabs();
+    const counts = new Set<number>();
+    client.status.subscribe(() => counts.add(client.status.get().refused.length));
+
+    expect(codeOf(await client.execute(forbidden, {}, unlisted))).toBe('FORBIDDEN');
+    await world.settled();
+    expect([...counts]).toEqual([0]);
+    expect(other.status.get().refused).toEqual([]);
+  });
+
+  it('lists a refusal that comes after the wait, also with listRefusals: false', async () => {
+    const { device, client } = await openTabs();
+    device.goOffline();
+    const { extensions } = await client.execute(forbidden, {}, unlisted);
+    device.goOnline();
+    await client.synced();
+
+    expect(client.status.get().refused).toMatchObject([{ id: extensions.id }]);
+  });
+
+  it.each(['client', 'other'] as const)('gets its refusal although the %s tab dismisses all refusals', async (who) => {
+    const tabs = await openTabs();
+    const { status } = tabs[who];
+    status.subscribe(() => void status.get().refused[0]?.dismiss());
+
+    expect(codeOf(await tabs.client.execute(forbidden))).toBe('FORBIDDEN');
+  });
+
+  it.each(['client', 'other'] as const)('gets its refusal although the %s tab corrects it at once', async (who) => {
+    const tabs = await openTabs();
+    const { status } = tabs[who];
+    await write(tabs.client, 'a');
+    const stop = status.subscribe(() => {
+      const [refusal] = status.get().refused;
+      if (refusal === undefined) return;
+      stop();
+      void refusal.retry({ id: 'b' });
+    });
+    await upsert(tabs.site.at(0), 'notes', { _id: 'taken', job: 'cellar' });
+
+    expect(codeOf(await write(tabs.client, 'taken'))).toBe('NOT_UNIQUE');
+    await tabs.world.settled();
+    expect(await tabs.stored()).toEqual({ notes: ['a', 'b', 'taken'], visits: 2 });
+    expect(status.get().refused).toEqual([]);
   });
 
   it('is pending at once offline, and its later refusal is listed', async () => {
@@ -147,6 +219,37 @@ it.each([
   expect(result.extensions.pending).toBeUndefined();
 });
 
+it.each([
+  [{}, {}, 0],
+  [{ listRefusals: true }, {}, 1],
+  [{}, { listRefusals: true }, 1],
+  [{}, { waitFor: 'device' }, 1],
+  [waiting, {}, 1],
+  [waiting, { waitFor: 'device' }, 1],
+  [waiting, unlisted, 0],
+  [{ ...waiting, ...unlisted }, {}, 0],
+  [{ ...waiting, ...unlisted }, { listRefusals: true }, 1],
+] as const)(
+  'V94: under a client with %j, a mutation with %j of a row that the device lacks leaves %i refusals',
+  async (options, context, count) => {
+    const { world, client } = await openField(options);
+    const update = 'mutation { updateReport(id: "gone", set: { text: "new" }) { __typename } }';
+
+    expect(codeOf(await client.execute(update, {}, optionsIn(context)))).toBe('DOCUMENT_NOT_FOUND');
+    await world.settled();
+    expect(client.status.get().refused).toHaveLength(count);
+  },
+);
+
+it('V94: keeps a retry that fails listed, also with listRefusals: false', async () => {
+  const { client } = await openField({ ...waiting, ...unlisted });
+  await client.execute(forbidden, {}, { waitFor: 'device' });
+  await client.synced();
+
+  expect((await client.status.get().refused[0]?.retry())?.errors).toHaveLength(1);
+  expect(client.status.get().refused).toHaveLength(1);
+});
+
 it('V94: gives the refusal to a tab that slept while another dismissed it', async () => {
   const { world, line, tab, client, openTab } = await openField(waiting);
   const leader = openTab().client;
@@ -162,13 +265,16 @@ it('V94: gives the refusal to a tab that slept while another dismissed it', asyn
   expect(codeOf(await result)).toBe('FORBIDDEN');
 });
 
-it('refuses another value of waitFor', async () => {
+it.each([
+  [{ waitFor: 'sever' }, "waitFor: pass 'device' or 'server'"],
+  [{ listRefusals: 'no' }, 'listRefusals: pass true or false'],
+])('refuses the option %j', async (context, message) => {
   const { device, client } = await openField();
-  const wrong = optionsIn({ waitFor: 'sever' });
+  const wrong = optionsIn(context);
 
   expect(codeOf(await client.execute(forbidden, {}, wrong))).toBe('BAD_USER_INPUT');
   expect(client.status.get().waiting).toBe(0);
-  expect(() => device.openTab(wrong)).toThrow("waitFor: pass 'device' or 'server'");
+  expect(() => device.openTab(wrong)).toThrow(message);
 });
 
 it('calls onShown just before an effect shows, and never without an effect', async () => {
@@ -195,12 +301,14 @@ describe('V94: a waiting mutation with a file', () => {
     return { world, site, ann, job, client, image };
   }
 
-  it('can be corrected after its refusal, with the same file', async () => {
+  it.each([{}, unlisted])('can be corrected after its refusal, with the same file, under %j', async (options) => {
     const { world, site, job, client, image } = await openCrew();
 
-    expect(codeOf(await client.execute(addPhoto, { job: 'other', image }))).toBe('FORBIDDEN');
+    expect(codeOf(await client.execute(addPhoto, { job: 'other', image }, options))).toBe('FORBIDDEN');
     await world.pass(60_000);
     expect(await client.execute(addPhoto, { job, image })).toMatchObject({ extensions: { source: 'server' } });
+    for (const refusal of client.status.get().refused) await refusal.dismiss();
+    await world.pass(60_000);
     expect(await imagesAt(site.at(0), job)).toMatchObject([{ id: image }]);
   });
 

@@ -30,8 +30,8 @@ export function MembersPage() {
   );
 }
 
-/** Online, an owner learns at once if a change of rights is refused. */
-const judged = { waitFor: 'server' };
+/** Online, an owner learns at once if a change of rights is refused, from a notice that outlives this page. */
+const judged = { waitFor: 'server', listRefusals: false };
 
 /** It offers only what the rules of `memberships` allow. The server enforces them. */
 function MemberRow({ member: { _id: id, user, role } }: { readonly member: Member }) {
