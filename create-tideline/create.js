@@ -60,8 +60,12 @@ function readArguments() {
   const usage = `Name a new folder and the package of the server: create-tideline my-app ./tideline-0.3.0.tgz
 --template chooses the app: ${Object.keys(templates).join(' or ')}`;
   try {
-    const options = { template: { type: 'string', default: 'notes' } };
+    const options = { template: { type: 'string', default: 'notes' }, help: { type: 'boolean', short: 'h' } };
     const { values, positionals } = parseArgs({ options, allowPositionals: true });
+    if (values.help) {
+      console.log(usage);
+      process.exit(0);
+    }
     const ofNpx = process.env.npm_config_package ?? '';
     const [name, tarball = basename(ofNpx).startsWith('tideline-') ? ofNpx : '', ...more] = positionals;
     const isValid = name !== undefined && more.length === 0 && Object.hasOwn(templates, values.template);

@@ -29,6 +29,12 @@ async function createdApp(): Promise<App> {
   return { ...folder, path: join(folder.path, 'my-app') };
 }
 
+it('create-tideline --help prints the usage, and succeeds', async () => {
+  const { stdout } = await run(process.execPath, [join(root, 'create-tideline/create.js'), '--help'], { cwd: root });
+
+  expect(stdout).toMatch(/^Name a new folder/);
+});
+
 describe('A new app', () => {
   let app: App;
   let browser: Browser;
