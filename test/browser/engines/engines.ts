@@ -42,6 +42,8 @@ export const firefox: Engine = {
     const preferences = {
       ...Object.fromEntries(switchedOff.map((name) => [name, false])),
       'browser.privatebrowsing.autostart': isPrivate,
+      // Firefox would load a page again for its thumbnail, with other storage, and that copy would take the tab's calls.
+      'browser.pagethumbnails.capturing_disabled': true,
       'network.dns.disabled': true,
       'network.proxy.type': 1,
       'network.proxy.http': '127.0.0.1',
