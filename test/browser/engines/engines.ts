@@ -42,7 +42,7 @@ export const firefox: Engine = {
     const preferences = {
       ...Object.fromEntries(switchedOff.map((name) => [name, false])),
       'browser.privatebrowsing.autostart': isPrivate,
-      // Firefox would load a page again for its thumbnail, with other storage, and that copy would take the tab's calls.
+      // For a thumbnail, Firefox loads a hidden copy of the page, which would take the tab's calls.
       'browser.pagethumbnails.capturing_disabled': true,
       'network.dns.disabled': true,
       'network.proxy.type': 1,
