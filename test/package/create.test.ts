@@ -129,6 +129,28 @@ describe('A new app', () => {
     await alert(tab).toContain('Your change was not saved: the note is gone');
   });
 
+  it('keeps the text of a refused note that the user has typed over', async () => {
+    const { openTab } = await startApp({ DATA_DIR: 'data-typed-over' });
+    const tab = await openTab();
+    await add(tab, 'Buy milk');
+    await items(tab).toEqual(['Buy milk♥ 0']);
+    await expect.poll(() => tab.getByLabel('New note').inputValue(), within).toBe('');
+    // The server refuses a text that is too long.
+    await tab.route('**/graphql', async (route) => {
+      const body = route.request().postData();
+      if (!body?.includes('Buy cream')) return await route.continue();
+      await expect.poll(() => tab.getByLabel('New note').inputValue(), within).toBe('Buy tea');
+      await route.continue({ postData: body.replace('Buy cream', 'a'.repeat(501)) });
+    });
+
+    await tab.getByLabel('New note').fill('Buy cream');
+    await tab.getByRole('button', { name: 'Add' }).click();
+    await tab.getByLabel('New note').fill('Buy tea');
+
+    await tab.getByText('“Buy cream” was not saved').waitFor();
+    expect(await tab.getByLabel('New note').inputValue()).toBe('Buy tea');
+  });
+
   it('starts without a network once it is built, and sends what was written there', { timeout: 120_000 }, async () => {
     await run('npx', ['vite', 'build'], { cwd: app.path, env: { ...process.env, NODE_ENV: 'production' } });
     const { openTab, stop, pagePort } = await startApp({ DATA_DIR: 'data-built' }, 'preview');

@@ -9,8 +9,7 @@ import { Status } from './Status.tsx';
 export function App() {
   // The list follows every change, whoever makes it.
   const { data, error } = useQuery(allNotes);
-  // The form never leaves the page and keeps its text, so its refusals need no entry in the list.
-  const [add, adding] = useMutation(addNote, { context: { listRefusals: false } });
+  const [add, adding] = useMutation(addNote);
 
   function submit(event: FormEvent<HTMLFormElement>) {
     event.preventDefault();
