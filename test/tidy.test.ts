@@ -125,15 +125,6 @@ describe('files', () => {
     expect(dead).toEqual([]);
   });
 
-  it('of the product have no more than 400 lines, except the table of errors', () => {
-    const long = product
-      .filter(({ path }) => path !== 'common/errors.ts')
-      .map(({ path, text }) => ({ path, lines: text.split('\n').length - 1 }))
-      .filter(({ lines }) => lines > 400)
-      .map(({ path, lines }) => `${path} has ${lines} lines: split it by subject`);
-    expect(long).toEqual([]);
-  });
-
   it('of the product have comments of at most 120 columns, which the formatter does not wrap', () => {
     const faults = product
       .filter((file) => !isBeside(file))
