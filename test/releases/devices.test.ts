@@ -1,4 +1,4 @@
-/** The device client and the server of release 0697735b work with those of today. */
+/** The device client and the server of each release work with those of today. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
@@ -8,15 +8,8 @@ import { refusals } from '../clients/device/shop.ts';
 import { temporaryFolder } from '../replica/replicas.ts';
 import type { Device } from '../world/device.ts';
 import { openWorld, pass, settled } from '../world/present.ts';
-import { loadRelease, type Release } from './in-world.ts';
+import { deviceReleases, loadRelease, type Release } from './in-world.ts';
 import { openTracker, vote } from './tracker.ts';
-
-let release: Release;
-beforeAll(async () => {
-  release = await loadRelease();
-});
-afterAll(() => release[Symbol.asyncDispose]());
-beforeEach(openWorld);
 
 /** A manifest and a few changes. The issues take over 100 kB, even if compressed. */
 const returnBytes = 25_000;
@@ -39,160 +32,169 @@ async function expectNoPieces({ storage }: Device): Promise<void> {
   expect(keys.filter((key) => / load\b/.test(key))).toEqual([]);
 }
 
-describe.each(crossings)('the %s client at the %s server', (ofClient, ofServer) => {
-  it.each(['all', 'only trusted'])('loads, writes, adds a scope and returns, with %s documents', async (allowed) => {
-    await using folder = await temporaryFolder();
-    const TRUSTED_DOCUMENTS = join(folder.path, 'manifest.json');
-    await writeFile(TRUSTED_DOCUMENTS, JSON.stringify({ vote }));
-    const trusting = { TRUSTED_DOCUMENTS, TRUSTED_DOCUMENTS_ONLY: 'true', TRUSTED_COLLECTIONS: 'issues,drafts' };
-    const tracker = await openTracker(release, ofServer, allowed === 'all' ? {} : trusting);
-    const { device } = tracker;
-    const tab = tracker.openTab(ofClient);
-    await tracker.expectInSync(tab.client, 0);
-
-    await tab.client.execute(vote);
-    await tracker.edit();
-    tab.client.sync({ collection: 'drafts' });
-    await tracker.expectInSync(tab.client, 1, 'drafts');
-
-    device.goOffline();
-    await tab.client.execute(vote);
-    tab.kill();
-    await tracker.edit();
-    device.goOnline();
-    const before = device.line.bytes.down;
-    await tracker.expectInSync(tracker.openTab(ofClient).client, 2);
-    expect(device.line.bytes.down - before).toBeLessThan(returnBytes);
+describe.each(deviceReleases)('release %s', (commit) => {
+  let release: Release;
+  beforeAll(async () => {
+    release = await loadRelease(commit);
   });
-});
+  afterAll(() => release[Symbol.asyncDispose]());
+  beforeEach(openWorld);
 
-describe.each(['released', 'present'] as const)('the %s client', (ofClient) => {
-  it('follows a rolling deploy and its rollback, and adds scopes while the replicas differ', async () => {
-    const tracker = await openTracker(release, 'released');
-    const { client } = tracker.openTab(ofClient);
-    await client.synced();
-    let votes = 0;
-
-    for (const version of ['present', 'released'] as const) {
-      for (const replica of [0, 1]) {
-        await Promise.all([tracker.restart(replica, version), client.execute(vote)]);
-        votes += 1;
-        const drafts = client.sync({ collection: 'drafts' });
-        await tracker.edit();
-        await tracker.expectInSync(client, votes, 'drafts');
-        await drafts.evict();
-        await tracker.expectInSync(client, votes);
-      }
-    }
-  });
-
-  it('keeps its rows over the upgrade of the servers', async () => {
-    const tracker = await openTracker(release, 'released');
-    const { line } = tracker.device;
-    const { client } = tracker.openTab(ofClient);
-    await client.synced();
-    await settled();
-    const before = line.bytes.down;
-
-    await tracker.deploy('present');
-    await tracker.edit();
-
-    await tracker.expectInSync(client, 0);
-    expect(line.bytes.down - before).toBeLessThan(returnBytes);
-  });
-
-  it.each([0, 1])('makes its first load while only replica %i is upgraded', async (replica) => {
-    const tracker = await openTracker(release, 'released');
-    await tracker.restart(replica, 'present');
-
-    await tracker.expectInSync(tracker.openTab(ofClient).client, 0);
-  });
-
-  it.each(crossings)('begins a load at the %s server, and ends it at the %s server', async (first, second) => {
-    const tracker = await openTracker(release, first);
-    const { client } = tracker.openTab(ofClient);
-    await loadPartly(tracker.device, client);
-
-    tracker.device.goOffline();
-    await tracker.edit();
-    await tracker.deploy(second);
-    tracker.device.goOnline();
-
-    await tracker.expectInSync(client, 0);
-    await expectNoPieces(tracker.device);
-  });
-});
-
-describe.each(crossings)('a store of the %s client', (writer, reader) => {
-  it.each(['released', 'present'] as const)(
-    `opens in the ${reader} client with its rows and unsent writes, and resumes at the %s server`,
-    async (ofServer) => {
-      const tracker = await openTracker(release, 'released');
+  describe.each(crossings)('the %s client at the %s server', (ofClient, ofServer) => {
+    it.each(['all', 'only trusted'])('loads, writes, adds a scope and returns, with %s documents', async (allowed) => {
+      await using folder = await temporaryFolder();
+      const TRUSTED_DOCUMENTS = join(folder.path, 'manifest.json');
+      await writeFile(TRUSTED_DOCUMENTS, JSON.stringify({ vote }));
+      const trusting = { TRUSTED_DOCUMENTS, TRUSTED_DOCUMENTS_ONLY: 'true', TRUSTED_COLLECTIONS: 'issues,drafts' };
+      const tracker = await openTracker(release, ofServer, allowed === 'all' ? {} : trusting);
       const { device } = tracker;
-      const former = tracker.openTab(writer);
-      former.client.sync({ collection: 'drafts' });
-      await tracker.expectInSync(former.client, 0);
-      // The first vote counts, but its answer is lost.
-      device.line.freeze('answers');
-      await former.client.execute(vote);
-      await pass(1_000);
+      const tab = tracker.openTab(ofClient);
+      await tracker.expectInSync(tab.client, 0);
+
+      await tab.client.execute(vote);
+      await tracker.edit();
+      tab.client.sync({ collection: 'drafts' });
+      await tracker.expectInSync(tab.client, 1, 'drafts');
+
       device.goOffline();
-      await former.client.execute(vote);
-      former.kill();
-      await tracker.deploy(ofServer);
+      await tab.client.execute(vote);
+      tab.kill();
+      await tracker.edit();
+      device.goOnline();
+      const before = device.line.bytes.down;
+      await tracker.expectInSync(tracker.openTab(ofClient).client, 2);
+      expect(device.line.bytes.down - before).toBeLessThan(returnBytes);
+    });
+  });
+
+  describe.each(['released', 'present'] as const)('the %s client', (ofClient) => {
+    it('follows a rolling deploy and its rollback, and adds scopes while the replicas differ', async () => {
+      const tracker = await openTracker(release, 'released');
+      const { client } = tracker.openTab(ofClient);
+      await client.synced();
+      let votes = 0;
+
+      for (const version of ['present', 'released'] as const) {
+        for (const replica of [0, 1]) {
+          await Promise.all([tracker.restart(replica, version), client.execute(vote)]);
+          votes += 1;
+          const drafts = client.sync({ collection: 'drafts' });
+          await tracker.edit();
+          await tracker.expectInSync(client, votes, 'drafts');
+          await drafts.evict();
+          await tracker.expectInSync(client, votes);
+        }
+      }
+    });
+
+    it('keeps its rows over the upgrade of the servers', async () => {
+      const tracker = await openTracker(release, 'released');
+      const { line } = tracker.device;
+      const { client } = tracker.openTab(ofClient);
+      await client.synced();
+      await settled();
+      const before = line.bytes.down;
+
+      await tracker.deploy('present');
       await tracker.edit();
 
-      const { client } = tracker.openTab(reader);
-      const { data } = await client.execute('{ issue(id: "i0") { votes } drafts { totalCount } }');
-      expect(data).toEqual({ issue: { votes: 2 }, drafts: { totalCount: 200 } });
+      await tracker.expectInSync(client, 0);
+      expect(line.bytes.down - before).toBeLessThan(returnBytes);
+    });
 
-      const before = device.line.bytes.down;
-      device.goOnline();
-      await tracker.expectInSync(client, 2);
-      expect(device.line.bytes.down - before).toBeLessThan(returnBytes);
-    },
-  );
+    it.each([0, 1])('makes its first load while only replica %i is upgraded', async (replica) => {
+      const tracker = await openTracker(release, 'released');
+      await tracker.restart(replica, 'present');
 
-  it(`serves a tab of the ${reader} client too, which opens in the middle of a load`, async () => {
-    const tracker = await openTracker(release, 'present');
-    const first = tracker.openTab(writer);
-    await loadPartly(tracker.device, first.client);
+      await tracker.expectInSync(tracker.openTab(ofClient).client, 0);
+    });
 
-    const second = tracker.openTab(reader);
-    tracker.device.line.heal();
-    await tracker.expectInSync(second.client, 0);
-    for (const { client } of [first, second]) await client.execute(vote);
-    await tracker.edit();
-    for (const { client } of [first, second]) await tracker.expectInSync(client, 2);
-    second.kill();
-    await tracker.edit();
+    it.each(crossings)('begins a load at the %s server, and ends it at the %s server', async (first, second) => {
+      const tracker = await openTracker(release, first);
+      const { client } = tracker.openTab(ofClient);
+      await loadPartly(tracker.device, client);
 
-    await tracker.expectInSync(first.client, 2);
-    await expectNoPieces(tracker.device);
+      tracker.device.goOffline();
+      await tracker.edit();
+      await tracker.deploy(second);
+      tracker.device.goOnline();
+
+      await tracker.expectInSync(client, 0);
+      await expectNoPieces(tracker.device);
+    });
   });
-});
 
-describe.each(['released', 'present'] as const)('the %s server', (of) => {
-  it.each([true, false])("V39: hands a released client's vote back only if it is lost (%s)", async (isLost) => {
-    const { site, proxy, device, openTab, deploy } = await openTracker(release, 'present');
-    const former = openTab('released');
-    await former.client.synced();
-    const before = await site.backup();
-    blockSyncAt(proxy, device);
-    await former.client.execute(vote);
-    await pass(10_000);
-    former.kill();
-    await site.restore(isLost ? before : await site.backup());
-    // The release has its own error classes, so it would not know the world's error for a replaced log.
-    await settled();
-    await deploy(of);
-    proxy.behaviour = {};
+  describe.each(crossings)('a store of the %s client', (writer, reader) => {
+    it.each(['released', 'present'] as const)(
+      `opens in the ${reader} client with its rows and unsent writes, and resumes at the %s server`,
+      async (ofServer) => {
+        const tracker = await openTracker(release, 'released');
+        const { device } = tracker;
+        const former = tracker.openTab(writer);
+        former.client.sync({ collection: 'drafts' });
+        await tracker.expectInSync(former.client, 0);
+        // The first vote counts, but its answer is lost.
+        device.line.freeze('answers');
+        await former.client.execute(vote);
+        await pass(1_000);
+        device.goOffline();
+        await former.client.execute(vote);
+        former.kill();
+        await tracker.deploy(ofServer);
+        await tracker.edit();
 
-    const { client } = openTab('present');
-    await client.synced();
+        const { client } = tracker.openTab(reader);
+        const { data } = await client.execute('{ issue(id: "i0") { votes } drafts { totalCount } }');
+        expect(data).toEqual({ issue: { votes: 2 }, drafts: { totalCount: 200 } });
 
-    expect(refusals(client)).toEqual(isLost ? ['IDEMPOTENCY_EXPIRED'] : []);
-    const { data } = await client.execute('{ issue(id: "i0") { votes } }');
-    expect(data).toEqual({ issue: { votes: isLost ? 0 : 1 } });
+        const before = device.line.bytes.down;
+        device.goOnline();
+        await tracker.expectInSync(client, 2);
+        expect(device.line.bytes.down - before).toBeLessThan(returnBytes);
+      },
+    );
+
+    it(`serves a tab of the ${reader} client too, which opens in the middle of a load`, async () => {
+      const tracker = await openTracker(release, 'present');
+      const first = tracker.openTab(writer);
+      await loadPartly(tracker.device, first.client);
+
+      const second = tracker.openTab(reader);
+      tracker.device.line.heal();
+      await tracker.expectInSync(second.client, 0);
+      for (const { client } of [first, second]) await client.execute(vote);
+      await tracker.edit();
+      for (const { client } of [first, second]) await tracker.expectInSync(client, 2);
+      second.kill();
+      await tracker.edit();
+
+      await tracker.expectInSync(first.client, 2);
+      await expectNoPieces(tracker.device);
+    });
+  });
+
+  describe.each(['released', 'present'] as const)('the %s server', (of) => {
+    it.each([true, false])("V39: hands a released client's vote back only if it is lost (%s)", async (isLost) => {
+      const { site, proxy, device, openTab, deploy } = await openTracker(release, 'present');
+      const former = openTab('released');
+      await former.client.synced();
+      const before = await site.backup();
+      blockSyncAt(proxy, device);
+      await former.client.execute(vote);
+      await pass(10_000);
+      former.kill();
+      await site.restore(isLost ? before : await site.backup());
+      // The release has its own error classes, so it would not know the world's error for a replaced log.
+      await settled();
+      await deploy(of);
+      proxy.behaviour = {};
+
+      const { client } = openTab('present');
+      await client.synced();
+
+      expect(refusals(client)).toEqual(isLost ? ['IDEMPOTENCY_EXPIRED'] : []);
+      const { data } = await client.execute('{ issue(id: "i0") { votes } }');
+      expect(data).toEqual({ issue: { votes: isLost ? 0 : 1 } });
+    });
   });
 });

@@ -1,4 +1,4 @@
-/** The server and the client of release 0697735b, from this clone's history, for the world. */
+/** The server and the client of a release, from this clone's history, for the world. */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { build } from 'esbuild';
@@ -8,13 +8,20 @@ import { bundle } from '../world/platform/bundles.ts';
 import type { Program } from '../world/program.ts';
 import { unpackRelease } from './running.ts';
 
+/** The releases that have a device client: 0.2.0 and 0.3.0. */
+export const deviceReleases = ['0697735b', '9fcc75e0'] as const;
+
+export type DeviceRelease = (typeof deviceReleases)[number];
+
 export interface Release extends AsyncDisposable {
+  /** Its source, from which a test can bundle further entries. */
+  readonly folder: string;
   readonly program: Program;
   readonly language: typeof language;
   readonly client: ClientBundle;
 }
 
-/** The release cannot yet take its store, blobs and heap from its caller. Nothing else of its source is changed. */
+/** Release 0.2.0 cannot take its store, blobs and heap from its caller. Nothing else of its source is changed. */
 const seams = [
   ['server/tideline.ts', 'environment }: System', 'environment, openStore }: System'],
   ['server/tideline.ts', 'openStoreWithBuckets(configuration, options, closers)', 'openStore(options)'],
@@ -30,15 +37,23 @@ const entry = `
   export { readConfiguration } from './server/config/configuration.ts';
   export { openTideline } from './server/tideline.ts';`;
 
-export async function loadRelease(): Promise<Release> {
-  const folder = await unpackRelease('0697735b');
+/** Later releases import some modules at their first use, which takes real time. Their own world loads these first. */
+const entryWithLateModules = `export * from './test/world/program.ts'; ${entry}`;
+
+async function addSeams(folder: string): Promise<void> {
   for (const [file, former, replacement] of seams) {
     const text = await readFile(join(folder, file), 'utf8');
     await writeFile(join(folder, file), text.replace(former, replacement));
   }
+}
+
+export async function loadRelease(commit: DeviceRelease = '0697735b'): Promise<Release> {
+  const folder = await unpackRelease(commit);
+  const knowsWorld = commit !== '0697735b';
+  if (!knowsWorld) await addSeams(folder);
   const outfile = join(folder, 'dist/server.mjs');
   await build({
-    stdin: { contents: entry, resolveDir: folder },
+    stdin: { contents: knowsWorld ? entryWithLateModules : entry, resolveDir: folder },
     outfile,
     bundle: true,
     packages: 'external',
@@ -48,6 +63,7 @@ export async function loadRelease(): Promise<Release> {
   });
   const program = await import(outfile);
   return {
+    folder,
     program,
     language: program.language,
     client: await bundle(join(folder, 'clients/client/client.ts')),

@@ -16,7 +16,7 @@ export default defineCollections(
   { spokes: { shop: { cards: { write: true } } }, ${options} },
 );`;
 
-const commits = ['1d97a457', '0697735b'] as const;
+const commits = ['1d97a457', '0697735b', '9fcc75e0'] as const;
 const roles = ['hub', 'spoke'] as const;
 const sitesOfReleases = commits.flatMap((commit) => roles.map((role) => ({ commit, role })));
 
