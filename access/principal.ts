@@ -11,6 +11,8 @@ export interface Principal {
   readonly claims: ValueObject;
   /** The expiry of the token, in milliseconds since 1970; undefined if it has none. */
   readonly expiresAtMilliseconds: number | undefined;
+  /** A53. Set if the claims come from `authenticate`, so that the user has never seen them. */
+  readonly isByCookie?: true | undefined;
   /** A48. Set if a cookie has identified a sender who did not name a user. */
   readonly isPresumed?: true;
   /** A25. Set if no token was shown: the admin acts as this principal. `explained`: its rights note their decisions. */

@@ -66,6 +66,8 @@ export interface Signer {
   readonly claims: ValueObject;
   /** False for those whom no rule limits: they may have no token, and the field then stays as it is. */
   readonly needsClaims: boolean;
+  /** A53. Set if the user has never seen the claims, so that an error must not quote them. */
+  readonly isByCookie?: true | undefined;
 }
 
 /** Signs the writes of `onRemove`: their documents may be hidden from the remover, whose name would open them. */
@@ -137,7 +139,8 @@ export class ServerValues {
     const value = claim === undefined ? undefined : claimAs(field, claim);
     const read = value === undefined ? undefined : readAs(field, value, failureOf);
     if (read !== undefined && 'value' in read) return read.value;
-    const problem = claim === undefined ? 'is missing' : (read?.problem ?? `is not ${kindName(field)}`);
+    const failedCheck = read && (this.#signer.isByCookie ? 'does not fit the field' : read.problem);
+    const problem = claim === undefined ? 'is missing' : (failedCheck ?? `is not ${kindName(field)}`);
     const name = formatKeypath(path);
     const rule = `${name}.${on === 'create' ? 'onCreate' : 'onWrite'}`;
     const cause = new Refusal({ collection: this.#collection, action, field: name }, [{ rule, failed: 'claim' }]);

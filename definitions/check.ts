@@ -73,7 +73,17 @@ export function checkDefinitions(source: unknown): Definitions {
 
 type CheckedOptions = Pick<
   Definitions,
-  'otherRules' | 'api' | 'federation' | 'history' | 'extend' | 'pothos' | 'plugins' | 'sinks' | 'schedules' | 'spokes'
+  | 'otherRules'
+  | 'api'
+  | 'federation'
+  | 'history'
+  | 'extend'
+  | 'pothos'
+  | 'plugins'
+  | 'sinks'
+  | 'schedules'
+  | 'spokes'
+  | 'deviceClaims'
 >;
 
 const siteOptionNames = [
@@ -87,6 +97,7 @@ const siteOptionNames = [
   'sinks',
   'schedules',
   'spokes',
+  'deviceClaims',
 ];
 const collectionOptionNames = [
   'description',
@@ -141,7 +152,15 @@ function checkOptions(
     sinks,
     schedules,
     spokes,
+    deviceClaims: checkDeviceClaims(faults, options.deviceClaims),
   };
+}
+
+function checkDeviceClaims(faults: string[], given: unknown): readonly string[] | undefined {
+  if (given === undefined) return undefined;
+  if (Array.isArray(given) && given.every((name) => typeof name === 'string' && name !== '')) return given;
+  faults.push("deviceClaims must be a list of names, such as ['plan']");
+  return undefined;
 }
 
 function checkApi(faults: string[], given: unknown = {}): ApiOptions {

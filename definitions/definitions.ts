@@ -239,6 +239,8 @@ export interface Definitions {
   readonly federation?: { readonly builtIn: boolean } | undefined;
   /** Undefined if the site keeps no versions. */
   readonly history?: { readonly days: number; readonly bytes: number } | undefined;
+  /** The claims of a cookie that its user's device gets, besides `sub`. */
+  readonly deviceClaims?: readonly string[] | undefined;
   readonly extend?: Extension | undefined;
   readonly pothos?: PothosOptions | undefined;
   /** Yoga and Envelop plugins, each at its position or left out there. Undefined if there are none. */

@@ -141,6 +141,8 @@ export interface SiteOptions<Sources extends CollectionSources = CollectionSourc
   readonly otherCollections?: { readonly access: Access<FieldDefinitions> };
   /** Called at the start with the builder of the schema, which is that of Pothos: https://pothos-graphql.dev */
   readonly extend?: Extend<Sources>;
+  /** The claims of a cookie that its user's browser gets, for shared resolvers. The others stay at the server. */
+  readonly deviceClaims?: readonly string[] | undefined;
   /** Pothos plugins for the fields of `extend`, and their options: `{ plugins: [ScopeAuthPlugin], scopeAuth: … }`. */
   readonly pothos?: BuilderOptions<Sources>;
   /** Yoga and Envelop plugins. They see every operation, over every transport. */

@@ -31,7 +31,7 @@ export interface Api {
 export function apiOf(manifest: Manifest, resolvers?: PageResolvers): Api {
   const collections = manifest.collections.map((one) => ({ ...one, fields: mapMembers(one.fields, fieldOf) }));
   const byName = new Map(collections.map((definition) => [definition.name, definition]));
-  const { subject, isAdmin, roles = [] } = manifest;
+  const { subject, isAdmin, cookie, roles = cookie?.roles ?? [] } = manifest;
   const claims = storedValue(manifest.claims);
   return {
     manifest,

@@ -6,6 +6,7 @@ import { type readTools, settledValue } from '../resolvers/typed/shared-tools.ts
 import type { Api } from './api.ts';
 import { Paused } from './pace.ts';
 import { NotSyncedError, needsServer } from './results.ts';
+import { guardedClaims } from './withheld-claims.ts';
 
 /** An error that the app throws on purpose. */
 export class AppError extends TidelineError {
@@ -43,6 +44,8 @@ type Tools = ReturnType<typeof readTools>;
 
 /** One call of a resolver. */
 export class AppCall {
+  /** A resolver may return its claims, so a later call may be the one that reads them. */
+  static #running: AppCall | undefined;
   readonly #api: Api;
   /** Ends the call, whatever the resolver makes of it. */
   #interruption: NotSyncedError | Paused | undefined;
@@ -53,6 +56,8 @@ export class AppCall {
 
   /** @throws {Paused} @throws {TidelineError} */
   run(field: string, tools: Tools, resolve: (tools: object) => unknown): unknown {
+    const outer = AppCall.#running;
+    AppCall.#running = this;
     try {
       const value = settledValue(resolve(this.#guarded(tools)), field);
       if (this.#interruption) throw this.#interruption;
@@ -61,6 +66,8 @@ export class AppCall {
       if (this.#interruption) throw this.#interruption;
       if (error instanceof TidelineError) throw error;
       throw isGraphQLError(error) ? new AppError(error) : new ResolverFailedError(field, error);
+    } finally {
+      AppCall.#running = outer;
     }
   }
 
@@ -84,15 +91,24 @@ export class AppCall {
     return guarded;
   }
 
-  /** A server without shared resolvers does not tell roles and claims. */
   #principal({ principal }: Tools): object {
-    if (this.#api.manifest.roles) return principal;
+    const { roles, cookie } = this.#api.manifest;
+    if (roles) return principal;
+    if (cookie) {
+      const interrupt = (error: NotSyncedError) => (AppCall.#running ?? this).#interrupt(error);
+      return { ...principal, claims: guardedClaims(principal.claims, cookie.knownClaims, interrupt) };
+    }
+    // A server without shared resolvers does not tell roles and claims.
     const lacking = { enumerable: true, get: () => this.#lack('principal') };
     return Object.defineProperties({ ...principal }, { roles: lacking, claims: lacking });
   }
 
   #lack(what: string): never {
-    this.#interruption ??= needsServer(what);
+    return this.#interrupt(needsServer(what));
+  }
+
+  #interrupt(error: NotSyncedError): never {
+    this.#interruption ??= error;
     throw this.#interruption;
   }
 }

@@ -124,7 +124,8 @@ export class DefinedWriter {
   ): Completion | undefined {
     const [definition, writer] = [this.#definition, this.#writer];
     if (definition === undefined) return undefined;
-    const signer = { claims: this.#principal.claims, needsClaims: !writer.isUnlimited };
+    const { claims, isByCookie } = this.#principal;
+    const signer = { claims, isByCookie, needsClaims: !writer.isUnlimited };
     return {
       values: new ServerValues(definition, signer, writer.time),
       isCreation,

@@ -90,10 +90,15 @@ export interface Manifest {
   readonly canUndo?: true;
   /** The collections of which no rule lets the user read a document. Left out if there are none. */
   readonly unreadable?: readonly string[];
-  /** With `roles`, all that outlast a token. Otherwise only those that `onCreate` and `onWrite` take. */
+  /** With `roles`, all that outlast a token. Otherwise those that `onCreate` and `onWrite` take, and `knownClaims`. */
   readonly claims: Json;
-  /** Given if the schema has shared resolvers. */
+  /** Given if the schema has shared resolvers, and the user has no cookie. */
   readonly roles?: readonly string[];
+  /**
+   * A53. Takes the place of `roles` for a user with a cookie, because the client of 0.3.0 concludes from `roles` that it
+   * has all claims. For each name in `knownClaims`, `claims` has the whole claim, or the user has none.
+   */
+  readonly cookie?: { readonly roles: readonly string[]; readonly knownClaims: readonly string[] };
   /** V81. The generated names that have yielded to the app's, by `ChatFilter`, `Query.chats` or `Chat.messages`. */
   readonly renamed?: ByName<string> | undefined;
 }

@@ -17,6 +17,8 @@ export interface SeenCollection {
   readonly hidden: readonly Path[];
   /** The fields that the user may read only in some documents. */
   readonly masked: readonly Path[];
+  /** A53. The fields that take a claim which the device must not get. */
+  readonly withheld: readonly Path[];
 }
 
 const isConcealed = ({ hidden, masked }: SeenCollection, path: Path): boolean =>
@@ -25,6 +27,7 @@ const isConcealed = ({ hidden, masked }: SeenCollection, path: Path): boolean =>
 /** Whether a device can give a provisional value to a field that the server sets. */
 const isForeseen = (seen: SeenCollection, path: Path, { source }: ServerValue): boolean =>
   !isConcealed(seen, path) &&
+  !seen.withheld.some((other) => isWithin(path, other)) &&
   (source.kind === 'now' || (source.kind === 'claim' && !passingClaims.has(source.path[0])));
 
 /** A device leaves a sequence without a value. */

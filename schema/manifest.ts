@@ -9,16 +9,13 @@ import { invariant } from '../common/invariant.ts';
 import { memoized } from '../common/memoized.ts';
 import { sha256Hex } from '../common/sha256.ts';
 import { ApiNames } from '../definitions/api-names.ts';
-import { claimAt } from '../definitions/claims.ts';
 import type { CollectionDefinition, Definitions } from '../definitions/definitions.ts';
 import { type Condition, collectionsBehindSome, noRules } from '../definitions/rules.ts';
-import { type Json, jsonFromValue } from '../replica/values/json.ts';
 import type { Path } from '../replica/values/keypath.ts';
-import type { Value } from '../replica/values/value.ts';
 import type { Manifest } from '../resolvers/manifest.ts';
 import { shared } from '../resolvers/sync/shared-json.ts';
-import { lastingClaims } from '../resolvers/typed/shared-tools.ts';
 import { hasSharedResolvers, isCustomField } from './extension.ts';
+import { fieldsOfWithheldClaims, manifestClaims } from './manifest-claims.ts';
 import { claimsUsedBy, manifestCollection, type SeenCollection } from './manifest-collections.ts';
 import { manifestTypes } from './manifest-types.ts';
 
@@ -51,9 +48,7 @@ export function manifestOf(options: ManifestOptions): { readonly manifest: Manif
     subject: principal.subject ?? null,
     isAdmin: principal.isAdmin,
     isUnlimited: rights.isUnlimited,
-    ...(hasSharedResolvers(options.schema)
-      ? { claims: jsonFromValue(lastingClaims(principal.claims)), roles: principal.roles }
-      : { claims: claimsAt(principal.claims, claims) }),
+    ...manifestClaims(options, claims, hasSharedResolvers(options.schema)),
     ...(options.definitions.history && { canUndo: true as const }),
     ...(unreadable.length > 0 && { unreadable }),
   };
@@ -69,13 +64,14 @@ function sharedPart(options: ManifestOptions): SharedPart {
       definition,
       hidden: rights.hidden(definition.name),
       masked: rights.masks(definition.name).flatMap(({ paths }) => paths),
+      withheld: fieldsOfWithheldClaims(definition, options),
     }));
   const mutations = Object.values(schema.getMutationType()?.getFields() ?? {})
     .filter((field) => asked.has(field.name) && isCustomField(field))
     .map(({ name }) => name);
   const key = JSON.stringify([
     mutations,
-    seen.map(({ definition, hidden, masked }) => [definition.name, hidden, masked]),
+    seen.map(({ definition, hidden, masked, withheld }) => [definition.name, hidden, masked, withheld]),
   ]);
   const part = partsOf(schema).get(key) ?? newPart(options, seen, mutations);
   partsOf(schema).set(key, part);
@@ -127,16 +123,4 @@ function newPart(
   shared(parsed.types);
   shared(parsed.collections);
   return { members: parsed, claims: seen.flatMap(claimsUsedBy), hash: sha256Hex(text) };
-}
-
-/** The claims without all that is not at one of the keypaths. */
-function claimsAt(claims: Value, paths: readonly Path[]): Json {
-  if (paths.some(({ length }) => length === 0)) return jsonFromValue(claims);
-  return Object.fromEntries(
-    paths.flatMap(([key = '']) => {
-      const claim = claimAt(claims, [key]);
-      const below = paths.flatMap(([first, ...rest]) => (first === key ? [rest] : []));
-      return claim === undefined ? [] : [[key, claimsAt(claim, below)]];
-    }),
-  );
 }

@@ -229,9 +229,9 @@ export class DeviceClient {
   async #mutate(request: ClientRequest, options: OperationOptions | undefined): Promise<Result> {
     const former = this.#lastSignedIn;
     let maker: User | undefined;
-    const run = ({ session, mutations }: Opened) => {
+    const run = ({ session, mutations, queries }: Opened) => {
       maker = session.user;
-      return mutations.run(request, options ?? {});
+      return mutations.run(request, { ...options, onHoles: (holes) => queries.warnings.mutationTried(request, holes) });
     };
     const result = await this.#present().then(run).catch(failure);
     const mayBeFormer = !isSomebody(maker) && former === this.#lastSignedIn && this.connection.hasUsers;

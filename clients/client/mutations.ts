@@ -85,6 +85,8 @@ type VerdictOptions = Pick<OperationOptions, 'listRefusals' | 'waitFor'>;
 interface Making extends VerdictOptions, Pick<OperationOptions, 'basedOn' | 'onShown'> {
   /** The refused operation that this one replaces. Its seed stays, as later operations may name its new ids. */
   readonly replaced?: OutboxWrite;
+  /** Learns which parts of the result only the server can give. */
+  readonly onHoles?: (holes: NonNullable<Result['errors']>) => void;
 }
 
 export class Mutations {
@@ -152,6 +154,7 @@ export class Mutations {
       const direct = () => this.#direct(request, trial, added, replaced);
       return [sessionFiles && added.length > 0 ? sessionFiles.uploaded(added).then(direct) : direct()];
     }
+    if (trial.holes) making.onHoles?.(trial.holes);
     const [local, isCovered] = [resultFrom('device', trial.result), trial.kind === 'answered'];
     // Of rows outside the scopes, the user has seen what the server showed up to now.
     const based = shown.scopes.filter(({ where, edge }) => !local.errors || basedOn !== undefined || !(where ?? edge));

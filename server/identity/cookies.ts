@@ -59,7 +59,7 @@ export class Cookies {
     checkClaims(claims);
     // Required claims tell this app's tokens from others of their issuer. A cookie has no such issuer.
     const settings = { ...this.#options.settings, requiredClaims: [] };
-    const principal = principalOf(claims, parseClaims(text, 'claims'), settings);
+    const principal: Principal = { ...principalOf(claims, parseClaims(text, 'claims'), settings), isByCookie: true };
     if (text.length <= accessLimits.verifiedTokenCharacters) this.#principalsByClaims.set(text, principal);
     return principal;
   };

@@ -1,5 +1,5 @@
 /** Tells a developer what the device holds, and why the server answers a query. It is loaded on demand. */
-import { getOperationAST } from 'graphql';
+import { type GraphQLFormattedError, getOperationAST } from 'graphql';
 import type { LocalAnswer } from '../../../device/engine-types.ts';
 import type { ClientRequest } from '../requests.ts';
 import type { Session } from '../session.ts';
@@ -56,9 +56,9 @@ export async function inspect(session: Session, requests: readonly ClientRequest
   return JSON.parse(JSON.stringify({ scopes: scopesOf(session), watches }));
 }
 
-function warningAbout(request: ClientRequest, reasons: readonly string[]): string {
+function warningAbout(request: ClientRequest, reasons: readonly string[], outcome = 'would fail'): string {
   const name = nameOf(request) ?? request.body.query.replace(/\s+/g, ' ').slice(0, 80);
-  return [`the ${request.kind} ${name} would fail offline:`, ...reasons.map((one) => `- ${one}`), guide].join('\n');
+  return [`the ${request.kind} ${name} ${outcome} offline:`, ...reasons.map((one) => `- ${one}`), guide].join('\n');
 }
 
 /** Judges a query once its scopes have loaded. @returns undefined if the query works offline, or is invalid */
@@ -78,3 +78,8 @@ export const unstorableWarning = (request: ClientRequest): string =>
   warningAbout(request, [
     "the device cannot store the server's values, so they last only until a restart: return only documents that the user may read, select less, or update the server",
   ]);
+
+export function effectWarning(request: ClientRequest, errors: readonly GraphQLFormattedError[]): string {
+  const reasons = errors.map(({ message }) => message);
+  return warningAbout(request, reasons, 'would be incomplete');
+}

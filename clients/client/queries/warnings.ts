@@ -1,4 +1,5 @@
 /** In development, warns once of each query that would fail offline, and of each collection that syncs as empty. */
+import type { GraphQLFormattedError } from 'graphql';
 import type { ChunkLoader, SecondChunk } from '../chunk-loader.ts';
 import type { ClientRequest } from '../requests.ts';
 import type { Session } from '../session.ts';
@@ -40,6 +41,12 @@ export class Warnings {
 
   unstorable(request: ClientRequest): void {
     void this.#warn(`values ${subjectOf(request)}`, ({ unstorableWarning }) => unstorableWarning(request));
+  }
+
+  /** A53. Without a warning, the developer would not notice that the mutation shows no effect offline. */
+  mutationTried(request: ClientRequest, holes: readonly GraphQLFormattedError[]): void {
+    const reasons = holes.filter(({ extensions }) => extensions?.option === 'deviceClaims');
+    if (reasons.length > 0) void this.#warn(subjectOf(request), ({ effectWarning }) => effectWarning(request, reasons));
   }
 
   checkScopes(): void {
