@@ -11,6 +11,7 @@ import { faultOfListening, isPortTaken } from './process/listening.ts';
 import { type Server, serve } from './process/server.ts';
 import { onEndingSignal } from './process/signals.ts';
 import { openSystem, type System } from './system.ts';
+import { publishLoggedError } from './telemetry/failure-channel.ts';
 import { withinTime } from './traffic/within-time.ts';
 
 /** The part of the shutdown time reserved for the exit itself. */
@@ -49,7 +50,9 @@ const system = { ...openSystem(configuration.logLevel), saveProposal: devChannel
 const { logger } = system;
 for (const event of ['uncaughtException', 'unhandledRejection'] as const) {
   process.on(event, (err: unknown) => {
-    logger.fatal({ err }, 'an uncaught error ends the process');
+    const message = 'an uncaught error ends the process';
+    publishLoggedError({ err }, message);
+    logger.fatal({ err }, message);
     process.exit(1);
   });
 }

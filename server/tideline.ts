@@ -43,6 +43,7 @@ import { reportMisfits } from './stored-values.ts';
 import type { System } from './system.ts';
 import { openAuditFile } from './telemetry/audit-file.ts';
 import { Deliveries } from './telemetry/deliveries.ts';
+import { publishingErrors } from './telemetry/failure-channel.ts';
 import { HeapWatch } from './telemetry/heap-watch.ts';
 import { openTracing } from './telemetry/tracing/open-tracing.ts';
 import { Dismissals } from './traffic/dismissals.ts';
@@ -65,7 +66,10 @@ export const openTideline = (
   configuration: Configuration,
   definitions: Definitions,
   system: System,
-): Promise<Tideline> => openParts((closers) => open(configuration, definitions, system, closers));
+): Promise<Tideline> =>
+  openParts((closers) =>
+    open(configuration, definitions, { ...system, logger: publishingErrors(system.logger) }, closers),
+  );
 
 async function open(configuration: Configuration, given: Definitions, system: System, closers: Closers) {
   const { timers, elapsed, logger } = system;

@@ -20,6 +20,7 @@ import { graphiqlHandler } from '../graphiql/graphiql.ts';
 import type { Identification } from '../identity/identity.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
 import type { FailedRequests } from '../operation/failed-requests.ts';
+import { publishFailure } from '../telemetry/failure-channel.ts';
 import { healthOf } from '../telemetry/health.ts';
 import { type Sender, senderOf } from '../traffic/clients.ts';
 import { LeastRate, type Pace } from '../traffic/least-rate.ts';
@@ -179,12 +180,14 @@ export class Router {
     const pathname = pathOf(request);
     const route = this.#routes.find((route) => matches(route, pathname, request)) ?? this.#notFound;
     const identified: Identified = { principal: anonymous };
+    const wasServing = this.#isServing();
     // `on` is cheaper than `once`, and the event comes only once.
     const exchange = this.#leastRate.begin(request, response);
     response.on('close', () => {
       this.#leastRate.end(exchange);
       metrics.requested(route.label, response.statusCode, elapsed() - begun);
       this.#noteFailure(route, request, response, identified);
+      if (response.statusCode >= 500) this.#publishFailure(request, response, wasServing);
     });
     closeWithConnection(response);
     if (this.#isDraining) response.shouldKeepAlive = false;
@@ -202,6 +205,21 @@ export class Router {
     } catch (error) {
       failed(error);
     }
+  }
+
+  #isServing(): boolean {
+    return !this.#isClosing && this.#options.isReady();
+  }
+
+  #publishFailure(request: IncomingMessage, response: ServerResponse, wasServing: boolean): void {
+    publishFailure({
+      kind: 'answer',
+      status: response.statusCode,
+      method: request.method ?? '',
+      path: pathOf(request),
+      code: errorCodes.get(response)?.toString(),
+      isServing: wasServing && this.#isServing(),
+    });
   }
 
   /** Paths that lead nowhere, and probes, would only be noise in the list. */

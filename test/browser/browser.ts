@@ -3,6 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type BrowserContext, chromium, type Page } from 'playwright-core';
+import { noteAnswerToPage } from '../servers/failure-guard.ts';
 import { program } from '../servers/programs.ts';
 
 export interface Browser extends AsyncDisposable {
@@ -14,8 +15,8 @@ export interface Browser extends AsyncDisposable {
 /** @param moreArguments further arguments for Chromium's command line */
 export async function openBrowser(moreArguments: readonly string[] = []): Promise<Browser> {
   const profile = await mkdtemp(join(tmpdir(), 'tideline-browser-'));
-  const launch = () =>
-    chromium.launchPersistentContext(profile, {
+  async function launch(): Promise<BrowserContext> {
+    const launched = await chromium.launchPersistentContext(profile, {
       executablePath: program('chromium'),
       args: [
         '--headless',
@@ -30,6 +31,11 @@ export async function openBrowser(moreArguments: readonly string[] = []): Promis
       ],
       viewport: { width: 1400, height: 900 },
     });
+    launched.on('response', (response) =>
+      noteAnswerToPage(response.status(), response.request().method(), response.url()),
+    );
+    return launched;
+  }
   let context = await launch();
   return {
     get context() {

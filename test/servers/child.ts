@@ -2,6 +2,7 @@
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
 import { delimiter, resolve as resolvePath } from 'node:path';
+import { guardedEnvironment } from './failure-guard.ts';
 
 const running = new Set<ChildProcess>();
 
@@ -41,7 +42,11 @@ export interface Child extends AsyncDisposable {
 
 export function startChild(command: string, args: readonly string[], options: SpawnOptions = {}): Child {
   const [file = command, ...rest] = [...withParent, command, ...args];
-  const child = spawn(file, rest, { ...options, stdio: ['ignore', 'pipe', 'pipe'] });
+  const child = spawn(file, rest, {
+    ...options,
+    env: guardedEnvironment(options.env),
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
   running.add(child);
   let output = '';
   const heard = new Set<() => void>();

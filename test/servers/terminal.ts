@@ -1,6 +1,7 @@
 /** Runs a command in a pseudo-terminal of its own, by `script` of util-linux or BSD. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { guardedEnvironment } from './failure-guard.ts';
 import { program } from './programs.ts';
 
 export interface Terminal extends AsyncDisposable {
@@ -32,7 +33,7 @@ export function openTerminal(
   const args = isLinux ? ['-qefc', `exec ${command}`, '/dev/null'] : ['-q', '/dev/null', 'sh', '-c', `exec ${command}`];
   const child: ChildProcess = spawn(program('script'), args, {
     cwd: options.cwd,
-    env: { ...process.env, ...options.env },
+    env: guardedEnvironment({ ...process.env, ...options.env }),
     stdio: ['pipe', 'pipe', 'inherit'],
   });
   let output = '';
