@@ -43,8 +43,12 @@ function chanceOf({ attempts, controls, failedControls }: Evidence): number {
 }
 
 /** Whether Tideline has not got to read the request. */
-const isOfTheWay = (error: unknown): boolean =>
-  !(error instanceof RequestError) || error instanceof BlockedError || error.code === 'REQUEST_TOO_SLOW';
+function isOfTheWay(error: unknown): boolean {
+  if (!(error instanceof RequestError) || error instanceof BlockedError) return true;
+  // A proxy that names no wait may mean this request, and not a rate. Only Tideline's errors have an answer.
+  if (error.code === 'RATE_LIMITED') return (error.answer ?? error.retryAfterSeconds) === undefined;
+  return error.code === 'REQUEST_TOO_SLOW';
+}
 
 /** Call `verdict` and `sending` before each attempt, and `failed` after it. */
 export class Blockage {

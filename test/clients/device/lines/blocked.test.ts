@@ -20,7 +20,10 @@ describe('a mutation is refused, and later mutations go on,', () => {
   it.each([
     [403, 'answers 403', 45],
     [400, 'answers 400', 45],
+    [408, 'answers 408', 45],
+    [429, 'answers 429', 45],
     [502, 'answers 502', 45],
+    [503, 'answers 503', 45],
     [200, 'answers 200 (text/html)', 45],
     ['reset', 'fetch failed', 45],
     ['hang', 'does not answer in time', 150],
@@ -126,6 +129,23 @@ describe('nothing is refused', () => {
     proxy.behaviour = {};
     await sentWithin(60_000);
     expect(await stored()).toEqual({ notes: ['a', 'b'], visits: 2 });
+  });
+
+  it('behind a proxy that passes one request in five seconds, and names no wait', async () => {
+    const { world, proxy, client, sentWithin, stored } = await openField();
+    let passedAt = world.now;
+    function blocks(): boolean {
+      if (world.now - passedAt < 5_000) return true;
+      passedAt = world.now;
+      return false;
+    }
+    proxy.behaviour = { firewall: { blocks, answer: 429 } };
+    for (let count = 0; count < 10; count += 1) {
+      await write(client, `n${count}`);
+      await sentWithin(300_000);
+    }
+    await world.pass(1_000);
+    expect((await stored()).visits).toBe(10);
   });
 
   it.each([
