@@ -38,8 +38,28 @@ export const operationLimits = {
   clientNameCharacters: 128,
   /** A24. How far `writtenAt` may be behind: adapters correct their clocks by the `Date` header, in whole seconds. */
   clientClockMilliseconds: 3_000,
+  /** A write that arrives later after its `writtenAt` has waited for the network, whatever `causality.online` says. */
+  onlineWriteMilliseconds: 2_000,
   /** A24. The tokens, and the clients, of `causality.seen`: about one for each collection of an app. */
   seenItems: 32,
   /** A read view that is open longer is ended with an error, as it keeps former states in memory. */
   viewMilliseconds: 60_000,
+} as const;
+
+/** W90. When a queued write is handed back whose error is only assumed to be temporary. */
+export const refusalLimits = {
+  /** Most refusals end within these attempts, and a control would use up more of a limiter's budget. */
+  attemptsWithoutControl: 3,
+  /** A single control may pass because a limiter's window has just ended. */
+  passedControls: 3,
+  /** As long as a device waits for a resolver that keeps throwing. */
+  aloneMilliseconds: 10_000,
+  /** While all mutations are refused, a client waits for this share of the time that the refusals have lasted. */
+  backoffShare: 0.25,
+  /** Clients pause for up to ten seconds by themselves, and most limiters count for a minute. */
+  backoffSeconds: { least: 10, most: 90 },
+  /** The refused writes that a server remembers. Each device has only one at a time. */
+  writes: 50_000,
+  /** The longest idempotency key, with room for quotes and escapes. */
+  keyCharacters: 258,
 } as const;

@@ -14,21 +14,25 @@ import type { EarlierWrite, Transaction } from '../../replica/transaction.ts';
 import { commitCheck } from '../../resolvers/typed/commit-check.ts';
 import type { Warnings } from '../../resolvers/warnings.ts';
 import { isFromDevice } from '../operation/device.ts';
+import { clientError } from '../operation/graphql-errors.ts';
 import { idempotencyKeyOf } from '../operation/idempotency.ts';
 import type { Operation } from '../operation/operation-cache.ts';
 import { isDryRun, type MutationChain, type OperationRequest } from '../operation/request.ts';
 import { type Causality, type Result, wrote } from '../operation/result.ts';
 import { upsertsOnly } from './only-erased.ts';
+import { finalExtensions, isOnlyAssumedTemporary, RepeatedRefusals } from './repeated-refusals.ts';
 import type { Runner, RunnerOptions } from './runner.ts';
 import { mayStrandFiles, runMarkingFiles } from './stranded-files.ts';
 
 export class Mutations {
   readonly #options: RunnerOptions;
   readonly #runner: Runner;
+  readonly #refusals: RepeatedRefusals;
 
-  constructor(options: RunnerOptions, runner: Runner) {
+  constructor(options: RunnerOptions & { readonly elapsed: () => number }, runner: Runner) {
     this.#options = options;
     this.#runner = runner;
+    this.#refusals = new RepeatedRefusals(options.elapsed);
   }
 
   /**
@@ -49,7 +53,8 @@ export class Mutations {
     const onErased = (name: DocumentName) => {
       erased ??= name;
     };
-    const result = await this.#run(operation, request, { ...earlier, onErased });
+    const ran = await this.#run(operation, request, { ...earlier, onErased });
+    const result = isOnlyAssumedTemporary(ran.errors ?? []) ? await this.#judged(ran, request) : ran;
     const { errors } = result;
     if (erased === undefined || errors === undefined || result.extensions?.causality) return result;
     if (errors.some(({ extensions }) => extensions.retry !== 'never')) return result;
@@ -60,6 +65,21 @@ export class Mutations {
     const isTold = errors.some(({ extensions }) => extensions.collection === collection && extensions.id === id);
     if (isTold) return result;
     return { ...result, errors: [...errors, ...this.#runner.failed([erasedError(erased)]).errors] };
+  }
+
+  /**
+   * W90. A custom resolver has thrown a temporary code. It is not in the way of other mutations, so no control is needed.
+   * On a server with plugins, the error may be theirs, and `QueuedWrites` judges it.
+   */
+  async #judged(result: Result, request: OperationRequest): Promise<Result> {
+    if (request.ofPlugins !== undefined || result.extensions?.causality) return result;
+    const verdict = await this.#refusals.judge(request, async () => true);
+    if (verdict.kind === 'temporary') return result;
+    const errors = (result.errors ?? []).map((error) => {
+      const { message, nodes, path } = error;
+      return clientError(message, { nodes, path, extensions: finalExtensions(error) });
+    });
+    return { ...result, errors };
   }
 
   #run(operation: Operation, request: OperationRequest, earlier: EarlierWrite | undefined): Promise<Result> {

@@ -16,12 +16,13 @@ const shorten = (message: string) =>
 
 /**
  * Creates an error that the client may see. Its code decides whether the client may send the request again, unless
- * it says `never`, or `same` in place of `elsewhere` or together with `retryAfterSeconds`.
+ * it says `never`, or `same` in place of `elsewhere` or together with `retryAfterSeconds` or `retryAssumed`.
  */
 export function clientError(message: string, { extensions, ...options }: GraphQLErrorOptions): GraphQLError {
   const given = extensions?.retry;
   const usual = retryOf(extensions?.code);
-  const isTemporary = usual !== 'never' || typeof extensions?.retryAfterSeconds === 'number';
+  const hasWait = typeof extensions?.retryAfterSeconds === 'number';
+  const isTemporary = usual !== 'never' || hasWait || extensions?.retryAssumed === true;
   const retry = given === 'never' || (given === 'same' && isTemporary) ? given : usual;
   return withoutStack(() => new GraphQLError(message, { ...options, extensions: { ...extensions, retry } }));
 }
@@ -80,6 +81,12 @@ function standingFor(original: Error | undefined, shown: GraphQLError): GraphQLE
   return shown;
 }
 
+/** W90. Clients count the attempts that end in an internal error themselves. */
+function isTemporaryByCodeAlone({ code, retry, retryAfterSeconds }: GraphQLError['extensions']): boolean {
+  const isSaid = retry !== undefined || retryAfterSeconds !== undefined;
+  return !isSaid && retryOf(code) !== 'never' && code !== 'INTERNAL_SERVER_ERROR';
+}
+
 /**
  * The error as the client sees it. An error that was not thrown on purpose is logged, and becomes `Unexpected error`.
  * Idempotent.
@@ -112,6 +119,7 @@ export function publicError(error: unknown, logger: Logger): GraphQLError {
     code: 'BAD_USER_INPUT',
     ...(argument === undefined ? {} : { argument }),
     ...extensions,
+    ...(isTemporaryByCodeAlone(extensions) && { retryAssumed: true }),
   });
   return standingFor(originalBehind(root) ?? (root === error ? undefined : root), shown);
 }

@@ -6,12 +6,15 @@ import type { ServerResponse } from 'node:http';
 import type { ExecutionResult } from 'graphql';
 import { type GraphQLParams, isAsyncIterable, type Plugin, processRegularResult } from 'graphql-yoga';
 import { ServerBusyError } from '../../common/errors.ts';
+import { answerError } from '../../common/http/answers.ts';
 import { turns } from '../../replica/store/machine.ts';
 import type { Transport } from '../execution/interceptor.ts';
 import { acceptedTypes, acceptsSubscription, eventStream, json, mediaTypeOf } from '../http/accept.ts';
 import { notBatched, runBatch } from '../http/batch.ts';
 import { streamEvents } from '../http/event-stream.ts';
+import { sendResponse, setHead } from '../http/fetch-response.ts';
 import {
+  type Body,
   bodyOf,
   type GraphQLHandler,
   type GraphQLHandlerOptions,
@@ -37,9 +40,10 @@ import type { Answer } from '../operation/result.ts';
 import { Subscription } from '../subscriptions/subscription.ts';
 import { allRoughBytes } from '../traffic/json-pieces.ts';
 import { revalidated } from './entity-tags.ts';
-import { httpHooksOf, type Processor, parametersOf, sendResponse, setHead, streamHead } from './fetch-api.ts';
+import { httpHooksOf, type Processor, parametersOf, streamHead } from './fetch-api.ts';
 import { isTemporaryStatus } from './later.ts';
 import { PluggedOperation, type PluginServices, type Stream } from './operations.ts';
+import { QueuedWrites } from './queued-writes.ts';
 import { pluginError, withoutHttp } from './results.ts';
 
 /** What becomes of one request. */
@@ -62,11 +66,13 @@ export class PluggedHttp implements GraphQLHandler {
   readonly #services: PluginServices;
   readonly #options: GraphQLHandlerOptions;
   readonly #yoga: ReturnType<typeof yogaFor<Context>>;
+  readonly #queuedWrites: QueuedWrites;
   readonly #streams = new Set<ServerResponse>();
 
   constructor(services: PluginServices, options: GraphQLHandlerOptions) {
     this.#services = services;
     this.#options = options;
+    this.#queuedWrites = new QueuedWrites(services, options.elapsed);
     this.#yoga = yogaFor<Context>(
       options,
       [this.#first(), ...services.plugins.list.map(httpHooksOf<Context>), last],
@@ -99,10 +105,9 @@ export class PluggedHttp implements GraphQLHandler {
     if (res.headersSent) return;
     // Yoga takes an empty header for one that accepts everything.
     req.headers.accept = acceptedTypes(req.headers.accept).join() || 'none/none';
-    // The body is read, so Yoga gives this one to `request.json()`.
-    if (held.body && !('problem' in held.body))
-      Object.assign(req, { body: 'batch' in held.body ? held.body.batch : held.body.parameters });
+    if (held.body) Object.assign(req, { body: replacementOf(held.body) });
     setHeaders(res, [...headers, 'Cache-Control', 'no-store']);
+    if (!makesUrl(req.headers.host)) return answerError(res, 'BAD_REQUEST', unusableHost);
     const forPlugins = { principal: context.sender.principal, waitUntil: plugins.waitUntil };
     try {
       const asked = async () => this.#yoga.handleNodeRequestAndResponse(req, res, { ...context, ...forPlugins });
@@ -119,12 +124,20 @@ export class PluggedHttp implements GraphQLHandler {
       // The plugins learn of the end, too.
       stream?.start(stream.events);
       const secrets = answers?.every((answer) => answer.compressUnless) ? answers[0]?.compressUnless : undefined;
-      const sent = await revalidated(response, answers ?? [], req.headers['if-none-match'], plugins.fetchAPI);
+      const reviewed = await this.#reviewed(context, response);
+      const sent = await revalidated(reviewed, answers ?? [], req.headers['if-none-match'], plugins.fetchAPI);
       await sendResponse(res, sent, secrets);
     } finally {
       progress.release?.();
       await held.uploads?.[Symbol.asyncDispose]();
     }
+  }
+
+  /** A device sends a write that has failed in a batch again by itself, so a batch needs no review. */
+  async #reviewed({ req, sender, held: { body }, progress }: Context, response: Response): Promise<Response> {
+    if (body === undefined || !('parameters' in body)) return response;
+    const request = { ...progress.rest?.request, ...requestOf(Object(body.parameters), req, sender) };
+    return await this.#queuedWrites.review({ req, request, answer: progress.answers?.[0] }, response);
   }
 
   #first(): Plugin<object, Context> {
@@ -204,6 +217,22 @@ export class PluggedHttp implements GraphQLHandler {
     };
   }
 }
+
+/**
+ * What Yoga gives to `request.json()` in place of a body that is already read. It is never empty, because Yoga would
+ * then take the used stream, which Node's own `Request` refuses. Yoga chooses that class within Next.js.
+ */
+function replacementOf(body: Body): object | string {
+  if ('problem' in body) return 'unreadable';
+  if ('batch' in body) return body.batch;
+  return Object.keys(body.parameters).length === 0 ? '{}' : body.parameters;
+}
+
+/** Plugins get the request's URL, which Yoga builds from the Host header. */
+const makesUrl = (host: string | undefined): boolean =>
+  !host || (URL.canParse(`http://${host}`) && !host.includes('@'));
+
+const unusableHost = 'the Host header is not valid: send a host name, with or without a port';
 
 const restProcessor =
   ({ present }: RestOperation): Processor =>

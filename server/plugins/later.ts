@@ -3,11 +3,14 @@ import { GraphQLError, type GraphQLErrorExtensions } from 'graphql';
 import { retryOf } from '../../common/errors.ts';
 import { isGraphQLError } from '../operation/graphql-errors.ts';
 
-/** With the wait for a plugin that names none. A limiter may count refused attempts too, commonly for a minute. */
-const temporaryStatuses: ReadonlyMap<unknown, { readonly code: string; readonly seconds: number }> = new Map([
-  [429, { code: 'RATE_LIMITED', seconds: 60 }],
-  [503, { code: 'SERVER_BUSY', seconds: 1 }],
+/** The codes for a plugin that names none. */
+const temporaryStatuses: ReadonlyMap<unknown, string> = new Map([
+  [429, 'RATE_LIMITED'],
+  [503, 'SERVER_BUSY'],
 ]);
+
+/** The wait of a busy server, and of a plugin that says `retry` without a time. */
+const briefSeconds = 1;
 
 const secondsByUnit: Readonly<Record<string, number>> = {
   ms: 0.001,
@@ -40,20 +43,31 @@ export const isTemporaryStatus = (status: unknown): boolean => temporaryStatuses
 
 const isRetryAfter = ([name]: readonly [string, string]): boolean => name.toLowerCase() === 'retry-after';
 
-/** @param ofResult the head of the result that has the error @returns the same object if the error is not temporary */
+/** Whether a status blames the server or the network, and not the request. */
+const isFailure = (status = 0): boolean => status === 408 || status >= 500;
+
+/**
+ * W90. `retryAssumed` marks an error whose plugin has given a status, but neither a wait nor `retry`.
+ * @param ofResult the head of the result that has the error
+ * @returns the same object if the status says nothing about a later attempt
+ */
 export function laterExtensions(extensions: GraphQLErrorExtensions, ofResult?: HttpHead): GraphQLErrorExtensions {
   const head: HttpHead = extensions.http ?? ofResult ?? {};
   const status = head.status ?? head.statusCode;
-  const usual = temporaryStatuses.get(status);
-  if (usual === undefined || extensions.retry === 'never' || extensions.retry === 'elsewhere') return extensions;
+  const usualCode = temporaryStatuses.get(status);
+  if (usualCode === undefined && !isFailure(status)) return extensions;
+  if (extensions.retry === 'never' || extensions.retry === 'elsewhere' || extensions.retryAssumed) return extensions;
   const given = Object.entries(head.headers ?? {});
-  const asked = given.find(isRetryAfter)?.[1] || extensions.retryAfterSeconds;
-  const retryAfterSeconds = secondsIn(String(asked), Date.now()) ?? usual.seconds;
+  const asked = secondsIn(String(given.find(isRetryAfter)?.[1] || extensions.retryAfterSeconds), Date.now());
+  const isSaid = asked !== undefined || extensions.retry === 'same';
+  if (!isSaid && usualCode === undefined) return { ...extensions, retryAssumed: true };
+  const retryAfterSeconds = asked ?? (isSaid || status === 503 ? briefSeconds : undefined);
   const others = Object.fromEntries(given.filter((header) => !isRetryAfter(header)));
-  const headers = { ...others, 'retry-after': String(retryAfterSeconds) };
-  const code = extensions.code ?? usual.code;
+  const headers = retryAfterSeconds === undefined ? others : { ...others, 'retry-after': String(retryAfterSeconds) };
+  const code = extensions.code ?? usualCode ?? 'BAD_USER_INPUT';
   const retry = retryOf(code) === 'never' ? 'same' : extensions.retry;
-  return { ...extensions, code, retry, retryAfterSeconds, http: { status, headers } };
+  const later = { ...extensions, code, retry, retryAfterSeconds, http: { status, headers } };
+  return isSaid ? later : { ...later, retryAssumed: true };
 }
 
 /** What a plugin has thrown, as a temporary error if its status says so. */

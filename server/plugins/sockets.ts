@@ -29,7 +29,10 @@ interface Context {
   readonly progress: Progress;
 }
 
-export function interceptors(services: PluginServices): (upgrade: IncomingMessage) => Intercept {
+/** The request whose headers the plugins see with each operation. */
+type Head = Pick<IncomingMessage, 'headers' | 'url' | 'socket'>;
+
+export function interceptors(services: PluginServices): (head: Head) => Intercept {
   const { plugins, execution, logger } = services;
   const yoga = createYoga<Context>({
     plugins: [operations(services), ...plugins.list.map(httpHooksOf<Context>)],

@@ -93,7 +93,7 @@ describe.each([
 
 it.each([
   [429, headers, { code: 'RATE_LIMITED', retryAfterSeconds: 7 }],
-  [429, {}, { code: 'RATE_LIMITED', retryAfterSeconds: 60 }],
+  [429, {}, { code: 'RATE_LIMITED', retry: 'same', retryAssumed: true }],
   [503, {}, { code: 'SERVER_BUSY', retryAfterSeconds: 1 }],
 ])("A plugin's own response %d with %j is temporary on a socket", async (status, headers, extensions) => {
   refusal = { place: 'response', extensions: { http: { status, headers } } };
@@ -109,6 +109,22 @@ it.each([
   const final = { errors: [{ extensions: { code: 'BAD_USER_INPUT', retry: 'never' } }] };
   expect(await ann.ask({ query })).toMatchObject(final);
   expect(await overSocket(query)).toMatchObject(final);
+});
+
+it.each([
+  [{ http: { status: 429 } }, { code: 'RATE_LIMITED', retry: 'same', retryAssumed: true }],
+  [
+    { code: 'QUOTA', http: { status: 429 } },
+    { code: 'QUOTA', retry: 'same', retryAssumed: true },
+  ],
+  [{ http: { status: 408 } }, { code: 'BAD_USER_INPUT', retry: 'never', retryAssumed: true }],
+])('W90: the server invents no wait for %j', async (extensions, shown) => {
+  refusal = { place: 'onExecute', extensions };
+  const response = await ann.post({ query });
+  expect([response.status, response.headers.get('retry-after')]).toEqual([extensions.http.status, null]);
+  const answer = { errors: [{ message: 'not now', extensions: shown }] };
+  expect(await response.json()).toEqual(answer);
+  expect(await overSocket(query)).toEqual(answer);
 });
 
 it('The code RATE_LIMITED alone sends no Retry-After', async () => {
