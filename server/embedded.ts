@@ -12,8 +12,10 @@ import type { BlobStore } from '../uploads/blobs/blob-store.ts';
 import type { SettingOptions } from './config/option-types.ts';
 import { asOption, readOptions, unknownOptions } from './config/options.ts';
 import { answerFetch } from './http/fetch.ts';
+import { pathOf } from './http/request-target.ts';
 import type { Authenticate } from './identity/settings.ts';
 import { openSystem } from './system.ts';
+import { publishingErrors } from './telemetry/failure-channel.ts';
 import { openTideline } from './tideline.ts';
 
 export type { BlobInfo, BlobStore, ListedBlob } from '../uploads/blobs/blob-store.ts';
@@ -74,7 +76,7 @@ export async function createTideline({
     const mountPath = configuration.publicUrl?.pathname.replace(/\/$/, '') ?? '';
     const handler: EmbeddedTideline['handler'] = (request, response) => {
       request.url = ownUrl(request, mountPath);
-      if (request.readableDidRead) answerError(response, 'INTERNAL_SERVER_ERROR', alreadyRead);
+      if (request.readableDidRead) refuseReadBody(request, response, system.logger);
       else tideline.handler(request, response);
     };
     const upgrade: EmbeddedTideline['upgrade'] = (request, socket, head) => {
@@ -87,7 +89,12 @@ export async function createTideline({
   }
 }
 
-const alreadyRead = 'a parser has read the body of this request already: let Tideline answer before it';
+/** The fault is in the application's order of handlers, so its developer must find it in the log, too. */
+function refuseReadBody(request: IncomingMessage, response: ServerResponse, logger: Logger): void {
+  const problem = 'a parser has read the body of this request already: let Tideline answer before it';
+  publishingErrors(logger).error({ pathname: pathOf(request) }, problem);
+  answerError(response, 'INTERNAL_SERVER_ERROR', problem);
+}
 
 /**
  * Without the path below which Tideline is mounted. Express takes such paths away itself, and keeps the

@@ -8,7 +8,14 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { everyRight } from '../../access/rules.ts';
-import { BadUserInputError, ConfigurationError, RateLimitedError, StoreUnavailableError } from '../../common/errors.ts';
+import {
+  BadUserInputError,
+  ConfigurationError,
+  hiddenMessage,
+  RateLimitedError,
+  StoreUnavailableError,
+  TidelineError,
+} from '../../common/errors.ts';
 import { answerError, answerThrown } from '../../common/http/answers.ts';
 import { attachmentLimits } from '../../common/limits/attachments.ts';
 import { backupLimits } from '../../common/limits/backups.ts';
@@ -75,8 +82,9 @@ export class Backups {
     } catch (error) {
       audit?.backup(sender, error);
       if (!response.headersSent) return answerThrown(response, error, logger);
-      logger.warn({ err: error }, 'a backup was not sent');
-      if (!response.destroyed) response.end(lineOf({ problem: error instanceof Error ? error.message : '' }));
+      const isExpected = error instanceof TidelineError || response.destroyed;
+      logger[isExpected ? 'warn' : 'error']({ err: error }, 'a backup was not sent');
+      if (!response.destroyed) response.end(lineOf({ problem: publicProblemOf(error) }));
     }
   }
 
@@ -159,6 +167,13 @@ async function openCopy(folder: CopiedFolder, dataFolder: string): Promise<FileH
   } finally {
     await rm(target, { recursive: true, force: true });
   }
+}
+
+/** The message of a system's error has the server's paths. Its code, such as ENOSPC, has none. */
+function publicProblemOf(error: unknown): string {
+  if (error instanceof TidelineError) return error.message;
+  const code = error instanceof Error && 'code' in error ? ` (${error.code})` : '';
+  return `${hiddenMessage}${code}: see the server's log`;
 }
 
 async function* bodyOf(preamble: Preamble, copy: FileHandle): AsyncGenerator<Uint8Array | string> {

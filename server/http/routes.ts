@@ -105,6 +105,7 @@ export function routesOf(handlers: Handlers): readonly Route[] {
     { ...atGraphql, methods: ['POST'], identity: 'client', writesHeaders: true, answer: graphql.answer },
     { ...atGraphql, methods: ['GET', 'HEAD'], when: asksForPage, identity: 'none', answer: graphiql },
     { ...atGraphql, methods: ['PUT'], identity: 'none', answer: refuseReservation },
+    { ...atGraphql, methods: ['TRACE'], identity: 'none', answer: refuseTrace },
     {
       ...atGraphql,
       listedAs: '/graphql',
@@ -236,6 +237,12 @@ export function hasPath({ paths }: Route, path: string): boolean {
 
 export const matches = (route: Route, path: string, request: IncomingMessage): boolean =>
   hasPath(route, path) && (route.methods?.includes(request.method ?? '') ?? true) && (route.when?.(request) ?? true);
+
+/** Yoga refuses the other methods, but the Fetch API cannot express this one. */
+function refuseTrace(_: IncomingMessage, response: ServerResponse): void {
+  response.setHeader('Allow', 'GET, POST');
+  answerError(response, 'METHOD_NOT_ALLOWED', 'GraphQL only supports GET and POST requests.');
+}
 
 /**
  * Clients of GraphQL over server-sent events use PUT to reserve a stream in single connection mode. They show their

@@ -16,6 +16,7 @@ import type { Sender } from '../traffic/clients.ts';
 import { allRoughBytes } from '../traffic/json-pieces.ts';
 import { acceptedTypes, acceptsSubscription, mediaTypeOf } from './accept.ts';
 import { streamEvents } from './event-stream.ts';
+import { sendResponse } from './fetch-response.ts';
 import {
   type Body,
   type GraphQLHandlerOptions,
@@ -57,10 +58,13 @@ export function yogaHandler(options: GraphQLHandlerOptions, streams: Set<ServerR
     req.headers.accept = acceptedTypes(req.headers.accept).join() || 'none/none';
     setHeaders(res, headers);
     res.setHeader('Cache-Control', 'no-store');
-    // Yoga would wait for a drain even after the client has disconnected.
-    res.once('close', () => res.emit('drain'));
+    // Yoga's adapter for Node is not used, because its answers depend on the host. Within Next.js it fails on a body
+    // that is already read, it takes Express's mount path for an unknown route, and it sends an error's stack.
+    // The parsers below read from `req`, so this request needs neither the body nor the real URL.
+    const init = { method: req.method, headers: { accept: req.headers.accept } };
+    const request = new yoga.fetchAPI.Request('http://localhost/graphql', init);
     try {
-      await yoga(req, res, { req, res, sender, held });
+      await sendResponse(res, await yoga.handleRequest(request, { req, res, sender, held, waitUntil: yoga.waitUntil }));
     } finally {
       await held.uploads?.[Symbol.asyncDispose]();
     }

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { bulkType } from '../../common/bulk-format.ts';
 import { type Browser, openBrowser } from '../browser/browser.ts';
 import { installMilliseconds, ownTests, run } from './installed.ts';
 import {
@@ -129,6 +130,26 @@ describe('The built template', patient, () => {
     await submit(bob.tab, 'Sign out');
     await bob.tab.getByRole('heading', { name: 'Sign in' }).waitFor();
     expect(logged.filter((text) => text.includes('the client is closed'))).toEqual([]);
+  });
+
+  it('loads a team in bulk at the first attempt', async () => {
+    await start('bulk');
+    const ann = await newUser('ann');
+    await using phone = await openBrowser();
+    await phone.context.addCookies(await ann.browser.context.cookies());
+    const answers: string[] = [];
+    // A device falls back to other transports, so the rows alone would not show a broken bulk load.
+    phone.context.on('response', (response) => {
+      if (response.request().headers().accept !== bulkType) return;
+      answers.push(`${response.status()} ${response.headers()['content-type']}`);
+    });
+
+    const tab = await openTab(phone, ann.team);
+
+    await expect.poll(() => answers.length, within).toBeGreaterThan(0);
+    await untilKept(tab);
+    await expectTasks(tab, 'Plan of ann');
+    expect(new Set(answers)).toEqual(new Set([`200 ${bulkType}`]));
   });
 
   it('shows refusals that arrive after their part of the page has gone', async () => {

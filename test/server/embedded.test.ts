@@ -10,6 +10,7 @@ import { readOptions } from '../../server/config/options.ts';
 import { createTideline, type TidelineOptions } from '../../server/embedded.ts';
 import { showing } from '../servers/answers.ts';
 import { startChild } from '../servers/child.ts';
+import { allowLoggedError } from '../servers/failure-guard.ts';
 import { silentLogger as logger } from '../servers/silent-logger.ts';
 import { root } from '../tidy/source-files.ts';
 
@@ -118,8 +119,10 @@ describe('the handler', () => {
     await tideline.close();
   });
 
-  it('says so if a parser has read the body before it', async () => {
-    const tideline = await open();
+  it('says so, also in the log, if a parser has read the body before it', async () => {
+    allowLoggedError('a parser has read the body');
+    const error = vi.fn();
+    const tideline = await open({ logger: { ...logger, error } });
     await using server = createServer(async (request, response) => {
       for await (const _ of request);
       tideline.handler(request, response);
@@ -132,6 +135,10 @@ describe('the handler', () => {
       500,
       expect.stringContaining('let Tideline answer before'),
     ]);
+    expect(error).toHaveBeenCalledExactlyOnceWith(
+      { pathname: '/graphql' },
+      expect.stringContaining('a parser has read'),
+    );
     await tideline.close();
   });
 
