@@ -6,7 +6,7 @@ import { backupLimits } from '../../common/limits/backups.ts';
 import { loadDefinitions } from '../../definitions/load.ts';
 import { carriedCollection, erasuresCollection, tombstonesCollection } from '../../replica/erasure/tombstones.ts';
 import { attachmentOfNote, owedCollection } from '../../replica/hub-records/owed-attachments.ts';
-import { type FolderSummary, readCopy, type WantedField } from '../../replica/lmdb/copy.ts';
+import { type CopyContents, readCopy, type WantedField } from '../../replica/lmdb/copy.ts';
 import { turns } from '../../replica/store/machine.ts';
 import { attachmentsCollection } from '../../replica/values/collections.ts';
 import type { Value } from '../../replica/values/value.ts';
@@ -28,7 +28,7 @@ export async function definitionsKeyOf({ definitionsFile }: StorageConfiguration
   return everyRight(await loadDefinitions(definitionsFile)).key;
 }
 
-export interface Contents extends FolderSummary {
+export interface Contents extends CopyContents {
   /** For each file, one of the attachments that have it. */
   readonly attachmentsByFile: ReadonlyMap<Sha256, string>;
   /** S21. Those of the files that may be at a linked site alone. A backup is complete without them. */
@@ -37,7 +37,6 @@ export interface Contents extends FolderSummary {
   readonly tombstoneTimes: ReadonlyMap<string, Value>;
   /** Changes with each request for an erasure, and with each tombstone. */
   readonly erasuresHash: string;
-  readonly damage: readonly string[];
 }
 
 /** @param folder has a copy of a store that no process uses */

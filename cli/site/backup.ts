@@ -1,10 +1,11 @@
 /** Writes a backup that has every write that was answered before it began, and every file. docs/guide/backup.md. */
 import { createReadStream } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { chmod, mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ConfigurationError } from '../../common/errors.ts';
 import type { Head } from '../../replica/crdt/version.ts';
 import { storeFile } from '../../replica/lmdb/store.ts';
+import { isSecretCollection } from '../../replica/values/collections.ts';
 import {
   backupsIn,
   blobAt,
@@ -58,7 +59,9 @@ export async function backUp(target: string, options: BackupOptions): Promise<Ba
 }
 
 async function write(run: BackupRun, options: BackupOptions) {
-  const { place, name, work } = run;
+  const { place, name } = run;
+  // Only its owner can enter a folder of mkdtemp, so the copy is private until it is known to have no secrets.
+  const work = await mkdtemp(join(run.work, 'store-'));
   const { definitions, gaps: lacking } = await copyFromServer(work, options);
   const contents = await contentsOf(work);
   const { head, kind, namespace, attachmentsByFile, damage } = contents;
@@ -75,6 +78,7 @@ async function write(run: BackupRun, options: BackupOptions) {
     erasures: contents.erasuresHash,
   };
   const prefix = run.isAtTop ? '' : `${name}/`;
+  if ([...contents.collections].some(isSecretCollection)) await chmod(join(work, storeFile), 0o600);
   await place.take(join(work, storeFile), `${prefix}${storeFile}`);
   options.signal.throwIfAborted();
   // The description comes last: without it, there is no backup.

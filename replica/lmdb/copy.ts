@@ -61,6 +61,8 @@ export interface WantedField {
 export interface CopyContents extends FolderSummary {
   /** A line for each collection that has a damaged document. */
   readonly damage: readonly string[];
+  /** The names of the collections that have documents or writes in the copy. */
+  readonly collections: ReadonlySet<string>;
 }
 
 /**
@@ -70,10 +72,12 @@ export interface CopyContents extends FolderSummary {
 export async function readCopy(folder: string, wanted: readonly WantedField[], turns: Turns): Promise<CopyContents> {
   const summary = await summaryOf(folder);
   const damage: string[] = [];
+  const collections = new Set<string>();
   await withStore(folder, { readOnly: false }, async (store) => {
     const tables = new LmdbTables(store, store.table('meta'), summary.kind === 'REPLICA', turns);
     const { table } = (await tables.load()) ?? {};
     for (const name of table?.collections() ?? []) {
+      collections.add(name);
       try {
         for (const [id, state] of table ? statesIn(table, name) : []) {
           const document = decodeDocument(state);
@@ -84,10 +88,13 @@ export async function readCopy(folder: string, wanted: readonly WantedField[], t
         damage.push(error.message);
       }
     }
-    for await (const delta of deltasBeyond(folder, store, tables)) for (const one of wanted) follow(one, delta);
+    for await (const delta of deltasBeyond(folder, store, tables)) {
+      for (const { collection } of delta.operations) collections.add(collection);
+      for (const one of wanted) follow(one, delta);
+    }
   });
   await rm(join(folder, `${storeFile}-lock`), { force: true });
-  return { ...summary, damage };
+  return { ...summary, damage, collections };
 }
 
 function* statesIn(table: DocumentTable, collection: string): Generator<StoredState> {

@@ -1,6 +1,7 @@
 import { Button, type ButtonProps, Menu } from '@mantine/core';
 import { notifications } from '@mantine/notifications';
 import { Download } from 'lucide-react';
+import { isSecretCollection } from '../../../replica/values/collections.ts';
 import { useApi } from '../api/api.tsx';
 import type { Api } from '../api/client.ts';
 import { formatCount } from '../components/formats.ts';
@@ -24,6 +25,9 @@ export function ExportMenu({ selection, children = 'Export', ...button }: Button
         </Button>
       </Menu.Target>
       <Menu.Dropdown>
+        {isSecretCollection(selection.collection) && (
+          <Menu.Label>This collection has secrets. Keep the file private.</Menu.Label>
+        )}
         {formats.map(([format, name]) => (
           <Menu.Item key={format} onClick={() => save(api, selection, format)}>
             {name}
