@@ -46,8 +46,12 @@ export interface Parts {
   /** @returns false if something needs the row */
   evict(collection: unknown, id: unknown): Promise<boolean>;
   preload(request: ClientRequest): Promise<void>;
-  /** @param queued resolves once the mutations under way are queued @returns false if more is to be done */
-  syncOnce(queued: () => Promise<unknown>): Promise<boolean>;
+  /**
+   * @param queued resolves once the mutations under way are queued
+   * @param refreshValues asks again for the server's stored values, and resolves with whether there were any
+   * @returns false if more is to be done
+   */
+  syncOnce(queued: () => Promise<unknown>, refreshValues: () => Promise<boolean>): Promise<boolean>;
 }
 
 /** Call it in a task of the session's store, so that no row changes meanwhile. */
@@ -70,12 +74,17 @@ export async function openParts(session: Session, options: PartsOptions): Promis
       return derivation ? await derivation.evict(row) : !isBound(session, row);
     },
     preload: (request) => (derivation ? derivation.preload(request) : awaitDeclared(session, request)),
-    syncOnce: (queued) => syncOnce(session, parts, queued),
+    syncOnce: (queued, refreshValues) => syncOnce(session, parts, queued, refreshValues),
   };
   return parts;
 }
 
-async function syncOnce(session: Session, parts: Parts, queued: () => Promise<unknown>): Promise<boolean> {
+async function syncOnce(
+  session: Session,
+  parts: Parts,
+  queued: () => Promise<unknown>,
+  refreshValues: () => Promise<boolean>,
+): Promise<boolean> {
   const { files, lost, handBack } = parts;
   const isEmpty = () => !session.store.findPending();
   files.userFiles.hurry();
@@ -86,6 +95,8 @@ async function syncOnce(session: Session, parts: Parts, queued: () => Promise<un
     await session.catchUps.run(undefined);
   if (session.refusal) throw session.refusal;
   await parts.derivation?.settled();
+  // New values may name rows that have yet to load, and are stored only then.
+  if (await refreshValues()) await parts.derivation?.settled();
   await lost.settled();
   if (!files.userFiles.isIdle) {
     await files.idle();

@@ -159,6 +159,21 @@ export class KeptValues {
     this.#timer ??= setTimeout(() => this.save().catch(ignore), Math.max(0, this.#restsUntil - performance.now()));
   }
 
+  /**
+   * V91. For `synced`: asks again for the stored values that this tab does not show. They may quote a document that is
+   * gone or hidden, and only the server knows that.
+   * @returns whether there were any
+   */
+  async refreshUnmounted(): Promise<boolean> {
+    const keys = this.#unmounted();
+    for (const key of keys) {
+      await this.#refresh.replace(key);
+      // A tab holds only so many answers that are not stored yet.
+      if (this.#due.size >= serverValueLimits.answers) await this.save().catch(ignore);
+    }
+    return keys.length > 0;
+  }
+
   /** Stores all that can be stored now. @throws {StorageError} */
   save(): Promise<void> {
     clearTimeout(this.#timer);

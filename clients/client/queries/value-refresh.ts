@@ -90,13 +90,31 @@ export class ValueRefresh {
 
   /** Waits for the server, however long that takes. @throws {RequestError} the server refuses the query */
   async fetch(request: ClientRequest): Promise<void> {
+    const result = await this.#awaitAnswer(request);
+    if (result && !result.data) throw new RequestError(result.errors ?? []);
+    if (result) this.#keeper.take(request, new ServerAnswer(result, request));
+  }
+
+  /** Replaces the stored values of a query, or drops them if it is refused. Any tab may call it, and it waits as `fetch` does. */
+  async replace(key: string): Promise<void> {
+    const request = this.#autoSync.queries.get(key)?.request;
+    const result = request && (await this.#awaitAnswer(request));
+    if (request === undefined || result === undefined) return;
+    if (result.data !== undefined) this.#keeper.take(request, new ServerAnswer(result, request));
+    else if (isRefusal(result)) this.#keeper.dropStored(key);
+    // A busy server must not cost the values of a user who syncs in order to go offline.
+    else this.outdate([key]);
+  }
+
+  /** @returns undefined once the session has ended */
+  async #awaitAnswer(request: ClientRequest): Promise<Result | undefined> {
     const session = this.#session;
     while (await session.until(() => session.connection.status.get().isConnected)) {
       const result = await askServer(session, identifying(request).body);
-      if (result && !result.data) throw new RequestError(result.errors ?? []);
-      if (result) return this.#keeper.take(request, new ServerAnswer(result, request));
+      if (result) return result;
       await this.#pause(retryMilliseconds, false);
     }
+    return undefined;
   }
 
   async #run(): Promise<void> {

@@ -300,6 +300,21 @@ describe('V91: online, a stored value loses a removed document', () => {
     expect(await stored()).not.toContain('three');
   });
 
+  it.each(['the tab that syncs', 'another tab'])(
+    'once synced() resolves in %s, however old its query is',
+    async (where) => {
+      const { client, openTab, admin, stored } = await visit(oldest, ...later);
+      if (where === 'another tab') await openTab(options);
+      await pass(15_000);
+
+      await admin(remove('m3'));
+      await client.synced();
+
+      expect(await stored()).toContain('one+two');
+      expect(await stored()).not.toContain('three');
+    },
+  );
+
   it('and a replaced text at once, if the device has the row', async () => {
     const { admin, stored } = await visit(list, ...later);
     await pass(15_000);
