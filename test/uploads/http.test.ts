@@ -189,6 +189,18 @@ describe('GET /attachments/:id', () => {
     });
   });
 
+  it.each([
+    ['0.2.0', { 'if-match': '*' }],
+    ['0.3.0 or later', { 'if-match': '*', 'attachment-range': 'bytes=0-9' }],
+  ])('V22: lets no cache store what a device of %s downloads', async (_, headers) => {
+    await using server = await start();
+    const url = await server.uploaded(bytes, 'a.png', 'image/png');
+
+    const response = await fetch(url, { headers: { ...headers, range: 'bytes=0-9' } });
+
+    expect([response.status, response.headers.get('cache-control')]).toEqual([206, 'no-store']);
+  });
+
   it('answers HEAD with the same headers and no bytes', async () => {
     await using server = await start();
     const url = await server.uploaded(bytes, 'a', 'image/png');

@@ -53,7 +53,7 @@ export class DownloadHandler {
   ): Promise<void> {
     const { attachments } = this.#options;
     const etag = box === undefined ? `"${record.sha256}"` : `"${record.sha256}?${parametersOf(box)}"`;
-    const headers = headersOf(record, etag, attachments.signedUrls === undefined);
+    const headers = headersOf(record, etag, cacheControlFor(request, attachments.signedUrls === undefined));
     // If-Unmodified-Since is ignored: an attachment has no modification date (RFC 9110, section 13.1.4).
     if (!isStillAsked(request.headers['if-match'], etag)) {
       response.setHeader('ETag', etag);
@@ -147,14 +147,23 @@ function partOf(image: Buffer, range: ByteRange | undefined): Readable {
 /**
  * The bytes of an id never change, but the permission to read them can. So only private caches may store them, and on a
  * server with rules they must revalidate them each time.
+ *
+ * V22. A device keeps files in its own storage, which it may encrypt and which it clears when a right ends. React Native
+ * ignores the option `cache` of fetch, so only the response can keep a copy out of the system's cache.
  */
-function headersOf(record: AttachmentRecord, etag: string, isForEverybody: boolean): Record<string, string> {
+function cacheControlFor({ headers }: IncomingMessage, isForEverybody: boolean): string {
+  // Devices of every release send this condition, and an <img> never does.
+  if (headers['if-match'] === '*') return 'no-store';
+  return isForEverybody ? 'private, max-age=31536000, immutable' : 'private, no-cache';
+}
+
+function headersOf(record: AttachmentRecord, etag: string, cacheControl: string): Record<string, string> {
   return {
     'Content-Type': record.contentType,
     'Content-Disposition': dispositionOf(record),
     'Accept-Ranges': 'bytes',
     ETag: etag,
-    'Cache-Control': isForEverybody ? 'private, max-age=31536000, immutable' : 'private, no-cache',
+    'Cache-Control': cacheControl,
     'X-Content-Type-Options': 'nosniff',
     'Content-Security-Policy': "default-src 'none'; sandbox",
   };
