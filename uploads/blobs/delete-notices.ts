@@ -28,6 +28,10 @@ export async function deleteIfOlder(store: CheckedStore, key: string, writtenBef
   };
   // Most calls end here, and disturb no upload.
   if (!(await isOld())) return false;
+  const earlier: string[] = [];
+  for await (const found of store.list(noticesOf(key))) earlier.push(found.key);
+  // A store that refuses all deletes would keep the notice of each attempt, so a key without an object tests it first.
+  if (earlier.length > 0) await store.delete(`${noticesOf(key)}probe`);
   const notice = noticesOf(key) + randomUUID();
   let mayArriveLate = false;
   try {
@@ -38,8 +42,10 @@ export async function deleteIfOlder(store: CheckedStore, key: string, writtenBef
     mayArriveLate = wasRepeated;
     return true;
   } finally {
+    // A new notice that stays outlasts the earlier ones, and so replaces them.
+    const needless = mayArriveLate ? earlier : [notice];
     // The store has logged its fault, and a notice that stays expires.
-    if (!mayArriveLate) await store.delete(notice).catch(() => {});
+    for (const one of needless) await store.delete(one).catch(() => {});
   }
 }
 

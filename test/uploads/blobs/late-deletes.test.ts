@@ -145,3 +145,32 @@ it('U7: removes the notice of a failed delete with the other remains', async () 
 
   expect(keys()).toEqual([key]);
 });
+
+it.each([
+  ['any object', () => true],
+  ['blobs', (at: string) => at === key],
+])('U7: leaves one notice for a blob, however often a store refuses to delete %s', async (_, isRefused) => {
+  const { store, clock, keys } = openService();
+  const refusing: BlobStore = {
+    ...store,
+    delete: (at) => (isRefused(at) ? Promise.reject(new Error('denied')) : store.delete(at)),
+  };
+
+  for (let attempt = 0; attempt < 5; attempt += 1) {
+    clock.now += lateDeleteMilliseconds;
+    const replica = await openReplica(refusing, await newFolder());
+    await expect(replica.delete(hash, 1)).rejects.toMatchObject({ code: 'STORE_UNAVAILABLE' });
+  }
+
+  expect(keys()).toEqual([key, expect.stringContaining(`deletes/${key}/`)]);
+});
+
+it('U7: expects a failed delete for the full time after each attempt', async () => {
+  const { store, clock } = openService();
+  await leaveLateDelete(store);
+  clock.now += lateDeleteMilliseconds - 1;
+  await leaveLateDelete(store);
+  clock.now += lateDeleteMilliseconds - 1;
+
+  await expect(keepBlob(await openReplica(store, await newFolder()), bytes)).rejects.toMatchObject(refused);
+});
