@@ -13,6 +13,8 @@ import { HubRecords } from '../../replica/sites/records.ts';
 import type { DocumentWriter } from '../../replica/transaction.ts';
 import { equalValues } from '../../replica/values/value.ts';
 import { constraining } from '../../resolvers/constraints/constrained-writer.ts';
+import type { BlobStore } from '../../uploads/blobs/blob-store.ts';
+import { FailedCallError } from '../../uploads/blobs/checked-store.ts';
 import { Asker } from '../deciders/asker.ts';
 import { watch, writeEach } from '../deciders/records.ts';
 import { problemOf, shortened } from '../jobs/problems.ts';
@@ -47,8 +49,23 @@ export interface JobOptions extends Site, OldVersionsOptions {
 
 const watched = [erasuresCollection, hubErasuresCollection];
 
-const keptFiles =
-  "its files cannot be deleted yet: if that lasts, see the server's log, and check the store of the attachments";
+const bucketActions: Readonly<Record<keyof BlobStore, string>> = {
+  put: 's3:PutObject',
+  create: 's3:PutObject',
+  get: 's3:GetObject',
+  stat: 's3:GetObject',
+  signedUrl: 's3:GetObject',
+  list: 's3:ListBucket',
+  delete: 's3:DeleteObject',
+};
+
+function problemOfFiles(error: unknown): string {
+  const reason =
+    error instanceof FailedCallError && error.isDenied
+      ? `the store of the attachments denies ${error.method}: give the server that permission (${bucketActions[error.method]} in a bucket)`
+      : "if that lasts, see the server's log, and check the store of the attachments";
+  return `its files cannot be deleted yet: ${reason}`;
+}
 
 export class ErasureJob {
   readonly #options: JobOptions;
@@ -247,11 +264,12 @@ export class ErasureJob {
       await deleteFiles(new Set(erasures.map(({ key }) => key)));
       this.#fileRetries.reset();
       return true;
-    } catch {
+    } catch (error) {
       // The upkeep meets the same fault, and it or the store logs the cause.
       this.#nextFileRetry = timers.now() + this.#fileRetries.next();
-      for (const { key, problem } of erasures)
-        if (problem !== keptFiles) await this.#write((writer) => saveErasure(writer, key, { problem: keptFiles }));
+      const problem = problemOfFiles(error);
+      for (const { key, problem: former } of erasures)
+        if (problem !== former) await this.#write((writer) => saveErasure(writer, key, { problem }));
       return false;
     }
   }

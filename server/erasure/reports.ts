@@ -24,6 +24,8 @@ export interface ReportsOptions extends Site {
   readonly configuration: Pick<Configuration, 'redisUrl' | 'auditFile' | 'blobStore' | 'bucket' | 'snapshotBucket'>;
 }
 
+const unusedDays = (attachmentLimits.unusedMilliseconds + attachmentLimits.expiredKeepMilliseconds) / 86_400_000;
+
 const atWork = 'The work is under way.';
 const isAway = 'It finishes on its return. If it is gone for good, delete its data';
 
@@ -171,6 +173,11 @@ export class Reports implements ErasureReports {
         configuration.blobStore,
         "old versions and backups of the application's blobStore",
         'If its service keeps any, delete them there.',
+      ],
+      [
+        true,
+        'uploads that no document names, such as those of refused writes',
+        `The cleanup deletes them after about ${unusedDays} days. An erasure with a subject deletes that user's uploads at once.`,
       ],
       [true, 'snapshots of disks', 'If your provider takes any, delete the older ones there.'],
       [configuration.auditFile, 'the audit log', 'It keeps subjects, addresses and ids until you rotate it.'],

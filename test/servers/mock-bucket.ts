@@ -10,6 +10,8 @@ type Objects = Map<string, { readonly bytes: Buffer; writtenAt: number }>;
 
 export async function startMockBucket() {
   const objects: Objects = new Map();
+  /** The HTTP methods for which the credentials lack the permission. */
+  const deniedMethods = new Set<string>();
   const server = await serve(async (request, response) => {
     const { pathname, searchParams } = new URL(request.url ?? '', 'http://127.0.0.1');
     const key = decodeURIComponent(pathname.split('/').slice(2).join('/'));
@@ -17,6 +19,7 @@ export async function startMockBucket() {
     const prefix = searchParams.get('prefix') ?? '';
     const refuse = (status: number, code: string) =>
       void response.writeHead(status).end(`<Error><Code>${code}</Code></Error>`);
+    if (deniedMethods.has(request.method ?? '')) return refuse(403, 'AccessDenied');
     if (/[^/]$/.test(prefix)) return refuse(400, 'InvalidRequest');
     if (key === '') return void response.end(listing(objects, prefix, searchParams.has('delimiter')));
     if (request.method === 'PUT') objects.set(key, { bytes, writtenAt: Date.now() });
@@ -26,7 +29,7 @@ export async function startMockBucket() {
     response.end();
   });
   const environment = { AWS_ENDPOINT_URL: server.url, AWS_ACCESS_KEY_ID: 'test', AWS_SECRET_ACCESS_KEY: 'test' };
-  return { ...server, objects, environment };
+  return { ...server, objects, deniedMethods, environment };
 }
 
 function listing(objects: Objects, prefix: string, hasFolders: boolean): string {

@@ -11,6 +11,26 @@ export interface Deletion {
   readonly wasRepeated: boolean;
 }
 
+const writingMethods: ReadonlySet<keyof BlobStore> = new Set(['put', 'create', 'delete']);
+
+/** How file systems and the clients of storage services report a missing permission. */
+const denials: ReadonlySet<unknown> = new Set([403, 'EACCES', 'EPERM']);
+
+/** Its message is for clients, and says nothing about the store. Its members are for the operator. */
+export class FailedCallError extends StoreUnavailableError {
+  readonly method: keyof BlobStore;
+
+  constructor(method: keyof BlobStore, cause: unknown) {
+    super('the store of the attachments cannot be used', { cause }, writingMethods.has(method) ? 'write' : 'read');
+    this.method = method;
+  }
+
+  get isDenied(): boolean {
+    const { $metadata, statusCode, status, code } = Object(this.cause);
+    return [$metadata?.httpStatusCode, statusCode, status, code].some((one) => denials.has(one));
+  }
+}
+
 /** Without a time, a new file would count as old. */
 function checkedInfo({ size, writtenAt }: BlobInfo, method: string): BlobInfo {
   if (Number.isFinite(size) && Number.isFinite(writtenAt)) return { size, writtenAt };
@@ -35,11 +55,11 @@ export class CheckedStore {
   }
 
   put(key: string, path: string, progressed?: () => void): Promise<void> {
-    return this.#ask('write', () => this.#store.put(key, path, progressed));
+    return this.#ask('put', () => this.#store.put(key, path, progressed));
   }
 
   create(key: string, bytes: Uint8Array, progressed?: () => void): Promise<boolean> {
-    return this.#ask('write', async () => {
+    return this.#ask('create', async () => {
       const isCreated = await this.#store.create(key, bytes, progressed);
       if (typeof isCreated !== 'boolean') throw new TypeError('blobStore.create: resolve with true or false');
       return isCreated;
@@ -47,7 +67,7 @@ export class CheckedStore {
   }
 
   get(key: string, range?: ByteRange): Promise<Readable | undefined> {
-    return this.#ask('read', async () => {
+    return this.#ask('get', async () => {
       const bytes = await this.#store.get(key, range);
       return bytes ? streamOf(bytes) : undefined;
     });
@@ -55,11 +75,11 @@ export class CheckedStore {
 
   async bytes(key: string, range?: ByteRange): Promise<Buffer | undefined> {
     const stream = await this.get(key, range);
-    return stream && (await this.#ask('read', () => buffer(stream)));
+    return stream && (await this.#ask('get', () => buffer(stream)));
   }
 
   stat(key: string): Promise<BlobInfo | undefined> {
-    return this.#ask('read', async () => {
+    return this.#ask('stat', async () => {
       const found = await this.#store.stat(key);
       return found ? checkedInfo(found, 'stat') : undefined;
     });
@@ -70,7 +90,7 @@ export class CheckedStore {
     const repeated = () => {
       wasRepeated = true;
     };
-    await this.#ask('write', () => this.#store.delete(key, repeated));
+    await this.#ask('delete', () => this.#store.delete(key, repeated));
     return { wasRepeated };
   }
 
@@ -81,26 +101,26 @@ export class CheckedStore {
         yield { key: found.key, ...checkedInfo(found, 'list') };
       }
     } catch (error) {
-      throw this.unavailable(error, 'read');
+      throw this.unavailable(error, 'list');
     }
   }
 
   signedUrl(key: string, presentation: Presentation, seconds: number): Promise<string | undefined> {
-    return this.#ask('read', async () => await this.#store.signedUrl?.(key, presentation, seconds));
+    return this.#ask('signedUrl', async () => await this.#store.signedUrl?.(key, presentation, seconds));
   }
 
-  async #ask<Result>(asked: 'read' | 'write', call: () => Promise<Result>): Promise<Result> {
+  async #ask<Result>(method: keyof BlobStore, call: () => Promise<Result>): Promise<Result> {
     try {
       return await call();
     } catch (error) {
-      throw this.unavailable(error, asked);
+      throw this.unavailable(error, method);
     }
   }
 
-  protected unavailable(cause: unknown, asked: 'read' | 'write'): StoreUnavailableError {
+  protected unavailable(cause: unknown, method: keyof BlobStore): StoreUnavailableError {
     // A stream of `get` may have logged its fault already.
     if (cause instanceof StoreUnavailableError) return cause;
     this.#failed(cause);
-    return new StoreUnavailableError('the store of the attachments cannot be used', { cause }, asked);
+    return new FailedCallError(method, cause);
   }
 }

@@ -95,7 +95,7 @@ export class TimedStore extends CheckedStore {
         const next = () =>
           pieces.next().catch((error: unknown) => {
             // A reader that leaves is no fault of the store.
-            throw timed.destroyed ? error : this.unavailable(error, 'read');
+            throw timed.destroyed ? error : this.unavailable(error, 'get');
           });
         this.#inTime('get', next).then(
           ({ done, value }) => timed.push(done ? null : value),
@@ -116,7 +116,6 @@ export class TimedStore extends CheckedStore {
     call: (progressed: () => void) => Promise<Result>,
     bytes = 0,
   ): Promise<Result> {
-    const asked = method === 'put' || method === 'create' || method === 'delete' ? 'write' : 'read';
     let timer: ReturnType<typeof setTimeout> | undefined;
     let isOver = false;
     try {
@@ -124,7 +123,7 @@ export class TimedStore extends CheckedStore {
         const allow = (size: number) => {
           if (isOver) return;
           const milliseconds = this.#silenceMilliseconds + Math.ceil((1_000 * size) / storeWriteBytesPerSecond);
-          const giveUp = () => reject(this.unavailable(new NoAnswerError(method, milliseconds), asked));
+          const giveUp = () => reject(this.unavailable(new NoAnswerError(method, milliseconds), method));
           clearTimeout(timer);
           timer = setTimeout(giveUp, Math.min(milliseconds, longestTimerMilliseconds));
         };
