@@ -11,6 +11,7 @@ import { temporaryErrors } from '../connection/request-error.ts';
 import { optionsIn } from '../libraries/context.ts';
 import { headerCheck } from '../libraries/headers.ts';
 import type { Request, Source } from '../libraries/page.ts';
+import { syntaxOf } from '../libraries/syntax.ts';
 import { ApolloLink, Observable } from './library.ts';
 
 export type Operation = Apollo.ApolloLink.Operation;
@@ -88,7 +89,9 @@ export class AppLinks {
 
   /** Whether an operation is none of the adapter's business. Tideline gives no incremental results. */
   isForeign({ query }: Operation): boolean {
-    return this.#foreignTexts.has(textOf(query)) || /@(defer|stream)\b/.test(textOf(query));
+    const { directives } = syntaxOf(query);
+    const isIncremental = directives.has('defer') || directives.has('stream');
+    return isIncremental || this.#foreignTexts.has(textOf(query));
   }
 
   requestOf(operation: Operation): Request {

@@ -11,6 +11,7 @@ import type { AppResolvers } from './app-resolvers.ts';
 import { storedManifest } from './confirmed-copy.ts';
 import type { OperationBody } from './operation-queue.ts';
 import type { ClientRequest } from './requests.ts';
+import { rootFieldsOf } from './syntax.ts';
 import type { Result } from './types.ts';
 import { absenceKey, lastUserKey, partOf } from './user-storage.ts';
 
@@ -39,8 +40,10 @@ const listsNothing = (payload: unknown): boolean =>
   Object.values(payload ?? {}).every((member) => !Array.isArray(member) || member.length === 0);
 
 /** A quick test, as the exact answer needs the absent user's schema. */
-export const mayLackToken = ({ body }: ClientRequest, { errors }: Result): boolean =>
-  errors ? tokenlessCodes.includes(errors[0]?.extensions?.code) : /remove|update/i.test(body.query);
+export function mayLackToken({ document, operationName }: ClientRequest, { errors }: Result): boolean {
+  if (errors) return tokenlessCodes.includes(errors[0]?.extensions?.code);
+  return rootFieldsOf(document, operationName).some((name) => /remove|update/i.test(name));
+}
 
 /** Each method throws StorageError. */
 export class Absence {

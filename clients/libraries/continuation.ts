@@ -5,6 +5,7 @@
 import { jsonOf, type Part, type Path, partsOf, valueAt, withValueAt } from './data.ts';
 import type { Request, Variables } from './page.ts';
 import { isRows, sizeName } from './sizes.ts';
+import { syntaxOfRequest } from './syntax.ts';
 
 /** A page as a continuation reads it. */
 interface Loaded {
@@ -108,9 +109,8 @@ export class Continuation {
 }
 
 /** What the document calls a variable's value, the innermost name last: `n` and `lt` for `n: { lt: $last }`. */
-function namesOf([variable, ...inner]: Path, text: string): string[] {
-  const [, ...outer] =
-    new RegExp(`(?:(\\w+):\\s*{\\s*)?(\\w+):\\s*\\$${String(variable).replace(/\W/g, '')}\\b`).exec(text) ?? [];
+function namesOf([variable, ...inner]: Path, request: Request): string[] {
+  const outer = syntaxOfRequest(request).namesByVariable.get(String(variable)) ?? [];
   return [...outer, ...inner].filter((name) => typeof name === 'string');
 }
 
@@ -135,8 +135,8 @@ function rankOf(path: Path, names: readonly string[]): number {
 
 type Ranked = Rule & { readonly rank: number };
 
-function ruleFor({ path: variable, value }: Part, text: string, page: Loaded, list: Part): Ranked | undefined {
-  const names = namesOf(variable, text);
+function ruleFor({ path: variable, value }: Part, request: Request, page: Loaded, list: Part): Ranked | undefined {
+  const names = namesOf(variable, request);
   const name = names.at(-1) ?? '';
   if (sizeName.test(name)) return undefined;
   const own = valueAt(page.variables, variable);
@@ -160,7 +160,7 @@ export function continuationOf(page: Loaded, request: Request, needsCursor = fal
   );
   let best: { readonly list: Path; readonly rules: readonly Rule[]; readonly rank: number } | undefined;
   for (const list of partsOf(page.data).filter(({ value }) => isRows(value))) {
-    const found = changed.flatMap((variable) => ruleFor(variable, request.text, page, list) ?? []);
+    const found = changed.flatMap((variable) => ruleFor(variable, request, page, list) ?? []);
     const cursors = found.filter(({ from }) => cursorName.test(String(from.at(-1))));
     const rules = needsCursor || cursors.length > 0 ? cursors : found;
     const rank = Math.max(0, ...rules.map(({ rank }) => rank));

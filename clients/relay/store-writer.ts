@@ -7,6 +7,7 @@ import { withKnownValues } from '../libraries/holes.ts';
 import type { LiveQueries } from '../libraries/live-queries.ts';
 import type { LiveQuery } from '../libraries/live-query.ts';
 import { isLocal } from '../libraries/results.ts';
+import { syntaxOfRequest } from '../libraries/syntax.ts';
 import { afterVerdicts } from '../libraries/verdicts.ts';
 import { fullConnectionsOf } from './connections.ts';
 import { Guesses } from './guesses.ts';
@@ -123,7 +124,7 @@ export class StoreWriter {
     const first = queries.findIndex((query) => this.#covering.has(query));
     if (first < 0) return;
     // A later query, such as a refetch, may have replaced a connection of a changed query.
-    const isDue = (query: Query) => this.#covering.has(query) || query.request.text.includes('pageInfo');
+    const isDue = (query: Query) => this.#covering.has(query) || syntaxOfRequest(query.request).fields.has('pageInfo');
     const covers = this.#payloadsOf(queries.slice(first).filter(isDue));
     this.guesses.cover(covers.map(({ operation, result }) => ({ operation, response: result.data, updater: null })));
   }

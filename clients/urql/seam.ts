@@ -8,6 +8,7 @@ import { type Continuation, continuationOf } from '../libraries/continuation.ts'
 import { idOf, jsonOf, partsOf, valueAt, withValueAt } from '../libraries/data.ts';
 import { keyOf, type Page, type Request } from '../libraries/page.ts';
 import { loadedOf } from '../libraries/paged-list.ts';
+import { syntaxOfRequest } from '../libraries/syntax.ts';
 
 type Data = Result['data'];
 
@@ -26,7 +27,7 @@ function boundsBetween({ text, variables }: Request, second: Request): (string |
   );
   const names = changed.map(({ path }) => {
     const name = String(path.at(-1));
-    return path.length > 1 ? name : [...text.matchAll(/(\w+): \$(\w+)/g)].find((use) => use[2] === name)?.[1];
+    return path.length > 1 ? name : syntaxOfRequest(second).namesByVariable.get(name)?.at(-1);
   });
   return names.filter((name = '') => !/^(first|last|limit)$/.test(name));
 }

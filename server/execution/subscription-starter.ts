@@ -7,6 +7,7 @@ import type { Presence } from '../../replica/presence/presence.ts';
 import { PrivateSource, Source } from '../../resolvers/streams.ts';
 import type { Prepared } from '../operation/request.ts';
 import type { Result, SecretFinder } from '../operation/result.ts';
+import { usedNamesOf } from '../operation/used-names.ts';
 import { type Admissions, waitingBytesOf } from '../subscriptions/admissions.ts';
 import { resumedToken, type SharingKeys, sharingKeys } from '../subscriptions/sharing-key.ts';
 import { type Subscriber, Subscription } from '../subscriptions/subscription.ts';
@@ -144,7 +145,8 @@ export class SubscriptionStarter {
     // Others may have started while this result was read.
     subscriptions.check(keys.characters, reader.connection);
     const compressUnless = this.#services.secretsFor(prepared);
-    const asked = { operation, compressUnless, showsMerged: /\bmerged\b/.test(request.query), ...events };
+    const showsMerged = usedNamesOf(operation.document).fieldNames.has('merged');
+    const asked = { operation, compressUnless, showsMerged, ...events };
     return runner.metered(request, () => subscriptions.open(asked, reader, subscriber));
   }
 

@@ -16,16 +16,7 @@ import { isTokenAsked } from '../operation/causality.ts';
 import { fragmentsOf } from '../operation/fragments.ts';
 import type { Operation } from '../operation/operation-cache.ts';
 import { actsAsAdmin, asksForIdentities, type OperationRequest } from '../operation/request.ts';
-
-/**
- * Matches queries that may ask for the URL of an attachment, which is signed for one principal. If the word has another
- * meaning, only less is shared.
- */
-const signedUrl = /\burl\b/;
-/** L58. Matches queries that may ask for the writes of their reader. */
-const ownWrites = /\bwrites\b/;
-/** Matches watched queries that may ask who their reader is. */
-const viewer = /\bviewer\b/;
+import { usedNamesOf } from '../operation/used-names.ts';
 
 /** A resolver that reads the context of plugins may depend on anything in its request. */
 const readsPlugins = (operation: Operation, request: OperationRequest): boolean =>
@@ -72,13 +63,16 @@ function queryHashOf(operation: Operation, query: string): string {
 
 /** What tells readers with equal rights apart; undefined if nothing does. */
 function personOf(operation: Operation, request: OperationRequest, rights: Rights): unknown {
-  const { query, principal } = request;
+  const { principal } = request;
   // A36. No token tells two visitors apart, and a one-time code must not reach both.
   const isVisitor = principal.subject === undefined && !rights.isUnlimited;
   if ((isVisitor && operation.runsForEachToken) || readsPlugins(operation, request)) return randomUUID();
-  if (operation.runsCustomResolvers || (operation.definition.operation === 'query' && viewer.test(query)))
-    return principal;
-  const isPersonal = (!rights.isUnlimited && signedUrl.test(query)) || ownWrites.test(query);
+  // A field of the app may have one of these names too. Then less is shared, which is safe.
+  const { fieldNames } = usedNamesOf(operation.document);
+  const asksForViewer = operation.definition.operation === 'query' && fieldNames.has('viewer');
+  if (operation.runsCustomResolvers || asksForViewer) return principal;
+  // The URL of an attachment is signed for one principal, and `writes` lists the reader's own writes (L58).
+  const isPersonal = (!rights.isUnlimited && fieldNames.has('url')) || fieldNames.has('writes');
   return isPersonal ? (principal.subject ?? null) : undefined;
 }
 
@@ -110,7 +104,7 @@ export const takesToken = ({ definition }: Operation): boolean => variableOf(def
 /** The token with which the subscriber resumes, unchecked. Undefined if only the resolver can tell. */
 export function resumedToken(operation: Operation, request: OperationRequest): { readonly after?: string } | undefined {
   const { name } = tokenVariableOf(operation);
-  if (name === undefined) return /\bafter\b/.test(request.query) ? undefined : {};
+  if (name === undefined) return usedNamesOf(operation.document).argumentNames.has('after') ? undefined : {};
   const after = request.variables?.[name] ?? undefined;
   if (after === undefined) return {};
   return typeof after === 'string' ? { after } : undefined;

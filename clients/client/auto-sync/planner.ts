@@ -1,4 +1,5 @@
 /** Decides, in the tab that syncs, which derived scopes the device follows. docs/internals/auto-sync.md */
+import { Kind, print, visit } from 'graphql';
 import { syncLimits } from '../../../common/limits/devices.ts';
 import { memoized } from '../../../common/memoized.ts';
 import { type FamilyName, type Need, Needs, needMetBy, scopeFor } from '../../../device/needs/needs.ts';
@@ -31,8 +32,19 @@ const overBudget = finalErrors(
 /** From this share of its scopes on, a device merges any two. */
 const crowdedShare = 0.8;
 
-/** An app may put its values into the text. */
-const outlineOf = memoized(({ loc }: ClientRequest['document']) => loc?.source.body.replace(/"[^"]*"|\d+/g, '') ?? '');
+const noValue = () => ({ kind: Kind.NULL });
+
+/** A query without its strings, numbers and aliases, because an app may put its values into the text. */
+const outlineOf = memoized((document: ClientRequest['document']) =>
+  print(
+    visit(document, {
+      StringValue: noValue,
+      IntValue: noValue,
+      FloatValue: noValue,
+      Field: { leave: (field) => ({ ...field, alias: undefined }) },
+    }),
+  ),
+);
 
 export class Planner {
   /** Whether the device has all that its queries need, or cannot get it. */

@@ -116,6 +116,18 @@ describe.each(['apollo-client-3', 'apollo-client-4', '@apollo/client'])('%s', (n
     };
   }
 
+  it('keeps a query live that has the name of a directive in a string', async () => {
+    const { mount, addElsewhere } = await open();
+    const query = parse(`{ messages(
+      where: { rank: { gt: 8 }, not: { text: { eq: "ann@stream.example.org" } } }, orderBy: { rank: DESC }
+    ) { nodes { id rank votes } } }`);
+    const { frames } = await mount({ query });
+
+    await addElsewhere(11);
+
+    expect(frames).toEqual(['10 9', '11 10 9']);
+  });
+
   it("W58: passes each operation once through the app's links, with its live results, and warns of headers", async () => {
     const seen: unknown[] = [];
     const app = await open(
