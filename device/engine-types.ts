@@ -123,6 +123,8 @@ export interface Trial {
   readonly basedOn?: string;
   readonly matched?: Matched | undefined;
   readonly rows?: NamedRows | undefined;
+  /** Set if the server's run may write rows that neither the arguments nor the device's run name. */
+  readonly isOpenEnded?: true;
   /** V24. The documents that it creates under a chosen id, each as its collection and id. */
   readonly creates?: readonly string[] | undefined;
 }

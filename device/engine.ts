@@ -186,6 +186,10 @@ export class Engine implements LocalEngine {
     this.#watches.moveTo(this.#source);
   }
 
+  get api(): Api {
+    return this.#ground.api;
+  }
+
   query(request: LocalRequest): LocalAnswer {
     this.#store.sweep(this.#watches.reads());
     return new Watch(this.#planOf(request), request).answer(this.#ground);
@@ -194,7 +198,10 @@ export class Engine implements LocalEngine {
   attempt(operation: QueuedOperation): Trial {
     const run = this.#runOf(operation, this.#store);
     if (!(run instanceof MutationRun)) return { kind: 'direct', result: run };
-    const trial = run.trial();
+    const tried = run.trial();
+    // The device cannot tell which rows a filter or a cascade reaches if it lacks some of them.
+    const isBlind = tried.kind === 'uncovered' && this.lenientKeysOf(operation).length > 0;
+    const trial: Trial = isBlind ? { ...tried, isOpenEnded: true } : tried;
     const basedOn = this.#store.hiderOf(run.replaced)?.basedOn;
     return basedOn === undefined ? trial : { ...trial, basedOn };
   }

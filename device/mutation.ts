@@ -77,6 +77,7 @@ export class MutationRun implements SharedTransaction {
       ...(rows && { rows }),
       ...(this.#matched.size > 0 && { matched: Object.fromEntries(this.#matched) }),
       ...(creates.length > 0 && { creates }),
+      ...(this.#isOpenEnded(outcome) && { isOpenEnded: true }),
     };
   }
 
@@ -122,6 +123,12 @@ export class MutationRun implements SharedTransaction {
     checkDocumentCount(ids.length);
     this.#matched.set(this.#device.responseKey, ids);
     return yield* run(writer, ids);
+  }
+
+  #isOpenEnded({ kind }: Trial): boolean {
+    const hasGuess = [...this.#custom.values()].some(({ isGuess }) => isGuess);
+    const isCutShort = kind === 'uncovered' && this.#custom.size > 0;
+    return hasGuess || isCutShort || this.#writer.mayCascade;
   }
 
   #outcome(): Trial {

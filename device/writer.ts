@@ -37,6 +37,8 @@ export class LocalWriter extends LocalReader implements SharedWriter {
   /** V24. The documents that it creates under a chosen id. */
   readonly created: IdRead[] = [];
   readonly shownRows = new ShownRowNotes(({ collection, id }) => Boolean(this.slot(collection, id)));
+  /** Whether it has come to a removal in a collection that has dependents. */
+  mayCascade = false;
   /** The ids that count as free although no scope says so. */
   readonly #free = new ByDocument<'generated' | 'guessed'>();
   readonly #upserted = new ByDocument<true>();
@@ -119,6 +121,7 @@ export class LocalWriter extends LocalReader implements SharedWriter {
 
   /** `onRemove` reaches the rows that the device has. The server sees to the others. */
   remove(collection: string, id: string): Steps<boolean> {
+    this.mayCascade ||= Boolean(this.context.definitions.get(collection)?.dependents?.length);
     const row = this.get(collection, id);
     const removed = row ? [this.#drop(row)] : [];
     for (const target of removed)

@@ -25,8 +25,12 @@ export type CounterPaths = (path: Path) => boolean;
 export interface EarlierWrite {
   /** What the client had seen. Undefined: all that was written up to `writtenAt`. */
   readonly basedOn: Token | undefined;
-  /** The collections that `basedOn` speaks for; undefined for all. The others are written as without it. */
+  /** The collections that `basedOn` speaks for; undefined for all. */
   readonly collections?: readonly string[] | undefined;
+  /** Speaks for the other collections. Undefined: of those, the client had seen all up to `writtenAt`. */
+  readonly lastContact?: Token | undefined;
+  /** By collection, a space and id: the documents that the client had last seen under a token of their own. */
+  readonly shown?: ReadonlyMap<string, Token> | undefined;
   /** A24. What its user had seen and written elsewhere. Undefined: all that was written up to `writtenAt`. */
   readonly seen?: { readonly tokens: readonly Token[]; readonly clients: readonly string[] } | undefined;
   /** Whole milliseconds since 1970. Undefined, or in the future: now. */
@@ -50,6 +54,8 @@ export interface SeenDocument {
   state(): DocumentState | undefined;
   /** Whether the client is known to have got an entry from the server. */
   hasReceived?(stamp: Stamp): boolean;
+  /** D48. Whether `migrate` has moved a value out of a top-level field, in any document of the collection. */
+  isVacated?(key: string): boolean;
 }
 
 /**

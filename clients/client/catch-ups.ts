@@ -22,6 +22,8 @@ export interface CatchUpsOptions {
   readonly tabs: { readonly isLeader: boolean; tell(message: CatchUpMessage): void };
   /** Undefined in a tab that follows. */
   reader(): SyncReader | undefined;
+  /** Gets the token of each answer to a probe. */
+  contacted(token: string | undefined): void;
   /** @see Session.until */
   until(holds: () => boolean, signal: AbortSignal): Promise<boolean>;
 }
@@ -72,11 +74,15 @@ export class CatchUps {
   }
 
   async probe(after: string | undefined, next: () => void, signal: AbortSignal): Promise<void> {
-    const { connection, user } = this.#options;
+    const { connection, user, contacted } = this.#options;
     const members = () => ({ extensions: { afterLive: true, causality: { token: after } } });
     const options = { user, waiting: () => undefined, members };
+    const take = (data: { readonly document?: { readonly token?: string } }) => {
+      contacted(data.document?.token);
+      next();
+    };
     // The sync meets the same refusal, and reports it.
-    await connection.follow(probes.token, () => ({}), next, signal, options).catch(() => undefined);
+    await connection.follow(probes.token, () => ({}), take, signal, options).catch(() => undefined);
   }
 
   /** For a new leader. */

@@ -2,6 +2,7 @@
 
 import { handled } from '../../common/handled.ts';
 import { memoized } from '../../common/memoized.ts';
+import { ServerAnswer } from '../../device/values/server-answer.ts';
 import { BaseConnection } from '../connection/base-connection.ts';
 import type { Connection } from '../connection/connection.ts';
 import { badInput, RequestError } from '../connection/request-error.ts';
@@ -192,7 +193,16 @@ export class DeviceClient {
     while (!(await syncOnce(await this.#onceKnown())));
   };
 
-  readonly basedOn = (): string => this.#session?.shown.basedOn ?? nothingSeen;
+  readonly basedOn = (): string => this.#session?.seen.basedOn() ?? nothingSeen;
+
+  /** Not public: `tideline/next` puts results on screen that the server has rendered for a user. */
+  readonly noteRendered = async (request: ClientRequest, result: Result): Promise<void> => {
+    const { session } = await this.#onceKnown();
+    if (session.user !== result.extensions.renderedFor) return;
+    // Only the schema tells the collection of a row that has no global id in the result.
+    await session.until(() => session.shown.engine !== undefined);
+    session.seen.noteShown(new ServerAnswer(result, request));
+  };
 
   readonly close = (): Promise<void> => {
     this.#closing ??= this.#close(false);

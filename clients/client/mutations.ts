@@ -4,6 +4,7 @@ import { syncLimits } from '../../common/limits/devices.ts';
 import { aliasPrefix } from '../../common/operation-names.ts';
 import type { Trial } from '../../device/engine-types.ts';
 import { sameJson } from '../../device/results.ts';
+import { ServerAnswer } from '../../device/values/server-answer.ts';
 import { newKey } from '../connection/random.ts';
 import { badInput, finalErrors, RequestError, temporaryErrors } from '../connection/request-error.ts';
 import { timeoutSignal } from '../connection/signals.ts';
@@ -19,14 +20,22 @@ import { withoutErased } from './erased-operation.ts';
 import type { LaterParts } from './later-parts.ts';
 import { fileIdsOf, operationIn } from './operation-queue.ts';
 import { overdueCode } from './overdue.ts';
-import { type ClientRequest, checkedFlag, checkedWaitFor, failure, requestOf, resultFrom } from './requests.ts';
+import {
+  type ClientRequest,
+  checkedFlag,
+  checkedWaitFor,
+  failure,
+  requestOf,
+  resultFrom,
+  tokenIn,
+} from './requests.ts';
+import { renewLiveAnswers } from './seen/renewal.ts';
 import {
   askServer,
   haveArrived,
   isHeardSoon,
   isOnline,
   patienceMilliseconds,
-  tokenIn,
   whileOnline,
 } from './server-operations.ts';
 import type { Session } from './session.ts';
@@ -62,6 +71,9 @@ function keysOfRetry(replaced: OutboxWrite, body: ClientRequest['body']): Partia
   const isUnchanged = query === body.query && sameJson(variables, body.variables);
   return acceptedAt !== undefined && isUnchanged ? { originalKey, generation } : undefined;
 }
+
+const hasUnseenChanges = (write: OutboxWrite | undefined): boolean =>
+  write?.state === 'refused' && write.errors?.[0]?.extensions?.code === 'PRECONDITION_FAILED';
 
 const blockageCodes: ReadonlySet<unknown> = new Set(['REQUEST_BLOCKED', overdueCode]);
 
@@ -126,8 +138,10 @@ export class Mutations {
   async run(request: ClientRequest, making: Making): Promise<Result> {
     const begun = this.#line.then(() => this.#begin(request, making));
     this.#line = begun.catch(() => undefined);
-    const [result] = await begun;
-    return await result;
+    const [outcome] = await begun;
+    const result = await outcome;
+    if (result.extensions.source === 'server') this.#session.seen.noteShown(new ServerAnswer(result, request));
+    return result;
   }
 
   /** @returns the result in a list, so that the next mutation does not wait for it */
@@ -144,7 +158,6 @@ export class Mutations {
       throw badInput('retry: this entry is retried or dismissed already');
     const seed = replaced ? operationIn(replaced).extensions.device.seed : newKey();
     const moment = queue.outbox.moment();
-    const order = queue.outbox.now();
     const operation = { ...request, seed, files, writtenAt: moment.date };
     const trial = shown.engine?.attempt(operation);
     if (trial === undefined || trial.kind === 'direct') {
@@ -156,20 +169,24 @@ export class Mutations {
     }
     if (trial.holes) making.onHoles?.(trial.holes);
     const [local, isCovered] = [resultFrom('device', trial.result), trial.kind === 'answered'];
-    // Of rows outside the scopes, the user has seen what the server showed up to now.
-    const based = shown.scopes.filter(({ where, edge }) => !local.errors || basedOn !== undefined || !(where ?? edge));
-    const collections = [...new Set(based.map(({ collection }) => collection))];
-    const seen = { basedOn: basedOn ?? trial.basedOn ?? shown.basedOn, collections, writtenAt: moment.date, moment };
+    // The probe below takes time, and what arrives meanwhile is not what the user has acted on.
+    const { basis, served } = hasUnseenChanges(replaced)
+      ? session.seen.byInsistingMutation(request, trial)
+      : session.seen.byMutation(request, trial, basedOn);
     if (local.errors && (isCovered || !(await isOnline(session)))) return [local];
     if (shown.operationCount >= syncLimits.operations)
       throw new RequestError(finalErrors('PAYLOAD_TOO_LARGE', outboxFull));
+    // A mutation that has waited for the probe is made only now, when the device is known to be connected.
+    const madeAt = local.errors ? queue.outbox.moment() : moment;
+    const seen = { ...basis, writtenAt: madeAt.date, moment: madeAt };
     const { body } = request;
-    // V28. A form may still show a row that has left the device.
-    const rows = basedOn === undefined ? trial.rows : trial.rows && { ...trial.rows, absent: [] };
+    // V28. The user may see a row that the device lacks: in an answer of the server, or in a form that is still open.
+    const isUnseen = (row: string) => basedOn === undefined && (replaced !== undefined || !served.has(row));
+    const rows = trial.rows && { ...trial.rows, absent: trial.rows.absent.filter(isUnseen) };
     const made = queue.writeOf(
-      { ...body, extensions: { ...body.extensions, device: { seed, matched: trial.matched, rows } } },
+      { ...body, extensions: { ...body.extensions, device } },
       seen,
-      order,
+      queue.outbox.now(),
       files || this.#later.hasUnsentFiles ? { files, footprint: shown.engine?.footprintOf(operation) } : {},
     );
     const named = () => shown.engine?.namedBy(operation) ?? [];
@@ -291,6 +308,7 @@ export class Mutations {
     this.#unsent.update(changes);
     const refusedKeys = [...changes.keys()].filter((key) => changes.get(key)?.state === 'refused');
     shown.remove(...refusedKeys);
+    if ([...changes.values()].some(hasUnseenChanges)) void renewLiveAnswers(this.#session);
     for (const [key, write] of changes) {
       const errors = write && !isJudged(write) && (write.errors ?? blockageOf(write));
       if (errors) this.#deferred.set(key, errors);

@@ -19,7 +19,8 @@ import type { Turn, WriteSource } from '../outbox/write-source.ts';
 import type { LastAnswer, WriteStore } from '../outbox/write-store.ts';
 import { Creations } from './creations.ts';
 import { whenOverdue } from './overdue.ts';
-import type { RequestBody } from './requests.ts';
+import { documentOf, type RequestBody } from './requests.ts';
+import { rootFieldsOf } from './syntax.ts';
 
 export interface OperationBody extends RequestBody {
   readonly extensions: RequestBody['extensions'] & {
@@ -146,8 +147,8 @@ export class OperationQueue implements WriteSource {
 
   /** A custom resolver may wait for another service, which a repetition would call again. */
   isPrompt(write: OutboxWrite): boolean {
-    const words = operationIn(write).query.split(/\W+/);
-    return !words.some((word) => this.customMutations.has(word));
+    const { query, operationName } = operationIn(write);
+    return !rootFieldsOf(documentOf(query), operationName).some((name) => this.customMutations.has(name));
   }
 
   waiting(user: User | null, error: RequestError | undefined): void {
@@ -229,9 +230,10 @@ export class OperationQueue implements WriteSource {
   bodyOf(write: OutboxWrite): object {
     const [{ outbox }, { client }] = [this, this.store];
     const keyed = { idempotencyKey: idempotencyKeyOf(write), idempotencySince: write.since };
-    return write.request
-      ? bodyOf(write.request, outbox.clock, { client, seen: outbox.seen(write, client), after: this.after() }, keyed)
-      : {};
+    if (write.request === undefined) return {};
+    const seen = outbox.seen(write, client);
+    const writer = { client, seen, after: this.after(), online: outbox.isOnlineWrite(write) };
+    return bodyOf(write.request, outbox.clock, writer, keyed);
   }
 
   #hasUploads(writes: readonly OutboxWrite[], signal: AbortSignal): Promise<boolean> | true {

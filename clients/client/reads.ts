@@ -30,12 +30,12 @@ export async function runQuery(context: ReadContext, request: ClientRequest): Pr
   if (answer.kind === 'answered') return resultFrom('device', answer.result);
   warnings.serverAsked(request);
   const hasWrites = await whileOnline(session, haveArrived(session));
-  const { body, headers } = kept ? identifying(request) : request;
+  const { body, headers } = identifying(request);
   const result = hasWrites ? await askServer(session, body, headers) : undefined;
   if (result === undefined) return await runOffline(context, request);
-  if (kept === undefined) return result;
   const served = new ServerAnswer(result, request);
-  kept.take(request, served);
+  kept?.take(request, served);
+  session.seen.noteShown(served);
   return copier()(resultFrom('server', served.result));
 }
 
@@ -52,7 +52,9 @@ async function runOffline({ session, kept }: ReadContext, request: ClientRequest
     answer = await session.shown.query({ ...request, values, partial });
   }
   if (answer.kind === 'answered') return resultFrom('device', answer.result);
-  return copier()(offlineResult(answer, values, request.takesHoles === true));
+  const result = offlineResult(answer, values, request.takesHoles === true);
+  if (result.data && values instanceof ServerAnswer) session.seen.noteShown(values);
+  return copier()(result);
 }
 
 export interface Watch {

@@ -33,6 +33,11 @@ export interface LibraryOptions extends WatchOptions {
   readonly awaitsValues?: boolean;
 }
 
+/** What only `tideline/next` calls. */
+export interface RenderingClient {
+  noteRendered(request: ClientRequest, result: Result): Promise<void>;
+}
+
 /** Apps have fewer documents, unless they put values into the text. */
 const mostParsed = 1_000;
 
@@ -95,6 +100,9 @@ export const resultFrom = (source: Result['extensions']['source'], result: unkno
   ...Object(result),
   extensions: { ...Object(result).extensions, source },
 });
+
+export const tokenIn = ({ extensions }: { readonly extensions?: unknown }): string | undefined =>
+  Object(extensions).causality?.token;
 
 /** The result of an operation that the device itself has ended. */
 export function failure(error: unknown): Result {

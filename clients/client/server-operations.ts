@@ -96,13 +96,12 @@ export async function askServer(
   try {
     const signal = anySignal([session.signal, ended.signal]);
     const options = { user, signal, token: queue.outbox.token, member: 'data', waiting: raise, headers };
-    return resultFrom('server', (await connection.post('', body, { ...options, failed: afterSecondAttempt })).data);
+    const answer = await connection.post('', body, { ...options, failed: afterSecondAttempt });
+    session.seen.noteContact(answer.token);
+    return resultFrom('server', answer.data);
   } catch (error) {
     return error instanceof RequestError ? resultFrom('server', error.answer ?? { errors: error.errors }) : undefined;
   } finally {
     ended.abort();
   }
 }
-
-export const tokenIn = ({ extensions }: { readonly extensions?: unknown }): string | undefined =>
-  Object(extensions).causality?.token;

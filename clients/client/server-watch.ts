@@ -2,8 +2,8 @@
 import type { FormattedExecutionResult } from 'graphql';
 import { type Patch, patchBetween, patched } from '../../common/json-patch.ts';
 import { loadErrorOf, type RequestError } from '../connection/request-error.ts';
-import { type ClientRequest, resultFrom } from './requests.ts';
-import { haveArrived, tokenIn, whileOnline } from './server-operations.ts';
+import { type ClientRequest, resultFrom, tokenIn } from './requests.ts';
+import { haveArrived, whileOnline } from './server-operations.ts';
 import type { Session } from './session.ts';
 import type { Result } from './types.ts';
 

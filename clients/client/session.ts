@@ -20,6 +20,7 @@ import type { OpenReader } from './open-reader.ts';
 import { OperationQueue } from './operation-queue.ts';
 import { ProvisionalTimes } from './provisional-times.ts';
 import { type KeyedScope, nameOf, type ScopeName, WantedScopes, type WindowSizes, withoutFiles } from './scopes.ts';
+import { SeenState } from './seen/seen-state.ts';
 import { ShownState } from './shown-state.ts';
 import { TabLead } from './tab-lead.ts';
 import type { TabMessage } from './tab-messages.ts';
@@ -49,6 +50,7 @@ export class Session {
   readonly signal: AbortSignal;
   readonly status: Status;
   readonly shown: ShownState;
+  readonly seen: SeenState;
   readonly queue: OperationQueue;
   readonly store: DeviceStore;
   readonly catchUps: CatchUps;
@@ -88,6 +90,7 @@ export class Session {
     const store = new WriteStore(storage, (keys) => this.#tabs.tell({ kind: 'stored', keys }, { mustArrive: true }));
     this.#storage = storage;
     this.shown = new ShownState(options.resolvers, new ProvisionalTimes(outbox));
+    this.seen = new SeenState(this.shown, () => outbox.token);
     this.queue = new OperationQueue({
       outbox,
       store,
@@ -113,7 +116,10 @@ export class Session {
         options.stored();
         this.#check();
       },
-      rowsShown: (changes) => this.#tellRows(changes),
+      rowsShown: (changes) => {
+        this.seen.rowsChanged(changes);
+        this.#tellRows(changes);
+      },
     });
     this.#tabs = new TabLead({
       ...{ storage, signal, name: device },
@@ -127,6 +133,7 @@ export class Session {
       store: this.store,
       tabs: this.#tabs,
       reader: () => this.#reader,
+      contacted: (token) => this.seen.noteContact(token),
       until: (holds, ended) => this.until(holds, ended),
     });
     this.autoSync = options.budget && new AutoSync(signal, storage, device, options.budget);

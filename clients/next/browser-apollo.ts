@@ -5,7 +5,7 @@ import { concatMap, map, of, tap } from 'rxjs';
 import { connectApollo } from '../apollo/apollo.ts';
 import { kindOf, reusable, tidelineLink } from '../apollo/links.ts';
 import { queryKey, withHints } from '../apollo/requests.ts';
-import { resultFrom } from '../client/requests.ts';
+import { type RenderingClient, requestOf, resultFrom } from '../client/requests.ts';
 import type { OperationClient, Result } from '../client/types.ts';
 import { isUnreachable } from '../libraries/results.ts';
 import { type MakeApolloOptions, newApollo } from './instance.ts';
@@ -26,12 +26,27 @@ export function browserApollo(client: OperationClient, user: PresentUser, option
   });
   connectApollo(client, apollo);
   // `setLink` would put the link that reads the server's stream first again.
-  apollo.link = ApolloLink.from([arrivalLink(rendered, isForeign, apollo.link), apollo.link]);
+  apollo.link = ApolloLink.from([arrivalLink(client, rendered, isForeign, apollo.link), apollo.link]);
   return apollo;
 }
 
+const showsRendered = (client: object): client is RenderingClient => 'noteRendered' in client;
+
+/** A write to a rendered row must replace only what the page has shown, whatever the device has heard since. */
+function noteRendered(client: OperationClient, operation: ApolloLink.Operation, result: Result): void {
+  if (!showsRendered(client)) return;
+  const { query, variables, operationName } = operation;
+  // A client that has closed makes no further write.
+  client.noteRendered(requestOf(query, variables, { operationName }), result).catch(() => undefined);
+}
+
 /** Lets a rendered result into the cache, unless it could replace later data. The adapter then answers instead. */
-function arrivalLink(rendered: RenderedResults, isForeign: (result: Result) => boolean, rest: ApolloLink): ApolloLink {
+function arrivalLink(
+  device: OperationClient,
+  rendered: RenderedResults,
+  isForeign: (result: Result) => boolean,
+  rest: ApolloLink,
+): ApolloLink {
   function arrive(operation: ApolloLink.Operation, given: ApolloLink.Result): Observable<ApolloLink.Result> {
     const { renderedFor, source } = given.extensions ?? {};
     // A result with a source has been here before.
@@ -48,6 +63,7 @@ function arrivalLink(rendered: RenderedResults, isForeign: (result: Result) => b
     const kept = isOutdated ? asSuperseded({ ...result, data: cached || result.data }) : result;
     const isShown = rendered.isShown(key);
     rendered.add(key, kept);
+    noteRendered(device, operation, result);
     if (!isOutdated && !isShown) return of(given);
     return askAdapter().pipe(map((own) => (isUnreachable(resultOf(own)) && !isForeign(kept) ? kept : own)));
   }

@@ -4,11 +4,12 @@
  */
 import { libraryLimits } from '../../common/limits/libraries.ts';
 import { memoized } from '../../common/memoized.ts';
+import { isBehind } from '../client/seen/token-order.ts';
 import type { OperationClient, Result } from '../client/types.ts';
 import { probes } from '../connection/documents.ts';
 import { jsonOf } from '../libraries/data.ts';
 import { isUnreachable } from '../libraries/results.ts';
-import { isBehind, tokenOf } from './versions.ts';
+import { tokenOf } from './versions.ts';
 
 /** One query or watch of the client. */
 export interface Read {

@@ -1,21 +1,7 @@
-/** Which of two results shows the later state. */
-import { decodeToken } from '../../replica/names/causality-token.ts';
+/** The causality token of a result. */
 import { valueAt } from '../libraries/data.ts';
 
 export function tokenOf(result: unknown): string | undefined {
   const token = valueAt(result, ['extensions', 'causality', 'token']);
   return typeof token === 'string' ? token : undefined;
-}
-
-/** Whether a state lacks writes of another. Undefined if the tokens cannot tell, as those of two sites. */
-export function isBehind(token = '', otherToken = ''): boolean | undefined {
-  try {
-    const one = decodeToken(token, 'token');
-    const other = decodeToken(otherToken, 'token');
-    if (one.log !== other.log) return undefined;
-    if (one.position !== other.position) return one.position < other.position;
-    return [...other.journaled].some(([origin, number]) => (one.journaled.get(origin) ?? 0) < number);
-  } catch {
-    return undefined;
-  }
 }

@@ -54,6 +54,8 @@ export interface DeliveryOptions {
   readonly blockage: Blockage;
   /** A24. Notes the client of an attempt. @returns its `causality.seen` */
   seen(client: string): object | undefined;
+  /** @see Outbox.isOnlineWrite */
+  isOnlineWrite(): true | undefined;
   /** @see WriteSource.isPrompt */
   readonly isPrompt?: boolean | undefined;
   /** @see WriteSource.after */
@@ -209,7 +211,10 @@ export class Delivery {
       throwIfAborted(signal);
     };
     const seen = () => (this.#sendsSeen ? options.seen(client) : undefined);
-    const json = () => bodyOf(request, clock, { client, seen: causality && seen(), after: options.after?.() });
+    const json = () => {
+      const writer = { client, seen: causality && seen(), after: options.after?.(), online: options.isOnlineWrite() };
+      return bodyOf(request, clock, writer);
+    };
     try {
       const keyed = {
         idempotencyKey: idempotencyKeyOf({ key, originalKey: this.#write.originalKey, generation }),
@@ -240,9 +245,14 @@ export class Delivery {
 /** @param writer further members of `causality` @param extensions further ones of an operation */
 export function bodyOf(request: WriteRequest, clock: SiteClock, writer: object, extensions?: object): object {
   const { body, causality: made } = request;
-  const causality = made && { ...basisOf(made, clock), collections: made.collections, ...writer };
+  const causality = made && { ...basisOf(made, clock), ...unsyncedBasisOf(made), ...writer };
   if (!isOperation(request)) return { ...body, causality };
   return { ...body, extensions: { ...Reflect.get(body, 'extensions'), causality, ...extensions } };
+}
+
+/** An older release has stored no last contact. The version of its sync is the last that is known. */
+function unsyncedBasisOf({ basedOn, collections, lastContact = basedOn, shown }: Causality): object | undefined {
+  return collections && { collections, lastContact, shown };
 }
 
 function basisOf({ basedOn, writtenAt, moment }: Causality, clock: SiteClock): object {

@@ -14,12 +14,28 @@ export interface Made {
 /** As `basedOn`: the user had seen no value of the rows, so the write replaces only those of its own client. */
 export const nothingSeen = '';
 
-/** W8, W19. With these, an edit replaces only what its user had seen. */
-export interface Causality {
+/** Rows that the user saw last under one token, each as its collection, a space and its id. */
+export interface ShownGroup {
+  readonly token: string;
+  readonly rows: readonly string[];
+}
+
+/** W8. What the user of a write had seen. */
+export interface Basis {
   /** A token of what the user had seen. Undefined if that is not known: the write then replaces all that is older. */
   readonly basedOn: string | undefined;
   /** The collections that `basedOn` speaks for; by default, all. */
   readonly collections?: readonly string[];
+  /** Speaks for the other collections. Missing in the writes of releases up to 0.3.0. */
+  readonly lastContact?: string;
+  /** For these rows, their own token counts before the two others. */
+  readonly shown?: readonly ShownGroup[];
+  /** Set if the app has passed `basedOn`. A connection at the time of the write then says nothing. */
+  readonly isExplicit?: true;
+}
+
+/** W8, W19. With these, an edit replaces only what its user had seen. */
+export interface Causality extends Basis {
   /** By the device's clock, in milliseconds. */
   readonly writtenAt: number;
   /** W41. Missing in the writes of released clients. */

@@ -212,6 +212,13 @@ export class Outbox implements SenderHost {
     return tokens && isNeeded ? { tokens, clients: [...this.#clients].slice(-mostSeen) } : undefined;
   }
 
+  /** The `causality.online` of an operation: whether the device has been connected ever since its user wrote it. */
+  isOnlineWrite({ made, request }: OutboxWrite): true | undefined {
+    const causality = request?.causality;
+    if (causality?.lastContact === undefined || causality.isExplicit) return undefined;
+    return made.last >= this.#connectedAt || undefined;
+  }
+
   accepted({ source }: Pick<OutboxWrite, 'source'>, token: string | undefined): LastAnswer | undefined {
     if (token !== undefined) this.#answer = { source, token, address: this.connection.lastAddress, at: this.now() };
     return this.#answer;

@@ -14,6 +14,12 @@ export const syncLimits = {
   windows: 2_000,
   /** The sum of the sizes of those windows. The server holds their rows in memory. */
   eachWindowRows: 100_000,
+  /** The unsynced rows of which a tab remembers when its user saw them: some megabytes. It forgets the oldest first. */
+  seenRows: 20_000,
+  /** Of those, the latest that a mutation lists if it may write rows that it does not name: some kilobytes. */
+  unnamedSeenRows: 200,
+  /** The results of `client.basedOn()` for which a tab remembers the tokens of single rows. */
+  seenSnapshots: 1_000,
   /** In the outbox of one device. */
   operations: 10_000,
   /** Mutations that failed without a token, and wait for their user. They share one stored entry. */

@@ -1,5 +1,13 @@
 /** What a query selects, by response keys. It needs no schema, so it also describes the server's own types. */
-import { type DocumentNode, type FieldNode, getOperationAST, Kind, type SelectionSetNode } from 'graphql';
+import {
+  type DocumentNode,
+  type FieldNode,
+  getOperationAST,
+  Kind,
+  type OperationDefinitionNode,
+  type OperationTypeNode,
+  type SelectionSetNode,
+} from 'graphql';
 import { entryOf } from '../keyed.ts';
 
 type Fragments = ReadonlyMap<string, SelectionSetNode>;
@@ -8,14 +16,22 @@ export class Selection {
   /** The response path without the indexes of lists. */
   readonly place: string;
   readonly nodes: readonly FieldNode[];
+  /** Only the root has it. */
+  readonly operation: OperationTypeNode | undefined;
   readonly #sets: readonly SelectionSetNode[];
   readonly #fragments: Fragments;
   #members: ReadonlyMap<string, Selection> | undefined;
 
-  private constructor(place: string, nodes: readonly FieldNode[], fragments: Fragments, root?: SelectionSetNode) {
+  private constructor(
+    place: string,
+    nodes: readonly FieldNode[],
+    fragments: Fragments,
+    root?: OperationDefinitionNode,
+  ) {
     this.place = place;
     this.nodes = nodes;
-    this.#sets = root ? [root] : nodes.flatMap(({ selectionSet }) => selectionSet ?? []);
+    this.operation = root?.operation;
+    this.#sets = root ? [root.selectionSet] : nodes.flatMap(({ selectionSet }) => selectionSet ?? []);
     this.#fragments = fragments;
   }
 
@@ -23,7 +39,7 @@ export class Selection {
     const fragments = new Map<string, SelectionSetNode>();
     for (const one of document.definitions)
       if (one.kind === Kind.FRAGMENT_DEFINITION) fragments.set(one.name.value, one.selectionSet);
-    return new Selection('', [], fragments, getOperationAST(document, operationName)?.selectionSet);
+    return new Selection('', [], fragments, getOperationAST(document, operationName) ?? undefined);
   }
 
   /** A leaf may hold any JSON, which must not be taken for documents. */

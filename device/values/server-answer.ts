@@ -2,11 +2,13 @@
 import type { GraphQLFormattedError } from 'graphql';
 import { identityKey } from '../../common/identity-key.ts';
 import { patched } from '../../common/json-patch.ts';
+import type { Api } from '../api.ts';
 import type { LocalRequest } from '../engine-types.ts';
 import { ByDocument, entryOf } from '../keyed.ts';
 import type { IdRead } from '../reads.ts';
 import { needsServer } from '../results.ts';
 import { Selection } from './selection.ts';
+import { servedRows } from './served-rows.ts';
 import {
   type Address,
   type Data,
@@ -30,6 +32,7 @@ const anyCollection = '';
 interface Given {
   readonly data?: Data | null | undefined;
   readonly errors?: readonly GraphQLFormattedError[] | undefined;
+  readonly extensions?: unknown;
 }
 
 interface Index {
@@ -68,6 +71,11 @@ export class ServerAnswer implements ServerValues {
   contains({ collection, id }: IdRead): boolean {
     const places = [...this.#indexed().documentsByPlace.values()];
     return places.some((documents) => documents.in(collection).has(id) || documents.in(anyCollection).has(id));
+  }
+
+  /** @see servedRows */
+  rowsIn(api: Api | undefined): readonly IdRead[] {
+    return servedRows(this.#data, this.#selection, api);
   }
 
   #indexed(): Index {

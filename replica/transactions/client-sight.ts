@@ -27,6 +27,7 @@ import { digitsOfLog, isOfClient, markOf, type SeenTimes, seenTimes } from '../u
 import type { Path } from '../values/keypath.ts';
 import { compareStrings } from '../values/value.ts';
 import { LastRemovals } from './last-removals.ts';
+import { collectionTokenOf, documentTokenOf, isSynced, shownTokenOf } from './write-basis.ts';
 
 /** A token has no transaction of its own. */
 const nobody = { origin: '', number: 0 };
@@ -40,8 +41,8 @@ export interface TokenPlacer {
 export class ClientSight implements MissedRemovals {
   readonly #write: EarlierWrite;
   readonly #prefix: Prefix;
-  /** Undefined if there is none, or if the site cannot place it. */
-  readonly #token: Token | undefined;
+  /** Whether the site can place each token of the write that has been asked for. */
+  readonly #isPlaced = new Map<Token, boolean>();
   readonly #standing: TokenPlacer;
   readonly #staged: Overlay;
   readonly #ownersOf: OwnersOf;
@@ -64,7 +65,6 @@ export class ClientSight implements MissedRemovals {
     this.#staged = staged;
     this.#ownersOf = ownersOf;
     this.#removals = new LastRemovals(prefix, staged);
-    this.#token = write.basedOn && standing.places(write.basedOn) ? write.basedOn : undefined;
   }
 
   /** @see EarlierWrite.onRead */
@@ -81,9 +81,9 @@ export class ClientSight implements MissedRemovals {
   /** W1. The client had seen what its token shows, and what it has written itself. */
   of(collection: string, id: string, { state, hidden }: FormerState): Sight {
     const isKnown = (stamp: Stamp) => this.#isOwn(stamp) || isBackfill(stamp, state);
-    const { basedOn, collections } = this.#write;
-    const isBased = basedOn !== undefined && (collections?.includes(collection) ?? true);
-    const token = isBased ? this.#token : undefined;
+    const given = documentTokenOf(this.#write, collection, id);
+    const isBased = given !== undefined;
+    const token = this.#placed(given);
     const isUnconfirmed = (stamp: Stamp) => this.#isUnconfirmed(collection, stamp);
     const vacancyOf = (key: string) => this.#vacancyOf(collection, key);
     const arrivals = this.#prefix.removalNotes.arrivalsOf({ collection, id });
@@ -121,19 +121,31 @@ export class ClientSight implements MissedRemovals {
 
   seenOf({ collection, id, state }: StoredDocument): SeenDocument {
     const sight = this.of(collection, id, { state, hidden: false });
-    const isShown = (stamp: Stamp) => this.hasSeen(collection, stamp, stamp.time);
+    const token = documentTokenOf(this.#write, collection, id);
+    const isShown = (stamp: Stamp) => this.#shows(token, stamp, stamp.time);
     return {
       has: sight.has,
+      isVacated: (key) => this.#vacancyOf(collection, key) === 'yes',
       isUnconfirmed: (stamp) => this.#isUnconfirmed(collection, stamp),
       // The time of an earlier write says nothing of its arrival.
-      hasReceived: (stamp) => this.hasSeen(collection, stamp, stamp.isEarlier ? state.lastStamp.time : stamp.time),
+      hasReceived: (stamp) => this.#shows(token, stamp, stamp.isEarlier ? state.lastStamp.time : stamp.time),
       state: () => (isShown(state.lastStamp) ? state : (sight.stateThen() ?? sight.seenVersion?.())),
     };
   }
 
   /** X5. Whether the client knew of a transaction. Without a token for the collection, the times decide. */
   hasSeen(collection: string, dot: Dot, time: Time): boolean {
-    const token = (this.#write.collections?.includes(collection) ?? true) ? this.#token : undefined;
+    return this.#shows(collectionTokenOf(this.#write, collection), dot, time);
+  }
+
+  #placed(token: Token | undefined): Token | undefined {
+    if (token === undefined) return undefined;
+    if (!this.#isPlaced.has(token)) this.#isPlaced.set(token, this.#standing.places(token));
+    return this.#isPlaced.get(token) ? token : undefined;
+  }
+
+  #shows(given: Token | undefined, dot: Dot, time: Time): boolean {
+    const token = this.#placed(given);
     if (!token?.position) return this.#isOlder({ time });
     const context = { log: token.log, position: token.position, numberBefore: 0, others: token.journaled };
     return covers(context, nobody, this.#prefix.ancestry, dot);
@@ -182,10 +194,12 @@ export class ClientSight implements MissedRemovals {
   /** V28. Without the removed state, only a removal that is later than the write counts as missed. */
   missedRemovalOf(name: DocumentName, subject: string | undefined): MissedRemoval {
     const { collection, id } = name;
-    if (this.#write.collections?.includes(collection) === false) return 'none';
+    const mayHaveShown = isSynced(this.#write, collection) || shownTokenOf(this.#write, collection, id) !== undefined;
+    if (!mayHaveShown) return 'none';
     const removed = this.#removals.stampOf(name);
     if (removed === undefined) {
-      const since = this.#token?.progress?.time ?? this.earlierAt(this.#prefix.removed.newest).time;
+      const since =
+        this.#placed(this.#write.basedOn)?.progress?.time ?? this.earlierAt(this.#prefix.removed.newest).time;
       return this.#prefix.removed.reachBackTo(since) ? 'none' : 'unknown';
     }
     if (this.hasSeen(collection, removed, removed.time)) return 'none';

@@ -16,6 +16,7 @@ import { ErasedWrites } from './erased-writes.ts';
 import { withDepartures } from './hub-writes.ts';
 import type { PrivateView } from './private-view.ts';
 import { observedAtSpoke } from './spoke-writes.ts';
+import { documentTokenOf } from './write-basis.ts';
 
 export interface WritingSite {
   readonly state: ReplicaState;
@@ -54,14 +55,18 @@ export function* writesOf(
 function tokenForUndos(
   { state, standing, order }: Pick<WritingSite, 'state' | 'standing' | 'order'>,
   view: PrivateView,
-  { basedOn: token, collections }: EarlierWrite,
+  earlier: EarlierWrite,
   written: readonly DocumentOperations[],
 ): Numbers | undefined {
-  if (!token || !view.isEarlier || token.progress?.place || !standing.places(token)) return undefined;
+  if (!view.isEarlier) return undefined;
   const isAtSpoke = spokeOf(view.origin) !== undefined;
   const edited = written.filter(
     ({ collection, id }) => !isSystemCollection(collection) && view.formerOf(collection, id),
   );
+  const tokenOf = ({ collection, id }: DocumentOperations) => documentTokenOf(earlier, collection, id);
+  // A delta records one token. A device's write to documents with different tokens records the first.
+  const token = edited.map(tokenOf).find((one) => one !== undefined);
+  if (!token || token.progress?.place || !standing.places(token)) return undefined;
   const removes = edited.some(({ operations }) => operations.some(({ kind }) => kind === 'remove'));
   // H35. A hub also completes the removals of a spoke that keeps no history.
   if (!state.prefix.events.sinks.has(historySink) && !(isAtSpoke && removes)) return undefined;
@@ -70,11 +75,11 @@ function tokenForUndos(
     const last = view.formerOf(collection, id)?.lastStamp;
     return last && (last.log !== token.log || last.position > token.position || millisecondsOf(last.time) > writtenAt);
   });
-  const isBased = ({ collection }: DocumentOperations) => collections?.includes(collection) ?? true;
+  const isBased = (document: DocumentOperations) => tokenOf(document) === token;
   // The write may cross a mistake or an undo that this replica lacks.
-  const mayCross = (isAtSpoke || order.isCutOff || removes) && edited.some(isBased);
+  const mayCross = isAtSpoke || order.isCutOff || removes;
   if (!(mayCross || crossed.length > 0) || !crossed.every(isBased)) return undefined;
   // S19. The token of an event may name more of the hub than it shows. Devices name their collections.
-  const isExactAtHub = token.progress !== undefined || collections !== undefined || crossed.length === 0;
+  const isExactAtHub = token.progress !== undefined || earlier.collections !== undefined || crossed.length === 0;
   return recordOfToken(view.origin, isExactAtHub ? token : { ...token, spoke: undefined });
 }

@@ -5,7 +5,7 @@
 import { ReplicaBehindError, TokenUnreachableError } from '../../common/errors.ts';
 import { operationLimits } from '../../common/limits/operations.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
-import { encodeToken } from '../../replica/names/causality-token.ts';
+import { encodeToken, type Token } from '../../replica/names/causality-token.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { type EarlierRequest, nothingSeen } from '../operation/earlier.ts';
 import { codeOf, type Result } from '../operation/result.ts';
@@ -18,14 +18,22 @@ const causedByLack: ReadonlySet<string | undefined> = new Set([
   'PRECONDITION_FAILED',
 ]);
 
+/** A token of another history than that of the sync is one that the device has left behind, and may never arrive. */
+function isLater(token: Token, after: Token): boolean {
+  if (after === nothingSeen) return token !== nothingSeen;
+  return token.log === after.log && token.position > after.position;
+}
+
 /** @throws {ReplicaBehindError} a replica that is cut off, or a spoke, has refused the write, and may take it later */
 export async function runAfterBase(
   replica: Replica,
-  { basedOn = nothingSeen, after = nothingSeen }: EarlierRequest,
+  { basedOn = nothingSeen, after = nothingSeen, lastContact = nothingSeen }: EarlierRequest,
   mutate: () => MaybePromise<Result>,
 ): Promise<Result> {
   const lacksCause = after === nothingSeen ? undefined : await waitFor(replica, encodeToken(after));
   if (lacksCause) throw lacksCause;
+  // Another replica may have given the device a later token than its sync has. Without it, seen values would conflict.
+  if (isLater(lastContact, after)) await waitFor(replica, encodeToken(lastContact));
   // A device has left behind a `basedOn` that `after` does not include, so nothing waits for it.
   if (after !== nothingSeen) return await mutate();
   const behind = basedOn === nothingSeen ? undefined : await waitFor(replica, encodeToken(basedOn));

@@ -14,7 +14,7 @@ import type { SlowOperation } from '../../resolvers/inspection.ts';
 import type { Secrets } from '../compression/secrets.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
 import { tokensOf } from '../operation/causality.ts';
-import { earlierIn, earlierWriteOf } from '../operation/earlier.ts';
+import { earlierIn, earlierWriteOf, onArrival } from '../operation/earlier.ts';
 import type { FailedRequests } from '../operation/failed-requests.ts';
 import { publicError, requestError } from '../operation/graphql-errors.ts';
 import type { Operation } from '../operation/operation-cache.ts';
@@ -259,7 +259,7 @@ export class Execution {
     if (isMutation) this.#options.checkWritable?.();
     const earlier = isMutation ? earlierIn(request.extensions?.causality, 'extensions.causality') : undefined;
     this.#options.spending?.admit(operation, request);
-    const write = earlier && earlierWriteOf(earlier, request.principal);
+    const write = earlier && earlierWriteOf(onArrival(earlier, this.#options.now()), request.principal);
     const work = () =>
       this.#runner.metered(request, () =>
         isMutation ? this.#mutations.run(operation, request, write) : this.#query(operation, request),

@@ -3,6 +3,7 @@ import { authorOf, clientHashOf } from '../../access/author.ts';
 import type { Principal } from '../../access/principal.ts';
 import { BadUserInputError } from '../../common/errors.ts';
 import { syncLimits } from '../../common/limits/devices.ts';
+import { documentLimits } from '../../common/limits/documents.ts';
 import { operationLimits } from '../../common/limits/operations.ts';
 import { decodeToken, type Token } from '../../replica/names/causality-token.ts';
 import type { EarlierWrite } from '../../replica/transaction.ts';
@@ -12,6 +13,10 @@ export interface EarlierRequest {
   /** V9. The write is not made before the replica has this version. */
   readonly after?: Token | undefined;
   readonly collections?: EarlierWrite['collections'];
+  readonly lastContact?: EarlierWrite['lastContact'];
+  readonly shown?: EarlierWrite['shown'];
+  /** Whether the client says that it has been connected ever since the write. */
+  readonly isOnline?: boolean;
   readonly seen?: EarlierWrite['seen'];
   /** Milliseconds since 1970. */
   readonly writtenAt: number | undefined;
@@ -39,14 +44,30 @@ export function earlierIn(causality: unknown, argument: string): EarlierRequest 
   const client = given.client == null ? undefined : checkedClient(given.client, `${argument}.client`);
   const collections =
     given.collections == null ? undefined : checkedNames(given.collections, `${argument}.collections`);
-  return basedOn === undefined && writtenAt === undefined
-    ? undefined
-    : { basedOn, after, collections, seen, writtenAt, client };
+  const lastContact = given.lastContact == null ? undefined : checkedBase(given.lastContact, `${argument}.lastContact`);
+  const shown = given.shown == null ? undefined : checkedShown(given.shown, `${argument}.shown`);
+  const isOnline = checkedFlag(given.online ?? false, `${argument}.online`);
+  if (basedOn === undefined && writtenAt === undefined) return undefined;
+  // The documents of one token share one record for undos, so equal texts give one object.
+  const sharedContact = given.lastContact === given.basedOn ? basedOn : lastContact;
+  return { basedOn, after, collections, lastContact: sharedContact, shown, isOnline, seen, writtenAt, client };
+}
+
+/**
+ * A client that was connected when its user wrote was in contact at that moment, although its last token may be hours
+ * old. A network can fail unnoticed and deliver a request much later, so the claim holds only for a prompt arrival.
+ * @param now the time of the arrival, in milliseconds since 1970
+ */
+export function onArrival(request: EarlierRequest, now: number): EarlierRequest {
+  const { isOnline, writtenAt } = request;
+  if (!isOnline || writtenAt === undefined) return request;
+  const isPrompt = now - writtenAt <= operationLimits.onlineWriteMilliseconds;
+  return isPrompt ? { ...request, lastContact: undefined } : request;
 }
 
 /** Without a name, only a subject is a client. */
 export function earlierWriteOf(
-  { basedOn, collections, seen, writtenAt, client }: EarlierRequest,
+  { basedOn, collections, lastContact, shown, seen, writtenAt, client }: EarlierRequest,
   principal: Principal,
 ): EarlierWrite {
   const author = authorOf(principal);
@@ -55,6 +76,8 @@ export function earlierWriteOf(
   return {
     basedOn,
     collections,
+    lastContact,
+    shown,
     seen: seen && { ...seen, clients: seen.clients.map(hashOf) },
     writtenAt,
     client: client === undefined ? ofSubject : hashOf(client),
@@ -82,9 +105,30 @@ function checkedClient(client: unknown, argument: string): string {
 }
 
 function checkedNames(names: unknown, argument: string): readonly string[] {
-  if (Array.isArray(names) && names.length <= syncLimits.scopes && names.every((name) => typeof name === 'string'))
-    return names;
+  if (isTextList(names) && names.length <= syncLimits.scopes) return names;
   throw new BadUserInputError(argument, `must be a list of at most ${syncLimits.scopes} names of collections`);
+}
+
+function checkedFlag(flag: unknown, argument: string): boolean {
+  if (typeof flag === 'boolean') return flag;
+  throw new BadUserInputError(argument, 'must be true or false');
+}
+
+const isTextList = (list: unknown): list is readonly string[] =>
+  Array.isArray(list) && list.every((item) => typeof item === 'string');
+
+function checkedShown(groups: unknown, argument: string): EarlierWrite['shown'] {
+  const most = documentLimits.transactionDocuments;
+  const expected = `must be a list such as [{"token": "…", "rows": ["notes plan"]}], with at most ${most} rows in all`;
+  if (!Array.isArray(groups) || groups.length > most) throw new BadUserInputError(argument, expected);
+  const tokensByRow = new Map<string, Token>();
+  for (const [at, group] of groups.entries()) {
+    const { token, rows }: Readonly<Record<string, unknown>> = { ...group };
+    if (!isTextList(rows) || tokensByRow.size + rows.length > most) throw new BadUserInputError(argument, expected);
+    const checked = checkedBase(token, `${argument}.${at}.token`);
+    for (const row of rows) tokensByRow.set(row, checked);
+  }
+  return tokensByRow;
 }
 
 function checkedSeen(seen: unknown, argument: string): EarlierWrite['seen'] {

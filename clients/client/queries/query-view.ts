@@ -34,6 +34,8 @@ export class QueryView implements View {
   /** `unreached`: the server has failed to give a first answer. */
   #server: 'awaited' | 'unreached' | 'live' = 'awaited';
   #answer: ServerAnswer | undefined;
+  /** The answer of the server from which the app has got values last. */
+  #shownAnswer: ServerAnswer | undefined;
   #refusal: RequestError | undefined;
   /** The engine's watch, with what it was opened. */
   #local: (Pick<ClientRequest, 'values' | 'partial'> & { readonly ended: AbortController }) | undefined;
@@ -53,6 +55,7 @@ export class QueryView implements View {
     signal.addEventListener('abort', () => {
       this.#local?.ended.abort();
       clearTimeout(this.#hold);
+      this.#endLiveAnswer();
     });
   }
 
@@ -77,6 +80,7 @@ export class QueryView implements View {
   next(result: Result): void {
     this.#server = 'live';
     this.#refusal = undefined;
+    this.#endLiveAnswer();
     this.#answer = new ServerAnswer(result, this.#request);
     this.open();
     // A long scan on the device must not delay the server's answer.
@@ -92,6 +96,7 @@ export class QueryView implements View {
   interrupted(): void {
     if (this.#server === 'live') this.#server = 'awaited';
     this.#writes.interrupt();
+    this.#endLiveAnswer();
   }
 
   #values(): ServerValues | undefined {
@@ -115,6 +120,7 @@ export class QueryView implements View {
       this.#answer = undefined;
       this.#writes.interrupt();
       this.#endHold([]);
+      this.#endLiveAnswer();
       this.#tell(resultFrom('device', answer.result));
       return;
     }
@@ -186,12 +192,27 @@ export class QueryView implements View {
     const last = this.#last;
     const { stale, partial, source } = result.extensions;
     this.#endHold(holes);
+    if (result.data) this.#noteShown(source === 'server' ? this.#answer : this.#local?.values);
     const isSourceNew = source === 'server' && last?.extensions.source !== source;
     const hasNewMarks = partial !== last?.extensions.partial || (last?.extensions.stale && !stale);
     if (!isSourceNew && !hasNewMarks && showSame(result, last)) return;
     // The objects of unchanged documents stay the same, whoever answers.
     const data = last?.data && result.data && patched(last.data, patchBetween(last.data, result.data));
     this.#tell(data ? { ...result, data } : result);
+  }
+
+  /** Stored values need no note, because all their documents are rows of the device. */
+  #noteShown(values: ServerValues | undefined): void {
+    if (!(values instanceof ServerAnswer) || values === this.#shownAnswer) return;
+    const { seen } = this.#session;
+    this.#endLiveAnswer();
+    this.#shownAnswer = values;
+    seen.noteShown(values);
+    if (this.#server === 'live' && values === this.#answer) seen.liveAnswers.add(values);
+  }
+
+  #endLiveAnswer(): void {
+    if (this.#shownAnswer) this.#session.seen.liveAnswers.delete(this.#shownAnswer);
   }
 
   #endHold(shownHoles: readonly string[]): void {

@@ -1,5 +1,6 @@
 /** A view makes a watch's results of the device's answers and the server's. */
 import type { LocalAnswer, Uncovered } from '../../../device/engine-types.ts';
+import { ServerAnswer } from '../../../device/values/server-answer.ts';
 import { type ClientRequest, resultFrom } from '../requests.ts';
 import type { ServerListener } from '../server-watch.ts';
 import type { Session } from '../session.ts';
@@ -31,7 +32,10 @@ export function subscriptionView({ session, request, signal, answered, next }: V
   };
   return {
     open: () => session.shown.watch(request, take, signal),
-    next,
+    next(result) {
+      session.seen.noteShown(new ServerAnswer(result, request));
+      next(result);
+    },
     offline(refusal) {
       if (refusal) next(resultFrom('server', { errors: refusal.errors }));
       else if (uncovered && !uncovered.offline.data) next(resultFrom('device', withSchemaHint(uncovered.offline)));

@@ -1,0 +1,30 @@
+/** The rows that a mutation may name in its arguments. The device cannot run every resolver, so it goes by the texts. */
+import { type DocumentNode, visit } from 'graphql';
+import { documentLimits } from '../../../common/limits/documents.ts';
+import { memoized } from '../../../common/memoized.ts';
+import type { LocalRequest } from '../../../device/engine-types.ts';
+import type { IdRead } from '../../../device/reads.ts';
+import { decodeGlobalId } from '../../../resolvers/global-ids.ts';
+
+const literalsOf = memoized((document: DocumentNode): readonly string[] => {
+  const literals: string[] = [];
+  const add = ({ value }: { readonly value: string }) => void literals.push(value);
+  visit(document, { StringValue: add, IntValue: add });
+  return literals;
+});
+
+function* textsIn(value: unknown): Iterable<string> {
+  if (typeof value === 'string' || typeof value === 'number') yield String(value);
+  if (typeof value !== 'object' || value === null) return;
+  for (const member of Object.values(value)) yield* textsIn(member);
+}
+
+/** Any text may be a global id, or the `_id` of a row in any of the collections. */
+export function* namedRows({ document, variables }: LocalRequest, collections: ReadonlySet<string>): Iterable<IdRead> {
+  for (const id of new Set([...literalsOf(document), ...textsIn(variables)])) {
+    const globalId = decodeGlobalId(id);
+    if (globalId) yield globalId;
+    if (id.length > documentLimits.idBytes) continue;
+    for (const collection of collections) yield { collection, id };
+  }
+}

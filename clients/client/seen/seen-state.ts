@@ -1,0 +1,188 @@
+/**
+ * W8. What the user of a tab has seen. A mutation tells the server, which then replaces no other value.
+ *
+ * | the row                                | counts as seen up to                                    |
+ * | -------------------------------------- | ------------------------------------------------------- |
+ * | was shown by the server only           | the token of the last answer that showed it             |
+ * | has left the scopes                    | the last version in which the device had it             |
+ * | is in a collection that has a scope    | the version of the sync                                 |
+ * | is any other                           | the token of the device's last contact with the server  |
+ */
+import { syncLimits } from '../../../common/limits/devices.ts';
+import { documentLimits } from '../../../common/limits/documents.ts';
+import type { LocalRequest, RowUpdate, Trial } from '../../../device/engine-types.ts';
+import { keyOf } from '../../../device/footprint.ts';
+import { entryOf } from '../../../device/keyed.ts';
+import type { ServerAnswer } from '../../../device/values/server-answer.ts';
+import { newKey } from '../../connection/random.ts';
+import { type Basis, nothingSeen, type ShownGroup } from '../../outbox/outbox-write.ts';
+import { tokenIn } from '../requests.ts';
+import type { KeyedScope } from '../scopes.ts';
+import type { ShownState } from '../shown-state.ts';
+import { namedRows } from './named-rows.ts';
+import { RowSightings } from './row-sightings.ts';
+import { isBehind } from './token-order.ts';
+
+/** What was on screen at one time. */
+interface Snapshot {
+  readonly version: string;
+  readonly scopes: readonly KeyedScope[];
+  readonly lastContact: string;
+  /** @see RowSightings.keepPresent */
+  readonly sightingsUpTo?: number;
+}
+
+export interface SeenByMutation {
+  readonly basis: Basis;
+  /** The rows of `basis.shown` that an answer of the server has shown. */
+  readonly served: ReadonlySet<string>;
+}
+
+/** The server reads a token's tag by its length. With or without its own 8 characters, it ignores so many more. */
+const suffixLength = 12;
+
+const collectionsOf = (scopes: readonly KeyedScope[]) => [...new Set(scopes.map(({ collection }) => collection))];
+
+function partlySynced(scopes: readonly KeyedScope[]): ReadonlySet<string> {
+  const collections = new Set(collectionsOf(scopes));
+  for (const { collection, where, edge } of scopes) if (!(where ?? edge)) collections.delete(collection);
+  return collections;
+}
+
+export class SeenState {
+  /** The answers that live queries show now. Such an answer stays true until its query gets a patch. */
+  readonly liveAnswers = new Set<ServerAnswer>();
+  readonly #shown: ShownState;
+  readonly #lastWriteToken: () => string | undefined;
+  readonly #sightings = new RowSightings();
+  /** Those that have had a sighting. */
+  readonly #collections = new Set<string>();
+  /** By what `basedOn` has returned, oldest first. */
+  readonly #snapshots = new Map<string, Snapshot>();
+  #lastSnapshot: { readonly description: string; readonly name: string } | undefined;
+  #lastAnswerToken: string | undefined;
+  /** The version of the sync before the changes that `rowsChanged` gets next. */
+  #formerVersion = nothingSeen;
+
+  constructor(shown: ShownState, lastWriteToken: () => string | undefined) {
+    this.#shown = shown;
+    this.#lastWriteToken = lastWriteToken;
+  }
+
+  /** The latest token that the tab has had from the server. */
+  get lastContact(): string {
+    let latest = this.#shown.basedOn;
+    for (const token of [this.#lastAnswerToken, this.#lastWriteToken()]) {
+      if (token === undefined) continue;
+      if (latest === nothingSeen || isBehind(latest, token)) latest = token;
+    }
+    return latest;
+  }
+
+  /** @param token of any answer of the server, whether the app gets that answer or not */
+  noteContact(token: string | undefined): void {
+    if (token !== undefined && !isBehind(token, this.#lastAnswerToken)) this.#lastAnswerToken = token;
+  }
+
+  /** Call it when the app gets an answer of the server, or values from it. */
+  noteShown(answer: ServerAnswer, token = tokenIn(answer.result)): void {
+    if (token === undefined) return;
+    const { engine } = this.#shown;
+    const unsynced = answer.rowsIn(engine?.api).filter((row) => !engine?.hasConfirmed(row));
+    for (const { collection } of unsynced) this.#collections.add(collection);
+    this.#sightings.add(unsynced.map(keyOf), { kind: 'served', token });
+    this.noteContact(token);
+  }
+
+  /** Call it for each version of the sync, once that shows. */
+  rowsChanged(changes: readonly RowUpdate[]): void {
+    const left: string[] = [];
+    const arrived: string[] = [];
+    for (const [collection, id, row] of changes) {
+      if (row === undefined) this.#collections.add(collection);
+      if (!this.#collections.has(collection)) continue;
+      const key = keyOf({ collection, id });
+      if (row === undefined) left.push(key);
+      else if (this.#sightings.of(key)?.token !== undefined) arrived.push(key);
+    }
+    this.#sightings.add(left, { kind: 'left', token: this.#formerVersion });
+    this.#sightings.add(arrived, { kind: 'synced' });
+    this.#formerVersion = this.#shown.basedOn;
+  }
+
+  /**
+   * Names what is on screen now. The name is a valid token, with a suffix by which this tab finds the tokens of single
+   * rows again. Anywhere else, it stands for the version of the sync.
+   */
+  basedOn(): string {
+    if (this.#sightings.isEmpty) return this.#shown.basedOn;
+    const snapshot = { ...this.#present(), sightingsUpTo: this.#sightings.keepPresent() };
+    const description = [snapshot.version, snapshot.lastContact, snapshot.sightingsUpTo].join();
+    if (this.#lastSnapshot?.description === description) return this.#lastSnapshot.name;
+
+    const token = snapshot.version || snapshot.lastContact;
+    const name = (token.includes('.') ? token : `${token}.`) + newKey().slice(0, suffixLength);
+    this.#lastSnapshot = { description, name };
+    this.#snapshots.set(name, snapshot);
+    const [oldest = name] = this.#snapshots.keys();
+    if (this.#snapshots.size > syncLimits.seenSnapshots) this.#snapshots.delete(oldest);
+    return name;
+  }
+
+  /** @param basedOn the mutation's option */
+  byMutation(request: LocalRequest, trial: Trial, basedOn: string | undefined): SeenByMutation {
+    if (basedOn === undefined) return this.#seenIn(this.#presentFor(trial), request, trial);
+    const ofToken = { version: basedOn, scopes: this.#shown.scopes, lastContact: basedOn, sightingsUpTo: 0 };
+    const { basis, served } = this.#seenIn(this.#snapshots.get(basedOn) ?? ofToken, request, trial);
+    return { basis: { ...basis, isExplicit: true }, served };
+  }
+
+  /** The user has been told that rows have changed, and insists. So no older answer holds the mutation back again. */
+  byInsistingMutation(request: LocalRequest, trial: Trial): SeenByMutation {
+    return this.#seenIn({ ...this.#presentFor(trial), sightingsUpTo: 0 }, request, trial);
+  }
+
+  #present(): Snapshot {
+    const { basedOn: version, scopes } = this.#shown;
+    return { version, scopes, lastContact: this.lastContact };
+  }
+
+  #presentFor(trial: Trial): Snapshot {
+    const present = this.#present();
+    return { ...present, version: trial.basedOn ?? present.version };
+  }
+
+  #seenIn(snapshot: Snapshot, request: LocalRequest, trial: Trial): SeenByMutation {
+    const { version, scopes, lastContact, sightingsUpTo } = snapshot;
+    const rowsByToken = new Map<string, string[]>();
+    const served = new Set<string>();
+    for (const row of this.#rowsWithinReach(request, trial, sightingsUpTo)) {
+      const sighting = this.#sightings.of(row, sightingsUpTo);
+      if (sighting?.token !== undefined) entryOf(rowsByToken, sighting.token, () => []).push(row);
+      if (sighting?.kind === 'served') served.add(row);
+    }
+    // A mutation that has failed on the device needs a row beyond the scopes, which is as good as never loaded.
+    // The rows that the device does have are only as new as its sync.
+    const filtered = trial.result.errors ? partlySynced(scopes) : new Set<string>();
+    const held = this.#heldAmong(request, filtered).filter((row) => !served.has(row));
+    if (held.length > 0) entryOf(rowsByToken, version, () => []).push(...held);
+    const shown = Array.from(rowsByToken, ([token, rows]): ShownGroup => ({ token, rows }));
+    const collections = collectionsOf(scopes).filter((collection) => !filtered.has(collection));
+    const basis = { basedOn: version, collections, lastContact };
+    return { basis: shown.length > 0 ? { ...basis, shown } : basis, served };
+  }
+
+  #heldAmong(request: LocalRequest, collections: ReadonlySet<string>): readonly string[] {
+    if (collections.size === 0) return [];
+    return [...namedRows(request, collections)].filter((row) => this.#shown.engine?.hasConfirmed(row)).map(keyOf);
+  }
+
+  /** The rows with a sighting that the server's run of a mutation may write. */
+  #rowsWithinReach(request: LocalRequest, trial: Trial, upTo: number | undefined): readonly string[] {
+    if (this.#sightings.isEmpty) return [];
+    const named = [...(trial.rows?.absent ?? []), ...Array.from(namedRows(request, this.#collections), keyOf)];
+    const seen = named.filter((row) => this.#sightings.of(row, upTo) !== undefined);
+    const unnamed = trial.isOpenEnded ? this.#sightings.served(upTo).slice(-syncLimits.unnamedSeenRows) : [];
+    return [...new Set([...seen, ...unnamed])].slice(0, documentLimits.transactionDocuments);
+  }
+}
