@@ -60,6 +60,7 @@ export interface ManifestCollection
     | 'indexes'
     | 'search'
     | 'strict'
+    | 'ifRemoved'
     | 'required'
     | 'impliesDefaults'
     | 'referencedBy'
@@ -95,8 +96,8 @@ export interface Manifest {
   /** Given if the schema has shared resolvers, and the user has no cookie. */
   readonly roles?: readonly string[];
   /**
-   * A53. Takes the place of `roles` for a user with a cookie, because the client of 0.3.0 concludes from `roles` that it
-   * has all claims. For each name in `knownClaims`, `claims` has the whole claim, or the user has none.
+   * A53. Takes the place of `roles` for a user with a cookie, because the client of 0.3.0 concludes from `roles` that
+   * it has all claims. For each name in `knownClaims`, `claims` has the whole claim, or the user has none.
    */
   readonly cookie?: { readonly roles: readonly string[]; readonly knownClaims: readonly string[] };
   /** V81. The generated names that have yielded to the app's, by `ChatFilter`, `Query.chats` or `Chat.messages`. */

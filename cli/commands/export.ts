@@ -52,7 +52,7 @@ export const command = new Command('export')
     }
   });
 
-/** Exports get passed around, and a secret collection can let its reader sign in as any user. */
+/** Exports get passed around, and a secret collection can let its reader take over accounts. */
 function withoutSecrets(collections: readonly string[]): readonly string[] {
   const secret = collections.filter(isSecretCollection).map((name) => printable(name));
   if (secret.length > 0) console.error(`left out the secret collections ${secret.join(', ')}: to export one, name it`);

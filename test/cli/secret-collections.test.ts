@@ -62,7 +62,7 @@ describe('export', () => {
   });
 });
 
-describe.skipIf(process.platform === 'win32')('only the owner can read', () => {
+describe('only the owner can read', () => {
   it.each(['ndjson', 'csv'])('the %s export of a secret collection, also over readable files', async (format) => {
     const output = join(await newFolder(), 'export');
     const path = join(output, `${sessions}.${format}`);

@@ -95,7 +95,7 @@ export class ValueRefresh {
     if (result) this.#keeper.take(request, new ServerAnswer(result, request));
   }
 
-  /** Replaces the stored values of a query, or drops them if it is refused. Any tab may call it, and it waits as `fetch` does. */
+  /** Replaces the stored values of a query, or drops them if it is refused. It works in any tab, and waits offline. */
   async replace(key: string): Promise<void> {
     const request = this.#autoSync.queries.get(key)?.request;
     const result = request && (await this.#awaitAnswer(request));
