@@ -250,8 +250,7 @@ export function bodyOf(request: WriteRequest, clock: SiteClock, writer: object, 
   return { ...body, extensions: { ...Reflect.get(body, 'extensions'), causality, ...extensions } };
 }
 
-/** An older release has stored no last contact. The version of its sync is the last that is known. */
-function unsyncedBasisOf({ basedOn, collections, lastContact = basedOn, shown }: Causality): object | undefined {
+function unsyncedBasisOf({ collections, lastContact, shown }: Causality): object | undefined {
   return collections && { collections, lastContact, shown };
 }
 

@@ -14,9 +14,10 @@ import type { SlowOperation } from '../../resolvers/inspection.ts';
 import type { Secrets } from '../compression/secrets.ts';
 import type { AuditLog } from '../operation/audit-log.ts';
 import { tokensOf } from '../operation/causality.ts';
-import { earlierIn, earlierWriteOf, onArrival } from '../operation/earlier.ts';
+import { earlierIn, earlierWriteOf } from '../operation/earlier.ts';
 import type { FailedRequests } from '../operation/failed-requests.ts';
 import { publicError, requestError } from '../operation/graphql-errors.ts';
+import { withLastContact } from '../operation/last-contact.ts';
 import type { Operation } from '../operation/operation-cache.ts';
 import type { PersistedDocuments } from '../operation/persisted-documents.ts';
 import { asksToCatchUp, type OperationKind, type OperationRequest, Prepared } from '../operation/request.ts';
@@ -72,6 +73,8 @@ export interface ExecutionOptions extends RunnerOptions, ExplainerOptions, Trial
   readonly checkWritable?: () => void;
   /** S13. Why a new spoke serves nothing yet, although its replica is ready. */
   readonly awaited?: () => string | undefined;
+  /** P110. Undefined without MAX_CUT_OFF_SECONDS. */
+  readonly cutOff?: { readonly problem: string | undefined } | undefined;
 }
 
 export class Execution {
@@ -126,6 +129,12 @@ export class Execution {
   /** False while the replica starts, or a new spoke waits for its documents. */
   get isServing(): boolean {
     return this.#options.replica.status.ready && this.#options.awaited?.() === undefined;
+  }
+
+  /** P110. The error for everybody but the admin, while the server has been cut off for too long. */
+  cutOffErrorFor({ isAdmin, viewed }: Principal): StoreUnavailableError | undefined {
+    const problem = this.#options.cutOff?.problem;
+    return problem === undefined || isAdmin || viewed ? undefined : new StoreUnavailableError(problem);
   }
 
   /** Between the operations of a batch. @see Turns.pause */
@@ -255,11 +264,13 @@ export class Execution {
     if (isMutation && !request.mayWrite) {
       throw requestError('a mutation must be sent by POST, not by GET', 'METHOD_NOT_ALLOWED');
     }
+    this.#checkCutOff(request);
     this.#checkServing(operation);
     if (isMutation) this.#options.checkWritable?.();
     const earlier = isMutation ? earlierIn(request.extensions?.causality, 'extensions.causality') : undefined;
     this.#options.spending?.admit(operation, request);
-    const write = earlier && earlierWriteOf(onArrival(earlier, this.#options.now()), request.principal);
+    const judged = earlier && withLastContact(earlier, request, this.#options.now());
+    const write = judged && earlierWriteOf(judged, request.principal);
     const work = () =>
       this.#runner.metered(request, () =>
         isMutation ? this.#mutations.run(operation, request, write) : this.#query(operation, request),
@@ -272,6 +283,12 @@ export class Execution {
     const { logEnd } = this.#options;
     // A mutation must keep its place among those of its batch.
     return logEnd && !isMutation && asksToCatchUp(request) ? logEnd.reach().then(waited) : waited();
+  }
+
+  /** The transports refuse users too, but a slow request may have passed them before the server passed its limit. */
+  #checkCutOff({ principal }: OperationRequest): void {
+    const error = this.cutOffErrorFor(principal);
+    if (error !== undefined) throw error;
   }
 
   /** The schema and the status of the replica need no documents. */
@@ -324,6 +341,7 @@ export class Execution {
 
   #subscribe(prepared: Prepared, reader: Reader): Promise<Result | Subscription> {
     const { operation, request } = prepared;
+    this.#checkCutOff(request);
     this.#checkServing(operation);
     this.#options.spending?.admit(operation, request);
     return this.#starter.start(prepared, reader);

@@ -53,18 +53,6 @@ export function earlierIn(causality: unknown, argument: string): EarlierRequest 
   return { basedOn, after, collections, lastContact: sharedContact, shown, isOnline, seen, writtenAt, client };
 }
 
-/**
- * A client that was connected when its user wrote was in contact at that moment, although its last token may be hours
- * old. A network can fail unnoticed and deliver a request much later, so the claim holds only for a prompt arrival.
- * @param now the time of the arrival, in milliseconds since 1970
- */
-export function onArrival(request: EarlierRequest, now: number): EarlierRequest {
-  const { isOnline, writtenAt } = request;
-  if (!isOnline || writtenAt === undefined) return request;
-  const isPrompt = now - writtenAt <= operationLimits.onlineWriteMilliseconds;
-  return isPrompt ? { ...request, lastContact: undefined } : request;
-}
-
 /** Without a name, only a subject is a client. */
 export function earlierWriteOf(
   { basedOn, collections, lastContact, shown, seen, writtenAt, client }: EarlierRequest,

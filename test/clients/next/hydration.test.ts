@@ -8,6 +8,7 @@ import { partsOf, valueAt } from '../../../clients/libraries/data.ts';
 import { tokenOf } from '../../server/identity/tokens.ts';
 import { type Bundle, bundle } from '../../world/platform/bundles.ts';
 import { World } from '../../world/world.ts';
+import { asAdmin } from '../adapters/members.ts';
 import { messageOf, openChat, writeAt } from '../device/differential/chat.ts';
 import type { Write } from '../device/differential/story.ts';
 import type * as Exports from './browser-exports.ts';
@@ -78,12 +79,12 @@ async function open(options: Partial<ClientOptions>) {
       return frames;
     }
     const send = (rank: number) => client.execute(add, { message: messageOf({ action: 'add', rank }) });
-    return { apollo, receive, mount, send, close };
+    return { client, apollo, receive, mount, send, close };
   }
   const write = (action: Write['action'], rank: number) => writeAt(site, { action, rank });
   await visit();
   device.line.delay(100);
-  return { world, device, visit, render, openPage, write };
+  return { world, site, device, visit, render, openPage, write };
 }
 
 const withRows: Record<string, Partial<ClientOptions>> = {
@@ -253,5 +254,26 @@ describe.each(Object.entries(withRows))('W81: With %s, a device', (_, options) =
     await world.settled();
 
     expect(frames).toEqual(['11 10 9', '12 10 9']);
+  });
+});
+
+it('W8: a write to a rendered row keeps an edit that the page has not shown', async () => {
+  const { world, site, device, render, openPage } = await open({});
+  const setText = (text: string) =>
+    `mutation { upsertMessage(message: { _id: "m9", text: "${text}" }) { __typename } }`;
+  await asAdmin(site.at(0), setText('rendered'));
+  const html = await render(documentOf('{ message(id: "m9") { id text } }'));
+  const page = openPage();
+  await page.receive(html, documentOf('{ message(id: "m9") { id text } }'));
+  await asAdmin(site.at(0), setText('unseen'));
+  await page.client.synced();
+
+  device.goOffline();
+  await page.client.execute(setText('Ann'));
+  device.goOnline();
+  await world.settled();
+
+  expect(await asAdmin(site.at(0), '{ message(id: "m9") { text conflicts { retained { value } } } }')).toEqual({
+    message: { text: 'Ann', conflicts: [{ retained: [{ value: 'unseen' }] }] },
   });
 });

@@ -130,6 +130,9 @@ it('bad input is refused by its name, and a query ignores it', async () => {
   const cases = [
     ...[1_700_000_000, -1, '1700000000000', true].map((writtenAt) => ({ writtenAt })),
     ...['no token', 7].map((basedOn) => ({ basedOn })),
+    ...['no token', 7].map((lastContact) => ({ lastContact })),
+    ...[{}, [null], [{ token: '', rows: [7] }]].map((shown) => ({ shown })),
+    { online: 'yes' },
     ...['', 7, 'x'.repeat(operationLimits.clientNameCharacters + 1)].map((client) => ({ client })),
   ];
 

@@ -10,6 +10,7 @@ import {
   string,
 } from '../../../../definitions/language.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../../../server/identity/tokens.ts';
+import type { ClientBundle } from '../../../world/device.ts';
 import { World } from '../../../world/world.ts';
 
 const access = { read: signedIn, create: signedIn, update: signedIn, remove: signedIn };
@@ -57,7 +58,8 @@ export const jobList = '{ jobs { nodes { title } } }';
 /** A budget in which no scope fits, so the server answers every query. */
 export const overBudget = { autoSync: { bytes: 1 } };
 
-export async function openWorkshop(options: Partial<ClientOptions> = {}) {
+/** @param client by default, today's */
+export async function openWorkshop(options: Partial<ClientOptions> = {}, client?: ClientBundle) {
   const world = World.present;
   const settings = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
   const site = await world.openSite({ collections, settings, replicas: 2 });
@@ -74,7 +76,7 @@ export async function openWorkshop(options: Partial<ClientOptions> = {}) {
   await annWrites('upsertJobs(documents: [{ _id: "roof", title: "Roof" }, { _id: "door", title: "Door" }])');
   await annWrites('upsertRemark(remark: { _id: "leak", job: "roof", text: "first" })');
   const device = await world.openDevice({ name: 'bob', token: await tokenOf({ sub: 'bob' }), server: site.at(1) });
-  const openTab = () => device.openTab({ autoSync: true, resolvers, ...options });
+  const openTab = () => device.openTab({ autoSync: true, resolvers, ...options }, client);
   const tab = openTab();
   const open = async (query: string, client: Client = tab.client) => {
     const results: Result[] = [];
