@@ -32,6 +32,8 @@ export interface StoredSite {
   readonly answers: readonly (Request & { readonly data: unknown })[];
   /** The bytes of attachments in base64, by their ids. */
   readonly downloads?: Files;
+  /** A causality token from before the documents were migrated. */
+  readonly beforeMigration?: string;
   /** A token, and the document that the first transaction after it wrote. */
   readonly resume?: { readonly after: string; readonly id: string };
 }
@@ -43,6 +45,12 @@ export interface StoredProfile {
   readonly stores: Awaited<ReturnType<BrowserContext['storageState']>>['origins'][number];
   readonly hasTexts: boolean;
   readonly keepsRefusals: boolean;
+}
+
+/** The folder of a release's `fileStorage`, and the device's server at that moment. */
+export interface StoredDevice {
+  readonly site: StoredSite;
+  readonly folder: Files;
 }
 
 /** Definitions that a release served, and its schema for them. */
@@ -76,6 +84,12 @@ export const readSchemas = (release: string): readonly [ServedSchema, ...ServedS
 export const hasProfile = (release: string): boolean => existsSync(pathOf(release, 'browser.json.br'));
 
 export const readProfile = (release: string, app = 'browser'): StoredProfile => JSON.parse(unpacked(release, app));
+
+export const hasDevices = (release: string): boolean => existsSync(pathOf(release, 'device-plain.json.br'));
+
+/** @param kind `plain` or `encrypted` */
+export const readDevice = (release: string, kind: string): StoredDevice =>
+  JSON.parse(unpacked(release, `device-${kind}`));
 
 /** The paths of members.ts. */
 export const readMembers = (release: string): readonly string[] => JSON.parse(unpacked(release, 'members'));

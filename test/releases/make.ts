@@ -1,6 +1,7 @@
 /**
  * `npm run fixtures -- <commit>`: installs a release in a temporary folder, runs it, and stores what it leaves behind
- * in test/releases/<commit>. If that folder exists, it only adds a browser profile that is missing.
+ * in test/releases/<commit>. If that folder exists, it only adds what is missing: a browser profile, migrated
+ * sites, or the storage of devices.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -14,7 +15,17 @@ import { type RedisServer, startRedis } from '../servers/redis.ts';
 import { clientOf, type Environment, urlOf } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
 import { makeProfile } from './browser-scenario.ts';
-import { hasProfile, pathOf, readFiles, type ServedSchema, type StoredSite, writePacked } from './fixtures.ts';
+import {
+  hasDevices,
+  hasProfile,
+  pathOf,
+  readFiles,
+  type ServedSchema,
+  type StoredSite,
+  sitesOf,
+  writePacked,
+} from './fixtures.ts';
+import * as jobs from './jobs.ts';
 import { ExportedTypes } from './members.ts';
 import { dumpRedis } from './redis-dump.ts';
 import * as scenario from './scenario.ts';
@@ -24,7 +35,6 @@ import { packageIn, surfaceOfCommand, surfaceOfFiles, surfaceOfServer } from './
 const [release = ''] = process.argv.slice(2);
 if (!/^[0-9a-f]{7,40}$/.test(release)) throw new Error('name a commit: npm run fixtures -- 2786244');
 const isNew = !existsSync(pathOf(release));
-if (hasProfile(release)) throw new Error(`${pathOf(release)} exists: fixtures are never made again`);
 const root = await mkdtemp(join(tmpdir(), 'tideline-release-'));
 
 const run = (command: string, args: readonly string[], environment: Environment = {}): string =>
@@ -203,6 +213,54 @@ async function shopsOnRedis(): Promise<void> {
   await save('shops-replica', { ...site, folder });
 }
 
+/** A site of format 5, whose documents `tideline migrate` has changed. */
+async function migratedSite(name: string, redis?: RedisServer): Promise<void> {
+  const settings = { COLLECTIONS: 'jobs.ts', ...(redis && { REDIS_URL: redis.url }) };
+  await writeFile(join(root, settings.COLLECTIONS), jobs.unmigratedDefinitions);
+  await using former = await start(name, settings);
+  await jobs.fillJobs(former);
+  const { token: beforeMigration } = await former.ask('{ replica { id } }');
+  await former.folderAfter('SIGTERM');
+
+  await writeFile(join(root, settings.COLLECTIONS), jobs.migratedDefinitions);
+  await using server = await start(name, settings);
+  run(process.execPath, ['scripts/cli.js', 'migrate', 'jobs', '--url', server.url], server.settings);
+  if (redis) {
+    await scenario.lengthenLog(server);
+    await snapshotIn(redis);
+  }
+  await scenario.upsert(server, 'jobs', { _id: 'tap', contact: 'Grace Hopper' });
+  const answers = await scenario.record(server, jobs.migratedRequests);
+  const site = { definitions: jobs.migratedDefinitions, answers, ...(beforeMigration && { beforeMigration }) };
+  const folder = await server.folderAfter('SIGTERM');
+  const stored = redis && { redis: await dumpRedis(redis.client) };
+  await save(name, { ...site, ...stored, folder });
+  if (stored) await save('migrated-redis', { ...site, ...stored });
+}
+
+async function migratedSites(): Promise<void> {
+  await migratedSite('migrated-embedded');
+  await using redis = await startRedis();
+  await migratedSite('migrated-replica', redis);
+}
+
+async function device(kind: jobs.StorageKind): Promise<void> {
+  await writeFile(join(root, 'device.ts'), jobs.deviceDefinitions);
+  await using server = await start(`device-${kind}`, { ...jobs.deviceSettings, COLLECTIONS: 'device.ts' });
+  await using link = await startProxy({ port: Number(new URL(server.url).port) });
+  const folder = join(root, `storage-${kind}`);
+  const client = await jobs.openJobsClient({ source: root, folder, kind, url: `http://127.0.0.1:${link.port}` });
+  await jobs.useDevice(client, () => link.cut()).finally(() => client.close());
+  const site: StoredSite = {
+    madeAt: Date.now(),
+    definitions: jobs.deviceDefinitions,
+    settings: jobs.deviceSettings,
+    answers: [],
+    folder: await server.folderAfter('SIGTERM'),
+  };
+  await writePacked(release, `device-${kind}`, { site, folder: await readFiles(folder) });
+}
+
 /** @returns none if the release refuses the definitions */
 async function schemasOf(definitions: string): Promise<readonly ServedSchema[]> {
   await writeFile(join(root, 'served.ts'), definitions);
@@ -247,7 +305,10 @@ try {
   run('npm', ['ci', '--ignore-scripts', '--prefer-offline']);
   run(process.execPath, ['scripts/build.js']);
   if (isNew) await serverFixtures();
-  if (existsSync(join(root, 'clients/tanstack-db')))
+  const has = (path: string) => existsSync(join(root, path));
+  if (has('replica/migration') && !sitesOf(release).includes('migrated-redis')) await migratedSites();
+  if (has('clients/encryption') && !hasDevices(release)) for (const kind of jobs.storageKinds) await device(kind);
+  if (has('clients/tanstack-db') && !hasProfile(release))
     await writePacked(release, 'browser', await makeProfile(root, (settings) => start('browser', settings)));
 } catch (error) {
   if (isNew) await rm(pathOf(release), { recursive: true, force: true });
