@@ -5,6 +5,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { guardedEnvironment } from '../servers/failure-guard.ts';
 import { program } from '../servers/programs.ts';
 import { root } from '../tidy/source-files.ts';
 
@@ -21,7 +22,13 @@ afterAll(async () => {
 function npmStart(environment: Readonly<Record<string, string>>) {
   const child = spawn(program('npm'), ['start'], {
     cwd: root,
-    env: { ...process.env, PORT: '0', DATA_DIR: join(folder, 'data'), LOG_LEVEL: 'silent', ...environment },
+    env: guardedEnvironment({
+      ...process.env,
+      PORT: '0',
+      DATA_DIR: join(folder, 'data'),
+      LOG_LEVEL: 'silent',
+      ...environment,
+    }),
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   started.push(child);
