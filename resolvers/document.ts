@@ -10,12 +10,13 @@ import { type FieldVariant, updatedAt as timeOfNewest } from '../replica/crdt/do
 import { sizeOfDocument } from '../replica/crdt/memory.ts';
 import { conflictsBeside } from '../replica/crdt/unsettled.ts';
 import { isIdPath } from '../replica/query/filters/fields.ts';
-import type { StoredDocument } from '../replica/query/stored-document.ts';
+import { asStored, type StoredDocument } from '../replica/query/stored-document.ts';
 import { documentJsonIn } from '../replica/store/documents.ts';
 import { type Json, jsonFromValue } from '../replica/values/json.ts';
 import { formatKeypath, parseKeypath } from '../replica/values/keypath.ts';
 import { AttachmentToken } from '../replica/values/value.ts';
 import { type Attachment, attachmentIn } from '../uploads/records/attachments.ts';
+import { checkAdmin } from './admin-only.ts';
 import type { Context } from './context.ts';
 import { encodeGlobalId } from './global-ids.ts';
 
@@ -26,6 +27,12 @@ export function value(document: StoredDocument, _: unknown, { memory }: Pick<Con
   memory.retain(sizeOfDocument(document.state).memoryBytes, document);
   // V8 makes, walks and prints an object without a prototype several times as slowly.
   return documentJsonIn({}, document);
+}
+
+/** D53. The stored document has the fields that rules hide, too. */
+export function storedValue(document: StoredDocument, args: unknown, context: Context): Json {
+  checkAdmin(context, 'storedValue');
+  return value(asStored(document), args, context);
 }
 
 export function at(

@@ -16,10 +16,12 @@ import { storedKeypath, withStoredKeys } from '../definitions/renames.ts';
 import { fieldBelow, rootOf } from '../definitions/values.ts';
 import { isIdPath } from '../replica/query/filters/fields.ts';
 import type { Comparison, Filter } from '../replica/query/filters/filter.ts';
+import { isStoredPath } from '../replica/query/filters/merge-paths.ts';
 import type { OrderField } from '../replica/query/filters/order.ts';
 import { valueFromJson } from '../replica/values/json.ts';
 import type { Path } from '../replica/values/keypath.ts';
 import { parseKeypath } from '../replica/values/keypath.ts';
+import { checkAdmin } from './admin-only.ts';
 import type { Context } from './context.ts';
 import { definedComparison, operandField } from './defined-comparisons.ts';
 import { type HasDocument, hasIn } from './document-names.ts';
@@ -36,6 +38,7 @@ export interface FilterInput {
   readonly lte?: unknown;
   readonly in?: readonly unknown[] | null | undefined;
   readonly exists?: boolean | null | undefined;
+  readonly isStored?: boolean | null | undefined;
   readonly contains?: unknown;
   readonly startsWith?: string | null | undefined;
   readonly mode?: QueryMode | null | undefined;
@@ -96,7 +99,19 @@ export function filled<Part extends Filter | readonly unknown[]>(part: Part | un
 
 const isList = (part: Filter | readonly unknown[]): part is readonly unknown[] => Array.isArray(part);
 
-const conditions = ['eq', 'ne', 'gt', 'gte', 'lt', 'lte', 'contains', 'in', 'startsWith', 'exists'] as const;
+const conditions = [
+  'eq',
+  'ne',
+  'gt',
+  'gte',
+  'lt',
+  'lte',
+  'contains',
+  'in',
+  'startsWith',
+  'exists',
+  'isStored',
+] as const;
 
 /** What the keypaths and the values of a query of one collection mean. */
 export interface Scope {
@@ -109,6 +124,8 @@ export interface Scope {
   readonly has: HasDocument;
   /** Where `hasConflicts` reads. */
   readonly conflictsPath: Path;
+  /** @throws {ForbiddenError} unless the admin asks */
+  checkAdmin(argument: string): void;
 }
 
 export function scopeOf(
@@ -126,6 +143,7 @@ export function scopeOf(
       : fieldAt,
     has: hasIn(reader),
     conflictsPath: conflictsPathOf(definition),
+    checkAdmin: (argument) => checkAdmin({ reader }, argument),
   };
 }
 
@@ -207,11 +225,18 @@ function conditionsOf(input: FilterInput, { argument, isNegated, budget, scope }
     const place = `${argument}.${kind}`;
     budget.spend(1, place);
     if (kind === 'exists') return { kind, path: comparedPath(path, field), value: present(input.exists, place) };
+    if (kind === 'isStored') return isStoredFilter(path, present(input.isStored, place), place, scope);
     const comparison = comparisonOf(kind, queriedPath(path, field), input, place, field);
     // Numbers and times that are stored as texts have no case.
     if (input.mode === 'INSENSITIVE' && formOf(innermostKind(field)) === undefined) return ignoringCase(comparison);
     return definedComparison(comparison, field, { argument: place, isNegated, has: scope.has });
   });
+}
+
+/** D53. The test reads the stored document, in which no rule hides a field. */
+function isStoredFilter(path: Path, value: boolean, argument: string, scope: Scope): Filter {
+  scope.checkAdmin(argument);
+  return isIdPath(path) ? { kind: 'exists', path, value } : { kind: 'eq', path: isStoredPath(path), value };
 }
 
 function comparisonOf(

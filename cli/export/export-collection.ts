@@ -16,10 +16,10 @@ const collectionsQuery = /* GraphQL */ `
   query Collections { collections { name } }
 `;
 
-const pageQuery = /* GraphQL */ `
+const pageQueryOf = (value: string) => /* GraphQL */ `
   query Export($collection: String!, $first: Int!, $after: String) {
     documents(collection: $collection, first: $first, after: $after) {
-      nodes { value }
+      nodes { ${value} }
       pageInfo { hasNextPage endCursor }
       totalCount
     }
@@ -82,10 +82,11 @@ async function fittingPage(
   }
 }
 
+/** @param isAsStored whether to leave out the defaults that stand in for missing values */
 export const pageReaderOf =
-  (server: Server, collection: string): PageReader =>
+  (server: Server, collection: string, isAsStored = false): PageReader =>
   (page) =>
-    server.ask(pageQuery, { collection, ...page });
+    server.ask(pageQueryOf(isAsStored ? 'value: storedValue' : 'value'), { collection, ...page });
 
 /** Adapts the page size towards a constant number of bytes, whatever the size of documents. */
 function nextPageSize(size: number, bytes: number): number {

@@ -105,6 +105,11 @@ export function addDocument(builder: Builder): void {
         'A list of `{ path, type }` for the values whose JSON does not tell how they merge: COUNTER for a counter, REGISTER for an object that is stored whole.',
       resolve: fieldTypes,
     }),
+    storedValue: t.field({
+      type: 'JSON',
+      description: 'Like `value`, without the defaults that stand in for missing values. Admin only.',
+      resolve: document.storedValue,
+    }),
   }));
   builder.objectFields('Collection', (t) => ({
     definition: t.field({

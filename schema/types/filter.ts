@@ -17,6 +17,9 @@ there, only \`exists: false\` (and \`not\`) holds: \`ne\` needs a value, like al
       lte: t.field({ type: 'JSON', description: 'Less or equal.' }),
       in: t.field({ type: ['JSON'], description: 'Equal to one of these.' }),
       exists: t.boolean({ description: 'Whether a value is present; null is a value.' }),
+      isStored: t.boolean({
+        description: 'False if the value is missing or null, or if a default supplies it or a part of it. Admin only.',
+      }),
       contains: t.field({ type: 'JSON', description: 'A substring of a string, or a member of an array.' }),
       startsWith: t.string({ description: 'A string that starts with this.' }),
       mode: t.field({ type: 'QueryMode', description: modeDescription }),

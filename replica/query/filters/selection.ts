@@ -7,7 +7,7 @@ import type { StoredDocument } from '../stored-document.ts';
 import { isSearchPath, searchAt } from '../text/search.ts';
 import { isIdPath } from './fields.ts';
 import { compileFilter, type Filter, type Mask, type Predicate, partsOf } from './filter.ts';
-import { conflictsPath } from './merge-paths.ts';
+import { needsWholeDocument } from './merge-paths.ts';
 
 export interface Selection {
   /** May be given a document that has only `fields`. */
@@ -41,8 +41,8 @@ export function selectionOf(filter: Filter | undefined, paths?: readonly Path[])
   const isWhole = paths === undefined;
   const read = [...pathsOfFilter(filter), ...(paths ?? [])].filter((path) => !isIdPath(path));
   const keys = read.flatMap((path) => (isSearchPath(path) ? searchAt(path).fields : [path])).map(([key]) => key);
-  // A conflict may be in any field.
-  const needsAll = keys.includes(undefined) || keys.includes(conflictsPath[0]) || (isWhole && filter === undefined);
+  // A conflict may be in any field, and a partial document does not tell stored values from implied values.
+  const needsAll = keys.includes(undefined) || keys.some(needsWholeDocument) || (isWhole && filter === undefined);
   const fields = needsAll ? undefined : [...new Set(keys.filter((key) => key !== undefined))];
   return { isMatch: compileFilter(filter), filter, fields, isWhole };
 }
