@@ -45,7 +45,7 @@ export const exposureOf = (definitions: Definitions, recorded: readonly GuardedF
   ],
   sinks: (definitions.sinks ?? []).map(exposedSink),
   historyDays: definitions.history?.days ?? 0,
-  readsDefaults: definitions.api.nonNull,
+  readsDefaults: definitions.api.nonNull && definitions.api.readDefaults !== false,
   recorded: recorded.map(({ collection, path }) => ({
     collection,
     field: formatKeypath(path),

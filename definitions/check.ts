@@ -19,6 +19,7 @@ import type {
   Definitions,
   Extension,
   FieldDefinition,
+  IfRemoved,
   Judge,
 } from './definitions.ts';
 import { checkIndexes, indexesOf, withIndexesOfExpiry } from './indexes.ts';
@@ -64,9 +65,9 @@ export function checkDefinitions(source: unknown): Definitions {
   const givenOptions = siteOptions in source ? source[siteOptions] : undefined;
   const options = checkOptions(givenOptions, Object.keys(source), others, faults);
   if (faults.length > 0) throw new DefinitionError(faults.join('\n'));
-  const { nonNull } = options.api;
+  const { nonNull, readDefaults = true } = options.api;
   return definitionsOf(
-    nonNull ? collections.map((one) => ({ ...one, nonNull, impliesDefaults: true })) : collections,
+    nonNull ? collections.map((one) => ({ ...one, nonNull, impliesDefaults: readDefaults })) : collections,
     options,
   );
 }
@@ -106,6 +107,7 @@ const collectionOptionNames = [
   'search',
   'unique',
   'strict',
+  'ifRemoved',
   'api',
   'access',
   'beforeCommit',
@@ -166,10 +168,13 @@ function checkDeviceClaims(faults: string[], given: unknown): readonly string[] 
 function checkApi(faults: string[], given: unknown = {}): ApiOptions {
   if (!isRecord(given)) faults.push('api must be an object, such as { generic: false, nonNull: true }');
   const options = isRecord(given) ? given : {};
-  const names = ['generic', 'nonNull'];
+  const names = ['generic', 'nonNull', 'readDefaults'];
   faults.push(...unknownOptions(options, names, 'api'));
   for (const name of names) if (!isFlag(options[name])) faults.push(`api.${name} must be true or false`);
-  return { generic: options.generic !== false, nonNull: options.nonNull === true };
+  const nonNull = options.nonNull === true;
+  const readDefaults = isFlag(options.readDefaults) ? options.readDefaults : undefined;
+  if (readDefaults && !nonNull) faults.push('api.readDefaults needs api.nonNull: set nonNull: true, or leave it out');
+  return { generic: options.generic !== false, nonNull, readDefaults };
 }
 
 function checkFederation(faults: string[], given: unknown): Definitions['federation'] {
@@ -247,12 +252,24 @@ function checkCollection(name: string, source: unknown, faults: string[]): Colle
     unique: checkUnique(options.unique, fields, fault),
     sequences: checkSequences(fields, fault),
     strict,
+    ifRemoved: checkIfRemoved(options.ifRemoved, fault),
     api,
     defaults: defaultsOf(fields),
     required: requiredPaths(fields),
     beforeCommit,
     migrate,
   };
+}
+
+function checkIfRemoved(given: unknown, fault: (problem: string) => undefined): IfRemoved | undefined {
+  if (given === undefined) return undefined;
+  if (!isRecord(given)) return fault("its ifRemoved must be an object, such as { upsert: 'create' }");
+  unknownOptions(given, ['upsert', 'updateMany'], 'ifRemoved').forEach(fault);
+  const { upsert = 'refuse', updateMany = 'skip' } = given;
+  if (upsert !== 'refuse' && upsert !== 'create') return fault("its ifRemoved.upsert must be 'refuse' or 'create'");
+  if (updateMany !== 'skip' && updateMany !== 'refuse')
+    return fault("its ifRemoved.updateMany must be 'skip' or 'refuse'");
+  return { upsert, updateMany };
 }
 
 const fieldFault = (collection: string, faults: string[]) => (path: readonly string[], problem: string) =>

@@ -156,6 +156,14 @@ export interface Sequence {
   readonly per: readonly Path[];
 }
 
+/** What a device's queued mutation does about a document that somebody else has removed meanwhile. */
+export interface IfRemoved {
+  /** `create` makes the document again, with only the upsert's fields. The default is `refuse`. */
+  readonly upsert?: 'refuse' | 'create' | undefined;
+  /** For an update by filter. `refuse` hands the whole mutation back to its user. The default is `skip`. */
+  readonly updateMany?: 'skip' | 'refuse' | undefined;
+}
+
 export interface CollectionDefinition {
   readonly name: string;
   /**
@@ -180,6 +188,7 @@ export interface CollectionDefinition {
   readonly sequences?: readonly Sequence[] | undefined;
   /** Whether writes of fields without a definition are refused. */
   readonly strict?: boolean | undefined;
+  readonly ifRemoved?: IfRemoved | undefined;
   /** False: only own code and the admin reach the collection. */
   readonly api?: boolean | undefined;
   /** Of the fields that have `read` or `write`. */
@@ -221,6 +230,8 @@ export interface ApiOptions {
   readonly generic: boolean;
   /** Whether required fields are non-null in outputs. */
   readonly nonNull: boolean;
+  /** D51. Whether defaults stand in for missing values. Undefined: they do, once the site's upgrade is checked. */
+  readonly readDefaults?: boolean | undefined;
 }
 
 /** The options of the builder that custom resolvers get. */

@@ -3,7 +3,7 @@
  * The functions only create plain data; definitions/check.ts checks it.
  */
 
-import type { FieldDefinitions } from './definitions.ts';
+import type { FieldDefinitions, IfRemoved } from './definitions.ts';
 import type { BeforeCommit, BuilderOptions, Extend, Migrate } from './extension.ts';
 import type { Access, Condition } from './rule-language.ts';
 import type { ScheduleSource } from './schedule-language.ts';
@@ -58,6 +58,7 @@ export interface CollectionSource<Fields = FieldDefinitions, Type extends string
   readonly search?: unknown;
   readonly unique?: unknown;
   readonly strict?: boolean | undefined;
+  readonly ifRemoved?: IfRemoved | undefined;
   readonly api?: boolean | undefined;
   readonly access?: unknown;
   readonly beforeCommit?: unknown;
@@ -102,6 +103,8 @@ export type CollectionOptions<Fields = FieldDefinitions> =
       readonly unique?: readonly Combination<IndexedName<Fields>>[] | undefined;
       /** Refuses fields that the definition lacks, through the generic API too. */
       readonly strict?: boolean | undefined;
+      /** What a device's queued mutation does about a document that somebody else has removed meanwhile. */
+      readonly ifRemoved?: IfRemoved | undefined;
       /** False: the collection has no root fields, and is closed to the generic API. For own code and the admin. */
       readonly api?: boolean | undefined;
       /** The rules that say who may do what. They apply if the server knows tokens. */
@@ -132,6 +135,11 @@ export interface SiteOptions<Sources extends CollectionSources = CollectionSourc
      * of typed reads.
      */
     readonly nonNull?: boolean | undefined;
+    /**
+     * With `nonNull`. False: no default stands in for a missing value, so rules, exports and the generic API get each
+     * document as it is stored. True: defaults stand in, even if that opens documents which 0.2.0 kept closed.
+     */
+    readonly readDefaults?: boolean | undefined;
   };
   /** Keeps versions for `history` and `undo`: for so many days, and in at most 256 MiB or `bytes`. */
   readonly history?: { readonly days: number; readonly bytes?: number | undefined } | undefined;

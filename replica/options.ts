@@ -113,6 +113,8 @@ export interface ReplicaOptions {
   readonly reads?: FormatRange;
   /** The version of the package, which heartbeats tell the other replicas. */
   readonly release?: string;
+  /** D52. Set by a server that checks its site before it reads defaults. Heartbeats tell the other replicas. */
+  readonly checksDefaults?: true;
   /**
    * C6. The format that the site should get as soon as all its replicas read it: 3 if conditions or events will be
    * needed. Without it, the first conditional write asks for that format, and may wait a few seconds.

@@ -175,6 +175,8 @@ export interface WholeReplica {
   readonly counters: ReplicaCounters;
   /** The indexes of a collection, whole or not. @throws {StoreUnavailableError} before it is ready */
   indexStatuses(collection: string): readonly IndexStatus[];
+  /** D52. Whether release 0.3.0 has indexed its table with implied values. @throws {StoreUnavailableError} */
+  readonly hasUncheckedDefaults: boolean;
   /** Called at most once a second, and when a peer comes or goes or the connection changes. */
   watchStatus(changed: () => void): Disposable;
   /** Resolves when the replica is ready (has caught up), or is closed before that. */

@@ -4,6 +4,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { GraphQLSchema } from 'graphql';
 import { anonymous, type Principal } from '../access/principal.ts';
 import type { Rights } from '../access/rights.ts';
+import { answerThrown } from '../common/http/answers.ts';
 import { lateImport } from '../common/late-import.ts';
 import { httpLimits } from '../common/limits/http.ts';
 import { socketLimits } from '../common/limits/sockets.ts';
@@ -17,6 +18,8 @@ import { Backups } from './backup/handler.ts';
 import { clientBudgets } from './budgets.ts';
 import { Secrets } from './compression/secrets.ts';
 import type { Configuration } from './config/configuration.ts';
+import type { CutOff } from './cut-off.ts';
+import type { UpgradeCheck } from './defaults/upgrade-check.ts';
 import { Execution } from './execution/execution.ts';
 import { LogEnd } from './execution/log-end.ts';
 import { Spending } from './execution/spending.ts';
@@ -61,12 +64,15 @@ export interface ApiParts extends AttachmentParts {
   readonly plug?: Plug | undefined;
   readonly dismissals: Dismissals;
   readonly sites: Sites;
+  /** Undefined without MAX_CUT_OFF_SECONDS. */
+  readonly cutOff: CutOff | undefined;
   /** Undefined without HUB_URL. */
   readonly hubFiles: HubFiles | undefined;
   readonly deliveries: Deliveries;
   readonly heap: HeapWatch;
   readonly tracing: Tracing | undefined;
   readonly rightsOf: (principal: Principal) => Rights;
+  readonly upgradeCheck: UpgradeCheck;
   readonly siteRights: Pick<SiteRights, 'start' | 'onNarrowed'>;
 }
 
@@ -77,7 +83,7 @@ export const loadRest = lateImport(() => import('./rest/rest.ts'));
 export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): Router {
   const { configuration, definitions, system, schema, documents, identity, audit, attachments, rightsOf, sinks } =
     parts;
-  const { presence, deliveries, dismissals, sites } = parts;
+  const { presence, deliveries, dismissals, sites, cutOff } = parts;
   const { replica, usage } = parts.store;
   const { elapsed, processorTime, logger, timers } = system;
   const { isSchemaPublic, maximumUploadBytes, trustedDocumentsOnly: isTrustedOnly } = configuration;
@@ -96,6 +102,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     definitions,
     sites,
     configuration.dataFolder,
+    cutOff,
   );
   const { costs, time, uploads } = clientBudgets(configuration, usage, system, metrics.limited);
   const budget = system.budget ?? new ByteBudget(httpLimits.inFlightBytes);
@@ -136,6 +143,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     logEnd: new LogEnd(replica, timers),
     secrets,
     awaited: sites.awaited,
+    cutOff,
     checkWritable: () => sinks.checkRegistered(),
     audit,
     failures,
@@ -150,6 +158,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     slowMilliseconds: configuration.slowOperationMilliseconds,
   });
   parts.siteRights.onNarrowed(() => restartSubscriptions(execution, dismissals));
+  cutOff?.onPassed(() => restartSubscriptions(execution, dismissals));
   const inspected = { replica, execution, deprecations, failures, schedules: jobs.schedules, links: sites.links };
   const inspector = new Inspector({ ...system, ...parts, ...inspected });
   closers.push(async () => inspector[Symbol.dispose]());
@@ -205,6 +214,7 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
     ),
     feed: new Feed({
       sinks,
+      awaited: parts.upgradeCheck.awaited,
       replica,
       definitions,
       identity,
@@ -237,9 +247,15 @@ export function createApi(parts: ApiParts, jobs: JobFigures, closers: Closers): 
         beginUploads: (spoke) => attachments.beginUploads((bytes) => uploads.spend(`spoke ${spoke}`, bytes)),
         refused: (request, code) => audit?.refused({ principal: anonymous, address: addressOf(request) }, code),
       });
-      return (request, response) => routes.answer(request, response);
+      return async (request, response) => {
+        // P110. The token of a spoke may have been revoked too.
+        const error = execution.cutOffErrorFor(anonymous);
+        if (error === undefined) await routes.answer(request, response);
+        else answerThrown(response, error, logger);
+      };
     }),
     isReady: () => attachments.isReady && sites.awaited() === undefined,
+    cutOffProblem: () => cutOff?.problem,
     linkProblem: () => sites.misfit() ?? sites.awaited(),
   });
 }

@@ -1,6 +1,7 @@
 /** The server process: configuration, start, signals and exit. */
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { ConfigurationError } from '../common/errors.ts';
 import { allowSlowHandshakesInProcess } from '../common/http/handshakes.ts';
 import { shutdownLimits } from '../common/limits/shutdown.ts';
 import { type ProcessConfiguration, readConfiguration } from './config/configuration.ts';
@@ -67,6 +68,13 @@ const tideline = await starting;
 running = tideline;
 for (const line of firstWords(tideline, configuration)) console.log(line);
 logger.info({ id: tideline.replica.id, url: tideline.url }, 'listening');
+tideline.ready.catch(async (error: unknown) => {
+  // Only the operator can mend such a fault, so the process ends as it does for a wrong setting.
+  if (!(error instanceof ConfigurationError) || isClosing) return;
+  isClosing = true;
+  await withinTime(tideline.close(), shutdownLimits.shutdownMilliseconds);
+  fail(error, configuration);
+});
 
 async function stop(signal: string): Promise<void> {
   logger.info({ signal, delaySeconds: configuration.shutdownDelaySeconds }, 'shutting down');

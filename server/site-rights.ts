@@ -38,6 +38,7 @@ export class SiteRights implements Disposable {
   #rightsOf: (principal: Principal) => Rights;
   #watch: Disposable | undefined;
   #nextAttempt: Disposable | undefined;
+  #isStarted = false;
   #isClosed = false;
 
   constructor(options: SiteRightsOptions) {
@@ -60,6 +61,7 @@ export class SiteRights implements Disposable {
 
   /** Call it once the replica is ready. Resolves after the first attempt to store the records. */
   async start(): Promise<void> {
+    this.#isStarted = true;
     if (this.#watch === undefined) this.#follow();
     await this.#store();
   }
@@ -74,7 +76,8 @@ export class SiteRights implements Disposable {
     this.#watch = watch(this.#options.replica, recordCollections, () => {
       const isNarrowed = this.#learn();
       if (isNarrowed && !this.#options.isOpen) for (const listener of this.#listeners) listener();
-      if (this.#unstored().length > 0) this.#storeAfter(0);
+      // D52. The records of a server that has not passed its upgrade check would pass for those of 0.3.0.
+      if (this.#isStarted && this.#unstored().length > 0) this.#storeAfter(0);
     });
     this.#learn();
   }

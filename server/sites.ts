@@ -8,12 +8,13 @@ import type { Closers } from '../replica/store/closers.ts';
 import { hubSite } from '../resolvers/constraints/deciders.ts';
 import type { Links } from '../resolvers/link-status.ts';
 import type { AttachmentParts, openAttachments } from './attachments.ts';
+import type { UpgradeCheck } from './defaults/upgrade-check.ts';
 import { Duplicates } from './duplicates.ts';
 import { isLoopback } from './http/origin-policy.ts';
 import { keepEndedSessions } from './identity/ended-sessions.ts';
 import { jwtSecretWarning, signsWithJwtSecret, spokeSecretOf } from './identity/spoke-tokens.ts';
 import { LinkKeeper } from './inspection/link-keeper.ts';
-import { SiteLinks } from './inspection/site-links.ts';
+import { type HubContact, hubContactOf, SiteLinks } from './inspection/site-links.ts';
 import type { Jobs } from './jobs/jobs.ts';
 import type { JobAccess } from './jobs/tools.ts';
 import { wait } from './jobs/waiting.ts';
@@ -37,16 +38,19 @@ export interface Sites {
   /** Their status, which is the same at all replicas. */
   readonly links: Links;
   readonly duplicates: Duplicates;
-  /** Why a new spoke, or a restored site, serves nothing yet. */
+  /** Why a new spoke, a restored site or an upgraded site serves nothing yet. */
   readonly awaited: () => string | undefined;
   /** Why the settings do not fit the site. */
   readonly misfit: () => string | undefined;
+  /** Undefined without HUB_URL. Call it only while the replica is ready. */
+  readonly hubContact: (() => HubContact) | undefined;
   /** Call it once the replica is ready. Resolves when the site may serve, or the server closes. */
   start(): Promise<void>;
 }
 
 interface SiteParts extends AttachmentParts, Awaited<ReturnType<typeof openAttachments>> {
   readonly audit: AuditLog | undefined;
+  readonly upgradeCheck: Pick<UpgradeCheck, 'awaited'>;
 }
 
 type SiteJobs = Pick<Jobs, 'run' | 'runHere'> & { readonly access: JobAccess };
@@ -71,7 +75,7 @@ export function openSites(parts: SiteParts, jobs: SiteJobs, dismissals: Dismissa
   const refresh = () => awaitedRefresh(replica, hub);
   // X18. The attachments start once the erasures are repeated, so later requests skip this check.
   const erasures = () => (!isReady() && replica.status.ready ? awaitedErasures(replica.watches.reader) : undefined);
-  const awaited = () => (isStarted ? (refresh() ?? erasures()) : undefined);
+  const awaited = () => (isStarted ? (refresh() ?? erasures()) : parts.upgradeCheck.awaited());
   const misfit = () => (isStarted ? misfitOf(replica, hub) : undefined);
   const isLinked = hub !== undefined || definitions.spokes !== undefined;
   const duplicates = new Duplicates({ replica, definitions, logger, timers, isLinked, signal: closing.signal });
@@ -79,6 +83,7 @@ export function openSites(parts: SiteParts, jobs: SiteJobs, dismissals: Dismissa
   const links = new SiteLinks({ ...standing, duplicates, replica, timers, definitions, audit });
   return {
     ...{ spokes, admission, links, duplicates, awaited, misfit },
+    hubContact: hub && (() => hubContactOf(replica, hub.settings.name, hub.bridge)),
     async start() {
       isStarted = true;
       const problem = misfit();

@@ -24,6 +24,8 @@ import { openAttachments } from './attachments.ts';
 import { seedSourceOf } from './backup/seed.ts';
 import type { Configuration } from './config/configuration.ts';
 import { readTrustedDocuments } from './config/trusted-documents.ts';
+import { type CutOff, openCutOff } from './cut-off.ts';
+import { UpgradeCheck } from './defaults/upgrade-check.ts';
 import { type DrainOptions, drain } from './drain.ts';
 import type { RequestHandler } from './http/listener.ts';
 import { watchEndedSessions } from './identity/ended-sessions.ts';
@@ -106,17 +108,33 @@ async function open(configuration: Configuration, given: Definitions, system: Sy
   const siteRights = new SiteRights({ definitions, replica: store.replica, isOpen: identity.isOpen, timers, logger });
   closers.push(async () => siteRights[Symbol.dispose]());
   const rightsOf = siteRights.of;
-  const parts = { ...base, schema, documents, audit, rightsOf, siteRights, ...(await openAttachments(base, closers)) };
+  const upgradeCheck = new UpgradeCheck({ definitions, store, timers, logger });
+  closers.push(async () => upgradeCheck[Symbol.dispose]());
+  const parts = {
+    ...base,
+    schema,
+    documents,
+    audit,
+    rightsOf,
+    siteRights,
+    upgradeCheck,
+    ...(await openAttachments(base, closers)),
+  };
   const jobs = openJobs(parts, endpoints, lateRemovals);
   closers.push(() => jobs.close());
   const dismissals = new Dismissals();
   const sites = openSites(parts, jobs, dismissals, closers);
-  const ready = startOnceReady(parts, sites, jobs.start, closers);
+  const cutOff = await openCutOff(parts, sites.hubContact, closers);
+  const ready = startOnceReady({ ...parts, cutOff }, sites, jobs.start, closers);
   const reauthenticate = (subject: string) => identity.reauthenticate(subject);
   attachAuthenticate(parts, { access: jobs.access, ready, reauthenticate }, closers);
   const presence = openPresence(store, system, closers);
   const { sinks, schedules } = jobs;
-  const http = createApi({ ...parts, sinks, schedules, presence, dismissals, sites, plug }, jobs.figures, closers);
+  const http = createApi(
+    { ...parts, sinks, schedules, presence, dismissals, sites, cutOff, plug },
+    jobs.figures,
+    closers,
+  );
   closers.push(() => http.close());
   const { replica } = store;
   const handOver = () => Promise.all([jobs.close(), replica.handOver()]);
@@ -191,6 +209,7 @@ async function openWatchedStore(
     ...watchers,
     ownersOf: (document) => ownersOf(collections, document),
     release,
+    checksDefaults: true,
     ...((sinks.length > 0 || haveUniqueKeys(collections) || isLinked) && { wantedFormat: orderedFormat }),
     ...(history && { wantedFormat: historyFormat }),
     ...(collections.some(({ migrate }) => migrate) && { wantedFormat: backfillFormat }),
@@ -206,12 +225,12 @@ function replicaNameOf({ replicaName, hub }: Configuration, hasSpokes: boolean):
 
 /** Starts the parts that read the replica. Rejects if the server will never be ready. */
 function startOnceReady(
-  parts: JobParts,
+  parts: JobParts & { readonly cutOff: CutOff | undefined },
   sites: Sites,
   startJobs: () => Promise<void>,
   closers: Closers,
 ): Promise<void> {
-  const { definitions, identity, attachments, collector } = parts;
+  const { definitions, identity, attachments, collector, upgradeCheck } = parts;
   const { replica } = parts.store;
   const { logger } = parts.system;
   let isClosing = false;
@@ -221,9 +240,11 @@ function startOnceReady(
   const ready = replica.ready.then(async () => {
     // A replica that is closed during its start never becomes ready, and does not report it in any other way.
     if (isClosing) throw new StoreUnavailableError('this replica is stopping');
+    await upgradeCheck.run();
+    parts.cutOff?.start();
     if (!identity.isOpen || definitions.spokes) watchEndedSessions(replica, identity);
     // S13. `sites.start` must not wait for a write: until it begins, a new spoke would answer without documents.
-    await Promise.all([parts.siteRights.start(), sites.start()]);
+    await Promise.all([upgradeCheck.remember().then(() => parts.siteRights.start()), sites.start()]);
     await startJobs();
     if (isClosing) throw new StoreUnavailableError('this replica is stopping');
     await attachments.start();

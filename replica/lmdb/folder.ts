@@ -18,6 +18,7 @@ import type { CopiedFolder } from './copied-folder.ts';
 import { identityOfFile } from './file-identity.ts';
 import { flushNames } from './flush-names.ts';
 import { upgradeFormat1 } from './folder-format-1.ts';
+import { noteGate } from './gate-note.ts';
 import { holdFolder } from './holder.ts';
 import { LmdbJournal } from './journal.ts';
 import { LmdbLog, logHeadIn } from './log.ts';
@@ -76,6 +77,7 @@ export interface DataFolder extends CopiedFolder {
 export async function openDataFolder(options: DataFolderOptions): Promise<DataFolder> {
   const path = await makeFolder(options.path);
   await checkPermissions(path);
+  const hasUncheckedDefaults = await noteGate(path).catch((error: unknown) => Promise.reject(unopenable(path, error)));
   const store = openStore(path);
   try {
     await flushNames(path, dirname(path));
@@ -104,6 +106,7 @@ export async function openDataFolder(options: DataFolderOptions): Promise<DataFo
       };
       return {
         path,
+        hasUncheckedDefaults,
         log: moves ? undefined : log,
         journal,
         tables,
@@ -203,12 +206,15 @@ function openStore(path: string): Store {
   try {
     return new Store(path, { isShared: true });
   } catch (error) {
-    throw new ConfigurationError([
-      (name) =>
-        `${name('DATA_DIR')}: the store in ${path} cannot be opened (${reasonOf(error)}): restore it from a backup, or set another`,
-    ]);
+    throw unopenable(path, error);
   }
 }
+
+const unopenable = (path: string, error: unknown): ConfigurationError =>
+  new ConfigurationError([
+    (name) =>
+      `${name('DATA_DIR')}: the store in ${path} cannot be opened (${reasonOf(error)}): restore it from a backup, or set another`,
+  ]);
 
 const identityOf = (kind: FolderKind, namespace: string, siteFormat = keyedFormat): Buffer =>
   Buffer.from(JSON.stringify({ format: folderFormat(kind, siteFormat), kind, namespace }));

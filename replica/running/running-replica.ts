@@ -119,6 +119,10 @@ class RunningReplica implements WholeReplica {
     return prefix.documents.indexes.statusesOf(collection, durable.count(collection));
   }
 
+  get hasUncheckedDefaults(): boolean {
+    return this.#check().state.prefix.documents.indexes.hasUncheckedDefaults;
+  }
+
   watchStatus(changed: () => void): Disposable {
     return this.#statusWatch.watch(changed);
   }

@@ -50,6 +50,8 @@ export interface FeedOptions {
   readonly definitions: Definitions;
   readonly identity: Identity;
   readonly rightsOf: (principal: Principal) => Rights;
+  /** Why the server reads no documents yet. */
+  readonly awaited: () => string | undefined;
   readonly costs: ClientBudget;
   readonly dismissals: Dismissals;
   readonly timers: Timers;
@@ -119,7 +121,7 @@ export class Feed implements FeedHandler {
       return answerError(response, 'NOT_FOUND', 'there is no such sink, or its option `read` does not name you');
     }
     if (!replica.status.ready) throw new StoreUnavailableError('this replica is not ready');
-    const awaited = awaitedErasures(replica.watches.reader);
+    const awaited = this.#options.awaited() ?? awaitedErasures(replica.watches.reader);
     if (awaited !== undefined) throw new StoreUnavailableError(awaited, {}, 'read');
     const parameters = searchOf(request);
     const limit = limitIn(parameters.get('limit'));

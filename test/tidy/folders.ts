@@ -150,6 +150,7 @@ export const folders: readonly Folder[] = [
   { path: 'server/config/' },
   { path: 'server/sinks/' },
   { path: 'server/erasure/' },
+  { path: 'server/defaults/' },
   { path: 'server/inspection/' },
   { path: 'server/backup/' },
   { path: 'server/' },

@@ -33,7 +33,7 @@ import type { IndexDraft } from './index-draft.ts';
 import { IndexStore, type IndexStoreOptions } from './index-store.ts';
 import { effortIn, effortPerTurn, splitAhead } from './long-texts.ts';
 import { atStart, type StoredIndex } from './stored-index.ts';
-import { storedName } from './stored-name.ts';
+import { storedName, uncheckedMark } from './stored-name.ts';
 import { TouchIndexes, touchShape } from './touch-indexes.ts';
 
 export interface IndexOptions extends IndexStoreOptions {
@@ -62,6 +62,8 @@ export class PrefixIndexes {
   readonly store: IndexStore;
   readonly touches: TouchIndexes;
   readonly histories: FieldHistories;
+  /** D52. Whether the table has had an index that release 0.3.0 built with implied values. */
+  hasUncheckedDefaults = false;
   readonly #implied: ImpliedValues;
   readonly #shapes = new Map<string, readonly IndexShape[]>([
     [everything, [attachmentsShape]],
@@ -90,10 +92,12 @@ export class PrefixIndexes {
     this.store = new IndexStore(table, options);
     this.touches = new TouchIndexes(this.store);
     this.histories = new FieldHistories(this.store);
-    const shapeOf = ({ collection, path }: IndexedPath) =>
-      collection !== everything && path.length === 0
+    const shapeOf = ({ collection, path }: IndexedPath) => {
+      this.hasUncheckedDefaults ||= path.at(-2) === uncheckedMark;
+      return collection !== everything && path.length === 0
         ? touchShape
         : (historyShape(path) ?? this.#shapeStoredAs(collection, path));
+    };
     for (const index of this.store.load(shapeOf)) {
       if (index.shape === touchShape) this.touches.load(index);
       else if (historyShape(index.shape.path)) this.histories.load(index);
@@ -287,7 +291,8 @@ export class PrefixIndexes {
 
   #shapeStoredAs(collection: string, path: Path): IndexShape | undefined {
     const implied = this.#implied.fieldsOf(collection);
-    return this.shapesOf(collection).find((shape) => textOfName(storedName(shape, implied)) === textOfName(path));
+    const mark = path.at(-2) === uncheckedMark ? uncheckedMark : undefined;
+    return this.shapesOf(collection).find((shape) => textOfName(storedName(shape, implied, mark)) === textOfName(path));
   }
 
   #lackingIn(collection: string, documents: number): number {

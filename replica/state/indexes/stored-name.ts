@@ -9,10 +9,14 @@ import type { IndexShape } from '../../query/indexes/index-shape.ts';
 import { type Json, jsonFromValue } from '../../values/json.ts';
 import type { Path } from '../../values/keypath.ts';
 
-export function storedName({ fields, path }: IndexShape, implied: readonly ImpliedField[]): Path {
+/** D52. Release 0.3.0 had a mark of its own, by which its tables and backups can be told. Its indexes stay valid. */
+export const uncheckedMark = '\u0000implied';
+const checkedMark = '\u0000defaults';
+
+export function storedName({ fields, path }: IndexShape, implied: readonly ImpliedField[], mark = checkedMark): Path {
   const read = fields.flatMap((field) => impliedIn(field, implied));
   if (read.length === 0) return path;
-  return [...path, '\u0000implied', sha256Hex(JSON.stringify(read.map(jsonOf))).slice(0, 16)];
+  return [...path, mark, sha256Hex(JSON.stringify(read.map(jsonOf))).slice(0, 16)];
 }
 
 const jsonOf = ({ key, aliases, value = null, members }: ImpliedField): Json => [
