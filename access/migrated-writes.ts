@@ -8,8 +8,8 @@ import { memoized } from '../common/memoized.ts';
 import type { CollectionDefinition } from '../definitions/definitions.ts';
 import { limitedFields, overfullField, valueGivenBy } from '../definitions/index-entries.ts';
 import { readAs } from '../definitions/kinds.ts';
-import { isOld, migrated } from '../definitions/migrate.ts';
-import { clearingsOf, type Given, oldMembersOf } from '../definitions/migrated-clearings.ts';
+import { migrated } from '../definitions/migrate.ts';
+import { clearingsOf, type Given } from '../definitions/migrated-clearings.ts';
 import {
   type BackfillOptions,
   backfillOf,
@@ -22,6 +22,7 @@ import {
 import { renamedDiscards } from '../definitions/migrated-inputs.ts';
 import { MovedParts } from '../definitions/migrated-parts.ts';
 import { MovedRemovals } from '../definitions/migrated-removals.ts';
+import { isMovable, movableMembersOf } from '../definitions/moved-fields.ts';
 import { fieldLost } from '../definitions/required.ts';
 import { staleResults } from '../definitions/stale-results.ts';
 import { uniqueKeysOf } from '../definitions/unique-keys.ts';
@@ -161,7 +162,7 @@ export class MigratedWrites {
   #keepsParts({ definition }: MigratedWrite, { state }: StoredDocument, key: string): boolean {
     const node = nodeAt(state.root, [key]);
     const hasParts = node !== undefined && shownType(node) !== 'REGISTER';
-    const mayMove = isOld(definition, key) || oldMembersOf(definition).some((path) => path[0] === key);
+    const mayMove = isMovable(definition, key) || movableMembersOf(definition).some((path) => path[0] === key);
     return this.#writer.isEarlier && hasParts && mayMove && this.#writer.tryBackfills();
   }
 

@@ -4,7 +4,7 @@ import { isEmptyHint, isHint } from '../replica/crdt/move-hints.ts';
 import type { Finding, LateRemoval } from '../replica/migration/late-removals.ts';
 import { isWithin } from '../replica/values/keypath.ts';
 import type { CollectionDefinition } from './definitions.ts';
-import { oldMembersOf } from './migrated-clearings.ts';
+import { movableMembersOf } from './moved-fields.ts';
 
 export interface LateClearing {
   readonly operation: WireOperation;
@@ -26,7 +26,7 @@ function ofOldMembers(definition: CollectionDefinition, { operation, finding }: 
   const isStateUnknown = isEmptyHint(operation);
   // A client with a known state has a hint for each member.
   if (isHint(operation) && !isStateUnknown && finding.wasLive) return [];
-  return oldMembersOf(definition)
+  return movableMembersOf(definition)
     .filter((path) => path.length > operation.path.length && isWithin(path, operation.path))
     .map((path) => ({
       operation: { ...operation, path, observed: isStateUnknown ? undefined : operation.observed },

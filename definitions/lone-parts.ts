@@ -2,6 +2,7 @@
  * D46. A server without the function writes a part of a map, set or counter that has moved. The old field then holds
  * that part alone, so its results would replace the rest. docs/internals/migrations.md
  */
+
 import { isMoved } from '../replica/crdt/backfill.ts';
 import { valueAt } from '../replica/crdt/document.ts';
 import type { DocumentNode } from '../replica/crdt/document-node.ts';
@@ -11,10 +12,10 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { isBlank } from '../replica/values/blank.ts';
 import { emptyObject, equalValues, isValueObject, type Value } from '../replica/values/value.ts';
 import type { CollectionDefinition } from './definitions.ts';
-import { type Fields, isOld, migrated, without } from './migrate.ts';
-import { oldMembersOf } from './migrated-clearings.ts';
-import { withMember } from './migrated-conflicts.ts';
+import { type Fields, migrated, without } from './migrate.ts';
 import { resultAt } from './migrated-inputs.ts';
+import { isMovable, movableMembersOf } from './moved-fields.ts';
+import { withMember } from './required.ts';
 
 /**
  * The moved fields with such parts merged in.
@@ -23,9 +24,9 @@ import { resultAt } from './migrated-inputs.ts';
 export function withLoneParts(definition: CollectionDefinition, document: StoredDocument, results: Fields): Fields {
   const { state } = document;
   const keys = [...results.keys()];
-  const oldFields = keys.filter((key) => isOld(definition, key)).map((key) => [key]);
+  const oldFields = keys.filter((key) => isMovable(definition, key)).map((key) => [key]);
   const fields = new Map<string, Value>();
-  for (const source of [...oldFields, ...oldMembersOf(definition)]) {
+  for (const source of [...oldFields, ...movableMembersOf(definition)]) {
     const [own = '', ...below] = source;
     const node = nodeAt(state.root, source);
     if (!node || !results.has(own) || !isBlank(resultAt(results, source))) continue;

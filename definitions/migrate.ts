@@ -38,7 +38,22 @@ export interface Migrated {
  * D30. Calls the function until it changes nothing more, so each of its steps may return early. Never throws.
  * @param instead values that it gets in place of the document's
  */
-export function migrated(definition: CollectionDefinition, document: StoredDocument, instead?: Fields): Migrated {
+export const migrated = (definition: CollectionDefinition, document: StoredDocument, instead?: Fields): Migrated =>
+  resultOf(definition, document, instead, checked);
+
+/** D54. The results for made-up values, which need not pass the checks of their fields. Never write them. */
+export const migratedUnchecked = (
+  definition: CollectionDefinition,
+  document: StoredDocument,
+  instead: Fields,
+): Fields => resultOf(definition, document, instead, (_definition, _document, _key, value) => value).fields;
+
+function resultOf(
+  definition: CollectionDefinition,
+  document: StoredDocument,
+  instead: Fields | undefined,
+  check: typeof checked,
+): Migrated {
   const [fields, read] = [new Map<string, Value>(), new Set<string>()];
   const present = (key: string): Value => {
     const given = fields.has(key) ? fields.get(key) : instead?.get(key);
@@ -55,7 +70,7 @@ export function migrated(definition: CollectionDefinition, document: StoredDocum
       for (const [key, value] of returnedFields(definition, definition.migrate?.(argument))) {
         const [field, former] = [fieldAt(definition.fields, key), present(key)];
         const isSame = (one: Value) => equalValues(one, former) || (former === null && isEmptyValue(field, one));
-        const stored = isSame(value) ? former : checked(definition, document, key, value);
+        const stored = isSame(value) ? former : check(definition, document, key, value);
         if (!isSame(stored)) changed.push(key);
         fields.set(key, stored);
       }

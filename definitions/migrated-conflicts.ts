@@ -3,11 +3,11 @@ import { valueAt } from '../replica/crdt/document.ts';
 import { nodeAt, shownType } from '../replica/crdt/node.ts';
 import type { UpdateOperation } from '../replica/crdt/writes.ts';
 import { overlaps, type Path } from '../replica/values/keypath.ts';
-import { emptyObject, equalValues, isValueObject, type Value } from '../replica/values/value.ts';
+import { equalValues, isValueObject } from '../replica/values/value.ts';
 import { migrated } from './migrate.ts';
 import type { Migration } from './migrated-inputs.ts';
 import { sourceOf, stampedSet } from './migrated-stamps.ts';
-import { memberAt } from './required.ts';
+import { memberAt, withMember } from './required.ts';
 
 /** Maps and counters would merge, and a removal would take the losers. */
 const keepsSiblings = (operation: UpdateOperation, path: Path): boolean =>
@@ -51,12 +51,3 @@ const keepsValue = (operation: UpdateOperation): boolean =>
   operation.value !== null &&
   operation.backfill?.kind === 'rewrite' &&
   operation.backfill.former !== null;
-
-/** @param member undefined to leave it out */
-export function withMember(whole: Value | undefined, [key, ...below]: Path, member: Value | undefined): Value {
-  if (key === undefined) return member ?? null;
-  const object: Record<string, Value> = Object.assign(emptyObject(), isValueObject(whole) ? whole : {});
-  if (member === undefined && below.length === 0) delete object[key];
-  else object[key] = withMember(object[key], below, member);
-  return object;
-}

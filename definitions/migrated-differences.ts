@@ -9,10 +9,10 @@ import type { Path } from '../replica/values/keypath.ts';
 import { equalValues, isValueObject, type Value } from '../replica/values/value.ts';
 import type { CollectionDefinition } from './definitions.ts';
 import { migrated } from './migrate.ts';
-import { type Given, sampleOf } from './migrated-clearings.ts';
-import { withMember } from './migrated-conflicts.ts';
+import type { Given } from './migrated-clearings.ts';
 import { resultAt } from './migrated-inputs.ts';
-import { memberAt } from './required.ts';
+import { sampleOf } from './moved-fields.ts';
+import { memberAt, withMember } from './required.ts';
 import { fieldBelow, rootOf } from './values.ts';
 
 /** What the function makes of a node with the removed value, and without that value. */

@@ -11,11 +11,12 @@ import { equalValues, isValueObject, type Value } from '../replica/values/value.
 import type { CollectionDefinition } from './definitions.ts';
 import { withLoneParts } from './lone-parts.ts';
 import { type Fields, isOld, type Migrated, migrated, without } from './migrate.ts';
-import { oldMembersOf } from './migrated-clearings.ts';
-import { overdueLosers, rewrittenLosers, withMember } from './migrated-conflicts.ts';
+import { overdueLosers, rewrittenLosers } from './migrated-conflicts.ts';
 import { resultAt, withBackfills } from './migrated-inputs.ts';
 import { leftoversAmong } from './migrated-leftovers.ts';
 import { isWrittenAfter } from './migrated-stamps.ts';
+import { oldMembersOf } from './moved-fields.ts';
+import { withMember } from './required.ts';
 import { fieldAt, fieldBelow, rootOf } from './values.ts';
 
 export interface Plan {

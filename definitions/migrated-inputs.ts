@@ -7,8 +7,7 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import { emptyObject, equalValues, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import type { CollectionDefinition } from './definitions.ts';
-import { type Fields, isOld, migrated, without } from './migrate.ts';
-import { isInOldMember } from './migrated-clearings.ts';
+import { type Fields, migrated, without } from './migrate.ts';
 import {
   type Input,
   inputAt,
@@ -18,6 +17,7 @@ import {
   stampedSet,
   stampedSets,
 } from './migrated-stamps.ts';
+import { isInMovableMember, isMovable } from './moved-fields.ts';
 import { memberAt } from './required.ts';
 import { fieldBelow, rootOf } from './values.ts';
 
@@ -60,7 +60,7 @@ export function withBackfills(
 
 /** D49. The new place may have the value already. Without any backfill, the removal would look like a user's. */
 function loneRemoval({ definition, document }: Migration, path: Path): UpdateOperation {
-  const mayMove = isOld(definition, path[0] ?? '') || isInOldMember(definition, path);
+  const mayMove = isMovable(definition, path[0] ?? '') || isInMovableMember(definition, path);
   const [input] = mayMove ? inputAt(document.state.root, path, 'removed') : [];
   return { kind: 'remove', path, backfill: input && { kind: 'move', path, source: sourceOf(input.last) } };
 }
@@ -71,7 +71,7 @@ function withReset(definition: CollectionDefinition, set: StampedSet): readonly 
   return fieldBelow(rootOf(definition), path)?.kind === 'counter' ? [{ kind: 'remove', path, backfill }, set] : [set];
 }
 
-/** By the key of a result: the old and the changed fields without which it would be different. */
+/** By the key of a result: the movable and the changed fields without which it would be different. */
 function inputsOfFields(
   { definition, document, outdated }: Migration,
   operations: readonly UpdateOperation[],
@@ -82,7 +82,9 @@ function inputsOfFields(
   const results = [...changed].filter((key) => !cleared.has(key));
   const inputsByKey = new Map<string, Input[]>(results.map((key) => [key, []]));
   const whole = migrated(definition, document, without(outdated));
-  const candidates = [...whole.read].filter((key) => isOld(definition, key) || changed.has(key));
+  // D31. A backfill leaves alone what its write replaces, so a field that the function clears may not be changed.
+  const isInput = (key: string) => isMovable(definition, key) || changed.has(key) || whole.fields.get(key) === null;
+  const candidates = [...whole.read].filter(isInput);
   for (const [index, key] of candidates.entries()) {
     const others = results.filter((result) => result !== key);
     const fate = cleared.has(key) ? 'removed' : changed.has(key) ? 'changed' : 'kept';

@@ -2,6 +2,7 @@
  * D42. Merges a write to a part of a moved map, set or counter into the moved value. The function gets that
  * part alone, so its results would replace the rest. docs/internals/migrations.md
  */
+
 import { TransactionConflictError } from '../common/errors.ts';
 import { migrationLimits } from '../common/limits/migrations.ts';
 import { valueAt } from '../replica/crdt/document.ts';
@@ -11,12 +12,13 @@ import { isBlank } from '../replica/values/blank.ts';
 import { formatKeypath, isWithin, type Path } from '../replica/values/keypath.ts';
 import { emptyObject, equalValues, isValueObject, type Value } from '../replica/values/value.ts';
 import type { CollectionDefinition } from './definitions.ts';
-import { type Fields, isOld, migrated } from './migrate.ts';
-import { clearingsOf, type Given, oldMembersOf, sampleOf } from './migrated-clearings.ts';
-import { withMember } from './migrated-conflicts.ts';
+import { type Fields, migrated } from './migrate.ts';
+import { clearingsOf, type Given } from './migrated-clearings.ts';
 import { differencesAt, memberLike, operationsOf, tooManyRemovals } from './migrated-differences.ts';
 import { resultAt } from './migrated-inputs.ts';
 import type { MovedRemovals } from './migrated-removals.ts';
+import { isMovable, movableMembersOf, sampleOf } from './moved-fields.ts';
+import { withMember } from './required.ts';
 import { fieldAt, fieldBelow, fieldsIn, rootOf } from './values.ts';
 
 export interface PartialWrite {
@@ -56,8 +58,8 @@ export class MovedParts {
     const cleared = new Set(clearings.map(({ path }) => formatKeypath(path)));
     const counted = new Set(given.flatMap(({ kind, path }) => (kind === 'increment' ? formatKeypath(path) : [])));
     const keys = new Set(given.flatMap(({ path }) => path.slice(0, 1)));
-    const oldFields = [...keys].filter((key) => isOld(definition, key)).map((key) => [key]);
-    const oldMembers = oldMembersOf(definition).filter(([key = '']) => keys.has(key));
+    const oldFields = [...keys].filter((key) => isMovable(definition, key)).map((key) => [key]);
+    const oldMembers = movableMembersOf(definition).filter(([key = '']) => keys.has(key));
     // A form sends blank values for an empty field, but only a user names a member to remove.
     const unfollowed = clearings.filter(({ path, value }) =>
       earlier ? value === undefined && earlier.hadSeenEmpty(path) : value == null || isValueObject(value),

@@ -14,9 +14,8 @@ import { isBlank } from '../replica/values/blank.ts';
 import { formatKeypath, isWithin, type Path } from '../replica/values/keypath.ts';
 import { emptyObject, equalValues, isValueObject, type Value } from '../replica/values/value.ts';
 import type { CollectionDefinition } from './definitions.ts';
-import { type Fields, isOld, migrated, without } from './migrate.ts';
-import { type Given, isInOldMember, oldMembersOf, sampleOf } from './migrated-clearings.ts';
-import { withMember } from './migrated-conflicts.ts';
+import { type Fields, migrated, without } from './migrate.ts';
+import type { Given } from './migrated-clearings.ts';
 import {
   type Difference,
   differencesAt,
@@ -25,7 +24,8 @@ import {
   sumsOf,
   tooManyRemovals,
 } from './migrated-differences.ts';
-import { memberAt } from './required.ts';
+import { isInMovableMember, isMovable, movableMembersOf, sampleOf } from './moved-fields.ts';
+import { memberAt, withMember } from './required.ts';
 import { fieldBelow, rootOf } from './values.ts';
 
 /** A value to call the function with, and the key of the field that has it. */
@@ -61,6 +61,8 @@ export class MovedRemovals {
   readonly #document: MigratedDocument;
   #clearedFields: Fields = new Map();
   readonly #doubts: Doubt[] = [];
+  /** D54. The cleared fields from which the function moves real values, although it leaves a sample. */
+  #vacatedKeys: ReadonlySet<string> = new Set();
   /** The last of the moved entries to enter the log, in a list that is empty if there is none. */
   #lastMoved: readonly Stamp[] | undefined;
   /** Set if nothing tells what a removal meant. */
@@ -74,11 +76,14 @@ export class MovedRemovals {
   follow(cleared: readonly Given[]): readonly UpdateOperation[] {
     const { definition, found, before } = this.#document;
     const keys = new Set(cleared.flatMap(({ path }) => path.slice(0, 1)));
+    this.#vacatedKeys = new Set(
+      [...keys].slice(0, migrationLimits.migrateTrials).filter((key) => this.#isVacated(key)),
+    );
     const isMigrated = (key: string) => stampsIn(before, [key]).some((stamp) => !isEdit(stamp));
     const migratedKeys = new Set([...keys].filter(isMigrated));
     const candidates = cleared.filter(({ path }) => {
       const [key = ''] = path;
-      if (isOld(definition, key) || isInOldMember(definition, path)) return true;
+      if (this.#isMovable(key) || isInMovableMember(definition, path)) return true;
       return migratedKeys.has(key) && valueAt(before.state, path) === undefined;
     });
     if (candidates.length === 0) return [];
@@ -136,6 +141,20 @@ export class MovedRemovals {
     this.#lastMoved ??= stampsIn(found, []).filter(isMoved).sort(byArrival).slice(-1);
     const isAfterMove = (stamp: Stamp) => this.#lastMoved?.every((moved) => byArrival(moved, stamp) < 0);
     return stampsIn(found, field).some((stamp) => isEdit(stamp) && seen.hasReceived?.(stamp) && isAfterMove(stamp));
+  }
+
+  #isMovable(key: string): boolean {
+    return isMovable(this.#document.definition, key) || this.#vacatedKeys.has(key);
+  }
+
+  /** A known value tells whether the function moves it. Otherwise the log tells whether any document has lost one. */
+  #isVacated(key: string): boolean {
+    const { definition, found, before, seen } = this.#document;
+    if (isMovable(definition, key) || !stampsIn(before, []).some(isDerived)) return false;
+    const state = valueAt(found.state, [key]) == null ? seen.state() : found.state;
+    const value = state && valueAt(state, [key]);
+    if (state === undefined || value == null) return seen.isVacated?.(key) ?? false;
+    return this.#effects({ ...found, state }, [key], value).length > 0;
   }
 
   /** D33. The client's own value has moved at its arrival, so no state shows it. */
@@ -206,7 +225,7 @@ export class MovedRemovals {
     const { definition, found, before, seen, isNamed } = this.#document;
     if (isImplied || !isBlank(valueAt(found.state, path))) return;
     // D33. A member that has moved at its arrival has left nothing in its map.
-    for (const { key, value } of isInOldMember(definition, path) ? this.#standIns(path, given) : [])
+    for (const { key, value } of isInMovableMember(definition, path) ? this.#standIns(path, given) : [])
       for (const target of this.#effects(before, path, value, without([key])))
         if (!isNamed(target.path))
           this.#doubt(path, target.path, ({ stamp }) => isEdit(stamp) && seen.isUnconfirmed(stamp));
@@ -266,11 +285,11 @@ export class MovedRemovals {
 
   /** Whether a node has a value, and nothing that the client knows as an edit of that node. */
   #isMovedFrom(source: Path, path: Path): boolean {
-    const { definition, found, before, seen, isNamed, mayHaveArrived } = this.#document;
+    const { found, before, seen, isNamed, mayHaveArrived } = this.#document;
     if (isNamed(path) || valueAt(before.state, path) == null) return false;
     const node = nodeAt(found.state.root, source.slice(0, 1));
     const nulls = (node?.registers ?? []).map(({ stamp }) => stamp);
-    const own = isOld(definition, source[0] ?? '') ? stampsAt(node).filter(seen.isUnconfirmed) : [];
+    const own = this.#isMovable(source[0] ?? '') ? stampsAt(node).filter(seen.isUnconfirmed) : [];
     const movers = distinctDots([...nulls, ...own]);
     const hasArrived = (stamp: Stamp) => isAmong(movers, stamp) || mayHaveArrived?.(stamp);
     return stampsIn(before, path).every((stamp) => !isEdit(stamp) || hasArrived(stamp) || !seen.has(stamp));
@@ -279,7 +298,7 @@ export class MovedRemovals {
   /** The former value is gone, so each migrated value stands in for it. Only a plain move gives that value again. */
   #guess({ path, value: given }: Given, wasShown: SeenDocument['has']): readonly Difference[] {
     const { definition, before } = this.#document;
-    const old = Object.keys(definition.fields).filter((key) => key !== path[0] && isOld(definition, key));
+    const old = Object.keys(definition.fields).filter((key) => key !== path[0] && isMovable(definition, key));
     const isSeen = (difference: Difference) => stampsIn(before, difference.path).some(wasShown);
     const isStored = (difference: Difference) => equalValues(difference.moved, valueAt(before.state, difference.path));
     const isRemoval = given === undefined;
@@ -307,7 +326,7 @@ export class MovedRemovals {
   #untraceable(path: Path, otherOldKeys: readonly string[], standIns: readonly StandIn[]): readonly Path[] {
     const { definition, before, seen, isNamed } = this.#document;
     const [own = '', ...below] = path;
-    if (!isOld(definition, own)) return [];
+    if (!this.#isMovable(own)) return [];
     const isSeenMove = (stamp: Stamp) => isMoved(stamp) && seen.has(stamp);
     const moved = Object.keys(definition.fields).filter(
       (key) =>
@@ -339,9 +358,9 @@ export class MovedRemovals {
   *#standIns(path: Path, given: Value | undefined): Generator<StandIn> {
     const { definition, before } = this.#document;
     const [own = ''] = path;
-    const oldMember = oldMembersOf(definition).find((member) => isWithin(path, member));
+    const oldMember = movableMembersOf(definition).find((member) => isWithin(path, member));
     const below = path.slice(oldMember?.length ?? 1);
-    const keys = oldMember || isOld(definition, own) ? Object.keys(definition.fields) : [own];
+    const keys = oldMember || this.#isMovable(own) ? Object.keys(definition.fields) : [own];
     for (const key of keys.slice(0, migrationLimits.migrateTrials)) {
       const value = below.reduce(memberLike, valueAt(before.state, [key]));
       if (value == null) continue;

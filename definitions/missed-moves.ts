@@ -19,10 +19,11 @@ import { formatKeypath, isWithin, overlaps, type Path } from '../replica/values/
 import type { DocumentVersion, Versions } from '../replica/versions.ts';
 import type { CollectionDefinition } from './definitions.ts';
 import type { LateClearing } from './late-clearings.ts';
-import { isOld, migrated, without } from './migrate.ts';
+import { migrated, without } from './migrate.ts';
 import { differencesAt, sumsOf } from './migrated-differences.ts';
 import { renamedDiscards, resultAt } from './migrated-inputs.ts';
 import { MovedRemovals } from './migrated-removals.ts';
+import { isMovable } from './moved-fields.ts';
 import { fieldBelow, rootOf } from './values.ts';
 
 export interface MissedMove {
@@ -92,7 +93,7 @@ export class MissedMoves {
     if (sums.length === 0 && !stampsAt([]).some(isCandidate)) return nothing;
     if (sums.length > 0 && this.#isCompleted(versions)) return nothing;
     const isDiscard =
-      !isOld(definition, path[0] ?? '') && fieldBelow(rootOf(definition), path.slice(0, -1))?.kind === 'setOf';
+      !isMovable(definition, path[0] ?? '') && fieldBelow(rootOf(definition), path.slice(0, -1))?.kind === 'setOf';
     const cleared: Cleared | undefined = isDiscard ? { isCertain: true } : this.#cleared(versions);
     if (cleared === undefined) return nothing;
 

@@ -2,7 +2,7 @@
 import { valueAt } from '../replica/crdt/document.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { Path } from '../replica/values/keypath.ts';
-import { isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
+import { emptyObject, isValueObject, type Value, type ValueObject } from '../replica/values/value.ts';
 import type { CollectionDefinition, FieldDefinition, FieldDefinitions } from './definitions.ts';
 import { definedFields, setPaths } from './values.ts';
 
@@ -66,3 +66,12 @@ function lacks({ state }: StoredDocument, path: Path): boolean {
 /** The value at a keypath; undefined if there is none. */
 export const memberAt = (object: Value | undefined, path: Path): Value | undefined =>
   path.reduce((value, key) => (isValueObject(value) ? value[key] : undefined), object);
+
+/** @param member undefined to leave it out */
+export function withMember(whole: Value | undefined, [key, ...below]: Path, member: Value | undefined): Value {
+  if (key === undefined) return member ?? null;
+  const object: Record<string, Value> = Object.assign(emptyObject(), isValueObject(whole) ? whole : {});
+  if (member === undefined && below.length === 0) delete object[key];
+  else object[key] = withMember(object[key], below, member);
+  return object;
+}

@@ -76,6 +76,8 @@ export interface MissedRemovals {
   missedRemovalOf(name: DocumentName, subject: string | undefined): MissedRemoval;
   /** The document as its last removal found it. Undefined if there was none, or if no history reaches back. */
   removedDocument(name: DocumentName): StoredDocument | undefined;
+  /** Like `removedDocument`, but it may have only these top-level fields, which the replica remembers for longer. */
+  removedFields(name: DocumentName, fields: readonly string[]): StoredDocument | undefined;
   seenOf(document: StoredDocument): SeenDocument;
 }
 

@@ -10,6 +10,7 @@ import { valueAt } from '../replica/crdt/document.ts';
 import { converted, each, type MaybePromise } from '../replica/environment/turns.ts';
 import { asStored, type StoredDocument } from '../replica/query/stored-document.ts';
 import { checkDocumentCount } from '../replica/transaction.ts';
+import { isBlank } from '../replica/values/blank.ts';
 import { formatKeypath, type Path } from '../replica/values/keypath.ts';
 import type { Versions } from '../replica/versions.ts';
 import { checkAdmin } from './admin-only.ts';
@@ -44,7 +45,7 @@ export function migrateDocuments(
   if (defaults && !definition?.impliesDefaults)
     throw new BadUserInputError(
       'collection',
-      `${collection} reads no defaults: name a collection that is defined with api.nonNull`,
+      `${collection} reads no defaults: name a collection that is defined with api.nonNull, and without readDefaults: false`,
     );
   if (definition === undefined || !(defaults || definition.migrate))
     throw new BadUserInputError('collection', `${collection} has no migrate at this replica: deploy it first`);
@@ -85,15 +86,18 @@ function warningsOf(definition: CollectionDefinition, document: StoredDocument, 
   );
 }
 
-/** D47. The deprecated fields that have lost their values. */
+/** D47. The fields that have lost their values. A map stands for its members that are not deprecated. */
 function clearedBetween(
   definition: CollectionDefinition,
   before: StoredDocument,
   after: StoredDocument,
 ): readonly string[] {
   const has = (document: StoredDocument, path: Path) => (valueAt(asStored(document).state, path) ?? null) !== null;
+  const isCleared = (path: Path) => has(before, path) && !has(after, path);
+  // A function that only tidies blank values away moves nothing.
+  const mayHaveMoved = (path: Path) => !isBlank(valueAt(before.state, path)) && !isCleared(path.slice(0, -1));
   return definedFields(definition)
-    .filter(({ field, path }) => field.deprecated !== undefined && has(before, path) && !has(after, path))
+    .filter(({ field, path }) => isCleared(path) && (field.deprecated !== undefined || mayHaveMoved(path)))
     .map(({ path }) => formatKeypath(namedPath(rootOf(definition), path)));
 }
 

@@ -221,7 +221,13 @@ export class ClientSight implements MissedRemovals {
     return this.#prefix.documents.implied.document(name.collection, name.id, state);
   }
 
-  /** A24. A write that names its `collections` has one token for them all, so its own sight decides. */
+  removedFields(name: DocumentName, fields: readonly string[]): StoredDocument | undefined {
+    const whole = this.removedDocument(name);
+    if (whole) return whole;
+    return this.#prefix.documents.implied.document(name.collection, name.id, this.#removals.fieldsOf(name, fields));
+  }
+
+  /** A24. A write that names its `collections` has a token for each dependent, so its own sight decides. */
   hasUnseen(collection: string, id: string, former: FormerState, paths: readonly Path[]): boolean {
     const { collections, seen } = this.#write;
     this.#ofDependents ??= collections === undefined ? this.#widened() : [this];

@@ -9,7 +9,7 @@ export function addMigration(builder: Builder): void {
       _id: t.exposeID('id', { description: 'The id in the collection.' }),
       problem: t.exposeString('problem', { nullable: true, description: 'Why it stays as it is; null if it changed.' }),
       clearedFields: t.stringList({
-        description: 'With `warnings`, the deprecated fields that lost their values.',
+        description: 'With `warnings`, the fields that lost their values.',
         resolve: ({ clearedFields = [] }) => [...clearedFields],
       }),
       isWarning: t.exposeBoolean('isWarning', { description: 'Whether `problem` only names a field to check.' }),

@@ -5,9 +5,8 @@ import { bearer, tokenOf } from '../../server/identity/tokens.ts';
 import { World } from '../../world/world.ts';
 import { asAdmin, migrating, settings } from './releases.ts';
 
-const old = { deprecated: 'It has moved.' };
 const place = { room: t.string(), shelf: t.string() };
-const fields = {
+const fieldsWith = (old: { readonly deprecated?: string }) => ({
   note: t.string(),
   phone: t.string(old),
   number: t.string(),
@@ -23,28 +22,33 @@ const fields = {
   prices: t.mapOf(t.int()),
   level: t.string(old),
   rank: t.int(),
-};
-const access = { read: t.signedIn, update: t.signedIn };
-const plain = t.collection('Job', fields, { access });
-const moving = t.collection('Job', fields, {
-  access,
-  migrate({ phone, contact, name, street, town, address, labels, prices, level }) {
-    if (level === 'high') return { rank: 1, level: null };
-    if (phone !== null) return { number: phone, phone: null };
-    if (contact !== null && name === null) return { name: contact };
-    if (street || town) return { line: [street, town].filter(Boolean).join(', '), street: null, town: null };
-    if (address !== null) return { location: address, address: null };
-    if (labels.length > 0) return { tags: labels, labels: null };
-    if (prices === null) return undefined;
-    return { prices: Object.fromEntries(Object.entries(prices).map(([key, price]) => [key.toLowerCase(), price])) };
-  },
+  plot: t.map({ dirt: t.string(old), side: t.string() }),
+  soil: t.string(),
 });
+const access = { read: t.signedIn, update: t.signedIn };
+type Fields = ReturnType<typeof fieldsWith>;
+const plain = (fields: Fields) => t.collection('Job', fields, { access });
+const moving = (fields: Fields) =>
+  t.collection('Job', fields, {
+    access,
+    migrate({ phone, contact, name, street, town, address, labels, prices, level, plot }) {
+      if (plot?.dirt) return { soil: plot.dirt, plot: { side: plot.side } };
+      if (level === 'high') return { rank: 1, level: null };
+      if (phone !== null) return { number: phone, phone: null };
+      if (contact !== null && name === null) return { name: contact };
+      if (street || town) return { line: [street, town].filter(Boolean).join(', '), street: null, town: null };
+      if (address !== null) return { location: address, address: null };
+      if (labels.length > 0) return { tags: labels, labels: null };
+      if (prices === null) return undefined;
+      return { prices: Object.fromEntries(Object.entries(prices).map(([key, price]) => [key.toLowerCase(), price])) };
+    },
+  });
 
 const edit = (changes: string) => `mutation ($id: ID!) { updateJob(id: $id, ${changes}) { __typename } }`;
 const unset = (path: string) =>
   `mutation ($id: ID!) { update(collection: "jobs", id: $id, operations: [{ remove: { path: "${path}" } }]) { __typename } }`;
 const creation = 'mutation ($job: JSON!) { upsert(collection: "jobs", document: $job) { __typename } }';
-const reading = 'query ($id: ID!) { job(id: $id) { number name line location { room shelf } tags prices rank } }';
+const reading = 'query ($id: ID!) { job(id: $id) { number name line location { room shelf } tags prices rank soil } }';
 
 interface Story {
   readonly stored: object;
@@ -98,6 +102,16 @@ const stories = Object.entries<Story>({
     queued: [edit('discard: { labels: ["a"] }')],
     job: { tags: ['b'] },
   },
+  'a new member joins a moved set': {
+    stored: { labels: ['a'] },
+    queued: [edit('add: { labels: ["b"] }')],
+    job: { tags: ['a', 'b'] },
+  },
+  'a member that has left its map goes': {
+    stored: { plot: { dirt: 'clay', side: 'N' } },
+    unset: 'plot.dirt',
+    job: { soil: null },
+  },
   'a renamed key goes': { stored: { prices: { A: 1, B: 2 } }, unset: 'prices.B', job: { prices: { a: 1 } } },
   'a translated value goes': {
     stored: { level: 'high' },
@@ -118,12 +132,17 @@ const stories = Object.entries<Story>({
   },
 });
 
-describe.each([
+const ways = [
   { way: 'the command', hasHistory: true },
   { way: 'the command', hasHistory: false },
   { way: 'the queued write', hasHistory: false },
-])('D42: after a move by $way (history: $hasHistory)', ({ way, hasHistory }) => {
-  const release = (jobs: typeof moving) => t.defineCollections({ jobs }, hasHistory ? { history: { days: 1 } } : {});
+].flatMap((way) => [true, false].map((isDeprecated) => ({ ...way, isDeprecated })));
+
+describe.each(ways)('D42, D54: after a move by $way (history: $hasHistory, deprecated: $isDeprecated)', (given) => {
+  const { way, hasHistory, isDeprecated } = given;
+  const fields = fieldsWith(isDeprecated ? { deprecated: 'It has moved.' } : {});
+  const release = (jobs: typeof moving) =>
+    t.defineCollections({ jobs: jobs(fields) }, hasHistory ? { history: { days: 1 } } : {});
   const isInDoubt = way === 'the command' && !hasHistory;
   const results = new Map<string, unknown>();
   let refused: readonly unknown[];
@@ -181,5 +200,20 @@ describe.each([
 
   it('only the writes in doubt are refused', () => {
     expect(refused).toHaveLength(isInDoubt ? 3 : 0);
+  });
+});
+
+it('D47: the command names the cleared fields that are not deprecated too', async () => {
+  await using world = await World.open();
+  const fields = fieldsWith({});
+  const site = await world.openSite({ collections: t.defineCollections({ jobs: plain(fields) }), settings });
+  const job = { _id: 'a', level: 'high', address: { room: 'r' }, plot: { dirt: 'clay' } };
+  await asAdmin(site.at(0), creation, { job });
+  await site.deploy({ collections: t.defineCollections({ jobs: moving(fields) }) });
+
+  const migration = 'mutation { migrateDocuments(collection: "jobs", ids: ["a"], warnings: true) { clearedFields } }';
+
+  expect(await asAdmin(site.at(0), migration)).toEqual({
+    migrateDocuments: [{ clearedFields: ['address', 'level', 'plot.dirt'] }],
   });
 });
