@@ -311,8 +311,8 @@ function flagsAfter(label: string, said: readonly string[]): Partial<FileImport>
 }
 
 it.each([
-  ['1d97a457', { 'Net, EUR': 3.17, part: 1.1, qty: 'n/a', paid: 'true' }],
-  ['0697735b', { 'Net, EUR': '3,17', part: '1.10', qty: null, paid: true }],
+  ['0.1.0', { 'Net, EUR': 3.17, part: 1.1, qty: 'n/a', paid: 'true' }],
+  ['0.2.0', { 'Net, EUR': '3,17', part: '1.10', qty: null, paid: true }],
   ['booleans', { 'Net, EUR': 3.17, part: 1.1, qty: null, paid: true }],
   ['text', { 'Net, EUR': '3,17', part: '1.10', qty: 'n/a', paid: 'true' }],
 ])('stops at the doubtful columns of an empty collection, and gives all flags for %s', async (label, first) => {
@@ -325,6 +325,15 @@ it.each([
   expect(await stored(collection)).toEqual([]);
   expect((await importText(collection, table, flagsAfter(label, said))).code).toBe(0);
   expect((await stored(collection))[0]).toEqual({ _id: '1', ...first, kg: 2.5 });
+});
+
+it('gives a release no line of its own if it read the columns as one of the two answers does', async () => {
+  const { said } = await importText('two_answers', '_id,qty\n1,5\n2,n/a\n');
+
+  expect(said.join('\n').split('\n').slice(1)).toEqual([
+    '  as in 0.2.0, for numbers or booleans: --values qty',
+    '  as in 0.1.0, for text: --text qty',
+  ]);
 });
 
 it('repeats the columns that a flag names already, as only its last use counts', async () => {

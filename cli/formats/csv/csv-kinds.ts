@@ -18,9 +18,9 @@ export interface OpenKind {
   readonly name: string;
   /** The cell that allows both kinds. */
   readonly cell: string;
-  /** What release 1d97a457 made of the column. */
+  /** What release 0.1.0 made of the column. */
   readonly older: Kind;
-  /** What release 0697735b made of the column. */
+  /** What release 0.2.0 made of the column. */
   readonly newer: Kind;
 }
 
@@ -39,25 +39,32 @@ const isNumberOrBoolean = (value: unknown): boolean =>
 /** Commas separate the names in a flag, so a name goes without its own. */
 export const nameInFlag = (name: string): string => name.replaceAll(',', '');
 
-/** One question for all columns. Each answer repeats the names that the user gave, as a flag counts only once. */
+/** The flags of one answer. They repeat the names that the user gave, as a flag counts only once. */
+function flagsFor(columns: readonly OpenKind[], given: Reading, kindOf: (column: OpenKind) => Kind): string {
+  const flags = (['values', 'text'] as const).flatMap((kind) => {
+    const added = columns.filter((column) => kindOf(column) === kind).map(({ name }) => nameInFlag(name));
+    const names = [...(given[kind] ?? []), ...added];
+    return names.length === 0 ? [] : `--${kind} ${quoted(names.join())}`;
+  });
+  return flags.join(' ');
+}
+
+/** One question for all columns. An earlier release gets a line only if it read them in a third way. */
 export function questionOfKinds(columns: readonly OpenKind[], given: Reading): string {
-  const answer = (label: string, kindOf: (column: OpenKind) => Kind) => {
-    const flags = (['values', 'text'] as const).flatMap((kind) => {
-      const added = columns.filter((column) => kindOf(column) === kind).map(({ name }) => nameInFlag(name));
-      const names = [...(given[kind] ?? []), ...added];
-      return names.length === 0 ? [] : `--${kind} ${quoted(names.join())}`;
-    });
-    return `  ${label}: ${flags.join(' ')}`;
+  const labelsByFlags = new Map<string, readonly string[]>();
+  const offer = (label: string, kindOf: (column: OpenKind) => Kind) => {
+    const flags = flagsFor(columns, given, kindOf);
+    labelsByFlags.set(flags, [label, ...(labelsByFlags.get(flags) ?? [])]);
   };
-  const examples = columns.map(({ name, cell }) => `${printable(name)} has ${shown(cell)}`);
-  const lines = [
-    `${examples.join(', ')}: such a column may hold text or not, and no stored value decides. Say which:`,
-    answer('for numbers or booleans', () => 'values'),
-    answer('for text', () => 'text'),
-  ];
+  offer('for numbers or booleans', () => 'values');
+  offer('for text', () => 'text');
   if (given.isUnattended) {
-    lines.push(answer('for a script from release 1d97a457', ({ older }) => older));
-    lines.push(answer('for a script from release 0697735b', ({ newer }) => newer));
+    offer('as in 0.1.0', ({ older }) => older);
+    offer('as in 0.2.0', ({ newer }) => newer);
   }
-  return lines.join('\n');
+  const examples = columns.map(({ name, cell }) => `${printable(name)} has ${shown(cell)}`);
+  return [
+    `${examples.join(', ')}: such a column may hold text or not, and no stored value decides. Say which:`,
+    ...Array.from(labelsByFlags, ([flags, labels]) => `  ${labels.join(', ')}: ${flags}`),
+  ].join('\n');
 }
