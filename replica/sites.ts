@@ -156,6 +156,8 @@ export interface BridgeOptions {
 
 export interface Bridge extends SiteConnection {
   readonly state: 'CONNECTING' | 'PAUSED' | 'COMPARING' | 'FOLLOWING';
+  /** True until the spoke shows what the hub has written before this connection. It may be `FOLLOWING` earlier. */
+  readonly isCatchingUp?: boolean;
   /** As in `SpokeReport`, once the hub has told it; 0 until then. */
   readonly clockAheadSeconds: number;
   /** What waits for the operator although the connection lasts. */

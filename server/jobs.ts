@@ -12,7 +12,7 @@ import { Schedule } from './jobs/schedule.ts';
 import { JobAccess } from './jobs/tools.ts';
 import { type Endpoints, Sinks } from './sinks/sinks.ts';
 
-export type JobParts = Omit<ApiParts, 'sinks' | 'schedules' | 'presence' | 'dismissals' | 'sites'>;
+export type JobParts = Omit<ApiParts, 'sinks' | 'schedules' | 'presence' | 'dismissals' | 'sites' | 'cutOff'>;
 
 export function openJobs(parts: JobParts, endpoints: Endpoints, lateRemovals: LateRemovals | undefined) {
   const { store, system, schema, definitions, attachments, rightsOf, audit, configuration } = parts;

@@ -40,3 +40,13 @@ export const accessLimits = {
   /** A41. Between two attempts to record the guarded fields: well within the time between two deploys. */
   guardedFieldsRetryMilliseconds: 5_000,
 } as const;
+
+/** P110. How exactly a server keeps MAX_CUT_OFF_SECONDS. */
+export const cutOffLimits = {
+  /** Each look reads the end of the log, as each heartbeat does. A short limit needs more looks. */
+  lookMilliseconds: 1_000,
+  looksInLimit: 4,
+  /** After a crash, a server may count so much too much. Each save flushes a small file. */
+  saveMilliseconds: 10_000,
+  savesInLimit: 10,
+} as const;

@@ -116,6 +116,8 @@ export interface SettingOptions {
   readonly logLevel?: 'fatal' | 'error' | 'warn' | 'info' | 'debug' | 'trace' | 'silent' | undefined;
   /** The log names an operation whose queries take this long. Default: `200`. */
   readonly slowOperationMilliseconds?: number | undefined;
+  /** After this long without Redis or its hub, the server is not ready and refuses users. Unset, there is no limit. */
+  readonly maxCutOffSeconds?: number | undefined;
   /**
    * Before it shuts down, the server is not ready but serves for this long, and moves its clients to other replicas.
    * Default: `0`.

@@ -353,6 +353,12 @@ export const commonSettings = {
     help: 'The log names an operation whose queries take this long.',
     see: 'indexes.md',
   },
+  maxCutOffSeconds: {
+    variable: 'MAX_CUT_OFF_SECONDS',
+    kind: wholeNumber(1, 31_536_000, 'give a number of seconds from 1 to 31536000, or leave it unset for no limit'),
+    help: 'After this long without Redis or its hub, the server is not ready and refuses users. Unset, there is no limit.',
+    see: 'redis.md',
+  },
   shutdownDelaySeconds: {
     variable: 'SHUTDOWN_DELAY_SECONDS',
     kind: wholeNumber(0, 3_600, 'give a number of seconds from 0 to 3600'),

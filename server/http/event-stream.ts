@@ -128,6 +128,8 @@ export async function streamEvents(
   response.once('close', () => subscription.leave());
   outlet.onLast = () => subscription.leave();
   response.on('drain', () => connection.drained());
+  // P110. If the server has passed its limit while the subscription was opening, it could not dismiss this stream.
+  if (execution.cutOffErrorFor(principal) !== undefined) response.destroy();
   if (!isOpen(response)) return undefined;
   if (!response.headersSent) format.begin(response);
   response.write(format.ping);

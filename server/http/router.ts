@@ -86,6 +86,8 @@ export interface RouterOptions
   readonly plugged: PluggedTransports | undefined;
   /** Whether the replica serves requests. */
   isReady(): boolean;
+  /** Set while the server is past MAX_CUT_OFF_SECONDS. */
+  cutOffProblem(): string | undefined;
   /** What a new spoke waits for, or why the settings do not fit its site. */
   linkProblem(): string | undefined;
 }
@@ -143,7 +145,12 @@ export class Router {
       webSockets: this.#webSockets,
       socketBuffers,
       health: () =>
-        healthOf(options.replica.status, options.isReady(), this.#isDraining || this.#isClosing, options.linkProblem()),
+        healthOf(options.replica.status, {
+          isReady: options.isReady(),
+          isClosing: this.#isDraining || this.#isClosing,
+          linkProblem: options.linkProblem(),
+          cutOffProblem: options.cutOffProblem(),
+        }),
     });
     this.#notFound = notFound(this.#routes);
   }
@@ -262,11 +269,14 @@ export class Router {
     identified: Identified,
   ): MaybePromise<void> {
     const { identity, costs, audit, logger } = this.#options;
+    const answerRefusal = (error: unknown) => {
+      setHeaders(response, headers);
+      answerThrown(response, error, logger);
+    };
     const refuse = (error: unknown, sender?: Sender) => {
       if (sender === undefined) this.#auditToken(request, error);
       else if (error instanceof TidelineError) audit?.refused(sender, error.code);
-      setHeaders(response, headers);
-      answerThrown(response, error, logger);
+      answerRefusal(error);
     };
     const begin = (sender: Sender, cookieUser: string | undefined) => {
       try {
@@ -278,6 +288,8 @@ export class Router {
       if (route.identity === 'admin' && !identity.isOpen && !sender.principal.isAdmin) {
         return refuse(new UnauthenticatedError(route.refusal), sender);
       }
+      const cutOff = route.identity === 'client' ? this.#options.execution.cutOffErrorFor(sender.principal) : undefined;
+      if (cutOff !== undefined) return answerRefusal(cutOff);
       return route.answer(request, response, sender, cookieUser ? [...headers, cookieUserHeader, cookieUser] : headers);
     };
     const admit = ({ principal, cookie, cookieUser }: Identification) => {

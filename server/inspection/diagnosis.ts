@@ -65,7 +65,7 @@ export function judgeReplica(status: JudgedStatus, now: number): readonly Findin
   const found = [good(`Replica ${id} serves, with ${counted(peers.length, 'other')}`)];
   if (!connected)
     found.push(fault(`It is cut off from Redis, and keeps ${counted(unsent, 'write')} until Redis is back`));
-  else if (problem !== undefined) found.push(fault(`It has a problem: ${problem}`));
+  if (problem !== undefined) found.push(fault(`It has a problem: ${problem}`));
   // Writes carry the latest time that any replica of the site has seen.
   const ahead = Math.round((clockMilliseconds - now) / 1000);
   if (ahead > clockToleranceSeconds) {

@@ -19,6 +19,7 @@ import { Reports, type ReportsOptions } from '../erasure/reports.ts';
 import type { Execution } from '../execution/execution.ts';
 import { examplesOf } from '../graphiql/collection-examples.ts';
 import type { Sinks } from '../sinks/sinks.ts';
+import { withCutOff } from '../telemetry/health.ts';
 import { Activity } from './activity.ts';
 import { diagnoseBlobStore } from './blob-store-findings.ts';
 import type { Deprecations } from './deprecations.ts';
@@ -43,6 +44,7 @@ export interface InspectorOptions extends SiteFailuresOptions {
   readonly deprecations: Deprecations;
   readonly sinks: Sinks;
   readonly links: Links;
+  readonly cutOff: { readonly problem: string | undefined } | undefined;
   readonly collector: ReportsOptions['collector'];
   readonly schedules: () => readonly ScheduleReport[];
 }
@@ -93,7 +95,7 @@ export class Inspector implements Inspection, Disposable {
 
   get problem(): string | undefined {
     const { problem, diskProblem } = this.#options.replica.status;
-    return problem ?? diskProblem;
+    return withCutOff(this.#options.cutOff?.problem, problem ?? diskProblem);
   }
 
   get links(): Links {

@@ -170,10 +170,12 @@ const factsOf = ({ kind, expiresAtMilliseconds }: SpokeToken): TokenFacts => ({
 });
 
 /** The other figures are in the log of a spoke. */
-const sightingAtSpoke = ({ state, clockAheadSeconds, problem }: Bridge, connectedAt: number): Sighting | undefined =>
-  state === 'CONNECTING'
-    ? undefined
-    : { state, connectedAt, problem: problem && shortened(problem), figures: { ...noFigures, clockAheadSeconds } };
+function sightingAtSpoke(bridge: Bridge, connectedAt: number): Sighting | undefined {
+  const { state, clockAheadSeconds, problem, isCatchingUp } = bridge;
+  if (state === 'CONNECTING') return undefined;
+  const figures = { ...noFigures, clockAheadSeconds };
+  return { state, connectedAt, isCatchingUp, problem: problem && shortened(problem), figures };
+}
 
 function sightingAtHub({ isFollowing, report, waitingDocuments, connectedAtMilliseconds }: SpokeStatus) {
   const state = isFollowing && report?.state !== 'PAUSED' ? 'FOLLOWING' : report?.state;

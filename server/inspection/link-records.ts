@@ -34,6 +34,8 @@ export type LinkRecord = Figures &
     readonly problemAt: number | null;
     /** The `problemAt` of the last problem that left its connection open. */
     readonly hinderedAt?: number;
+    /** The `connectedAt` of a connection that has not caught up. Earlier releases neither set nor clear it. */
+    readonly catchingUpAt?: number | null;
   };
 
 /** A working connection of this replica. */
@@ -41,6 +43,7 @@ export interface Sighting {
   readonly state: Exclude<LinkState, 'OFFLINE'>;
   readonly connectedAt: number;
   readonly figures: Figures;
+  readonly isCatchingUp?: boolean | undefined;
   /** What waits for the operator although the connection lasts. */
   readonly problem?: string | undefined;
 }
@@ -106,9 +109,11 @@ function standingOf(former: LinkRecord, { replica, now, sighting, endedAt = now 
   // A connection that is half dead lives on for a while beside its successor.
   if (!isOwn && former.connectedAt !== null && former.connectedAt >= connectedAt) return undefined;
   const isSame = isOwn && former.state === state && former.connectedAt === connectedAt;
-  if (isSame && !isDue(former, figures, now)) return undefined;
+  const catchingUpAt = sighting.isCatchingUp ? connectedAt : null;
+  const progress = catchingUpAt !== (former.catchingUpAt ?? null) && { catchingUpAt };
+  if (isSame && !progress && !isDue(former, figures, now)) return undefined;
   const behindSince = state === 'FOLLOWING' ? null : (former.behindSince ?? now);
-  return { ...figures, state, since: isSame ? former.since : now, behindSince, replica, connectedAt };
+  return { ...figures, ...progress, state, since: isSame ? former.since : now, behindSince, replica, connectedAt };
 }
 
 function isDue(former: LinkRecord, figures: Figures, now: number): boolean {

@@ -7,6 +7,7 @@ import type { Filter } from '../../replica/query/filters/filter.ts';
 import { countMatches } from '../../replica/query/plans/matching.ts';
 import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import type { Replica } from '../../replica/replica.ts';
+import type { Bridge } from '../../replica/sites.ts';
 import type { ReplicaStatus } from '../../replica/status.ts';
 import { refusedCollection } from '../../replica/values/collections.ts';
 import { compareStrings } from '../../replica/values/value.ts';
@@ -127,6 +128,27 @@ export function isOffline(replica: Replica, spoke: string): boolean {
   using view = replica.read();
   const stored = view.get(hubLinkCollection, spoke);
   return stored !== undefined && recordIn(stored, replica.status).state === 'OFFLINE';
+}
+
+/** `since` is in milliseconds since 1970, and undefined if the site's record does not tell. */
+export type HubContact =
+  | { readonly kind: 'caughtUp' }
+  | { readonly kind: 'behind'; readonly since: number | undefined };
+
+/**
+ * P110. Whether a replica of a spoke gets the hub's writes as they happen.
+ * @param bridge undefined unless this replica has the connection
+ */
+export function hubContactOf(replica: Replica, spoke: string, bridge: Bridge | undefined): HubContact {
+  if (bridge?.state === 'FOLLOWING' && !bridge.isCatchingUp) return { kind: 'caughtUp' };
+  const { status } = replica;
+  const stored = replica.watches.reader.get(hubLinkCollection, spoke);
+  if (stored === undefined) return { kind: 'behind', since: undefined };
+  const record = recordIn(stored, status);
+  // The record of this replica's own connection is up to a second old.
+  const isOfPeer = record.state === 'FOLLOWING' && record.replica !== status.id;
+  if (isOfPeer && record.catchingUpAt !== record.connectedAt) return { kind: 'caughtUp' };
+  return { kind: 'behind', since: record.behindSince ?? undefined };
 }
 
 /** A connection counts only while this replica hears the one that has it. */

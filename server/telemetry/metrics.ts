@@ -22,6 +22,7 @@ import type { ExecutionObserver } from '../execution/execution.ts';
 import { addConflictMetrics } from './conflict-metrics.ts';
 import { addDeliveryMetrics, type DeliveryFigures } from './delivery-metrics.ts';
 import { addJobMetrics, type JobFigures } from './job-metrics.ts';
+import { addLabelledMetrics, type MetricRows } from './labelled-metrics.ts';
 import { addLinkMetrics } from './link-metrics.ts';
 import { addPresenceMetrics } from './presence-metrics.ts';
 import { addSinkMetrics, type SinkFigures } from './sink-metrics.ts';
@@ -89,6 +90,15 @@ const collectorCounters: readonly (readonly [keyof CollectorCounters, string, st
   ['bytesDeleted', 'tideline_attachment_bytes_deleted_total', 'Bytes of these files.'],
 ];
 
+interface CutOffFigures {
+  readonly seconds: number;
+  readonly problem: string | undefined;
+}
+
+const cutOffRows: MetricRows<CutOffFigures> = [
+  ['tideline_cut_off_seconds', 'The time without Redis or the hub, for MAX_CUT_OFF_SECONDS.', ({ seconds }) => seconds],
+];
+
 /** The counters of attachment transfers; undefined before the service is open, and without other replicas. */
 type TransferSource = () => Readonly<TransferCounters> | undefined;
 
@@ -114,12 +124,13 @@ export function createMetrics(
   definitions: Definitions,
   sites: { readonly links: Links; readonly awaited: () => string | undefined },
   dataFolder: string | undefined,
+  cutOff: CutOffFigures | undefined,
 ): Metrics {
   const { replica } = store;
   const registry = Registry.merge([metricsOfProcess()]);
   const registers = [registry];
 
-  const isReady = () => replica.status.ready && sites.awaited() === undefined;
+  const isReady = () => replica.status.ready && sites.awaited() === undefined && cutOff?.problem === undefined;
   addReplicaMetrics(registers, replica, isReady, transfers, collected);
   addSnapshotMetrics(registers, store);
   addConflictMetrics(registers, replica, definitions);
@@ -128,6 +139,7 @@ export function createMetrics(
   addPresenceMetrics(registers, presence);
   addDeliveryMetrics(registers, delivery);
   addLinkMetrics(registers, sites.links);
+  if (cutOff !== undefined) addLabelledMetrics(registers, cutOffRows, {}, () => [cutOff]);
   if (dataFolder !== undefined) addTooLateMetric(registers, new TooLateFile(dataFolder));
 
   const requests = observedTogether({

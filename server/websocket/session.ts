@@ -200,6 +200,11 @@ export class WebSocketSession implements Holder, Dismissible {
     const found = await this.#identify(context.connectionParams);
     if (found === undefined || !this.outlet.isOpen) return false;
     const { principal } = found;
+    const cutOff = this.#options.execution.cutOffErrorFor(principal);
+    if (cutOff !== undefined) {
+      this.outlet.close(tryAgainLater, cutOff.message);
+      return false;
+    }
     if (!this.#belongsTo(clientOf(principal, this.#options.address))) {
       noteTooMany(this.#options, principal);
       this.outlet.close(tryAgainLater, 'you have too many connections open here: close some');

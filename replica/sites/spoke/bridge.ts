@@ -71,6 +71,10 @@ export class SpokeBridge implements Bridge {
     return this.#wire.ended;
   }
 
+  get isCatchingUp(): boolean {
+    return this.#incoming?.hasRefreshed !== true;
+  }
+
   get problem(): string | undefined {
     if (this.state === 'PAUSED') return this.#incoming?.audit?.problem ?? lacksWrites;
     return this.#obstacles.size > 0 ? [...this.#obstacles.values()].join('; ') : undefined;

@@ -65,6 +65,8 @@ export class Incoming {
   isHeld = false;
   /** The number of pages that had an end. */
   ends = 0;
+  /** Whether a refresh of this connection is in place. */
+  hasRefreshed = false;
 
   constructor(parts: IncomingParts) {
     this.#parts = parts;
@@ -151,6 +153,7 @@ export class Incoming {
       ...{ confirmed, checked, lowered, atCursor: this.#atCursor },
     });
     await refreshes.place();
+    this.hasRefreshed = true;
     this.audit = LossAudit.of(prefix);
     [this.#documents, this.#bytes, this.#confirmed] = [new Map(), 0, new Map()];
     [this.#cursor, this.compared] = [undefined, undefined];
