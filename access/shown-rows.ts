@@ -3,11 +3,14 @@
  * A client can claim any row, so a hidden document gets the same refusal as one that never existed.
  */
 import { DocumentNotFoundError, ForbiddenError } from '../common/errors.ts';
+import type { IfRemoved } from '../definitions/definitions.ts';
 import { anyTombstoneOf, statesOf } from '../replica/erasure/tombstones.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
+import type { FieldsRead } from '../replica/query/past/timeline.ts';
 import type { StoredDocument } from '../replica/query/stored-document.ts';
 import type { DocumentWriter } from '../replica/transaction.ts';
 import type { Rights } from './rights.ts';
+import { fieldsReadBy } from './rule-timeline.ts';
 import { isVisible } from './sight.ts';
 import { Verdicts } from './verdicts.ts';
 
@@ -35,14 +38,14 @@ export interface ShowingDevice {
 /** Each check comes before its write. */
 export interface ShownRows {
   /** @throws {DocumentNotFoundError} */
-  checkUpsert(row: DocumentKey, device: ShowingDevice): void;
+  checkUpsert(row: DocumentKey, device: ShowingDevice, ifRemoved: IfRemoved | undefined): void;
   /** For a removal by id. @throws {DocumentNotFoundError} */
   checkRemoval(row: DocumentKey, wasShown: boolean | undefined, doubts: Doubts | undefined): void;
   /**
    * For a row that a filter matched on the device, and does not match now.
    * @throws {DocumentNotFoundError}
    */
-  checkUnmatched(row: DocumentKey, write: 'update' | 'remove'): void;
+  checkUnmatched(row: DocumentKey, write: 'update' | 'remove', ifRemoved?: IfRemoved): void;
 }
 
 export const goneMeanwhile = 'it was removed meanwhile, or you may not see it any more, so this mutation was not saved';
@@ -62,8 +65,9 @@ export class ShownRowChecks implements ShownRows {
     this.#isVisible = isVisible;
   }
 
-  /** V27. An upsert of a row that the device showed is an edit. */
-  checkUpsert(row: DocumentKey, device: ShowingDevice): void {
+  /** V27. An upsert of a row that the device showed is an edit, unless its collection says otherwise. */
+  checkUpsert(row: DocumentKey, device: ShowingDevice, ifRemoved: IfRemoved | undefined): void {
+    if (ifRemoved?.upsert === 'create') return;
     const showed = device.showed(row);
     if (showed === false || !this.#isMissing(row)) return;
     const { sight } = this.#writer;
@@ -97,11 +101,15 @@ export class ShownRowChecks implements ShownRows {
     if (isHidden) this.#writer.atCommit(() => doubts.warnOf('removal', row));
   }
 
-  /** V30. Nor does a write by filter. For a row that is still in sight, the filter is the user's own condition. */
-  checkUnmatched(row: DocumentKey, write: 'update' | 'remove'): void {
+  /**
+   * V30. A write by filter does not pass over a hidden row in silence. It skips a removed row, which needs no write,
+   * and a visible row that has stopped matching, because the filter is the user's own condition.
+   */
+  checkUnmatched(row: DocumentKey, write: 'update' | 'remove', ifRemoved?: IfRemoved): void {
     if (!this.#isMissing(row) || this.#isAboutToBeErased(row)) return;
-    if (write === 'update' || !this.#isKnownAsRemoved(row)) refuse(row);
-    this.#removeAgain(row);
+    if (!this.isKnownAsRemoved(row)) refuse(row);
+    if (write === 'remove') this.#removeAgain(row);
+    else if (ifRemoved?.updateMany === 'refuse') refuse(row);
   }
 
   /** V33. The first removal may be a mistake, whose undo must not cancel this removal. */
@@ -129,11 +137,13 @@ export class ShownRowChecks implements ShownRows {
   }
 
   /** Whether the principal may know that a missing document is removed, and not just hidden. */
-  #isKnownAsRemoved(row: DocumentKey): boolean {
+  isKnownAsRemoved(row: DocumentKey): boolean {
     if (this.#writer.stored(row.collection, row.id)) return false;
-    if (this.#rights.visible(row.collection) === undefined) return true;
-    const removed = this.#writer.sight?.removedDocument(row);
-    return removed !== undefined && this.#wouldSee(this.#rights, removed);
+    const rule = this.#rights.visible(row.collection);
+    if (rule === undefined) return true;
+    const verdicts = new VerdictsWithRemoved(this.#writer, fieldsReadBy(row.collection, rule));
+    const removed = verdicts.target(row.collection, row.id);
+    return removed !== undefined && isVisible(this.#rights, removed, verdicts);
   }
 
   /** Whether others have removed or hidden a document. X5 decides about a write to an erased document. */
@@ -152,13 +162,21 @@ export class ShownRowChecks implements ShownRows {
 /** A note that went with its chart is judged by that chart. */
 class VerdictsWithRemoved extends Verdicts {
   readonly #sight: DocumentWriter['sight'];
+  readonly #fields: FieldsRead | undefined;
 
-  constructor(writer: DocumentWriter) {
+  /** @param fields all that the rule reads. With them, a removed document need not be known whole. */
+  constructor(writer: DocumentWriter, fields?: FieldsRead) {
     super(writer);
     this.#sight = writer.sight;
+    this.#fields = fields;
   }
 
   override target(collection: string, id: string): StoredDocument | undefined {
-    return super.target(collection, id) ?? this.#sight?.removedDocument({ collection, id });
+    return super.target(collection, id) ?? this.#removed({ collection, id });
+  }
+
+  #removed(row: DocumentKey): StoredDocument | undefined {
+    const fields = this.#fields?.get(row.collection);
+    return fields ? this.#sight?.removedFields(row, fields) : this.#sight?.removedDocument(row);
   }
 }

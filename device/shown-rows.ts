@@ -1,6 +1,7 @@
 /** V27. Notes which of the rows that an operation names the device shows, and holds a replay to the first run. */
 import type { ShowingDevice, ShownRows } from '../access/shown-rows.ts';
 import { DocumentNotFoundError } from '../common/errors.ts';
+import type { IfRemoved } from '../definitions/definitions.ts';
 import type { DocumentKey } from '../replica/query/indexes/document-reader.ts';
 import type { NamedRows } from '../resolvers/device-operation.ts';
 import { keyOf } from './footprint.ts';
@@ -20,8 +21,9 @@ export class ShownRowNotes implements ShownRows {
     return { shown: [...this.#shown], absent: [...this.#absent] };
   }
 
-  checkUpsert(row: DocumentKey, device: ShowingDevice): void {
-    if (device.showed(row) && !this.#shows(row)) throw new DocumentNotFoundError(row.collection, row.id);
+  checkUpsert(row: DocumentKey, device: ShowingDevice, ifRemoved: IfRemoved | undefined): void {
+    const isEdit = device.showed(row) && ifRemoved?.upsert !== 'create';
+    if (isEdit && !this.#shows(row)) throw new DocumentNotFoundError(row.collection, row.id);
     this.#note(row);
   }
 

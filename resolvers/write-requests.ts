@@ -3,6 +3,7 @@
 import { givenFields } from '../access/server-values.ts';
 import { ForbiddenError, TypeMismatchError } from '../common/errors.ts';
 import { isRecord } from '../definitions/check-conditions.ts';
+import type { IfRemoved } from '../definitions/definitions.ts';
 import { takesDigitsIn } from '../definitions/kinds.ts';
 import { hasTwoNames, namedPath, withStoredKeys } from '../definitions/renames.ts';
 import { fieldBelow, rootOf } from '../definitions/values.ts';
@@ -105,10 +106,12 @@ export function upsertOf(
     `${argument}.${formatKeypath(namedPath(rootOf(context.definitions.get(collection)), path))}`;
   new WriteSize(context, collection, isRecord(json) && json._id).add([], json, argumentOf);
   const { id, fields } = checkDefined(context, collection, json, argument);
+  const { device } = context;
+  const ifRemoved = context.definitions.get(collection)?.ifRemoved;
   return (writer, newId) => {
     // D13. Another replica may be creating a document with the same id. A generated id needs no such condition.
     if (strategy === 'CREATE' && id !== undefined) writer.require(collection, id);
-    else if (context.device && id !== undefined) writer.shownRows.checkUpsert({ collection, id }, context.device);
+    else if (device && id !== undefined) writer.shownRows.checkUpsert({ collection, id }, device, ifRemoved);
     checkAttachments(writer, attachments);
     return new DefinedWriter(writer, collection, context).upsert(id ?? newId(collection), fields, strategy, argumentOf);
   };
@@ -180,6 +183,7 @@ export interface Selection {
   readonly filterIn: FilterOfMany<SharedReader>;
   /** For a queued operation: the ids that the filter matched on its device. */
   readonly matched?: readonly string[] | undefined;
+  readonly ifRemoved?: IfRemoved | undefined;
 }
 
 /** Documents that are updated, removed or evicted in one step: a millisecond. */
@@ -188,14 +192,14 @@ const writtenAtOnce = 64;
 /** V30. @param ids those that the filter matches now @see ShownRows.checkUnmatched */
 function* checkMatches(
   writer: SharedWriter,
-  { collection, matched }: Selection,
+  { collection, matched, ifRemoved }: Selection,
   ids: readonly string[],
   write: 'update' | 'remove',
 ): Steps<void> {
   if (matched === undefined) return;
   const reached = new Set(ids);
   const missed = matched.filter((id) => !reached.has(id));
-  yield* each(missed, (id) => writer.shownRows.checkUnmatched({ collection, id }, write), writtenAtOnce);
+  yield* each(missed, (id) => writer.shownRows.checkUnmatched({ collection, id }, write, ifRemoved), writtenAtOnce);
 }
 
 /** @param payloadOf converts the updated documents */

@@ -55,6 +55,7 @@ export function manifestCollection(
     type,
     search,
     strict,
+    ifRemoved: definition.ifRemoved,
     impliesDefaults,
     hidden,
     names: { create, upsertMany, updateMany, removeMany, aggregateField },

@@ -4,6 +4,7 @@ import { documentExists } from '../crdt/document.ts';
 import type { DocumentState } from '../crdt/document-node.ts';
 import type { Dot, Time } from '../crdt/version.ts';
 import { StoredVersions } from '../events/stored-versions.ts';
+import type { FormersById } from '../state/indexes/field-histories.ts';
 import type { Overlay } from '../state/prefix/overlay.ts';
 import type { Prefix } from '../state/prefix/prefix.ts';
 import type { Formers } from '../state/prefix/recent-history.ts';
@@ -20,6 +21,7 @@ export class LastRemovals {
   readonly #prefix: Prefix;
   readonly #staged: Overlay;
   readonly #formersByCollection = new Map<string, Formers>();
+  readonly #formersByRemoval = new Map<string, FormersById>();
 
   constructor(prefix: Prefix, staged: Overlay) {
     this.#prefix = prefix;
@@ -41,6 +43,21 @@ export class LastRemovals {
     const unlogged = this.#staged.lastRemoval(name.collection, name.id);
     if (unlogged) return { state: unlogged.state, isOwn: ({ client }) => client === unlogged.writer.earlier?.client };
     return this.#inRecentHistory(name) ?? this.#inVersions(name);
+  }
+
+  /**
+   * V30. Some top-level fields of a removed document, from the history of the fields that rules read (Q42). That
+   * history outlasts a restart. Undefined if it lacks the removal, or one of the fields.
+   */
+  fieldsOf({ collection, id }: DocumentName, fields: readonly string[]): DocumentState | undefined {
+    const { removed, documents } = this.#prefix;
+    const position = removed.get(collection, id)?.position;
+    if (position === undefined) return undefined;
+    const key = JSON.stringify([collection, position, fields]);
+    const formers =
+      this.#formersByRemoval.get(key) ?? documents.indexes.histories.formersAt(collection, position, fields);
+    this.#formersByRemoval.set(key, formers);
+    return formers(id);
   }
 
   #inRecentHistory({ collection, id }: DocumentName): LastRemoval | undefined {

@@ -42,6 +42,8 @@ export interface FormerFields {
   readonly state: DocumentState | undefined;
 }
 
+export type FormersById = (id: string) => DocumentState | undefined;
+
 /** What is decoded in one step: a millisecond or two. */
 const entriesAtOnce = 256;
 const bytesAtOnce = 32 * 1024;
@@ -138,6 +140,22 @@ export class FieldHistories {
     return undefined;
   }
 
+  /**
+   * The documents that the transaction at a position has changed or removed, with their fields as they were before it.
+   * The states are decoded on demand, as a transaction may have thousands of documents.
+   * @param fields those that the caller needs. No document is known unless the history keeps them all.
+   */
+  formersAt(collection: string, position: Position, fields: readonly string[]): FormersById {
+    const index = this.#byCollection.get(collection);
+    if (index === undefined || index.isDamaged) return () => undefined;
+    if (!fields.every((field) => fieldsOf(index).includes(field))) return () => undefined;
+    const encodings = unlessDamaged(index, () => encodingsAt(index, position));
+    return (id) => {
+      const encoded = encodings?.get(id);
+      return encoded ? unlessDamaged(index, () => decodeDocument(Buffer.from(encoded, 'base64'))) : undefined;
+    };
+  }
+
   /** X24. The former fields of erased documents become unknown, as fields are that were too large. */
   *forget(isErased: IsErased): Steps<void> {
     for (const [collection, index] of [...this.#byCollection]) {
@@ -166,6 +184,30 @@ export class FieldHistories {
     const index = this.#byCollection.get(collection);
     if (index !== undefined) this.#store.drop(index);
     this.#byCollection.delete(collection);
+  }
+}
+
+/** By id. A document that did not exist, or whose fields were not kept, has no entry. */
+function encodingsAt({ entries }: StoredIndex, position: Position): ReadonlyMap<string, string> {
+  const begin = entries.countWhile((key) => positionIn(key) < position);
+  const end = entries.countWhile((key) => positionIn(key) <= position);
+  const encodings = new Map<string, string>();
+  for (const [offset, id] of [...entries.ids(begin, end)].entries()) {
+    const key = entries.keyAt(begin + offset);
+    const [, encoded] = Array.isArray(key) ? key : [];
+    if (typeof encoded === 'string') encodings.set(id, encoded);
+  }
+  return encodings;
+}
+
+/** A damaged history knows nothing, and the next sync begins it again. */
+function unlessDamaged<Result>(index: StoredIndex, read: () => Result): Result | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (!isUndecodable(error)) throw error;
+    index.isDamaged = true;
+    return undefined;
   }
 }
 

@@ -29,16 +29,11 @@ it.each(['second replica', 'spoke'])('V27, V28, V29, V30: a %s refuses what a ki
   await client.synced();
   await world.settled();
 
-  expect(refusalsOf(client)).toEqual([
-    'DOCUMENT_NOT_FOUND',
-    'DOCUMENT_NOT_FOUND',
-    'PRECONDITION_FAILED',
-    'DOCUMENT_NOT_FOUND',
-  ]);
+  expect(refusalsOf(client)).toEqual(['DOCUMENT_NOT_FOUND', 'DOCUMENT_NOT_FOUND', 'PRECONDITION_FAILED']);
   const query = '{ post(id: "w-nia") { role } job(id: "j") { title } chart(id: "d") { title diagnosis } }';
   expect(await asAdmin(hub.at(0), query)).toEqual({
     post: null,
     job: { title: 'first' },
-    chart: { title: 'first', diagnosis: 'cold' },
+    chart: { title: 'bulk', diagnosis: 'cold' },
   });
 });
