@@ -98,6 +98,15 @@ export class GuardedWriter extends GuardedReader {
   }
 
   get shownRows(): ShownRows {
+    return this.#shownRowChecks();
+  }
+
+  /** @see ShownRowChecks.isKnownAsRemoved */
+  isKnownAsRemoved(row: DocumentKey): boolean {
+    return this.#shownRowChecks().isKnownAsRemoved(row);
+  }
+
+  #shownRowChecks(): ShownRowChecks {
     return new ShownRowChecks(this.#writer, this.rights, (document) => this.#isVisible(document));
   }
 

@@ -11,6 +11,8 @@ declare module 'graphql' {
   interface GraphQLFieldExtensions<_TSource, _TContext, _TArgs> {
     /** True if one result of this custom field may serve several users. Otherwise it runs for each token. */
     shared?: boolean | undefined;
+    /** True if this queued custom mutation succeeds even though the server skips a row that its device has changed. */
+    maySkip?: boolean | undefined;
   }
 }
 

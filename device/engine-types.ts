@@ -1,6 +1,7 @@
 /** What the device client and its engine say to each other. */
 
 import type { DocumentNode, FormattedExecutionResult } from 'graphql';
+import type { ShownEffects } from '../access/shown-effects.ts';
 import type { Steps } from '../replica/environment/turns.ts';
 import type { NamedRows } from '../resolvers/device-operation.ts';
 import type { SyncRow } from '../resolvers/sync/rows.ts';
@@ -125,6 +126,8 @@ export interface Trial {
   readonly rows?: NamedRows | undefined;
   /** Set if the server's run may write rows that neither the arguments nor the device's run name. */
   readonly isOpenEnded?: true;
+  /** V140. What its custom mutations have done to rows. */
+  readonly effects?: ShownEffects | undefined;
   /** V24. The documents that it creates under a chosen id, each as its collection and id. */
   readonly creates?: readonly string[] | undefined;
 }

@@ -14,7 +14,8 @@ const mostDocuments = 200;
 
 export const keyOf = ({ collection, id }: IdRead): string => `${collection} ${id}`;
 
-function targetsOf({ definitions }: Ground['api'], row: Slot): readonly IdRead[] {
+/** The documents to which a row refers. */
+export function targetsOf({ definitions }: Ground['api'], row: Slot): readonly IdRead[] {
   const definition = row && definitions.get(row.collection);
   if (!row || !definition) return [];
   return definedFields(definition).flatMap(({ path, field }) => {

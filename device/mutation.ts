@@ -21,6 +21,7 @@ import type { Plan, SelectedField } from './plan.ts';
 import type { Ground } from './reader.ts';
 import { NotSyncedError, needsServer, notSynced, plainError } from './results.ts';
 import { ConfirmedRow, type Slot } from './row.ts';
+import { EffectNotes } from './shown-effects.ts';
 import type { Effect, Replaced } from './store.ts';
 import { LocalWriter } from './writer.ts';
 
@@ -34,6 +35,7 @@ export class MutationRun implements SharedTransaction {
   readonly #custom = new Map<SelectedField, CustomMutation>();
   readonly #writer: LocalWriter;
   readonly #device: DeviceOperation;
+  readonly #effects: EffectNotes;
   readonly #context: SharedContext;
   readonly #matched = new Map<string, readonly string[]>();
   /** The nulls in the result whose values only the server knows. */
@@ -54,7 +56,9 @@ export class MutationRun implements SharedTransaction {
     this.#writer = new LocalWriter(ground, writtenAt);
     for (const [id, value] of Object.entries(files))
       this.#writer.writes.in(attachmentsCollection).set(id, new ConfirmedRow(attachmentsCollection, id, { value }));
-    this.#device = new DeviceOperation({ seed, matched, rows, subject: ground.api.principal.subject });
+    this.#effects = new EffectNotes(ground, writtenAt);
+    const { subject } = ground.api.principal;
+    this.#device = new DeviceOperation({ seed, matched, rows, subject, observer: this.#effects });
     this.#context = { ...this.#writer.context, transaction: this, device: this.#device };
   }
 
@@ -72,9 +76,12 @@ export class MutationRun implements SharedTransaction {
     const outcome = this.#outcome();
     const creates = this.#writer.created.map(keyOf);
     const { rows } = this.#writer.shownRows;
+    // The user has seen no effect of a mutation that fails on the device.
+    const effects = outcome.result.errors ? undefined : this.#effects.list(this.#writer.writes);
     return {
       ...outcome,
       ...(rows && { rows }),
+      ...(effects && { effects }),
       ...(this.#matched.size > 0 && { matched: Object.fromEntries(this.#matched) }),
       ...(creates.length > 0 && { creates }),
       ...(this.#isOpenEnded(outcome) && { isOpenEnded: true }),
@@ -190,6 +197,7 @@ export class MutationRun implements SharedTransaction {
   #write(field: SelectedField): unknown {
     const { key, name, args, info, resolve } = field;
     this.#device.enter(key);
+    this.#writer.isOptimistic = this.#custom.get(field)?.isGuess ?? false;
     if (resolve === undefined) return this.#writeCustom(field);
     const written = resolve(undefined, args, this.#context, info);
     return name === '__typename' ? written : ({ written, clientMutationId: args.clientMutationId } satisfies Payload);
@@ -198,6 +206,7 @@ export class MutationRun implements SharedTransaction {
   /** Has no effect, and returns a NotSyncedError, if the resolver needs what the device lacks. */
   #writeCustom(field: SelectedField): unknown {
     const writer = this.#writer;
+    this.#effects.enter(field.key, writer.isOptimistic);
     const resolve = (tools: object) => this.#custom.get(field)?.resolve(undefined, withDoubles(field.args), tools);
     const run = this.#device.seeding((_: SharedWriter, newId) =>
       new AppCall(this.#api).run(`Mutation.${field.name}`, writeTools(this.#context, writer, newId), resolve),

@@ -61,11 +61,14 @@ export class WrittenRow extends Row {
   readonly fields: ValueObject;
   /** Whether a queued operation has made up the id, so that no document elsewhere refers to it. */
   readonly isGenerated: boolean;
+  /** Whether an optimistic function has created the row. The server's resolver may create it under another id, or never. */
+  readonly isProvisional: boolean;
 
   constructor(written: Omit<WrittenRow, 'state'>) {
     super(written.collection, written.id, written.conflicts);
     this.fields = written.fields;
     this.isGenerated = written.isGenerated;
+    this.isProvisional = written.isProvisional;
   }
 }
 
@@ -79,6 +82,8 @@ export interface Follower {
 }
 
 export const isGenerated = (slot: Slot): boolean => slot instanceof WrittenRow && slot.isGenerated;
+
+export const isProvisional = (slot: Slot): boolean => slot instanceof WrittenRow && slot.isProvisional;
 
 /** V95. Whether an unconfirmed operation has written the row. */
 export const isPending = (slot: Slot): boolean => slot instanceof WrittenRow;

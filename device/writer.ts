@@ -25,7 +25,7 @@ import { Layer } from './layer.ts';
 import { type Ground, hasId, LocalReader } from './reader.ts';
 import type { IdRead } from './reads.ts';
 import { NotSyncedError, needsServer } from './results.ts';
-import { isGenerated, localWriter, type Row, type Slot, WrittenRow } from './row.ts';
+import { isGenerated, isProvisional, localWriter, type Row, type Slot, WrittenRow } from './row.ts';
 import { ShownRowNotes } from './shown-rows.ts';
 import type { Replaced } from './store.ts';
 
@@ -39,6 +39,8 @@ export class LocalWriter extends LocalReader implements SharedWriter {
   readonly shownRows = new ShownRowNotes(({ collection, id }) => Boolean(this.slot(collection, id)));
   /** Whether it has come to a removal in a collection that has dependents. */
   mayCascade = false;
+  /** Whether the root field that runs has an optimistic function. */
+  isOptimistic = false;
   /** The ids that count as free although no scope says so. */
   readonly #free = new ByDocument<'generated' | 'guessed'>();
   readonly #upserted = new ByDocument<true>();
@@ -227,6 +229,7 @@ export class LocalWriter extends LocalReader implements SharedWriter {
       fields: documentValue(written.state),
       conflicts: row?.conflicts?.filter(({ path }) => !paths.some((one) => isWithin(readKeypath(path), one))),
       isGenerated: row ? isGenerated(row) : this.#free.in(collection).get(id) === 'generated',
+      isProvisional: row ? isProvisional(row) : this.isOptimistic,
     });
     completion?.written(before, written);
     this.#set(this.writes.in(collection), id, after);

@@ -12,6 +12,13 @@ export interface NamedRows {
   readonly absent: readonly string[];
 }
 
+/** V140. Learns what the app's own code does with its tools. `isUnlimited` says whether no rule limits that call. */
+export interface ToolObserver {
+  got?(row: DocumentKey, isUnlimited: boolean): void;
+  searched?(collection: string, isUnlimited: boolean): void;
+  wrote(row: DocumentKey, isUnlimited: boolean): void;
+}
+
 export interface DeviceOperationOptions {
   readonly seed: string;
   /** By the response key of a write by filter: the ids that the device matched. */
@@ -20,6 +27,7 @@ export interface DeviceOperationOptions {
   readonly subject: string | undefined;
   readonly rights?: Rights | undefined;
   readonly doubts?: Doubts | undefined;
+  readonly observer?: ToolObserver | undefined;
 }
 
 export type NewId = (collection: string) => string;
@@ -46,6 +54,7 @@ export class DeviceOperation implements ShowingDevice {
   readonly subject: string | undefined;
   readonly rights: Rights | undefined;
   readonly doubts: Doubts | undefined;
+  readonly observer: ToolObserver | undefined;
   readonly #showedByRow = new Map<string, boolean>();
   readonly #options: DeviceOperationOptions;
   #responseKey = '';
@@ -57,6 +66,7 @@ export class DeviceOperation implements ShowingDevice {
     this.subject = options.subject;
     this.rights = options.rights;
     this.doubts = options.doubts;
+    this.observer = options.observer;
     for (const row of options.rows?.absent ?? []) this.#showedByRow.set(row, false);
     for (const row of options.rows?.shown ?? []) this.#showedByRow.set(row, true);
   }

@@ -1,11 +1,18 @@
 /** Tells the operation of a device which of its root fields runs. */
-import type { GraphQLSchema } from 'graphql';
+import type { GraphQLResolveInfo, GraphQLSchema } from 'graphql';
 import type { Context } from '../resolvers/context.ts';
+import { effectCheckOf } from '../resolvers/effect-check.ts';
 import { type Wrapper, wrapField } from './wrappers.ts';
+
+const maySkip = ({ parentType, fieldName }: GraphQLResolveInfo): boolean =>
+  parentType.getFields()[fieldName]?.extensions.maySkip === true;
 
 const entering: Wrapper = {
   wrap: (resolve) => (source, args, context: Context, info) => {
-    context.device?.enter(String(info.path.key));
+    const responseKey = String(info.path.key);
+    context.device?.enter(responseKey);
+    const effects = effectCheckOf(context.device);
+    if (effects && !maySkip(info)) effects.enter(responseKey);
     return resolve(source, args, context, info);
   },
   // graphql-js executes the mutations of devices.

@@ -20,7 +20,8 @@ export function withoutErased(write: OutboxWrite): OperationWrite | undefined {
   const blank = {
     query: `mutation ${operation?.name?.value ?? ''} { __typename }`,
     variables: isNamed ? { id } : {},
-    extensions,
+    // A digest of a short value could be guessed.
+    extensions: { ...extensions, device: { ...extensions.device, effects: undefined } },
   };
   return { ...write, request: operationRequest(blank), files: undefined };
 }

@@ -183,6 +183,7 @@ export class Mutations {
     // V28. The user may see a row that the device lacks: in an answer of the server, or in a form that is still open.
     const isUnseen = (row: string) => basedOn === undefined && (replaced !== undefined || !served.has(row));
     const rows = trial.rows && { ...trial.rows, absent: trial.rows.absent.filter(isUnseen) };
+    const device = { seed, matched: trial.matched, rows, effects: trial.effects };
     const made = queue.writeOf(
       { ...body, extensions: { ...body.extensions, device } },
       seen,

@@ -5,7 +5,7 @@
 import { syncLimits } from '../../common/limits/devices.ts';
 import { lineLimits } from '../../common/limits/lines.ts';
 import { utf8Length } from '../../common/utf8.ts';
-import type { Footprint, QueuedOperation } from '../../device/engine-types.ts';
+import type { Footprint, QueuedOperation, Trial } from '../../device/engine-types.ts';
 import { BatchSize } from '../connection/batch-size.ts';
 import { newKey } from '../connection/random.ts';
 import { type RequestError, raise } from '../connection/request-error.ts';
@@ -24,7 +24,7 @@ import { rootFieldsOf } from './syntax.ts';
 
 export interface OperationBody extends RequestBody {
   readonly extensions: RequestBody['extensions'] & {
-    readonly device: Pick<QueuedOperation, 'seed' | 'matched' | 'rows'>;
+    readonly device: Pick<QueuedOperation, 'seed' | 'matched' | 'rows'> & Pick<Trial, 'effects'>;
   };
 }
 

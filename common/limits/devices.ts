@@ -29,6 +29,12 @@ export const syncLimits = {
   /** V39. The tokens of answers that a sync checks when it opens. A spoke may ask its hub about each. */
   answeredTokens: 100,
   customMutations: 1_000,
+  /** V140. The rows whose effects one queued operation names. The server looks each up twice. */
+  effectRows: 2_000,
+  /** The size of that list. It passes 32 kbit/s in some 20 seconds. */
+  effectCharacters: 64 * kibibyte,
+  /** The changed values of one row that the server compares. With more, a skipped row counts as lost. */
+  effectPaths: 32,
   /** Documents that are read at once. */
   pageRows: 1_000,
   /** V124. To compare a row takes as long as to look at so many writes of others. */

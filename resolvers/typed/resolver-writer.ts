@@ -7,7 +7,7 @@ import type { StoredDocument } from '../../replica/query/stored-document.ts';
 import { checkPage } from '../arguments.ts';
 import { onlyComplete } from '../complete.ts';
 import type { NewId } from '../device-operation.ts';
-import { checkName, namedId, writableId } from '../document-names.ts';
+import { checkName, hasIn, idNamedBy, namedId, writableId } from '../document-names.ts';
 import { checkPrecondition, type PreconditionArguments } from '../preconditions.ts';
 import type { SharedContext, SharedWriter } from '../shared-context.ts';
 import { removeDocument } from '../write-requests.ts';
@@ -28,6 +28,8 @@ export const shown = (document: StoredDocument, context: SharedContext): Resolve
 
 export function getDocument(context: SharedContext, collection: string, id: string): ResolverDocument | undefined {
   const found = typedReads(definitionOf(context, collection)).one(undefined, { id }, context);
+  const { device, reader } = context;
+  device?.observer?.got?.({ collection, id: idNamedBy(collection, id, hasIn(reader)) }, reader.isUnlimited);
   return found && resolverDocument(found);
 }
 
@@ -49,6 +51,7 @@ export function* findDocuments(
   collection: string,
   query: ResolverQuery = {},
 ): Steps<readonly ResolverDocument[]> {
+  context.device?.observer?.searched?.(collection, context.reader.isUnlimited);
   return (yield* pageOf(context, collection, query)).documents.map((document) => shown(document, context));
 }
 
@@ -61,6 +64,13 @@ export function* countDocuments(
   return yield* (yield* pageOf(context, collection, { where, search, first: 0 })).totalCount();
 }
 
+/** Shows own code the document that it has written. */
+function written(document: StoredDocument, context: SharedContext, writer: SharedWriter): ResolverDocument {
+  const { collection, id } = document;
+  context.device?.observer?.wrote({ collection, id }, writer.isUnlimited);
+  return shown(document, context);
+}
+
 /** Own code may catch the error of a write, so each is atomic. */
 export const writerIn = (context: SharedContext, writer: SharedWriter, newId: NewId) => ({
   get: (collection: string, id: string) => getDocument(context, collection, id),
@@ -69,14 +79,14 @@ export const writerIn = (context: SharedContext, writer: SharedWriter, newId: Ne
 
   upsert(collection: string, document: TypedInput): ResolverDocument {
     const upsert = checkUpsert(definitionOf(context, collection), document, 'document', 'MERGE', context);
-    return writer.atomically(() => shown(atOnce(upsert(writer, newId)), context));
+    return writer.atomically(() => written(atOnce(upsert(writer, newId)), context, writer));
   },
 
   update(collection: string, id: string, changes: TypedChanges & PreconditionArguments): ResolverDocument {
     const update = checkChanges(definitionOf(context, collection), changes, context, id)(writer);
     const named = writableId(writer, checkName(context, collection, id));
     return writer.atomically(() =>
-      shown(atOnce(update(checkPrecondition(collection, changes)(writer, named))), context),
+      written(atOnce(update(checkPrecondition(collection, changes)(writer, named))), context, writer),
     );
   },
 
@@ -85,6 +95,8 @@ export const writerIn = (context: SharedContext, writer: SharedWriter, newId: Ne
     const unchanged = checkPrecondition(collection, options)(writer, named);
     const row = { collection, id: named };
     if (context.device) writer.shownRows.checkRemoval(row, context.device.showed(row), context.device.doubts);
-    return writer.atomically(() => atOnce(removeDocument(writer, collection, unchanged, context)));
+    const isRemoved = writer.atomically(() => atOnce(removeDocument(writer, collection, unchanged, context)));
+    if (isRemoved) context.device?.observer?.wrote(row, writer.isUnlimited);
+    return isRemoved;
   },
 });

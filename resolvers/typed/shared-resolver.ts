@@ -4,6 +4,7 @@ import type { GuardedWriter } from '../../access/guarded-writer.ts';
 import { invariant } from '../../common/invariant.ts';
 import type { Context } from '../context.ts';
 import { type NewId, seeded } from '../device-operation.ts';
+import { effectCheckOf } from '../effect-check.ts';
 import { RequestMemory } from '../request-memory.ts';
 import { shown } from './resolver-writer.ts';
 import { outlineOf, valueFrom } from './result-outline.ts';
@@ -35,6 +36,7 @@ const valuesByResult = new WeakMap<object, unknown>();
 function inTransaction(context: Context, run: (tools: object) => unknown): unknown {
   const { transaction, device, resultSeal } = context;
   invariant(transaction !== undefined, 'a mutation has a transaction');
+  if (device) effectCheckOf(device)?.noteShared(device.responseKey);
   let latestText = '';
   let runs = 0;
   const write = (writer: GuardedWriter, newId: NewId) => {

@@ -7,10 +7,13 @@ import { tokenFor } from '../../access/token-tags.ts';
 import { IdempotencyExpiredError, IdempotencyMismatchError, StoreUnavailableError } from '../../common/errors.ts';
 import { invariant } from '../../common/invariant.ts';
 import type { DocumentName } from '../../replica/crdt/delta.ts';
+import type { MaybePromise } from '../../replica/environment/turns.ts';
 import type { StagingObserver } from '../../replica/environment/write-observer.ts';
 import { eventIdOf } from '../../replica/names/event-id.ts';
 import type { Committed, IdempotencyKey, Replay } from '../../replica/replica.ts';
 import type { EarlierWrite, Transaction } from '../../replica/transaction.ts';
+import type { Context } from '../../resolvers/context.ts';
+import { effectCheckOf } from '../../resolvers/effect-check.ts';
 import { commitCheck } from '../../resolvers/typed/commit-check.ts';
 import type { Warnings } from '../../resolvers/warnings.ts';
 import { isFromDevice } from '../operation/device.ts';
@@ -23,6 +26,12 @@ import { upsertsOnly } from './only-erased.ts';
 import { finalExtensions, isOnlyAssumedTemporary, RepeatedRefusals } from './repeated-refusals.ts';
 import type { Runner, RunnerOptions } from './runner.ts';
 import { mayStrandFiles, runMarkingFiles } from './stranded-files.ts';
+
+/** V140. Adds a last request, which refuses a queued mutation that lacks an effect which its device showed. */
+function checkEffects({ device, transaction, turns }: Context): MaybePromise<unknown> {
+  const effects = effectCheckOf(device);
+  return effects && transaction && turns.runNow(transaction.requestInSteps((writer) => effects.check(writer)));
+}
 
 export class Mutations {
   readonly #options: RunnerOptions;
@@ -119,11 +128,14 @@ export class Mutations {
     try {
       const context = this.#runner.contextOf(request, transaction.reader, transaction);
       using sharing = context.memory.share();
+      effectCheckOf(context.device)?.begin(context.reader);
       const executed = this.#runner.executeWithoutPlan(operation, request, context);
       // Only a mutation that pauses keeps its drafts while others make theirs.
       if (!(executed instanceof Promise)) sharing[Symbol.dispose]();
       const first = executed instanceof Promise ? await executed : executed;
       if (first.errors !== undefined) return 'data' in first ? { errors: first.errors, data: null } : first;
+      const checked = checkEffects(context);
+      if (checked instanceof Promise) await checked;
       if (!isDryRun(request)) return await this.#commit(transaction, first, operation, request, context.warnings);
       const check = commitCheck(this.#options.definitions, request.principal);
       await context.turns.run(this.#options.replica.rehearse(transaction, check));

@@ -11,6 +11,8 @@ import { isRecord } from '../../definitions/check-conditions.ts';
 import type { Definitions } from '../../definitions/definitions.ts';
 import { soughtCollections } from '../../definitions/rule-reach.ts';
 import { DeviceOperation, type NamedRows } from '../../resolvers/device-operation.ts';
+import { EffectCheck } from '../../resolvers/effect-check.ts';
+import { checkedEffects } from './device-effects.ts';
 import type { OperationRequest } from './request.ts';
 
 export const isFromDevice = (request: unknown): boolean => Object(request).extensions?.device?.seed !== undefined;
@@ -50,7 +52,7 @@ export function deviceOperationOf(
   { rightsOf, definitions, logger }: Site,
 ): DeviceOperation | undefined {
   if (!isFromDevice(request)) return undefined;
-  const { seed, matched = {}, rows }: Readonly<Record<string, unknown>> = Object(request.extensions?.device);
+  const { seed, matched = {}, rows, effects }: Readonly<Record<string, unknown>> = Object(request.extensions?.device);
   const most = operationLimits.clientNameCharacters;
   if (typeof seed !== 'string' || seed === '' || seed.length > most)
     throw new BadUserInputError('extensions.device.seed', `must be a string of 1 to ${most} characters`);
@@ -64,6 +66,7 @@ export function deviceOperationOf(
       'must have the lists shown and absent, such as ["notes plan"]',
     );
   const { principal } = request;
+  const rights = rightsOf(principal);
   const doubts: Doubts = {
     hasMemberships: (collection) => soughtCollections(definitions.collections).has(collection),
     warnOf: (doubt, { collection, id }) => logger.warn({ collection, id }, warnings[doubt]),
@@ -73,7 +76,9 @@ export function deviceOperationOf(
     matched,
     rows,
     subject: principal.subject,
-    rights: rightsOf(principal),
+    rights,
     doubts,
+    observer:
+      effects === undefined ? undefined : new EffectCheck(checkedEffects(effects, definitions), rights.isUnlimited),
   });
 }

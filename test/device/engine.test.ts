@@ -137,7 +137,8 @@ describe('an optimistic function', () => {
     const trial = engine.attempt(mutation);
     engine.update({ operations: [mutation] });
 
-    expect(trial).toEqual({ kind, result: { data: { annotate: null } } });
+    expect([trial.kind, trial.result, trial.holes]).toEqual([kind, { data: { annotate: null } }, undefined]);
+    expect(trial.effects?.annotate?.rows.length ?? 0).toBe(hours);
     expect(dataOf(engine, '{ job(id: "a") { hours } }')).toEqual({ job: { hours } });
   });
 
