@@ -1,6 +1,6 @@
 /**
- * P110. MAX_CUT_OFF_SECONDS: counts the time that a server has been without Redis or its hub. Such a server cannot learn
- * that a user has lost rights, so past the limit it refuses everybody but the admin.
+ * P110. MAX_CUT_OFF_SECONDS: counts the time that a server has been without Redis or its hub. Such a server cannot
+ * learn that a user has lost rights, so past the limit it refuses everybody but the admin.
  */
 import { cutOffLimits } from '../common/limits/access.ts';
 import type { Logger } from '../common/logger.ts';
@@ -144,7 +144,7 @@ export class CutOff {
     );
   }
 
-  /** The wall clock can be set back, and the monotonic one stops while the machine sleeps, so the longer time counts. */
+  /** The wall clock can be set back, and the monotonic one stops in a sleeping machine, so the longer time counts. */
   #advance(): number {
     const before = this.#countedAt;
     this.#countedAt = this.#moment();

@@ -77,8 +77,8 @@ export class Mutations {
   }
 
   /**
-   * W90. A custom resolver has thrown a temporary code. It is not in the way of other mutations, so no control is needed.
-   * On a server with plugins, the error may be theirs, and `QueuedWrites` judges it.
+   * W90. A custom resolver has thrown a temporary code. It is not in the way of other mutations, so no control is
+   * needed. On a server with plugins, the error may be theirs, and `QueuedWrites` judges it.
    */
   async #judged(result: Result, request: OperationRequest): Promise<Result> {
     if (request.ofPlugins !== undefined || result.extensions?.causality) return result;

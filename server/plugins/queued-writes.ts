@@ -1,7 +1,7 @@
 /**
  * W90. Reviews the response to a queued write that the plugins have refused without saying whether to retry. A
- * _control_ is a mutation of the same sender that changes nothing. If the plugins refuse it too, the error is an outage,
- * and the write waits. Otherwise the error belongs to this write, and its client hands it back to the user.
+ * _control_ is a mutation of the same sender that changes nothing. If the plugins refuse it too, the error is an
+ * outage, and the write waits. Otherwise the error belongs to this write, and its client hands it back to the user.
  */
 import type { IncomingMessage } from 'node:http';
 import type { GraphQLFormattedError } from 'graphql';
@@ -126,16 +126,16 @@ const isPlainJson = ({ headers }: Response): boolean =>
 function errorsIn(text: string | undefined): Errors | undefined {
   try {
     const { errors } = JSON.parse(text ?? '');
-    const areErrors = Array.isArray(errors) && errors.every(isRecord);
-    // The server's errors all have `retry`, and a message.
-    return areErrors && errors.some(hasRetry) ? (errors as unknown as Errors) : undefined;
+    return Array.isArray(errors) && errors.every(isError) && errors.some(hasRetry) ? errors : undefined;
   } catch {
     return undefined;
   }
 }
 
-const hasRetry = ({ extensions }: Readonly<Record<string, unknown>>): boolean =>
-  isRecord(extensions) && extensions.retry !== undefined;
+const isError = (error: unknown): error is GraphQLFormattedError =>
+  isRecord(error) && typeof error.message === 'string' && isRecord(error.extensions ?? {});
+
+const hasRetry = ({ extensions }: GraphQLFormattedError): boolean => extensions?.retry !== undefined;
 
 /** Whether the client will hand the write back for an error that an outage causes as well. */
 function isFault(request: OperationRequest, errors: Errors): boolean {

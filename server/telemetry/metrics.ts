@@ -124,13 +124,13 @@ export function createMetrics(
   definitions: Definitions,
   sites: { readonly links: Links; readonly awaited: () => string | undefined },
   dataFolder: string | undefined,
-  cutOff: CutOffFigures | undefined,
+  cutOff: CutOffFigures = { seconds: 0, problem: undefined },
 ): Metrics {
   const { replica } = store;
   const registry = Registry.merge([metricsOfProcess()]);
   const registers = [registry];
 
-  const isReady = () => replica.status.ready && sites.awaited() === undefined && cutOff?.problem === undefined;
+  const isReady = () => replica.status.ready && sites.awaited() === undefined && cutOff.problem === undefined;
   addReplicaMetrics(registers, replica, isReady, transfers, collected);
   addSnapshotMetrics(registers, store);
   addConflictMetrics(registers, replica, definitions);
@@ -139,7 +139,7 @@ export function createMetrics(
   addPresenceMetrics(registers, presence);
   addDeliveryMetrics(registers, delivery);
   addLinkMetrics(registers, sites.links);
-  if (cutOff !== undefined) addLabelledMetrics(registers, cutOffRows, {}, () => [cutOff]);
+  addLabelledMetrics(registers, cutOffRows, {}, () => [cutOff]);
   if (dataFolder !== undefined) addTooLateMetric(registers, new TooLateFile(dataFolder));
 
   const requests = observedTogether({

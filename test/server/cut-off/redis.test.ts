@@ -115,7 +115,7 @@ it('P110: past the limit of a silent Redis, every path refuses users and visitor
       body: JSON.stringify(body),
     });
   const stream = await post('/graphql', { query: subscription }, { ...bob, accept: 'text/event-stream' });
-  const broken = expect(stream.text()).rejects.toThrow();
+  const broken = expect(stream.text()).rejects.toThrow('terminated');
 
   line.freeze();
   await untilReadiness(b, 503);
