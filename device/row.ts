@@ -61,7 +61,7 @@ export class WrittenRow extends Row {
   readonly fields: ValueObject;
   /** Whether a queued operation has made up the id, so that no document elsewhere refers to it. */
   readonly isGenerated: boolean;
-  /** Whether an optimistic function has created the row. The server's resolver may create it under another id, or never. */
+  /** Whether an optimistic function has created the row. The server may give it another id, or never create it. */
   readonly isProvisional: boolean;
 
   constructor(written: Omit<WrittenRow, 'state'>) {

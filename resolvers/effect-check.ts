@@ -167,7 +167,8 @@ class RunCheck {
       if (isGotById || !effect.isProvisional) this.#checkMissing(row, effect.kind);
       return;
     }
-    // As in a write by filter, a search is the user's own condition. But a search without any write has lost the action.
+    // As in a write by filter, a search is the user's own condition.
+    // But if the search has led to no write at all, the user's action is lost.
     const isUnmatched = !isGotById && this.#hasWrittenIn(collection);
     if (!isUnmatched) throw new PreconditionFailedError(collection, id, notApplied);
   }
