@@ -58,9 +58,9 @@ describe('P110: a spoke', () => {
     const upsert =
       'mutation ($documents: [JSON!]!) { upsertMany(collection: "todos", documents: $documents) { __typename } }';
     expect((await hub.at(0).ask(upsert, { documents }, bearer(adminSecret))).errors).toEqual([]);
-    // The link then follows the hub for some seconds before it has these documents.
-    spoke.line.limit(1_000);
     spoke.line.heal();
+    // The link then follows the hub for some seconds before it has these documents.
+    spoke.line.delay(2_000);
     const served = new Map<WorldServer, unknown>();
     for (let looks = 0; looks < 400 && served.size < spoke.replicas.length; looks += 1) {
       await pass(250);
