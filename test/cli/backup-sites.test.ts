@@ -14,6 +14,7 @@ import { openPlace } from '../../server/backup/place.ts';
 import { readConfiguration } from '../../server/config/configuration.ts';
 import { blobPath } from '../../uploads/blobs/folder.ts';
 import { readSite, writeFiles } from '../releases/fixtures.ts';
+import { allowLoggedError } from '../servers/failure-guard.ts';
 import { freePort } from '../servers/free-port.ts';
 import { type Proxy as RedisProxy, startProxy } from '../servers/proxy.ts';
 import { type RedisServer, startRedis } from '../servers/redis.ts';
@@ -251,6 +252,7 @@ describe('an embedded site', () => {
   });
 
   it('is backed up without a file that was damaged only if that is allowed', async () => {
+    allowLoggedError('the file of an attachment is damaged');
     const target = newFolder();
     await flip(fileIn(server.dataFolder, 'in the table'));
     const problem = `with the SHA-256 ${sha256(Buffer.from('in the table'))}, is missing`;

@@ -4,6 +4,7 @@ import { command } from '../../cli/commands/sinks.ts';
 import { defineCollections, feed, webhook } from '../../definitions/language.ts';
 import { adminSecret } from '../server/identity/tokens.ts';
 import { endpoint, idsIn, openReceiver, openSite, sources } from '../server/sinks/site.ts';
+import { allowLoggedError } from '../servers/failure-guard.ts';
 import { runCommand } from './start-script.ts';
 
 const collections = defineCollections(sources, {
@@ -41,6 +42,7 @@ it('shows, pauses, resumes and replays sinks', async () => {
 });
 
 it('lists, resends and drops dead letters', async () => {
+  allowLoggedError('an event has become a dead letter');
   let isBroken = true;
   const { site, receiver, sinks } = await open(() => isBroken);
   await site.write('a', 'b');

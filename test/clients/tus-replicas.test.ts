@@ -11,6 +11,7 @@ import { openBucketBlobs } from '../../uploads/blobs/bucket.ts';
 import { parseBucketAddress } from '../../uploads/blobs/bucket-address.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../server/identity/tokens.ts';
 import { type BucketServer, startBucket } from '../servers/bucket.ts';
+import { allowAnswer, allowLoggedError } from '../servers/failure-guard.ts';
 import { type Proxy as Network, startProxy } from '../servers/proxy.ts';
 import type { RedisServer } from '../servers/redis.ts';
 import { startRedisWithLog } from '../servers/redis-with-log.ts';
@@ -222,6 +223,8 @@ describe('replicas that share a bucket', () => {
   });
 
   it('make a client wait while the bucket is away, not start anew', async () => {
+    allowLoggedError('the bucket of BLOB_STORE cannot be used');
+    allowAnswer(503, '/attachments');
     const path = await create(a, 10);
     await send(a, path, 0, patterned(4));
     network.cut();

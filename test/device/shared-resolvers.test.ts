@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { ClientOptions } from '../../clients/client/types.ts';
 import { encodeGlobalId } from '../../resolvers/global-ids.ts';
 import { bearer, tokenOf } from '../server/identity/tokens.ts';
+import { allowLoggedError } from '../servers/failure-guard.ts';
 import { Random } from '../simulation/random.ts';
 import { World } from '../world/world.ts';
 import { resolvers } from './chat/resolvers.ts';
@@ -70,6 +71,8 @@ it.each([1, 2, 3])('V77: an offline device shows what the server shows after its
 
 describe('a device', () => {
   it('V78: gives the results and the errors that the server gives', async () => {
+    allowLoggedError('a detail');
+    allowLoggedError('the shared resolver of Query.later returned a promise');
     await using world = await World.open();
     const { client, phone, ask } = await openChat(world);
     phone.goOffline();

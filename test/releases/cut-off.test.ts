@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { collection, defineCollections, signedIn, string } from '../../definitions/language.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../server/identity/tokens.ts';
+import { allowAnswer, allowLoggedError } from '../servers/failure-guard.ts';
 import { openWorld, pass, settled, until } from '../world/present.ts';
 import type { WorldServer } from '../world/server.ts';
 import { World } from '../world/world.ts';
@@ -43,6 +44,8 @@ describe('P110: a spoke', () => {
   });
 
   it.each([1, 2])('with %s replicas refuses users without its hub, until it has caught up', async (count) => {
+    allowLoggedError('has been cut off from its hub');
+    allowAnswer(503, '/graphql');
     const { hub, spoke, states } = await openLinked(count);
     const all = (state: string) => spoke.replicas.map(() => state);
     spoke.line.cut();
@@ -73,6 +76,9 @@ describe('P110: a spoke', () => {
   });
 
   it('refuses users only at the replica that lacks its Redis', async () => {
+    allowLoggedError('cut off from its site');
+    allowLoggedError('has been cut off from Redis');
+    allowAnswer(503, '/graphql');
     const { spoke, states } = await openLinked(2);
     spoke.at(0).cutFromRedis();
     await pass(60_000);
@@ -80,6 +86,10 @@ describe('P110: a spoke', () => {
   });
 
   it('counts the time in which its hub lacks Redis', async () => {
+    allowLoggedError('cut off from its site');
+    allowLoggedError('has been cut off from Redis');
+    allowLoggedError('has been cut off from its hub');
+    allowAnswer(503, '/graphql');
     const { hub, states } = await openLinked();
     hub.at(0).cutFromRedis();
     await pass(60_000);
@@ -99,6 +109,8 @@ describe('P110: at a replica that is past the limit,', () => {
 
   // The plugin lets the server review each refused write.
   it.each(['0.2.0', '0.3.0', 'today'])('a device of %s shows its rows, and keeps its writes', async (version) => {
+    allowLoggedError('has been cut off from Redis');
+    allowAnswer(503, '/graphql');
     const world = World.present;
     const collections = defineCollections({ todos }, { plugins: [{ onExecute() {} }] });
     const site = await world.openSite({ collections, settings: { ...secrets, ...limit }, replicas: 2 });

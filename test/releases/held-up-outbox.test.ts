@@ -3,6 +3,7 @@ import { GraphQLError, type GraphQLErrorExtensions, getOperationAST } from 'grap
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { collection, defineCollections, string } from '../../definitions/language.ts';
 import type { SitePlugin } from '../server/plugins/collections.ts';
+import { allowAnswer, allowLoggedError } from '../servers/failure-guard.ts';
 import { openWorld, pass, until } from '../world/present.ts';
 import { World } from '../world/world.ts';
 import { loadRelease, type Release } from './in-world.ts';
@@ -107,6 +108,8 @@ const isEleventh: IsRefused = (text) => text.includes('eleventh');
 
 describe.each(['0.2.0', '0.3.0', 'today'])('W90: with the client of %s,', (version) => {
   it.each(failures)('a mutation that a plugin keeps refusing by $how is handed back', async ({ plugin, error }) => {
+    allowAnswer(503, '/graphql');
+    allowLoggedError('the billing service is away');
     const { status, titles, sent } = await returnWithQueue(version, withPlugin(plugin(isEleventh)));
     await sent(90_000);
 
@@ -115,6 +118,8 @@ describe.each(['0.2.0', '0.3.0', 'today'])('W90: with the client of %s,', (versi
   });
 
   it.each(failures)('all writes wait while a plugin refuses every mutation by $how', async ({ plugin }) => {
+    allowAnswer(503, '/graphql');
+    allowLoggedError('the billing service is away');
     let isAway = true;
     const { status, titles, sent } = await returnWithQueue(version, withPlugin(plugin(() => isAway)));
     await pass(120_000);

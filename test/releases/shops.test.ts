@@ -1,5 +1,6 @@
 /** Data keeps opening: the unique values, sequences, indexes and linked sites that each release stored. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { allowLoggedError } from '../servers/failure-guard.ts';
 import { type RedisServer, startRedis } from '../servers/redis.ts';
 import { readSite, releases, sitesOf } from './fixtures.ts';
 import { expectAnswers, openSite } from './open-site.ts';
@@ -22,6 +23,7 @@ const indexedQueries = [
 
 describe.each(releases().filter((one) => sitesOf(one).includes('shops-hub')))('the shops of %s', (release) => {
   it.each(['shops-hub', 'shops-spoke', 'shops-replica'])('search and sort as a new site does: %s', async (name) => {
+    allowLoggedError('HUB_URL is not set');
     const site = readSite(release, name);
     await using empty = await openSite(
       release,

@@ -1,5 +1,6 @@
 /** A server with a full disk refuses writes, reports the reason in /health/ready, and continues once there is room. */
 import { expect, it } from 'vitest';
+import { allowLoggedError } from '../servers/failure-guard.ts';
 import { program } from '../servers/programs.ts';
 import { answerOf, startServer } from '../servers/tideline.ts';
 
@@ -8,6 +9,7 @@ const startWithRoom = (kibibytes: number) =>
   startServer({ LOG_LEVEL: 'warn' }, true, [program('bash'), '-c', `ulimit -S -f ${kibibytes}; exec "$@"`, '--']);
 
 it('a server refuses writes while its disk is full, and /health/ready gives the reason until a write succeeds', async () => {
+  allowLoggedError('an upload cannot be written to the disk');
   await using server = await startWithRoom(4_096);
   const write = (id: string) =>
     server.ask('mutation ($d: JSON!) { upsert(collection: "full", document: $d) { document { _id } } }', {

@@ -9,6 +9,7 @@ import type { Value, ValueObject } from '../../replica/values/value.ts';
 import { runCommand } from '../cli/start-script.ts';
 import { damage, forgetDocumentFormat } from '../replica/lmdb/folders.ts';
 import { temporaryFolder } from '../replica/replicas.ts';
+import { allowLoggedError } from '../servers/failure-guard.ts';
 import { openServer, startServer } from '../servers/tideline.ts';
 import { post } from './limits/requests.ts';
 
@@ -73,6 +74,7 @@ describe('a server whose data folder has documents that are too large for any me
   afterEach(() => rm(folder, { recursive: true }));
 
   it('B1: names one of them, and reads them from the log again', async () => {
+    allowLoggedError('the state in the data folder does not decode');
     await using server = await startServer(environment());
     await server.child.said(problem);
     expect(await server.run('{ documents(collection: "t") { nodes { _id } } }')).toEqual({
@@ -82,6 +84,7 @@ describe('a server whose data folder has documents that are too large for any me
   }, 120_000);
 
   it('B1: stays up without them if the log does not reach back', async () => {
+    allowLoggedError('the state in the data folder does not decode');
     await damage(folder, 'log', () => undefined);
     await using server = await startServer(environment(), false);
     await server.child.said(problem);

@@ -107,5 +107,5 @@ it("reports a page's 500, but not the answers of a gateway", () => {
 });
 
 it('is open in each test file', () => {
-  expect(guardedEnvironment({ NODE_OPTIONS: '--no-warnings' }).NODE_OPTIONS).toMatch(/^--no-warnings --require /);
+  expect(guardedEnvironment({ NODE_OPTIONS: '--no-warnings' }).NODE_OPTIONS).toMatch(/^--no-warnings --require=/);
 });

@@ -37,7 +37,7 @@ export function noteAnswerToPage(status: number, method: string, url: string): v
 /** Returns the environment for a child process, with which the servers in it and in its own children are guarded. */
 export function guardedEnvironment(environment: NodeJS.ProcessEnv = process.env): NodeJS.ProcessEnv {
   if (current === undefined) return environment;
-  const preload = `--require ${JSON.stringify(current.probe())}`;
+  const preload = `--require=${JSON.stringify(current.probe())}`;
   return { ...environment, NODE_OPTIONS: `${environment.NODE_OPTIONS ?? ''} ${preload}`.trim() };
 }
 

@@ -18,6 +18,7 @@ import { app, hashOf, photoOf, snap, withFiles } from '../clients/device/files/c
 import { admit, Device, newMember } from '../clients/device/site.ts';
 import { adminSecret, jwtSecret } from '../server/identity/tokens.ts';
 import { startChild } from '../servers/child.ts';
+import { allowAnswer, allowLoggedError } from '../servers/failure-guard.ts';
 import { freePort } from '../servers/free-port.ts';
 import { startRedis } from '../servers/redis.ts';
 import { silentLogger as logger } from '../servers/silent-logger.ts';
@@ -151,6 +152,8 @@ it('an erasure takes the file and its upload, and names what the store may keep'
 });
 
 it('an erasure is not done while the store keeps its file, and says why', async () => {
+  allowLoggedError('the object of blobStore cannot be used');
+  allowAnswer(503, '/attachments');
   const { a, b, store, folder } = await openReplicas();
   await givePhoto(a, await idIn(post(a, 'Lovelace')));
   const failing = vi.spyOn(store, 'delete').mockRejectedValue(new Error('the key may not delete'));
@@ -217,6 +220,8 @@ it('a restore leaves no file in the store that was erased after the backup', asy
 });
 
 it('while the store fails, clients are told to try again, and doctor names the cause', async () => {
+  allowLoggedError('the object of blobStore cannot be used');
+  allowAnswer(503, '/attachments');
   const { store } = await openVolume();
   const server = await open(store);
   const id = await idIn(post(server, 'text'));

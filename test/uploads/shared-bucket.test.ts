@@ -1,6 +1,7 @@
 /** Two replicas that keep their attachments in one bucket. */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type BucketServer, startBucket } from '../servers/bucket.ts';
+import { allowAnswer, allowLoggedError } from '../servers/failure-guard.ts';
 import { type Proxy as Network, startProxy } from '../servers/proxy.ts';
 import type { RedisServer } from '../servers/redis.ts';
 import { startRedisWithLog } from '../servers/redis-with-log.ts';
@@ -49,6 +50,8 @@ describe('two replicas that share a bucket', () => {
   });
 
   it('refuse uploads while the bucket is away, and take them afterwards', async () => {
+    allowLoggedError('the bucket of BLOB_STORE cannot be used');
+    allowAnswer(503, '/attachments');
     network.cut();
     const refused = await upload('later');
     expect([refused.status, await refused.json()]).toMatchObject([

@@ -8,6 +8,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { watch } from '../../access/closed-site.ts';
 import { admin, secret, user } from '../../server/sinks/site.ts';
 import { restoredHub, run, soon, writeInVain } from '../../server/sites/watched.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { openServer } from '../../servers/tideline.ts';
 import { eventually } from '../../servers/wait.ts';
@@ -49,6 +50,7 @@ async function agree(page: Page, name: string): Promise<void> {
 
 describe('the page Site', () => {
   it('shows a failing webhook with its error, sends its dead letter again, replays it, and runs a schedule', async () => {
+    allowLoggedError('an event has become a dead letter');
     const page = await stage.open('/site', stage.b);
     const chat = section(page, 'Sinks').getByRole('listitem').filter({ hasText: 'webhook' });
     const press = (name: string) => page.getByRole('button', { name, exact: true }).press('Enter');

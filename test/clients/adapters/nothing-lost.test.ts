@@ -6,6 +6,7 @@ import { createServer, request as forward, type RequestListener } from 'node:htt
 import { text as bodyOf } from 'node:stream/consumers';
 import { createRevision, type RxStorageInstance } from 'rxdb';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { allowAnswer, allowLoggedError } from '../../servers/failure-guard.ts';
 import type { EmbeddedServer } from '../../servers/tideline.ts';
 import type { World } from '../../world/world.ts';
 import { type App, adapters, openRxDb } from './apps.ts';
@@ -185,6 +186,8 @@ describe.each(adapters)('%s', (_, open) => {
   });
 
   it('keeps a write at which a custom check fails, and lets the others pass', async () => {
+    allowLoggedError('the custom check has a fault');
+    allowAnswer(500, '/api');
     vi.stubEnv('FAILING_TEXT', 'fails');
     await using story = await begin<App>(open);
     const { ann, app, note, a } = story;
@@ -203,6 +206,8 @@ describe.each(adapters)('%s', (_, open) => {
   });
 
   it('stays live while a custom check fails at writes, until the user mends or removes their documents', async () => {
+    allowLoggedError('the custom check has a fault');
+    allowAnswer(500, '/api');
     vi.stubEnv('FAILING_TEXT', 'fails');
     await using story = await begin<App>(open);
     const { ann, app, note } = story;
@@ -235,6 +240,8 @@ describe.each(adapters)('%s', (_, open) => {
   });
 
   it('W36: counts a write once if a lost request arrives after the user has mended it', async () => {
+    allowLoggedError('the custom check has a fault');
+    allowAnswer(500, '/api');
     vi.stubEnv('FAILING_TEXT', 'fails');
     let deliver: (() => Promise<Response>) | undefined;
     const front = startFront((request, response) => {

@@ -3,6 +3,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } 
 import { WebSocket } from 'ws';
 import { z } from 'zod';
 import { Connection } from '../../../clients/connection/connection.ts';
+import { allowAnswer, allowLoggedError } from '../../servers/failure-guard.ts';
 import type { EmbeddedServer } from '../../servers/tideline.ts';
 import type { World } from '../../world/world.ts';
 import { addMember, asAdmin, closedSite, upsert } from './members.ts';
@@ -195,6 +196,8 @@ describe.each(openers)('%s', (adapter, openCollection) => {
   it.each(['a custom check', 'the network'])(
     'W7: passes a project at which %s fails, and loses nothing',
     async (cause) => {
+      allowLoggedError('the custom check has a fault');
+      allowAnswer(500, '/api');
       vi.stubEnv('FAILING_TEXT', 'fails');
       await using app = await begin();
       await app.create(cause === 'a custom check' ? 'fails' : '');
@@ -213,6 +216,8 @@ describe.each(openers)('%s', (adapter, openCollection) => {
   );
 
   it('keeps a note that is edited, and then moved into a project at which a custom check fails', async () => {
+    allowLoggedError('the custom check has a fault');
+    allowAnswer(500, '/api');
     vi.stubEnv('FAILING_TEXT', 'fails');
     await using app = await begin();
     await app.of('notes').change(app.own, { text: 'edited' });
@@ -229,6 +234,8 @@ describe.each(openers)('%s', (adapter, openCollection) => {
   });
 
   it('keeps a comment that is moved to a younger note, which waits for its project', async () => {
+    allowLoggedError('the custom check has a fault');
+    allowAnswer(500, '/api');
     vi.stubEnv('FAILING_TEXT', 'fails');
     await using app = await begin();
     await app.of('comments').insert({ _id: app.own, note: app.own });

@@ -8,6 +8,7 @@ import {
   withoutMembers,
 } from '../../../clients/tanstack-db/tanstack-db.ts';
 import { adminSecret } from '../../server/identity/tokens.ts';
+import { allowAnswer } from '../../servers/failure-guard.ts';
 import type { World } from '../../world/world.ts';
 import { Device } from './device.ts';
 import type { Member } from './members.ts';
@@ -265,6 +266,7 @@ it('W15: keeps a refused write across reloads until it is dismissed, or the stor
 });
 
 it('W17: keeps a unique value at a cut-off replica, lets other writes pass, and fails over', async () => {
+  allowAnswer(503, '/api');
   const { board, device, ann, id, second, titles } = await openBoard();
   const added = `${board.id} 2`;
   site.replicas[0].cutFromRedis();

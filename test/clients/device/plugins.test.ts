@@ -4,6 +4,7 @@ import { GraphQLError } from 'graphql';
 import { expect, it } from 'vitest';
 import { createTestSite } from '../../../testing/testing.ts';
 import { collectionsWith, type SitePlugin, seed } from '../../server/plugins/collections.ts';
+import { allowAnswer } from '../../servers/failure-guard.ts';
 
 it('A plugin sees the sync of a device, and refuses one of its queued mutations', async () => {
   const seen: unknown[] = [];
@@ -65,6 +66,7 @@ it('A queue that exceeds a rate limit arrives whole, once and in order', async (
 });
 
 it('A device syncs once a plugin stops saying 503', async () => {
+  allowAnswer(503, '/graphql');
   let attempts = 0;
   const plugin: SitePlugin = {
     onSubscribe() {

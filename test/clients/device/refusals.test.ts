@@ -1,6 +1,7 @@
 /** The mutations that the server refuses, and their retries. */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { Client, ClientOptions } from '../../../clients/client/types.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import type { WorldServer } from '../../world/server.ts';
 import { World } from '../../world/world.ts';
 import { asAdmin, upsert } from '../adapters/members.ts';
@@ -43,6 +44,7 @@ describe('a refused mutation', () => {
   });
 
   it('V5: is one whose resolver keeps failing, so that later ones arrive', async () => {
+    allowLoggedError('a fault of the app');
     const { client } = await open();
 
     await client.execute('mutation { crash }');

@@ -9,6 +9,7 @@ import { collection, counter, defineCollections, json, signedIn, string } from '
 import type { SitePlugin } from '../../server/plugins/collections.ts';
 import { openSite, type Site, type User } from '../../server/plugins/site.ts';
 import { soon } from '../../server/watched-queries/watchers.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 
 const bug = 'the password is swordfish';
 /** What Sentry would have sent. */
@@ -88,6 +89,7 @@ const like = (field: string) => `mutation { updateTask(id: "dig", increment: { l
 const hidden = { errors: [{ message: 'Unexpected error', extensions: { code: 'INTERNAL_SERVER_ERROR' } }] };
 
 it.each([query, 'mutation { crash }', like('broken')])('Sentry reports the bug in %s', async (query) => {
+  allowLoggedError('the password is swordfish');
   const { messages } = ann.overSocket({ query });
   await soon(() => messages).toHaveLength(2);
   const answers = [messages[0], await ann.ask({ query }), ...(await ann.ask([{ query }]))];
@@ -113,6 +115,7 @@ it.each([
   { query: 'subscription { tasks { nodes { likes broken } } }' },
   { query, extensions: { live: true } },
 ])('An error handler gets the cause in each event of $query', async (payload) => {
+  allowLoggedError('the password is swordfish');
   await using reader = await site.user('bob');
   const { messages } = reader.overSocket(payload);
   await soon(() => messages).toMatchObject([hidden]);
@@ -128,6 +131,7 @@ it.each<[string, typeof rewrite]>([
   ['its extensions', ({ originalError }) => new GraphQLError('sorry', { originalError })],
   ['its stack', (error) => Object.assign(error, { message: error.originalError?.stack })],
 ])('The server masks a cause after a plugin has copied %s', async (_, copy) => {
+  allowLoggedError('the password is swordfish');
   rewrite = copy;
   const answer = await ann.ask({ query });
   expect(answer).toMatchObject(hidden);
@@ -135,6 +139,7 @@ it.each<[string, typeof rewrite]>([
 });
 
 it("A plugin's own words for an unexpected error reach the client", async () => {
+  allowLoggedError('the password is swordfish');
   rewrite = (error) => new GraphQLError('sorry', { originalError: error, extensions: { ...error.extensions, id: 7 } });
   expect(await ann.ask({ query })).toMatchObject({
     errors: [{ message: 'sorry', extensions: { code: 'INTERNAL_SERVER_ERROR', id: 7 } }],

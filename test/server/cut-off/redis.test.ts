@@ -8,6 +8,7 @@ import { WebSocket } from 'ws';
 import { timers } from '../../../replica/store/machine.ts';
 import { linkedAttachmentsPath } from '../../../server/sites/attachment-paths.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';
+import { allowAnswer, allowLoggedError } from '../../servers/failure-guard.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import type { RedisServer } from '../../servers/redis.ts';
 import { startRedisWithLog } from '../../servers/redis-with-log.ts';
@@ -64,6 +65,8 @@ async function replicaWithLine(seconds: number) {
 const clockOffBy = (milliseconds: number) => ({ timers: { ...timers, now: () => timers.now() + milliseconds } });
 
 it('P110: a replica without Redis refuses a dismissed user, also after kill -9, until it has caught up', async () => {
+  allowLoggedError('has been cut off from Redis');
+  allowAnswer(503, '/graphql');
   const { line, environment } = await replicaWithLine(2);
   await using a = await openServer({ ...team, REDIS_URL: redis.url, REPLICA_ID: 'a' });
   await write(a, 'projects', { _id: 'p', members: { bob: true } });
@@ -92,6 +95,12 @@ it('P110: a replica without Redis refuses a dismissed user, also after kill -9, 
 }, 120_000);
 
 it('P110: past the limit of a silent Redis, every path refuses users and visitors, and the admin can inspect', async () => {
+  allowLoggedError('has been cut off from Redis');
+  allowAnswer(503, '/graphql');
+  allowAnswer(503, '/attachments');
+  allowAnswer(503, '/events');
+  allowAnswer(503, '/api');
+  allowAnswer(503, '/link');
   const { line, environment } = await replicaWithLine(1);
   await using b = await openServer(environment);
   const subscription = 'subscription { tasks { nodes { title } } }';
@@ -151,6 +160,7 @@ it('P110: past the limit of a silent Redis, every path refuses users and visitor
 }, 60_000);
 
 it('P110: the time of a stop counts only if Redis is away at the start, and a clock set back resets nothing', async () => {
+  allowLoggedError('has been cut off from Redis');
   const { line, environment } = await replicaWithLine(1_800);
   async function errorsAfterStart(offset: number) {
     await using b = await openServer(environment, clockOffBy(offset));
@@ -169,6 +179,7 @@ it('P110: the time of a stop counts only if Redis is away at the start, and a cl
 }, 120_000);
 
 it('P110: a damaged count is taken as past the limit', async () => {
+  allowLoggedError('has been cut off from Redis');
   const { line, environment } = await replicaWithLine(1_800);
   await (await openServer(environment))[Symbol.asyncDispose]();
   const file = join(environment.DATA_DIR, 'cut-off.json');

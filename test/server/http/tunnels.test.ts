@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { tunnelLimits } from '../../../common/limits/tunnels.ts';
 import { parseTunnelEvent } from '../../../common/tunnel-format.ts';
+import { allowAnswer } from '../../servers/failure-guard.ts';
 import type { Site } from '../../world/site.ts';
 import { World } from '../../world/world.ts';
 import { bearer, jwtSecret, tokenOf } from '../identity/tokens.ts';
@@ -65,6 +66,7 @@ it.each([{ closes: true }, { write: { offset: 99, text: '' } }, { read: after(2)
 );
 
 it('a tunnel counts as a socket until it is abandoned', async () => {
+  allowAnswer(503, '/graphql');
   await open();
   expect((await open()).data).toEqual([expect.stringContaining('too many connections')]);
   for (const sub of ['bob', 'cy', 'di']) await open(sub);

@@ -2,6 +2,7 @@ import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { expiryLimits } from '../../../common/limits/jobs.ts';
 import { defineCollections, type SinkEvent, sink } from '../../../definitions/language.ts';
 import { quiet } from '../../replica/replicas.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { openWorld, pass } from '../../world/present.ts';
 import { openSite } from '../sinks/world-site.ts';
 import { SkippingClock } from './clock.ts';
@@ -66,6 +67,7 @@ describe('an expired document', () => {
   });
 
   it('O54: that beforeCommit keeps holds up no other, is reported, and goes once it may', async () => {
+    allowLoggedError('an expired document cannot be removed');
     const timers = new SkippingClock(at('00:00'));
     const logger = { ...quiet, error: vi.fn() };
     const site = await openSite(sourcesWith(), {}, { timers, logger });

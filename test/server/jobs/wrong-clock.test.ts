@@ -1,6 +1,7 @@
 /** A server whose clock was ahead, and is put right while it runs. Its timers keep their pace, as a machine's do. */
 import { beforeEach, expect, it } from 'vitest';
 import { collection, dateTime, defineCollections, now, schedule, sink, string } from '../../../definitions/language.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { openHub } from '../../world/hub.ts';
 import { openWorld, pass, settled } from '../../world/present.ts';
 import { openPeer, openSite, type Site } from '../sinks/world-site.ts';
@@ -56,6 +57,7 @@ it.each([year, 10 * minute])('S52: a schedule goes on after a clock that was %d 
 });
 
 it('S52: expiry and a sink go on, although both had failed while the clock was ahead', async () => {
+  allowLoggedError('an expired document cannot be removed');
   const notes = collection('Note', fields, {
     beforeCommit: ({ before, after }) =>
       !after && before?.text === 'kept' ? { code: 'KEPT', message: 'it stays' } : undefined,

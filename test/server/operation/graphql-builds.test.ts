@@ -9,6 +9,7 @@ import { WebSocket } from 'ws';
 import { collection, defineCollections, string } from '../../../definitions/language.ts';
 import { createTideline } from '../../../server/embedded.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { silentLogger as logger } from '../../servers/silent-logger.ts';
 
 const other: typeof import('graphql') = await import(createRequire(import.meta.url).resolve('graphql/index.mjs'));
@@ -87,5 +88,6 @@ it('the error of beforeCommit keeps its code without GraphQL', async () => {
 });
 
 it('an error that only has the name stays hidden', async () => {
+  allowLoggedError('secret');
   expect(await post('/graphql', { query: '{ broken }' })).toMatch(/Unexpected error.*INTERNAL_SERVER_ERROR/);
 });

@@ -5,6 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { operationLimits } from '../../../common/limits/operations.ts';
 import { socketLimits } from '../../../common/limits/sockets.ts';
 import { checkDefinitions } from '../../../definitions/check.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { soon } from '../watched-queries/watchers.ts';
 import { collectionsWith, type SitePlugin } from './collections.ts';
 import { openSite, type Site, type User } from './site.ts';
@@ -112,6 +113,7 @@ describe('One caller', () => {
   });
 
   it('never gets the result that a cache has kept for another', async () => {
+    allowLoggedError('a plugin puts in a result that was made for another caller, or before');
     let kept: object | undefined;
     hooks.onExecute = ({ setResultAndStopExecution }) => {
       if (kept) setResultAndStopExecution(kept);
@@ -329,12 +331,14 @@ describe('A failing plugin', () => {
   };
 
   it.each(names.filter((name) => name !== 'onSubscribe'))('is logged and hidden in %s', async (name) => {
+    allowLoggedError('the password is swordfish');
     hooks = { [name]: fail };
     expect(await ann.ask({ query })).toMatchObject(hidden);
     expect(site.logged).toEqual(['the password is swordfish']);
   });
 
   it('leaves a mutation committed, and its client learns that', async () => {
+    allowLoggedError('the password is swordfish');
     hooks.onExecute = () => ({ onExecuteDone: fail });
     expect(await ann.ask(like)).toMatchObject({
       ...hidden,
@@ -347,12 +351,16 @@ describe('A failing plugin', () => {
     ['onSubscribeResult', () => ({ onSubscribeResult: fail }), [hidden, 'complete']],
     ['onNext', () => ({ onSubscribeResult: () => ({ onNext: fail, onEnd: fail }) }), [hidden.errors]],
   ])('in %s ends its subscription', async (_, onSubscribe, expected) => {
+    allowLoggedError('the password is swordfish');
+    allowLoggedError('a plugin has failed at the end of a subscription');
     hooks.onSubscribe = onSubscribe;
     const { messages } = ann.overSocket({ query: subscription });
     await soon(() => messages).toMatchObject(expected);
   });
 
   it('that hangs ends its operation or subscription, and the socket goes on', async () => {
+    allowLoggedError('the plugins have no result after 30000 ms');
+    allowLoggedError('a plugin has kept an event for 30000 ms');
     let hung = 0;
     const hang = () => new Promise<void>(() => hung++);
     const kept = ann.overSocket({ query: subscription });
@@ -389,6 +397,13 @@ describe('What the server cannot honour', () => {
     ['adds reader to the context', { onContextBuilding: ({ extendContext }) => extendContext(Object({ reader: 1 })) }],
     ['a stream of its own', { onParams: ({ setResult }) => setResult((async function* () {})()) }],
   ])('fails the operation: %s', async (problem, plugin) => {
+    allowLoggedError('plugins[0] calls setRequest, but the server has read the request');
+    allowLoggedError('a plugin has replaced the executor, which alone can open a transaction');
+    allowLoggedError('plugins[0].onParse returns a promise, which Envelop does not await');
+    allowLoggedError("Cannot assign to read only property 'name' of object '#<Object>'");
+    allowLoggedError("Cannot assign to read only property 'principal' of object '#<Object>'");
+    allowLoggedError('a plugin adds reader to the context, which has its own');
+    allowLoggedError('a plugin answers with a stream of its own');
     hooks = plugin;
     expect(await ann.ask({ query: '{ task(id: "dig") { mood } }' })).toMatchObject(hidden);
     expect(site.logged).toEqual([expect.stringContaining(problem)]);

@@ -3,6 +3,7 @@ import { GraphQLError, type GraphQLErrorExtensions } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { handled } from '../../../common/handled.ts';
 import { secondsIn } from '../../../server/plugins/later.ts';
+import { allowAnswer } from '../../servers/failure-guard.ts';
 import { soon } from '../watched-queries/watchers.ts';
 import type { SitePlugin } from './collections.ts';
 import { openSite, type Site, type User } from './site.ts';
@@ -72,6 +73,7 @@ describe.each([
   it.each(['onRequest', 'onRequestParse', 'onParams', 'result', 'onExecute', 'wrapper'])(
     'is temporary in %s',
     async (place) => {
+      allowAnswer(503, '/graphql');
       refusal = { place, extensions };
       const response = await ann.post({ query });
       expect(await response.json()).toMatchObject(later);
@@ -81,6 +83,7 @@ describe.each([
   );
 
   it('is temporary in a batch, at a REST route, and for a subscription', async () => {
+    allowAnswer(503, '/api');
     refusal = { place: 'onExecute', extensions };
     expect(await ann.ask([{ query }, { query }])).toMatchObject([later, later]);
     const response = await ann.post({ collection: 'tasks' }, '/api/v1/store/find');

@@ -1,4 +1,5 @@
 import { beforeEach, expect, it } from 'vitest';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { openWorld, pass, settled } from '../../world/present.ts';
 import { admin, hooked, idsIn, secret } from './site.ts';
 import { openReceiver, openSite, type Site } from './world-site.ts';
@@ -45,6 +46,7 @@ it('O6: splits the batch that an outage has made too large, and keeps the size t
 });
 
 it('O8: gives up only the event that is too large by itself', async () => {
+  allowLoggedError('an event has become a dead letter');
   const receiver = await openSmallReceiver();
   const site = await openSite(hooked({ batch: 100, deadLetterAfter: 1 }), receiver.variables);
 
@@ -101,6 +103,7 @@ it('O6: waits as long as Retry-After asks, and otherwise twice as long after eac
 });
 
 it('O8: finds the event for which a batch fails, and gives up only that one', async () => {
+  allowLoggedError('an event has become a dead letter');
   const receiver = await openReceiver((response, { events }) =>
     response.writeHead(idsIn(events).includes('bad') ? 422 : 200).end(),
   );
@@ -116,6 +119,7 @@ it('O8: finds the event for which a batch fails, and gives up only that one', as
 });
 
 it('O8: skips the event for which a batch fails, not the first of the batch', async () => {
+  allowLoggedError('an event has become a dead letter');
   const receiver = await openReceiver((response, { events }) =>
     response.writeHead(idsIn(events).includes('bad') ? 422 : 200, { 'retry-after': '3600' }).end(),
   );
@@ -134,6 +138,7 @@ it('O8: skips the event for which a batch fails, not the first of the batch', as
 });
 
 it('O9: tells a receiver of the events that were dropped while it was behind, and refuses a reader', async () => {
+  allowLoggedError('a sink was too far behind');
   const receiver = await openReceiver();
   const site = await openSite(hooked({ keepMebibytes: 0.002 }), receiver.variables);
   const pull = (query: string) => fetch(`${site.url}/events/crm${query}`, { headers: admin });

@@ -1,5 +1,6 @@
 /** A hub and a spoke of two replicas each, on a real Redis, with users. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
 import { type HubSite, openHub } from '../../servers/sites.ts';
 import {
@@ -53,6 +54,8 @@ it('S2: one replica of a spoke links, sends the writes of all after a cut, and h
 });
 
 it('S22: ended sessions revoke a spoke at another replica of the hub, which keeps its writes for a new token', async () => {
+  allowLoggedError('the token of store-9 was revoked by endSessions');
+  allowLoggedError('the hub refused the link');
   const logger = recordingLogger();
   await using spoke = await hub.openSpoke('store-9', { at: 1, system: { logger, linkLimits: quickRetries } });
 

@@ -5,6 +5,7 @@ import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import { signSpokeToken } from '../../../server/identity/spoke-tokens.ts';
 import { blocksOf } from '../../guide/pages.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import type { TestServer } from '../../servers/tideline.ts';
 import { beginningMilliseconds } from '../../simulation/machine.ts';
 import { type Hub, openHub, type Shop } from '../../world/hub.ts';
@@ -184,6 +185,8 @@ describe('refused writes', () => {
 });
 
 it('names a revoked token at both sites, and leaves a forgotten spoke off the list although it keeps trying', async () => {
+  allowLoggedError('the token of store-7 was revoked by endSessions');
+  allowLoggedError('the hub refused the link');
   const HUB_TOKEN = await signSpokeToken({ name: 'store-7', kind: 'shop', claims: { store: '7' } }, closed.JWT_SECRET);
   await pass(1_000);
   await run(hub, 'mutation { endSessions(subject: "store-7") }');
@@ -209,6 +212,7 @@ it('names a revoked token at both sites, and leaves a forgotten spoke off the li
 });
 
 it('shows a spoke as offline once the replica with its connection is not heard, which cannot store that', async () => {
+  allowLoggedError('cut off from its site');
   await using watcher = await openHub({ settings: closed });
   const far = watcher.site.addHost();
   await far.start({ settings: { REPLICA_ID: 'far' } });
@@ -229,6 +233,7 @@ it('shows a spoke as offline once the replica with its connection is not heard, 
 });
 
 it('S15: shows a paused link at both sites, until the operator of the spoke accepts the loss', async () => {
+  allowLoggedError('the hub lacks writes');
   const hub = await openHub({ settings: closed });
   const spoke = await hub.openSpoke('store-7');
   const backup = await hub.site.backup();

@@ -16,7 +16,7 @@ const rights = everyRight(checkDefinitions({}));
 function prepared(query: string, subject = 'ann') {
   const operation = new Operations(schema, {}).find(query, undefined);
   if (!('document' in operation)) throw new Error(JSON.stringify(operation));
-  return [operation, { query, principal: { ...anonymous, subject }, mayWrite: false }] as const;
+  return [operation, { query, principal: { ...anonymous, subject }, client: undefined, mayWrite: false }] as const;
 }
 
 it.each([

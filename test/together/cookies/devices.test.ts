@@ -1,6 +1,7 @@
 /** A47. A device without `accessToken`, whose browser has a session cookie. */
 import { describe, expect, it } from 'vitest';
 import { scaled, seed } from '../../seed.ts';
+import { allowAnswer, allowLoggedError } from '../../servers/failure-guard.ts';
 import { World } from '../../world/world.ts';
 import { asAdmin, openApp } from './app.ts';
 import { addNote, listNotes, textsIn } from './operations.ts';
@@ -115,6 +116,8 @@ describe.each([
   });
 
   it('takes neither a failing authenticate nor a rollback for a sign-out', async () => {
+    allowLoggedError('authenticate failed');
+    allowAnswer(503, '/graphql');
     await using world = await World.open();
     const { openTab, added, sessions, site } = await open(world);
     const first = openTab();
@@ -137,6 +140,8 @@ describe.each([
   });
 
   it('asks again if the question after a sign-in fails', async () => {
+    allowLoggedError('authenticate failed');
+    allowAnswer(503, '/graphql');
     await using world = await World.open();
     const { openTab, sessions, device } = await open(world);
     device.cookie = undefined;

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { readOptions, unknownOptions } from '../../../server/config/options.ts';
 import { bearer, tokenOf } from '../../server/identity/tokens.ts';
+import { allowAnswer, allowLoggedError } from '../../servers/failure-guard.ts';
 import type { WorldServer } from '../../world/server.ts';
 import { World } from '../../world/world.ts';
 import { asAdmin, openApp } from './app.ts';
@@ -85,6 +86,8 @@ describe('a request with a cookie', () => {
     [undefined, { sub: 7 }, '`sub`'],
     [undefined, { exp: new Date(0) }, '`exp` in seconds'],
   ] as const)('fails for the time being if authenticate %s, with %o', async (failure, claims, logged) => {
+    allowLoggedError('authenticate failed');
+    allowAnswer(503, '/graphql');
     await using world = await World.open();
     const { server, sessions } = await openApp(world);
     sessions.failure = failure;
@@ -186,6 +189,7 @@ describe('A46: open connections', () => {
   });
 
   it('outlast a renewal and a short failure, but neither a lost role nor a long failure', async () => {
+    allowLoggedError('authenticate failed');
     await using world = await World.open();
     const { server, sessions } = await openApp(world);
     const ann = sessions.signIn('ann');

@@ -1,5 +1,6 @@
 /** What the report of an erasure says about files that stay. */
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { startMockBucket } from '../../servers/mock-bucket.ts';
 import { openServer } from '../../servers/tideline.ts';
 import { addPhoto } from './photo.ts';
@@ -21,6 +22,7 @@ it('X13: names the uploads of refused writes as out of reach', async () => {
 });
 
 it('X7: names the action that a bucket denies, and finishes once it is allowed', async () => {
+  allowLoggedError('the bucket of BLOB_STORE cannot be used');
   await using bucket = await startMockBucket();
   for (const [name, value] of Object.entries(bucket.environment)) vi.stubEnv(name, value);
   onTestFinished(() => void vi.unstubAllEnvs());

@@ -14,6 +14,7 @@ import { blockOf } from '../../guide/pages.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';
 import { tokenOf } from '../../server/identity/tokens.ts';
 import { type BucketServer, startBucket } from '../../servers/bucket.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { freePort } from '../../servers/free-port.ts';
 import { startRedis } from '../../servers/redis.ts';
 import { type EmbeddedServer, type Environment, listenServer, openServer } from '../../servers/tideline.ts';
@@ -105,6 +106,7 @@ it('X17: finds the folder that was moved aside, and no device gets the person or
 });
 
 it('X18: serves nothing until the erasures of a list are repeated, also after a restart', async () => {
+  allowLoggedError('a job has failed');
   const { settings, photo, at, stop, restoreWith } = await backedUp();
   await stop();
   await writeFile(at('erased.ndjson'), blockOf('docs/guide/backup.md', 'json').text);

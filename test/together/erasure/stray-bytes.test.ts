@@ -7,6 +7,7 @@ import { Collector } from '../../../uploads/collector.ts';
 import { UploadSession } from '../../../uploads/upload-session.ts';
 import { timers } from '../../replica/replicas.ts';
 import { type BucketServer, startBucket } from '../../servers/bucket.ts';
+import { allowAnswer, allowLoggedError } from '../../servers/failure-guard.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { startRedis } from '../../servers/redis.ts';
 import { type Environment, openServer } from '../../servers/tideline.ts';
@@ -55,6 +56,8 @@ it('X15: deletes bytes that a bucket dates after their tombstone, although no wr
 });
 
 it('X15: deletes bytes that an upload has stored as its last act', async () => {
+  allowLoggedError('the process ends here');
+  allowAnswer(500, '/attachments');
   await using site = await open('crashed');
   const photo = await addPhoto(site);
   const { keep } = UploadSession.prototype;

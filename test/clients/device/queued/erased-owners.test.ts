@@ -9,6 +9,7 @@ import {
   string,
 } from '../../../../definitions/language.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../../../server/identity/tokens.ts';
+import { allowLoggedError } from '../../../servers/failure-guard.ts';
 import { World } from '../../../world/world.ts';
 import { mutation, write } from './clinic.ts';
 import { asAdmin } from './world.ts';
@@ -70,6 +71,7 @@ async function openOffline(world: World, moment: string, place: string) {
 const cases = ['before', 'during', 'after'].flatMap((moment) => ['hub', 'spoke'].map((place) => ({ moment, place })));
 
 it.each(cases)('X51: edits that reach a $place $moment the job lose their values', async ({ moment, place }) => {
+  allowLoggedError('an erasure is held up');
   await using world = await World.open();
   const { client, eraseAndReconnect } = await openOffline(world, moment, place);
   await write(client, 'updateNote(id: "n", set: { text: "secret 1" })');
@@ -84,6 +86,7 @@ it.each(cases)('X51: edits that reach a $place $moment the job lose their values
 });
 
 it('X51: so does an edit of a removed dependent, but a mutation with other work keeps its values', async () => {
+  allowLoggedError('an erasure is held up');
   await using world = await World.open();
   const { client, change, eraseAndReconnect } = await openOffline(world, 'during', 'hub');
   await write(client, 'updateNote(id: "removed", set: { text: "secret" })');
@@ -96,6 +99,7 @@ it('X51: so does an edit of a removed dependent, but a mutation with other work 
 });
 
 it('X51: the first error tells a released client whether the mutation has nothing but erased values', async () => {
+  allowLoggedError('an erasure is held up');
   await using world = await World.open();
   const { server, client, eraseAndReconnect } = await openOffline(world, 'during', 'hub');
   const causality = { basedOn: client.basedOn(), writtenAt: Date.now() };
@@ -116,6 +120,7 @@ it('X51: the first error tells a released client whether the mutation has nothin
 });
 
 it.each(['before', 'during'])('X51: the file of an edit that arrives %s the job leaves the server', async (moment) => {
+  allowLoggedError('an erasure is held up');
   await using world = await World.open();
   const { server, client, change, eraseAndReconnect } = await openOffline(world, moment, 'hub');
   const { id } = await client.files.add(new Blob(['wound']));

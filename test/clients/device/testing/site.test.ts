@@ -21,6 +21,7 @@ import {
   webhook,
 } from '../../../../definitions/language.ts';
 import { createTestSite, type TestSite } from '../../../../testing/testing.ts';
+import { allowLoggedError } from '../../../servers/failure-guard.ts';
 
 const notes = collection(
   'Note',
@@ -159,6 +160,7 @@ describe('settled', () => {
   });
 
   it('tells once of a dead letter', async () => {
+    allowLoggedError('an event has become a dead letter');
     const sinks = { mail: sink({ collections: ['notes'], deadLetterAfter: 1, handle: () => Promise.reject('no') }) };
     await using site = await createTestSite({ collections: defineCollections({ notes }, { sinks }) });
     await add(site);
@@ -225,6 +227,7 @@ describe('A site', () => {
   });
 
   it('logs only a resolver that fails unexpectedly', async () => {
+    allowLoggedError('oops');
     const logged = vi.spyOn(console, 'error').mockImplementation(() => {});
     const fault = new Error('oops');
     const failing = defineCollections(
