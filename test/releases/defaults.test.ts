@@ -10,6 +10,7 @@ import { createTideline } from '../../server/embedded.ts';
 import { runCommand } from '../cli/start-script.ts';
 import { temporaryFolder } from '../replica/replicas.ts';
 import { adminSecret, bearer, jwtSecret } from '../server/identity/tokens.ts';
+import { allowLoggedError } from '../servers/failure-guard.ts';
 import { type RedisServer, startRedis } from '../servers/redis.ts';
 import {
   type Environment,
@@ -19,6 +20,8 @@ import {
   type TestServer,
 } from '../servers/tideline.ts';
 import { buildRelease } from './running.ts';
+
+allowLoggedError('This start could widen access');
 
 type Release = Awaited<ReturnType<typeof buildRelease>>;
 type Client = Pick<TestServer, 'ask' | 'url'>;
@@ -215,6 +218,19 @@ describe('D51: a site of 0.2.0 whose rule tests a field that a document lacks', 
     const shared = { read: '[]', options: "spokes: { shop: { posts: { where: { audience: { eq: 'ALL' } } } } }" };
 
     for (const app of [guarded, guarded, shared]) expect(await refusalAt(site, app)).toMatch(oneDiary);
+  });
+
+  it('stops if only a rule for writing, or a rule behind a reference, tests the field', async () => {
+    const site = newSite();
+    await storeDiary(v2, site);
+    const isPublic = "{ audience: { eq: 'ALL' } }";
+    const written = { read: 't.anyone', field: `${audience}, text: t.string({ write: t.signedIn(${isPublic}) })` };
+    const referred = {
+      read: `t.anyone({ parent: { is: ${isPublic} } })`,
+      field: `${audience}, parent: t.reference('posts')`,
+    };
+
+    for (const app of [written, referred]) expect(await refusalAt(site, app)).toMatch(oneDiary);
   });
 
   it('stops if only versions in the history lack the field', async () => {
