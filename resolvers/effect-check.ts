@@ -35,6 +35,10 @@ class RowSet {
   idsIn(collection: string): ReadonlySet<string> {
     return this.#idsByCollection.get(collection) ?? new Set();
   }
+
+  *[Symbol.iterator](): Iterator<DocumentKey> {
+    for (const [collection, ids] of this.#idsByCollection) for (const id of ids) yield { collection, id };
+  }
 }
 
 /** What the resolvers have looked for. */
@@ -58,10 +62,17 @@ interface Observations {
   readonly asAdmin: Lookups;
 }
 
+export interface Caller {
+  /** Whether no rule limits the user. */
+  readonly isUnlimited: boolean;
+  /** Whether the app still waits for the server's result, and so learns what the resolver has decided. */
+  readonly isWaiting: boolean;
+}
+
 /** Serves one operation. */
 export class EffectCheck implements ToolObserver {
   readonly #effects: ShownEffects;
-  readonly #isUserUnlimited: boolean;
+  readonly #caller: Caller;
   /** By response key, the root fields to check. */
   readonly #resolvers = new Map<string, 'shared' | 'own'>();
   readonly #observed: Observations = {
@@ -73,9 +84,9 @@ export class EffectCheck implements ToolObserver {
   /** By the present run, with the user's rights. */
   #written = new RowSet();
 
-  constructor(effects: ShownEffects, isUserUnlimited: boolean) {
+  constructor(effects: ShownEffects, caller: Caller) {
     this.#effects = effects;
-    this.#isUserUnlimited = isUserUnlimited;
+    this.#caller = caller;
   }
 
   /** Comes before the resolvers, which may hide rows themselves, as by leaving a team. */
@@ -107,7 +118,7 @@ export class EffectCheck implements ToolObserver {
   }
 
   wrote(row: DocumentKey, isUnlimited: boolean): void {
-    if (isUnlimited === this.#isUserUnlimited) this.#written.add(row);
+    if (isUnlimited === this.#caller.isUnlimited) this.#written.add(row);
   }
 
   /**
@@ -115,7 +126,7 @@ export class EffectCheck implements ToolObserver {
    * @throws {DocumentNotFoundError} @throws {PreconditionFailedError}
    */
   *check(writer: GuardedWriter): Steps<readonly []> {
-    const run = new RunCheck(writer, this.#observed, this.#written);
+    const run = new RunCheck(writer, this.#observed, this.#written, this.#caller);
     this.#written = new RowSet();
     for (const [responseKey, { isGuess, rows }] of Object.entries(this.#effects)) {
       const resolver = this.#resolvers.get(responseKey);
@@ -130,7 +141,7 @@ export class EffectCheck implements ToolObserver {
   }
 
   #lookupsOf(isUnlimited: boolean): Lookups {
-    return isUnlimited === this.#isUserUnlimited ? this.#observed.asUser : this.#observed.asAdmin;
+    return isUnlimited === this.#caller.isUnlimited ? this.#observed.asUser : this.#observed.asAdmin;
   }
 }
 
@@ -146,7 +157,12 @@ class RunCheck {
   /** By collection: how many written rows the device has not named, and may stand for a shown creation. */
   readonly #substitutes = new Map<string, number>();
 
-  constructor(writer: GuardedWriter, observed: Observations, written: RowSet) {
+  /** Whether the resolver has an outcome of its own: its caller gets its result, or it has written other rows. */
+  readonly #hasOwnOutcome: boolean;
+  #hasMissedRow: boolean | undefined;
+
+  constructor(writer: GuardedWriter, observed: Observations, written: RowSet, { isWaiting }: Caller) {
+    this.#hasOwnOutcome = isWaiting || [...written].some((row) => !observed.named.has(row));
     this.#writer = writer;
     this.#observed = observed;
     this.#written = written;
@@ -159,6 +175,7 @@ class RunCheck {
     const document = this.#writer.get(collection, id);
     if (document && effect.values && hasValues(document, effect.values)) return;
     if (effect.kind === 'creation') {
+      if (this.#hasOwnOutcome && !this.#missesRow()) return;
       if (document || !this.#takeSubstitute(collection)) throw new PreconditionFailedError(collection, id, notCreated);
       return;
     }
@@ -170,7 +187,15 @@ class RunCheck {
     // As in a write by filter, a search is the user's own condition.
     // But if the search has led to no write at all, the user's action is lost.
     const isUnmatched = !isGotById && this.#hasWrittenIn(collection);
-    if (!isUnmatched) throw new PreconditionFailedError(collection, id, notApplied);
+    if (!isUnmatched && !this.#hasOwnOutcome) throw new PreconditionFailedError(collection, id, notApplied);
+  }
+
+  /** Whether the resolver has looked for a row that is gone or hidden, which may be why it has created nothing. */
+  #missesRow(): boolean {
+    const { asUser, named } = this.#observed;
+    const isMissing = (row: DocumentKey) => !named.has(row) && !this.#writer.has(row.collection, row.id);
+    this.#hasMissedRow ??= [...asUser.byId].some(isMissing);
+    return this.#hasMissedRow;
   }
 
   /** V142. A guess may name rows that the resolver never writes, so only a row counts that the resolver has missed. */

@@ -178,7 +178,10 @@ export class Mutations {
       throw new RequestError(finalErrors('PAYLOAD_TOO_LARGE', outboxFull));
     // A mutation that has waited for the probe is made only now, when the device is known to be connected.
     const madeAt = local.errors ? queue.outbox.moment() : moment;
-    const seen = { ...basis, writtenAt: madeAt.date, moment: madeAt };
+    const order = queue.outbox.now();
+    const needsServer = waitFor === 'server' || !isCovered;
+    const awaitedUntil = needsServer && trial.effects ? order + patienceMilliseconds : undefined;
+    const seen = { ...basis, writtenAt: madeAt.date, moment: madeAt, awaitedUntil };
     const { body } = request;
     // V28. The user may see a row that the device lacks: in an answer of the server, or in a form that is still open.
     const isUnseen = (row: string) => basedOn === undefined && (replaced !== undefined || !served.has(row));
@@ -187,7 +190,7 @@ export class Mutations {
     const made = queue.writeOf(
       { ...body, extensions: { ...body.extensions, device } },
       seen,
-      queue.outbox.now(),
+      order,
       files || this.#later.hasUnsentFiles ? { files, footprint: shown.engine?.footprintOf(operation) } : {},
     );
     const named = () => shown.engine?.namedBy(operation) ?? [];
@@ -203,7 +206,6 @@ export class Mutations {
     if (replaced) await stored;
     const result = store.copy.manifest?.manifest.canUndo ? withAlias(local, write) : local;
     const guess = waitFor === 'server' ? asPending(result) : result;
-    const needsServer = waitFor === 'server' || !isCovered;
     // V94. The caller may have left the page when its refusal arrives, and the client cannot tell.
     const staysListed = replaced !== undefined || (listRefusals ?? waitFor !== undefined);
     const answered = stored.then(() => (needsServer ? this.#answerTo(write, guess, staysListed) : guess));

@@ -54,8 +54,8 @@ export interface DeliveryOptions {
   readonly blockage: Blockage;
   /** A24. Notes the client of an attempt. @returns its `causality.seen` */
   seen(client: string): object | undefined;
-  /** @see Outbox.isOnlineWrite */
-  isOnlineWrite(): true | undefined;
+  /** @see Outbox.whileConnected */
+  whileConnected(): object | undefined;
   /** @see WriteSource.isPrompt */
   readonly isPrompt?: boolean | undefined;
   /** @see WriteSource.after */
@@ -212,7 +212,7 @@ export class Delivery {
     };
     const seen = () => (this.#sendsSeen ? options.seen(client) : undefined);
     const json = () => {
-      const writer = { client, seen: causality && seen(), after: options.after?.(), online: options.isOnlineWrite() };
+      const writer = { client, seen: causality && seen(), after: options.after?.(), ...options.whileConnected() };
       return bodyOf(request, clock, writer);
     };
     try {

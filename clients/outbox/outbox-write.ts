@@ -36,6 +36,8 @@ export interface Basis {
 
 /** W8, W19. With these, an edit replaces only what its user had seen. */
 export interface Causality extends Basis {
+  /** Up to this time of `Outbox.now`, the caller waits for the server's result while the device is connected. */
+  readonly awaitedUntil?: number | undefined;
   /** By the device's clock, in milliseconds. */
   readonly writtenAt: number;
   /** W41. Missing in the writes of released clients. */

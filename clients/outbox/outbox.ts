@@ -212,11 +212,12 @@ export class Outbox implements SenderHost {
     return tokens && isNeeded ? { tokens, clients: [...this.#clients].slice(-mostSeen) } : undefined;
   }
 
-  /** The `causality.online` of an operation: whether the device has been connected ever since its user wrote it. */
-  isOnlineWrite({ made, request }: OutboxWrite): true | undefined {
+  /** The members of an operation's `causality` that hold only if the device has been connected ever since the write. */
+  whileConnected({ made, request }: OutboxWrite): object | undefined {
     const causality = request?.causality;
-    if (causality?.lastContact === undefined || causality.isExplicit) return undefined;
-    return made.last >= this.#connectedAt || undefined;
+    if (causality?.lastContact === undefined || made.last < this.#connectedAt) return undefined;
+    const isAwaited = this.now() < (causality.awaitedUntil ?? 0);
+    return { online: !causality.isExplicit || undefined, awaited: isAwaited || undefined };
   }
 
   accepted({ source }: Pick<OutboxWrite, 'source'>, token: string | undefined): LastAnswer | undefined {

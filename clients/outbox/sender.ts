@@ -32,7 +32,7 @@ export interface SenderHost {
   canSend(write: OutboxWrite): boolean;
   claim(write: OutboxWrite, attempt: Attempt): Promise<Claim | undefined>;
   seen(write: OutboxWrite, client: string): object | undefined;
-  isOnlineWrite(write: OutboxWrite): true | undefined;
+  whileConnected(write: OutboxWrite): object | undefined;
   record(write: OutboxWrite, verdict: Verdict): Promise<void>;
   accepted(write: OutboxWrite, token: string | undefined): void;
 }
@@ -223,7 +223,7 @@ export class Sender {
       blockage,
       waiting: (error, attempt) => this.#report(error, attempt, deferralOf(error) && write),
       seen: (client) => this.#host.seen(write, client),
-      isOnlineWrite: () => this.#host.isOnlineWrite(write),
+      whileConnected: () => this.#host.whileConnected(write),
       claim: async (attempt) => {
         this.#endedTime = Number.POSITIVE_INFINITY;
         return this.#next?.key === write.key ? await this.#host.claim(write, attempt) : undefined;

@@ -71,6 +71,8 @@ export function deviceOperationOf(
     hasMemberships: (collection) => soughtCollections(definitions.collections).has(collection),
     warnOf: (doubt, { collection, id }) => logger.warn({ collection, id }, warnings[doubt]),
   };
+  const { awaited }: Readonly<Record<string, unknown>> = Object(request.extensions?.causality);
+  const caller = { isUnlimited: rights.isUnlimited, isWaiting: awaited === true };
   return new DeviceOperation({
     seed,
     matched,
@@ -78,7 +80,6 @@ export function deviceOperationOf(
     subject: principal.subject,
     rights,
     doubts,
-    observer:
-      effects === undefined ? undefined : new EffectCheck(checkedEffects(effects, definitions), rights.isUnlimited),
+    observer: effects === undefined ? undefined : new EffectCheck(checkedEffects(effects, definitions), caller),
   });
 }
