@@ -39,7 +39,7 @@ export const ofWorld: readonly Mutation[] = [
   },
   {
     rule: 'V30',
-    what: 'a queued write by filter misses a row in silence',
+    what: 'a queued write by filter misses a hidden row in silence',
     file: 'resolvers/write-requests.ts',
     find: 'matched.filter((id) => !reached.has(id))',
     replacement: '[]',
@@ -78,5 +78,26 @@ export const ofWorld: readonly Mutation[] = [
     file: 'clients/connection/moments.ts',
     find: 'latest && isSteady(edit, latest)',
     replacement: 'latest',
+  },
+  {
+    rule: 'W8',
+    what: 'an offline write replaces what was written after the last contact',
+    file: 'server/operation/last-contact.ts',
+    find: 'wasInContact ?',
+    replacement: 'true ?',
+  },
+  {
+    rule: 'W1',
+    what: 'a write replaces what was written after the answer that showed its row',
+    file: 'replica/transactions/write-basis.ts',
+    find: 'shown?.get(',
+    replacement: 'undefined?.get(',
+  },
+  {
+    rule: 'V140',
+    what: 'a queued shared mutation loses its shown effect in silence',
+    file: 'server/operation/device.ts',
+    find: 'effects === undefined ?',
+    replacement: 'true ?',
   },
 ];

@@ -46,6 +46,30 @@ export interface Undo {
   acceptedAt?: number;
 }
 
+/** The last answer that a query of the app received. */
+export interface View {
+  readonly screen: Screen;
+  /** False if the device may have received later versions of these rows, as after the user has left the page. */
+  readonly isLatest: boolean;
+}
+
+/** What a user can have seen at one moment. It comes from the app's results, and never from scopes or tokens. */
+export interface Sight {
+  /** The first view is the home page. */
+  readonly views: readonly [View, ...View[]];
+  /** When the device's line last delivered anything. */
+  readonly contactAt: number;
+}
+
+export interface Queued {
+  /** At the call of the mutation, or when its form called `basedOn()`. */
+  readonly before: Sight;
+  /** When the mutation resolved. Results that arrived during the call may count as seen. */
+  after: Sight | undefined;
+  /** Set if the write has no `basedOn`, and its line was not cut at the call. The list grows as the schedule goes on. */
+  readonly lineResetTimes: readonly number[] | undefined;
+}
+
 export interface Write {
   readonly number: number;
   readonly user: string;
@@ -54,10 +78,11 @@ export interface Write {
   readonly at: number;
   /** False if the device cannot know the true time of the write. */
   hasTrueTime: boolean;
-  readonly form: 'upsert' | 'update' | 'filter' | 'custom' | 'removal' | 'erasure' | 'invalid';
+  /** A `guarded` mutation updates its row only if it finds the row. */
+  readonly form: 'upsert' | 'update' | 'guarded' | 'filter' | 'custom' | 'removal' | 'erasure' | 'invalid';
   changes: readonly Change[];
-  /** What the device showed just before and just after the write. Undefined if the write went straight to a server. */
-  queued: { readonly before: Screen; after: Receipts | undefined } | undefined;
+  /** Undefined if the write went straight to a server. */
+  queued: Queued | undefined;
   readonly arrivals: Arrival[];
   outcome: Outcome;
   /** The code of the failure, or of the entry in `status.refused`. */
@@ -146,6 +171,8 @@ export class Journal {
   readonly blocked = new Set<number>();
   /** Until then, members read all drafts among the leaflets. */
   firstRuleChangeAt = Number.POSITIVE_INFINITY;
+  /** `autoSync` stores the answer to `history`, and with it the former values of the document. */
+  readonly keptHistories: { readonly user: string; readonly document: Name }[] = [];
   /** The device that has added each file. */
   readonly addersByFile = new Map<string, string>();
   /** Until then, each server had its site's whole log. */

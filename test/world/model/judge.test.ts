@@ -1,7 +1,7 @@
 /** The judge accepts the right end of a small story, and notices each wrong one. */
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { importsOf, projectFiles } from '../../tidy/source-files.ts';
-import { type Change, Journal, type Row, type Screen, type Write } from './journal.ts';
+import { type Change, Journal, type Row, type Screen, type Sight, type View, type Write } from './journal.ts';
 import { judge } from './judge.ts';
 import { judgeShelves, leafletsOf } from './library.ts';
 import { hiddenAmongLosses, judgeLosses } from './losses.ts';
@@ -73,6 +73,50 @@ it.each([
   [[0, 2], ['newer'], ['lost write']],
 ])('judges concurrent edits with the receipts %j and the titles %j', (receipts, titles, faults) => {
   expect(faultsOf([first, older, newer], screen(receipts, { title: titles }))).toEqual(faults);
+});
+
+describe('a queued edit of a title that a colleague has changed at 60 s', () => {
+  const page = (receipts: readonly number[], text: string, isLatest = true): View => ({
+    screen: screen(receipts, { title: [text] }),
+    isLatest,
+  });
+  const home = (...receipts: number[]): View => ({ screen: screen(receipts, {}, 'topics/other'), isLatest: true });
+  const sights: readonly (readonly [string, Sight, readonly string[], readonly string[]])[] = [
+    ['never loaded, and a contact before', { views: [home(0)], contactAt: 30_000 }, ['lost value'], []],
+    ['never loaded, and a contact afterwards', { views: [home(0, 1)], contactAt: 90_000 }, [], ['stray value']],
+    ['shown before', { views: [home(0, 1), page([0], 'first')], contactAt: 90_000 }, ['lost value'], []],
+    ['shown afterwards', { views: [home(0), page([0, 1], 'older')], contactAt: 90_000 }, [], ['stray value']],
+    ['perhaps synced since', { views: [home(0, 1), page([0], 'first', false)], contactAt: 90_000 }, [], []],
+  ];
+
+  it.each(sights)('is judged for a row that was %s', (_, sight, ifReplaced, ifKept) => {
+    const writes = [
+      first,
+      older,
+      { ...newer, device: 'ann', queued: { before: sight, after: sight, lineResetTimes: undefined } },
+    ];
+
+    expect(faultsOf(writes, screen([0, 1, 2], { title: ['newer'] }))).toEqual(ifReplaced);
+    expect(faultsOf(writes, screen([0, 1, 2], { title: ['newer', 'older'] }))).toEqual(ifKept);
+  });
+
+  it.each<[string, Sight['views'], number, number[] | undefined, string[]]>([
+    ['arrives promptly', [home(0)], 2_000, [], []],
+    ['arrives later', [home(0)], 2_001, [], ['lost value']],
+    ['arrives after a reset of its line', [home(0)], 100, [120_050], ['lost value']],
+    ['has basedOn', [home(0)], 100, undefined, ['lost value']],
+    ['is of a shown row', [home(0), page([0], 'first')], 100, [], ['lost value']],
+    ['is of a row that was shown earlier', [home(0), page([0], 'first', false)], 100, [], ['lost value']],
+  ])(
+    'is judged if it replaces that title after the last contact, and %s',
+    (_, views, delay, lineResetTimes, faults) => {
+      const sight = { views, contactAt: 30_000 };
+      const arrivals = [{ at: newer.at + delay, receipts: new Set([0, 1]) }];
+      const edit = { ...newer, device: 'ann', arrivals, queued: { before: sight, after: sight, lineResetTimes } };
+
+      expect(faultsOf([first, older, edit], screen([0, 1, 2], { title: ['newer'] }))).toEqual(faults);
+    },
+  );
 });
 
 it('lets no concurrent edit hold up an undo', () => {

@@ -4,11 +4,18 @@ import type { Fault, Journal, Screen } from './journal.ts';
 import { isLeafletTitle, judgeShelves } from './library.ts';
 import { hiddenAmongLosses, judgeLosses } from './losses.ts';
 import { judgeOutcome } from './outcomes.ts';
-import { Past } from './past.ts';
+import { type Fact, Past } from './past.ts';
 import { mayRead } from './rights.ts';
 import { judgeScreen, judgeVersions } from './screens.ts';
 import { State } from './state.ts';
 import { all, no } from './truth.ts';
+
+/** history.md: the user must be able to read the document now, or by its last values if it is removed. */
+function mayBeInKeptHistory(end: State, user: string, { document, field }: Fact): boolean {
+  const { past } = end;
+  if (!past.journal.keptHistories.some((kept) => kept.user === user && kept.document === document)) return false;
+  return past.endsOf(document).length > 0 || mayRead(end, user, document, field) !== no;
+}
 
 /** clients/reference.md: a device "deletes each row that leaves it, with the row's files". */
 function* keptOnDevices(end: State): Generator<Fault> {
@@ -18,6 +25,7 @@ function* keptOnDevices(end: State): Generator<Fault> {
       const facts = end.past.facts.filter((fact) => fact.value === value);
       // files.md: an added file "stays for at least a day".
       if (end.past.journal.addersByFile.get(value) === user) continue;
+      if (facts.some((fact) => mayBeInKeptHistory(end, user, fact))) continue;
       if (facts.every((fact) => all(end.holds(fact), mayRead(end, user, fact.document, fact.field)) === no))
         yield { kind: 'leak', text: `${place} has ${value}, which ${user} cannot read` };
     }

@@ -1,11 +1,22 @@
 /** Judges what became of each write: it counts or its user hears of the refusal, and either has a reason. */
-import type { Fault, Receipts, Write } from './journal.ts';
-import { type Past, undosOf } from './past.ts';
+import { collectionOf, type Fault, type Name, type Receipts, type Write } from './journal.ts';
+import { type Act, type Past, undosOf } from './past.ts';
 import { mayRead, postOf } from './rights.ts';
+import { screenWith } from './sight.ts';
 import { State } from './state.ts';
 import { no, yes } from './truth.ts';
 
 export const mayBeCancelled = ({ cancellation }: Write): boolean => cancellation === 'asked' || cancellation === 'done';
+
+/** The sink edits each new chart, and no receipt tells whether a user has seen that edit. */
+const mayWakeSink = ({ document, write }: Act): boolean =>
+  collectionOf(document) === 'charts' && write.form === 'upsert' && write.number > 0;
+
+/** No rule hides a topic, so a server knows a missing one as removed, and an update by filter goes on without it. */
+const skipsIfRemoved = (past: Past, { form }: Write, document: Name): boolean =>
+  form === 'filter' &&
+  collectionOf(document) === 'topics' &&
+  past.endsOf(document).every(({ kind }) => kind !== 'erase');
 
 /** False if the write is plainly in order: its documents and its user's rights were there, and nobody touched them. */
 function mayBeRefused(past: Past, write: Write): boolean {
@@ -13,7 +24,7 @@ function mayBeRefused(past: Past, write: Write): boolean {
   if (form === 'invalid' || !queued || past.mayHaveLostToken(write)) return true;
   const { blocked, roleChanges } = past.journal;
   if (blocked.has(write.number)) return true;
-  const state = new State(past, queued.before);
+  const state = new State(past, queued.before.views[0].screen);
   const isUnsure = (other: Write) =>
     other !== write &&
     (past.saw(write, other) !== yes || other.refusal !== undefined || mayBeCancelled(other) || other.undos.length > 0);
@@ -21,9 +32,13 @@ function mayBeRefused(past: Past, write: Write): boolean {
     const line = past.lineOf(document);
     const deciding = [...line, ...line.map((name) => postOf(name, user))].flatMap((name) => past.actsOn(name));
     const decisions = deciding.filter((act) => !act.field || act.field === 'parent' || act.write.form === 'upsert');
-    if (decisions.some((act) => isUnsure(act.write))) return true;
-    if (past.endsOf(document).some((end) => end.write !== write)) return true;
-    if (form !== 'upsert' && !queued.before.rows.has(document)) return true;
+    const isDisturbed =
+      decisions.some((act) => isUnsure(act.write)) || past.endsOf(document).some((end) => end.write !== write);
+    if (isDisturbed && !skipsIfRemoved(past, write, document)) return true;
+    const screen = screenWith(write, document);
+    if (form !== 'upsert' && !screen) return true;
+    // Offline, a device cannot update a row that only the server has shown.
+    if (form !== 'upsert' && screen?.device === undefined && write.refusal === 'NOT_SYNCED') return true;
     if (mayRead(state, user, document, field) !== yes) return true;
     if (field === 'fee') return roleChanges.some((change) => change.user === user);
     if (field === 'parent') return mayRead(state, user, value ?? '') !== yes;
@@ -31,9 +46,8 @@ function mayBeRefused(past: Past, write: Write): boolean {
     if (field === 'photo' && past.journal.addersByFile.get(value ?? '') !== write.device) return true;
     if (field === 'photo') return past.facts.some((fact) => fact.value === value && fact.write !== write);
     if (kind !== 'remove') return false;
-    // The sink edits each new chart.
     const below = past.acts.filter((act) => past.lineOf(act.document).includes(document));
-    return below.some((act) => isUnsure(act.write) || (act.write.form === 'upsert' && act.write.number > 0));
+    return below.some((act) => isUnsure(act.write) || mayWakeSink(act));
   });
 }
 
@@ -47,8 +61,9 @@ function objectionTo(write: Write, state: State): Fault | undefined {
     const isThere = facts.some((fact) => state.holds(fact) === yes);
     if (isThere && mayRead(state, write.user, document, field) === no)
       return { kind: 'forbidden write', text: `${write.user} had no right to ${document}` };
-    if (!write.queued?.before.rows.has(document)) continue;
-    if (kind !== 'remove' && isGone && past.endsOf(document).some((end) => past.saw(write, end.write) === no))
+    if (!screenWith(write, document)) continue;
+    const needsRow = kind !== 'remove' && write.form !== 'filter';
+    if (needsRow && isGone && past.endsOf(document).some((end) => past.saw(write, end.write) === no))
       return { kind: 'edit of a removed document', text: `it edits ${document}, which was removed` };
     const unseen = facts.find((fact) => state.holds(fact) === yes && past.saw(write, fact.write) === no);
     if (kind === 'remove' && unseen)

@@ -1,6 +1,7 @@
 /** Who had seen what, and which documents belong together. */
-import type { Change, Field, Journal, Name, Undo, Write } from './journal.ts';
-import { maybe, no, type Truth, truthOf, whichever, yes } from './truth.ts';
+import type { Change, Field, Journal, Name, Sight, Undo, Write } from './journal.ts';
+import { includes, mayReplaceOnline } from './sight.ts';
+import { maybe, no, type Truth, whichever, yes } from './truth.ts';
 
 export interface Act extends Change {
   readonly write: Write;
@@ -25,6 +26,7 @@ export class Past {
   readonly acts: readonly Act[];
   readonly facts: readonly Fact[];
   readonly #actsByDocument = new Map<Name, Act[]>();
+  readonly #sawByPair = new Map<string, Truth>();
 
   constructor(journal: Journal) {
     this.journal = journal;
@@ -81,21 +83,37 @@ export class Past {
   }
 
   /**
-   * conflicts.md: "A mutation replaces only the values that the device had", and syncing.md: "what this client of this
-   * user wrote before". "An ordinary write replaces whatever the field holds when the write arrives."
+   * conflicts.md: a mutation of a device replaces only what its user can have seen, and syncing.md: "what this client of
+   * this user wrote before". "An ordinary write replaces whatever the field holds when the write arrives."
    */
   saw(write: Write, other: Write): Truth {
+    const key = `${write.number} ${other.number}`;
+    const truth = this.#sawByPair.get(key) ?? this.#saw(write, other);
+    this.#sawByPair.set(key, truth);
+    return truth;
+  }
+
+  #saw(write: Write, other: Write): Truth {
     if (write === other) return no;
     if (!write.queued) return this.met(write, other);
     const { before, after } = write.queued;
-    // A row outside the scopes has no token, so "the write replaces what was written up to `writtenAt`".
-    const isShared = (document: Name) => other.changes.some((change) => change.document === document);
-    const mayLackRow = write.changes.some(({ document }) => !before.asksFor(document) && isShared(document));
-    if (before.receipts.has(other.number)) return yes;
-    if (mayLackRow && other.at <= write.at + clockToleranceMilliseconds) return maybe;
-    if (other.number > write.number) return no;
+    const rows = this.#rowsAtStake(write, other);
+    const isIn = (sight: Sight) => whichever(...rows.map((row) => includes(sight, row, other)));
+    if (isIn(before) === yes) return yes;
+    const { writes } = this.journal;
+    if (writes.indexOf(other) > writes.indexOf(write)) return no;
     if (other.device === write.device || undosOf(other, write.at).length > 0) return maybe;
-    return whichever(no, truthOf(after?.has(other.number) ?? true));
+    if (rows.some((row) => mayReplaceOnline(write, row, other))) return maybe;
+    return whichever(no, isIn(before), after ? isIn(after) : maybe);
+  }
+
+  /** The rows in which the user would have seen the other write: the dependents of a removal, or else the written rows. */
+  #rowsAtStake(write: Write, other: Write): readonly Name[] {
+    const removed = write.changes.filter(({ kind }) => kind === 'remove').map(({ document }) => document);
+    const isRemoved = ({ document }: Change) => this.lineOf(document).some((name) => removed.includes(name));
+    const taken = other.changes.filter(isRemoved);
+    const changes = taken.length > 0 ? taken : write.changes;
+    return changes.length > 0 ? changes.map(({ document }) => document) : [`receipts/${write.number}`];
   }
 
   /** earlier-writes.md: a write whose token is of "a lost history" "replaces only what its own client wrote". */

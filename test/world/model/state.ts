@@ -6,9 +6,26 @@
 import { isErased } from './erasures.ts';
 import { type Arrival, type Field, isRegister, type Name, type Screen } from './journal.ts';
 import { type Act, type Fact, type Past, undosOf } from './past.ts';
-import { all, any, maybe, no, not, sureIf, type Truth, truthOf, yes } from './truth.ts';
+import { all, any, maybe, no, not, sureIf, type Truth, whichever, yes } from './truth.ts';
 
 export type Moment = Pick<Screen, 'receipts' | 'at'> & Partial<Pick<Screen, 'askedAt' | 'device' | 'isSettled'>>;
+
+const findingsByAct = new WeakMap<Act, Truth>();
+
+/** clients/reference.md: a queued update by filter skips a row that was removed before it arrived. */
+function findsRow(past: Past, act: Act): Truth {
+  const { write, document } = act;
+  if (write.form !== 'filter' || !write.queued) return yes;
+  if (write.arrivals.length === 0 || past.endsOf(document).length === 0) return yes;
+  const known = findingsByAct.get(act);
+  if (known !== undefined) return known;
+  // After retries at several servers, each of two writes can have arrived after the other.
+  findingsByAct.set(act, maybe);
+  const states = write.arrivals.map((arrival) => new State(past, arrival));
+  const truth = whichever(...states.map((state) => any(...past.factsOf(document).map((fact) => state.holds(fact)))));
+  findingsByAct.set(act, truth);
+  return truth;
+}
 
 export class State {
   readonly past: Past;
@@ -94,8 +111,10 @@ export class State {
 
   #isInEffect(act: Act, fact: Fact): Truth {
     if (this.#hasUndo(act) && this.#mayBeSkipped(act, fact)) return maybe;
-    const mayMiss = act.isInDoubt || (this.mayBeUnsent(act) && ['filter', 'removal'].includes(act.write.form));
-    return all(truthOf(this.moment.receipts.has(act.write.number)), sureIf(!mayMiss));
+    const mayMiss =
+      act.isInDoubt || (this.mayBeUnsent(act) && ['filter', 'guarded', 'removal'].includes(act.write.form));
+    if (!this.moment.receipts.has(act.write.number)) return no;
+    return mayMiss ? maybe : findsRow(this.past, act);
   }
 
   /** The reasons for which merge-cases.md lets an undo leave a field or a document alone. */

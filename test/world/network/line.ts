@@ -31,6 +31,10 @@ export class Line implements FailingProxy {
   /** How many WebSockets have opened. */
   webSockets = 0;
   isCut = false;
+  /** When bytes last reached the client. */
+  lastAnswerAt = Number.NEGATIVE_INFINITY;
+  /** When the line has ended its connections. */
+  readonly resetTimes: number[] = [];
   readonly #parts: LineParts;
   readonly #up: Wire = { ...healthy };
   readonly #down: Wire = { ...healthy };
@@ -73,6 +77,7 @@ export class Line implements FailingProxy {
 
   /** Ends the present connections. New connections work. */
   reset(): void {
+    this.resetTimes.push(this.#parts.scheduler.now);
     for (const connection of this.#connections.splice(0)) connection.reset();
   }
 
@@ -153,6 +158,7 @@ export class Line implements FailingProxy {
       }
       if (direction === 'up') this.asked += bytes.length;
       else this.#answered[protocol] += bytes.length;
+      if (direction === 'down') this.lastAnswerAt = scheduler.now;
       this.#parts.arrived(name, bytes, direction);
       this.#passed(bytes.length);
     };

@@ -1,11 +1,13 @@
 /** The clinic's page. Its watches tell the recorder all that they show. */
+import { isDeepStrictEqual } from 'node:util';
 import type { Client, ClientOptions, Result } from '../../../clients/client/types.ts';
 import type { Device, Tab } from '../device.ts';
-import type { Name, Screen } from '../model/journal.ts';
+import { collectionOf, idOf, type Name, type Screen, type Sight, type View } from '../model/journal.ts';
+import { resolvers } from './clinic.ts';
 import { queryOfShelves } from './library.ts';
-import { overview, receipts, replies, topics } from './queries.ts';
+import { contentOf, home, notes, overview, receipts, replies, topics } from './queries.ts';
 import type { Recorder } from './recorder.ts';
-import type { ScopeName } from './steps.ts';
+import type { Budget, Edit, ScopeName } from './steps.ts';
 
 const ofTopic = { parentId: { eq: 'ta' } };
 export const scopes = {
@@ -24,19 +26,37 @@ const lists = {
   scrolled: 'where: { parentId: { eq: "ta" } }, orderBy: { title: ASC }, first: 4',
 };
 
-const options: Partial<ClientOptions> = {
-  sync: [
-    ...['wards', 'posts', 'notes', 'topics', 'slips', 'receipts'].map((collection) => ({ collection })),
-    { collection: 'charts', files: true },
-  ],
-  optimistic: {
-    visit({ chart, by, number }, { update, upsert }) {
-      update('charts', String(chart), { increment: { visits: Number(by) } });
-      upsert('slips', { number });
-      return upsert('receipts', { _id: String(number) });
-    },
+const optimistic: NonNullable<ClientOptions['optimistic']> = {
+  visit({ chart, by, number }, { update, upsert }) {
+    update('charts', String(chart), { increment: { visits: Number(by) } });
+    upsert('slips', { number });
+    return upsert('receipts', { _id: String(number) });
+  },
+  saveAtServer({ isNote, id, parent, title, number }, { upsert }) {
+    upsert(isNote ? 'notes' : 'replies', { _id: String(id), parent, title });
+    return upsert('receipts', { _id: String(number) });
   },
 };
+
+const declared = [
+  ...['wards', 'posts', 'notes', 'topics', 'slips', 'receipts'].map((collection) => ({ collection })),
+  { collection: 'charts', files: true },
+];
+
+const autoSyncOptions: Readonly<Record<Budget, ClientOptions['autoSync']>> = {
+  'the default budget': true,
+  'room for one query': { queries: 1 },
+  'room for no row': { bytes: 1 },
+};
+
+const optionsOf = (budget: Budget | undefined): Partial<ClientOptions> =>
+  budget ? { autoSync: autoSyncOptions[budget], resolvers, optimistic } : { sync: declared, optimistic };
+
+/** An open form, with what its user saw when it called `basedOn()`. */
+export interface Form {
+  readonly basedOn: string;
+  readonly sight: Sight;
+}
 
 export interface Watch {
   readonly query: string;
@@ -48,23 +68,85 @@ export class AppTab {
   readonly tab: Tab;
   readonly client: Client;
   readonly watches = new Map<string, Watch>();
-  /** The last overview, unless the server gave it. */
-  shown: Screen | undefined;
+  /** By the name of its watch, the last whole answer. */
+  readonly #views = new Map<string, View>();
+  readonly #device: Device;
+  readonly #budget: Budget | undefined;
   readonly #user: string;
   readonly #recorder: Recorder;
   readonly #known: Set<number>;
   #shelves: { readonly count: number; stop(): void } | undefined;
+  #page: { readonly name: string; readonly asksFor: Screen['asksFor']; stop(): void } | undefined;
+  #form: Form | undefined;
 
   /** @param stored the writes that the device has queued so far */
-  constructor(device: Device, recorder: Recorder, stored: readonly number[]) {
+  constructor(device: Device, recorder: Recorder, stored: readonly number[], budget: Budget | undefined) {
     this.name = `a tab of ${device.name}`;
-    this.tab = device.openTab(options);
+    this.tab = device.openTab(optionsOf(budget));
+    this.#device = device;
+    this.#budget = budget;
     this.client = this.tab.client;
     this.#user = device.name;
     this.#recorder = recorder;
     this.#known = new Set(stored);
-    this.#watch('overview', `{ ${overview} }`);
-    this.#watchApart();
+    this.#watch('overview', `{ ${budget ? home : overview} }`);
+    if (!budget) this.#watchApart();
+  }
+
+  /** Undefined until the home page has shown. */
+  sight(): Sight | undefined {
+    const first = this.#views.get('overview');
+    const others = [...this.#views.values()].filter((view) => view !== first);
+    return first && { views: [first, ...others], contactAt: this.#device.line.lastAnswerAt };
+  }
+
+  /** With declared scopes, the user waits for the first load, and the app has no shared resolvers. */
+  canWrite(edit: Edit): boolean {
+    const screen = this.#views.get('overview')?.screen;
+    if (this.#budget) return screen !== undefined;
+    const isShared = edit.kind === 'amend' || (edit.kind === 'save' && edit.through === 'shared');
+    return screen?.device !== undefined && !isShared;
+  }
+
+  /** Shows a note or a reply, in place of the former page. */
+  openPage(document: Name, page: 'row' | 'list'): void {
+    this.leavePage();
+    const collection = collectionOf(document);
+    const name = `the page of ${page === 'row' ? document : collection}`;
+    const args = page === 'row' ? `where: { _id: { eq: "${idOf(document)}" } }` : undefined;
+    const query = `{ ${receipts} ${collection === 'notes' ? notes(args) : replies(args)} }`;
+    const asksFor = (other: Name) => (page === 'row' ? other === document : collectionOf(other) === collection);
+    this.#page = { name, asksFor, stop: () => stop() };
+    const stop = this.#watch(name, query);
+  }
+
+  leavePage(): boolean {
+    const page = this.#page;
+    if (!page) return false;
+    page.stop();
+    this.#page = undefined;
+    this.watches.delete(page.name);
+    // A device goes on syncing the rows of a page that it has kept.
+    if (this.#budget !== 'room for no row') this.#outdate(page.name);
+    return true;
+  }
+
+  /** The result of a read or a mutation may have shown later versions of their rows. */
+  outdateLeftPages(): void {
+    for (const name of this.#views.keys()) if (!this.watches.has(name)) this.#outdate(name);
+  }
+
+  openForm(): boolean {
+    const sight = this.sight();
+    this.#form = sight && { basedOn: this.client.basedOn(), sight };
+    return sight !== undefined;
+  }
+
+  /** Closes the form, for the write that saves it. */
+  takeForm(): Form | undefined {
+    const form = this.#form;
+    this.#form = undefined;
+    return form;
   }
 
   watchList(list: ScopeName | 'scrolled'): void {
@@ -81,7 +163,7 @@ export class AppTab {
   expectShown(number: number): void {
     this.#known.add(number);
     const result = this.watches.get('overview')?.result;
-    if (result && !this.shown?.receipts.has(number)) this.#report('overview', result);
+    if (result && !this.#views.get('overview')?.screen.receipts.has(number)) this.#report('overview', result);
   }
 
   #watch(name: string, query: string): () => void {
@@ -93,23 +175,42 @@ export class AppTab {
     });
   }
 
-  #report(name: string, { data, errors, extensions: { source } }: Result): void {
+  #outdate(name: string): void {
+    const view = this.#views.get(name);
+    if (view) this.#views.set(name, { ...view, isLatest: false });
+  }
+
+  #report(name: string, { data, errors, extensions }: Result): void {
+    const { source, stale, partial } = extensions;
     const reader = `${this.name} (${name}, from the ${source})`;
     if (errors?.some(({ extensions }) => !['NOT_SYNCED', 'REPLICA_BEHIND'].includes(String(extensions?.code))))
       this.#recorder.fault('failed read', `${reader} gets ${JSON.stringify(errors)}`);
-    if (!data || errors) return;
-    if (name === 'shelves') {
-      this.#recorder.shelves(data, reader, this.#shelves?.count ?? 0);
-      return;
-    }
+    if (!data || errors) this.#outdate(name);
+    else if (name === 'shelves') this.#recorder.shelves(data, reader, this.#shelves?.count ?? 0);
+    else if (this.#budget && (stale || partial)) this.#takeMarked(name, data);
+    else this.#takeWhole(name, data, reader, source);
+  }
+
+  #takeWhole(name: string, data: unknown, reader: string, source: Result['extensions']['source']): void {
     // The server's answers travel beside the sync, so either may be ahead.
     const ofDevice = source === 'device' && { device: this.#user, known: new Set(this.#known) };
     const ofList = name in lists &&
       name !== 'all' && { asksFor: (document: Name) => this.#lists(name, screen, document) };
-    const screen: Screen = this.#recorder.screen(data, { reader, user: this.#user, ...ofDevice, ...ofList });
-    if (name === 'overview') this.shown = source === 'device' ? screen : undefined;
+    const ofPage = name === this.#page?.name && { asksFor: this.#page.asksFor };
+    const screen: Screen = this.#recorder.screen(data, { reader, user: this.#user, ...ofDevice, ...ofList, ...ofPage });
+    if (name !== 'two watches') this.#views.set(name, { screen, isLatest: true });
     if (source !== 'device') return;
     for (const number of screen.receipts) this.#known.add(number);
+  }
+
+  /**
+   * A marked result may mix versions, so its receipts do not tell what its rows include. While the rows stay the same,
+   * the user still sees the last whole answer.
+   */
+  #takeMarked(name: string, data: unknown): void {
+    const { rows } = contentOf(data, this.#recorder.contentsByFileId);
+    this.#recorder.trace(`${this.name} (${name}, marked)`, data);
+    if (!isDeepStrictEqual(rows, this.#views.get(name)?.screen.rows)) this.#outdate(name);
   }
 
   /** Whether a filtered list must have the document. The end of a schedule compares each list with the server's. */

@@ -1,6 +1,6 @@
 /**
- * Puts bad networks, deploys and large loads between the steps of a schedule. They are drawn last, and
- * count from 101, so a change here leaves the other steps of each seed as they are.
+ * Puts bad networks, deploys and large loads between the steps of a schedule. They are drawn after those
+ * steps, and count from 101, so a change here leaves those steps of each seed as they are.
  */
 import type { Random } from '../../simulation/random.ts';
 import { lastEdition, shelfCount } from '../model/library.ts';

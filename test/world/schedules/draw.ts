@@ -7,6 +7,7 @@
 import { Random } from '../../simulation/random.ts';
 import { collectionOf, type Field } from '../model/journal.ts';
 import { admin } from '../model/rights.ts';
+import { BrowsingDrawer } from './draw-browsing.ts';
 import { EditDrawer, type EditKind, type Focus } from './draw-edits.ts';
 import { HardshipDrawer } from './draw-hardships.ts';
 import {
@@ -226,9 +227,10 @@ class Drawer {
   }
 }
 
-export function drawSchedule(seed: number): Schedule {
+export function drawSchedule(seed: number, isAllAutoSync = false): Schedule {
   const random = new Random(seed);
   const hasTinyEvents = random.chance(0.25);
   const { steps } = new Drawer(random);
-  return { seed, hasTinyEvents, steps: new HardshipDrawer(random, steps).steps };
+  const withHardships = new HardshipDrawer(random, steps).steps;
+  return { seed, hasTinyEvents, isAllAutoSync, steps: new BrowsingDrawer(random, withHardships, isAllAutoSync).steps };
 }

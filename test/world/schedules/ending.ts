@@ -38,6 +38,9 @@ async function namesErasedFile(stage: Stage): Promise<boolean> {
   return pages.some(({ nodes }) => nodes.some(({ photo, document }) => !photo && document.at));
 }
 
+const mustBeOnDevice = ({ budget, scopes }: Seat, list: string): boolean =>
+  budget ? budget === 'the default budget' : ['overview', 'shelves', ...scopes].includes(list);
+
 async function* lagsOf(stage: Stage, seat: Seat): AsyncGenerator<string> {
   const user = seat.device.name;
   for (const { name, client, watches } of seat.tabs) {
@@ -46,8 +49,7 @@ async function* lagsOf(stage: Stage, seat: Seat): AsyncGenerator<string> {
     for (const [list, { query, result }] of watches) {
       const differs = difference(result?.data, await stage.data({ user, server: 'replica 0' }, query));
       if (differs) yield `${name} (${list}) shows ${differs}`;
-      const isCovered = ['overview', 'shelves', ...seat.scopes].includes(list);
-      if (!isCovered || result?.extensions.source === 'device') continue;
+      if (!mustBeOnDevice(seat, list) || result?.extensions.source === 'device') continue;
       if (!(await namesErasedFile(stage))) yield `${name} (${list}) asks the server`;
       seat.device.goOffline();
       const offline = difference((await client.execute(query)).data, result?.data);

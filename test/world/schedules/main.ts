@@ -10,6 +10,7 @@ const { values: options } = parseArgs({
   options: {
     seed: { type: 'string', default: '1' },
     navigation: { type: 'boolean', default: false },
+    'auto-sync': { type: 'boolean', default: false },
     steps: { type: 'string' },
     without: { type: 'string', default: '' },
     twice: { type: 'boolean', default: false },
@@ -66,7 +67,7 @@ async function simulate<Drawn extends AnySchedule>(
 
 for (const seed of seeds) {
   if (options.navigation) await simulate(seed, drawNavigation(seed), runNavigation, reportNavigation);
-  else await simulate(seed, drawSchedule(seed), runSchedule, report);
+  else await simulate(seed, drawSchedule(seed, options['auto-sync']), runSchedule, report);
 }
 
 if (seeds.length > 1) {

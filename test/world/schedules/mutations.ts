@@ -85,6 +85,25 @@ export function requestOf(edit: Edit, number: number, fileId: string | undefined
     }
     case 'remove by filter':
       return call(`remove${capitalized(collection)}`, { where }, 'ids');
+    case 'save':
+    case 'amend': {
+      const field = edit.kind === 'save' && edit.through === 'optimistic' ? 'saveAtServer' : edit.kind;
+      const selection = edit.kind === 'save' ? '{ __typename }' : '';
+      const query = `mutation ($isNote: Boolean!, $id: ID!, $parent: ID, $title: String!, $number: Int!) {
+        edit: ${field}(isNote: $isNote, id: $id, parent: $parent, title: $title, number: $number) ${selection}
+      }`;
+      const { parent, title } = edit.values;
+      return {
+        query,
+        variables: {
+          isNote: collection === 'notes',
+          id: idOf(document),
+          parent: parent ? idOf(parent) : null,
+          title,
+          number,
+        },
+      };
+    }
     case 'visit': {
       const query =
         'mutation ($id: ID!, $by: Float!, $number: Int!) { visit(chart: $id, by: $by, number: $number) { _id } }';
@@ -95,7 +114,9 @@ export function requestOf(edit: Edit, number: number, fileId: string | undefined
 
 export const forms: Readonly<Record<Edit['kind'], Write['form']>> = {
   upsert: 'upsert',
+  save: 'upsert',
   update: 'update',
+  amend: 'guarded',
   add: 'update',
   discard: 'update',
   increment: 'update',
@@ -119,9 +140,9 @@ function changesIn(document: Name, edit: Edit): readonly Change[] {
   });
 }
 
-/** @param reached the ids that the answer to a removal or a write by filter lists */
+/** @param reached the ids in the answer to a removal, a write by filter or `amend` */
 export function changesOf(edit: Edit, reached?: readonly string[]): readonly Change[] {
-  const isInDoubt = reached === undefined && ['filter', 'removal'].includes(forms[edit.kind]);
+  const isInDoubt = reached === undefined && ['filter', 'guarded', 'removal'].includes(forms[edit.kind]);
   return documentsOf(edit)
     .filter((document) => reached?.includes(idOf(document)) ?? true)
     .flatMap((document) => changesIn(document, edit).map((change) => ({ ...change, isInDoubt })));

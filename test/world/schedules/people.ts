@@ -8,6 +8,7 @@ import type { Answer, Stage } from './stage.ts';
 import { type Actor, type Edit, homes } from './steps.ts';
 
 const reachedType = z.union([
+  z.array(z.string()),
   z.object({ ids: z.array(z.string()) }).transform(({ ids }) => ids),
   z.object({ rows: z.array(z.object({ _id: z.string() })) }).transform(({ rows }) => rows.map(({ _id }) => _id)),
 ]);
@@ -38,7 +39,11 @@ export class People {
     const fileId = photo && (this.#fileIdsByContent.get(photo) ?? (await this.#addFile(by, photo)));
     const seat = by.server ? undefined : this.#stage.seat(by.user);
     const tab = seat?.front;
-    if ((photo && !fileId) || (tab && !tab.shown)) return false;
+    if ((photo && !fileId) || (tab && !tab.canWrite(edit))) return false;
+    const form = tab?.takeForm();
+    const line = seat?.device.line;
+    const lineResetTimes = form || line?.isCut ? undefined : line?.resetTimes;
+    const before = form?.sight ?? tab?.sight();
     const write: Write = {
       number,
       user: by.user,
@@ -48,7 +53,7 @@ export class People {
       hasTrueTime: true,
       form: forms[edit.kind],
       changes: changesOf(edit),
-      queued: tab?.shown && { before: tab.shown, after: undefined },
+      queued: before && { before, after: form?.sight, lineResetTimes },
       arrivals: [],
       outcome: 'unknown',
       undos: [],
@@ -57,17 +62,20 @@ export class People {
     seat?.queues(write);
 
     const { query, variables } = requestOf(edit, number, fileId);
-    const answer = await this.#stage.ask(by, query, variables);
+    const answer = await this.#stage.ask(by, query, variables, form?.basedOn);
+    if (write.queued) write.queued.after ??= tab?.sight();
+    tab?.outdateLeftPages();
     write.outcome = this.#outcomeOf(`write ${number}`, answer);
     if (write.outcome === 'failed') write.refusal = String(answer.errors?.[0]?.extensions.code);
     if (write.outcome !== 'accepted') return false;
     const reached = reachedType.safeParse(answer.data?.edit).data;
-    // A device also sends the removal of a row that it lacks, and the server may have that document.
-    const isBlind = edit.kind === 'remove' && answer.extensions?.source === 'device' && reached?.length === 0;
+    // A device also sends a removal or `amend` of a row that it lacks, and the server may have that document.
+    const isById = edit.kind === 'remove' || edit.kind === 'amend';
+    const isBlind = isById && answer.extensions?.source === 'device' && reached?.length === 0;
     if (!isBlind) write.changes = changesOf(edit, reached);
     this.#transactions.set(number, answer.extensions?.causality?.transaction);
-    if (write.queued && answer.extensions?.source === 'device') {
-      write.queued.after = tab?.shown?.receipts;
+    // A custom mutation that reads rows which the device lacks is queued without a visible effect.
+    if (answer.extensions?.source === 'device' && !answer.extensions.pending) {
       seat?.stored.push(number);
       tab?.expectShown(number);
     }
@@ -106,9 +114,12 @@ export class People {
     const query = `query ($collection: String!, $id: ID!) {
       ${overview} history(collection: $collection, id: $id) { nodes { before after } }
     }`;
-    const { data, errors } = await this.#stage.ask(by, query, variablesOf(document));
+    const seat = by.server ? undefined : this.#stage.seat(by.user);
+    if (seat?.budget) recorder.journal.keptHistories.push({ user: by.user, document });
+    const { data, errors, extensions } = await this.#stage.ask(by, query, variablesOf(document));
+    seat?.front.outdateLeftPages();
     if (errors) this.#outcomeOf('a read', { errors });
-    if (!data || errors) return false;
+    if (!data || errors || extensions?.stale || extensions?.partial) return false;
     const { history, ...pages } = data;
     const screen = recorder.screen(pages, { reader: `${by.user} at ${serverOf(by)}`, user: by.user, askedAt });
     const nodes = versionsType.parse(history).nodes.flatMap(({ before, after }) => [before ?? [], after ?? []].flat());
@@ -121,6 +132,7 @@ export class People {
     const { recorder } = this.#stage;
     const [error] = errors ?? [];
     recorder.note(what, () => `gets ${JSON.stringify(error ?? data)} from the ${extensions?.source ?? 'server'}`);
+    if (extensions?.pending && error?.extensions.code !== 'OUTCOME_UNKNOWN') return 'accepted';
     if (!error) return data ? 'accepted' : 'unknown';
     const { code, retry } = error.extensions;
     const namesHiddenField = error.message.includes('you may not read fee');

@@ -15,13 +15,15 @@ export const receipts = 'receipts { nodes { _id } }';
 export const replies = (args = 'first: 100'): string =>
   `replies(${args}) { nodes { parent: parentId ${content} } pageInfo { hasNextPage } }`;
 export const topics = `topics { nodes { ${content} } }`;
-/** All that every device has. */
-export const overview = `${receipts} ${topics}
+export const notes = (args = 'first: 100'): string => `notes(${args}) { nodes { parent: parentId counts ${content} } }`;
+/** The first page of a device with `autoSync`. It shows no dependents of charts and topics. */
+export const home = `${receipts} ${topics}
   slips { nodes { _id number } }
   wards { nodes { _id title } }
   posts(where: { _id: { in: ${JSON.stringify(postIds)} } }) { nodes { _id parent: parentId role ${conflicts} } }
-  charts { nodes { parent: parentId diagnosis fee ${content} } }
-  notes { nodes { parent: parentId counts ${content} } }`;
+  charts { nodes { parent: parentId diagnosis fee ${content} } }`;
+/** All that a device with declared scopes has. */
+export const overview = `${home} ${notes()}`;
 
 const text = z.string().nullish();
 const storedFile = z.object({ $attachment: z.string() }).transform((file) => file.$attachment);

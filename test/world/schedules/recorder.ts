@@ -46,8 +46,12 @@ export class Recorder implements Witness {
       reader: `${this.when}, ${about.reader}`,
     };
     this.journal.screens.push(screen);
-    this.#world.trace.add(about.reader, () => `shows ${JSON.stringify(data)}`);
+    this.trace(about.reader, data);
     return screen;
+  }
+
+  trace(reader: string, data: unknown): void {
+    this.#world.trace.add(reader, () => `shows ${JSON.stringify(data)}`);
   }
 
   shelves(data: unknown, reader: string, count: number): void {

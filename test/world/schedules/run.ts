@@ -1,5 +1,6 @@
 /** Runs a schedule in a new world, and has the model judge it. */
 import { syncLimits } from '../../../common/limits/devices.ts';
+import { allowAnswer, allowLoggedError } from '../../servers/failure-guard.ts';
 import { judge } from '../model/judge.ts';
 import { World } from '../world.ts';
 import { end } from './ending.ts';
@@ -49,6 +50,14 @@ function take(step: Step, stage: Stage, people: People, operator: Operator): unk
       return stage.seat(step.device).front.watchList('scrolled');
     case 'dismiss':
       return stage.seat(step.device).dismiss();
+    case 'autoSync':
+      return true;
+    case 'open':
+      return stage.seat(step.device).front.openPage(step.document, step.page);
+    case 'leave':
+      return stage.seat(step.device).front.leavePage();
+    case 'form':
+      return stage.seat(step.device).front.openForm();
     case 'deploy':
       return operator.deploy('migrate');
     case 'migrate':
@@ -93,7 +102,7 @@ function impose(step: Hardship, stage: Stage, operator: Operator): unknown {
 
 /** @param effects gets the kinds of the steps that take effect */
 async function play(world: World, recorder: Recorder, steps: readonly Step[], effects: string[]): Promise<void> {
-  const stage = await Stage.open(world, recorder);
+  const stage = await Stage.open(world, recorder, steps);
   const people = new People(stage);
   const operator = new Operator(stage);
   for (const step of steps) {
@@ -119,6 +128,9 @@ async function play(world: World, recorder: Recorder, steps: readonly Step[], ef
 }
 
 export async function runSchedule({ seed, hasTinyEvents, steps }: Schedule, isTraced = false): Promise<Outcome> {
+  // The steps bring about outages. Any other logged error becomes a fault of the outcome below.
+  allowAnswer(503, '/');
+  allowLoggedError('');
   using _ = hasTinyEvents ? withTinyEvents() : undefined;
   await using world = await World.open({ seed, isTraced });
   const recorder = new Recorder(world);

@@ -8,7 +8,7 @@ import type { World } from '../world.ts';
 import { AppTab, scopes } from './app-tab.ts';
 import { scopeOfShelves } from './library.ts';
 import type { Recorder } from './recorder.ts';
-import type { ScopeName, tabEvents } from './steps.ts';
+import type { Budget, ScopeName, tabEvents } from './steps.ts';
 import { Uplink } from './uplink.ts';
 
 const numberType = z.union([
@@ -19,6 +19,8 @@ const numberType = z.union([
 export class Seat {
   readonly device: Device;
   readonly uplink: Uplink;
+  /** Set if the device has `autoSync`. It then declares no scope, and only shows the lists of `scopes`. */
+  readonly budget: Budget | undefined;
   readonly scopes = new Set<ScopeName>();
   /** The writes that the device has queued. */
   readonly stored: number[] = [];
@@ -35,8 +37,9 @@ export class Seat {
   /** Their writer may not have known its clock's offset. */
   readonly #writesAfterClockSet: Write[] = [];
 
-  constructor(world: World, device: Device, server: Destination, recorder: Recorder) {
+  constructor(world: World, device: Device, server: Destination, recorder: Recorder, budget: Budget | undefined) {
     this.#world = world;
+    this.budget = budget;
     this.uplink = new Uplink(world, device.line, server);
     this.device = device;
     this.#recorder = recorder;
@@ -71,8 +74,8 @@ export class Seat {
   }
 
   async toggleScope(name: ScopeName): Promise<void> {
-    const scope = this.front.client.sync(scopes[name]);
-    if (this.scopes.delete(name)) return await scope.evict();
+    const scope = this.budget ? undefined : this.front.client.sync(scopes[name]);
+    if (this.scopes.delete(name)) return await scope?.evict();
     this.scopes.add(name);
     for (const tab of this.tabs) tab.watchList(name);
   }
@@ -80,7 +83,7 @@ export class Seat {
   async syncShelves(count: number): Promise<boolean> {
     const { client } = this.front;
     const former = this.shelves;
-    if (count === former) return false;
+    if (count === former || this.budget) return false;
     this.shelves = count;
     if (count > 0) client.sync(scopeOfShelves(count));
     for (const tab of this.tabs) tab.watchShelves(count);
@@ -90,6 +93,7 @@ export class Seat {
 
   /** The storage lacks a scope if it is new, or if a kill came before the scope was stored. */
   repeatScopes(): void {
+    if (this.budget) return;
     for (const name of this.scopes) this.front.client.sync(scopes[name]);
     if (this.shelves > 0) this.front.client.sync(scopeOfShelves(this.shelves));
   }
@@ -159,7 +163,7 @@ export class Seat {
   }
 
   #open(): AppTab {
-    const tab = new AppTab(this.device, this.#recorder, this.stored);
+    const tab = new AppTab(this.device, this.#recorder, this.stored, this.budget);
     for (const name of this.scopes) tab.watchList(name);
     tab.watchShelves(this.shelves);
     return tab;

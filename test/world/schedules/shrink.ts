@@ -41,10 +41,11 @@ export async function shrink<Drawn extends AnySchedule>(
   }
 }
 
-export function report({ schedule: { seed, steps }, fault }: Failure): string {
+export function report({ schedule: { seed, isAllAutoSync, steps }, fault }: Failure): string {
+  const options = `${isAllAutoSync ? '--auto-sync ' : ''}--seed ${seed}`;
   return [
     `Seed ${seed} fails (${fault.kind}): ${fault.text}`,
     ...steps.map((step) => `  ${inWords(step)}`),
-    `Replay: npm run simulate:world -- --seed ${seed} --steps ${steps.map(({ number }) => number).join() || 0}`,
+    `Replay: npm run simulate:world -- ${options} --steps ${steps.map(({ number }) => number).join() || 0}`,
   ].join('\n');
 }

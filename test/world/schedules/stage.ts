@@ -11,7 +11,7 @@ import { bystanders, firstDocuments } from './first-documents.ts';
 import { changesOf, documentOf, upsertsOf } from './mutations.ts';
 import type { Recorder } from './recorder.ts';
 import { Seat } from './seat.ts';
-import { type Actor, type DeviceName, devices, homes, type ServerName, servers } from './steps.ts';
+import { type Actor, type DeviceName, devices, homes, type ServerName, type Step, servers } from './steps.ts';
 
 const settings = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret, SPOKE_SECRET: `${jwtSecret}, for spokes` };
 
@@ -23,7 +23,13 @@ const answerType = z.object({
   data: z.record(z.string(), z.unknown()).nullish(),
   errors: z.array(errorType).optional(),
   extensions: z
-    .object({ source: z.string().optional(), causality: z.object({ transaction: z.string().optional() }).optional() })
+    .object({
+      source: z.string().optional(),
+      pending: z.boolean().optional(),
+      stale: z.boolean().optional(),
+      partial: z.boolean().optional(),
+      causality: z.object({ transaction: z.string().optional() }).optional(),
+    })
     .optional(),
 });
 export type Answer = z.infer<typeof answerType>;
@@ -49,7 +55,7 @@ export class Stage {
     this.spoke = spoke;
   }
 
-  static async open(world: World, recorder: Recorder): Promise<Stage> {
+  static async open(world: World, recorder: Recorder, steps: readonly Step[]): Promise<Stage> {
     const hub = await world.openSite({ collections: clinic(new Set(), recorder), settings, replicas: 2 });
     const stage = new Stage(world, recorder, hub, await hub.openSpoke('branch', { kind: 'branch' }));
     await stage.#fill();
@@ -57,7 +63,8 @@ export class Stage {
     for (const name of devices) {
       const server = stage.server(homes[name]);
       const device = await world.openDevice({ name, token: await tokenFor(name, recorder), server });
-      stage.seats.push(new Seat(world, device, server, recorder));
+      const [budget] = steps.flatMap((step) => (step.kind === 'autoSync' && step.device === name ? step.budget : []));
+      stage.seats.push(new Seat(world, device, server, recorder, budget));
     }
     await Promise.all(stage.seats.map(({ front }) => front.client.synced()));
     return stage;
@@ -93,10 +100,10 @@ export class Stage {
   }
 
   /** @returns an empty answer if the connection fails */
-  async ask(by: Actor, query: string, variables: Record<string, unknown> = {}): Promise<Answer> {
+  async ask(by: Actor, query: string, variables: Record<string, unknown> = {}, basedOn?: string): Promise<Answer> {
     const answer = by.server
       ? await this.post(by.user, by.server, '/graphql', JSON.stringify({ query, variables }))
-      : await this.seat(by.user).front.client.execute(query, variables);
+      : await this.seat(by.user).front.client.execute(query, variables, { basedOn });
     return answerType.parse(answer ?? {});
   }
 

@@ -20,7 +20,12 @@ export type Actor =
 /** The value of `photo` is the content of a file. */
 export type Values = Readonly<Partial<Record<Field, string>>>;
 
+/** A custom mutation that the device runs: by the server's own resolver, or by an `optimistic` function. */
+export type CustomMutation = 'shared' | 'optimistic';
+
 export type Edit =
+  | { readonly kind: 'save'; readonly document: Name; readonly values: Values; readonly through: CustomMutation }
+  | { readonly kind: 'amend'; readonly document: Name; readonly values: Values }
   | { readonly kind: 'upsert' | 'update'; readonly document: Name; readonly values: Values }
   | { readonly kind: 'add' | 'discard'; readonly document: Name; readonly tag: string }
   | { readonly kind: 'increment' | 'visit' | 'invalid'; readonly document: Name; readonly amount: number }
@@ -38,7 +43,7 @@ export const serverEvents = [
   'recovers',
 ] as const;
 export const tabEvents = ['opens a tab', 'changes tabs', 'reloads a tab', 'loses a tab', 'loses all tabs'] as const;
-/** Of replies. The devices always have the other collections. */
+/** Of replies. A device with declared scopes always has the other collections. */
 export const scopeNames = ['all', 'filtered', 'by reference', 'window'] as const;
 export type ScopeName = (typeof scopeNames)[number];
 
@@ -72,8 +77,19 @@ export type Hardship =
   | { readonly kind: 'publish'; readonly edition: number }
   | { readonly kind: 'release'; readonly change: SchemaChange };
 
+export const budgets = ['the default budget', 'room for one query', 'room for no row'] as const;
+export type Budget = (typeof budgets)[number];
+
+export type Browsing =
+  /** The device has `autoSync` and no declared scope from its start, wherever this step stands. */
+  | { readonly kind: 'autoSync'; readonly device: DeviceName; readonly budget: Budget }
+  | { readonly kind: 'open'; readonly device: DeviceName; readonly document: Name; readonly page: 'row' | 'list' }
+  /** The next write of the tab saves the form. */
+  | { readonly kind: 'leave' | 'form'; readonly device: DeviceName };
+
 export type Action =
   | Hardship
+  | Browsing
   | { readonly kind: 'write'; readonly by: Actor; readonly edit: Edit; readonly killAfterMilliseconds?: number }
   | { readonly kind: 'undo'; readonly by: Actor; readonly write: number }
   | { readonly kind: 'read'; readonly by: Actor; readonly document: Name }
@@ -87,7 +103,7 @@ export type Action =
   | { readonly kind: 'deploy' | 'migrate' | 'backup' | 'restore' };
 
 export type Step = Action & {
-  /** From 1, or from 101 for a step of draw-hardships.ts. A write's receipt and values have this number too. */
+  /** From 1, from 101 in draw-hardships.ts, or from 201 in draw-browsing.ts. A write's receipt and values have it too. */
   readonly number: number;
   readonly pauseMilliseconds: number;
 };
@@ -96,6 +112,8 @@ export interface Schedule {
   readonly seed: number;
   /** Spreads each transaction and each catch-up over several events, as only large data would. */
   readonly hasTinyEvents: boolean;
+  /** Whether the steps were drawn with `autoSync` for all devices. */
+  readonly isAllAutoSync: boolean;
   readonly steps: readonly Step[];
 }
 

@@ -9,12 +9,16 @@ it.each([
   ['X46: an erased file stays away', 34, [2, 8, 12, 13]],
   ['V27: a queued upsert reverses no removal', 42, [4, 5, 8]],
   ['V29: a queued removal is whole or refused', 66, [13, 14, 16]],
-  ['V30: a queued write by filter that misses a row is listed', 37, [1, 2, 3]],
+  ['V30: a queued write by filter that misses a hidden row is listed', 241, [204, 31, 33]],
   ['V31: a device undoes its queued mutation', 70, [3, 6]],
   ['H39: an offline edit holds up no undo', 118, [23, 24, 26, 30, 31]],
   ['H40: a sink holds up no undo', 84, [3, 10]],
   ['D38: a migration loses no conflict', 125, [5, 6, 8, 12, 13]],
   ['W41: the later edit wins although a clock was set', 54, [1, 2, 3, 5, 6, 7, 12]],
+  ['W8: an offline removal spares a dependent that its device never loaded', 109, [202, 203, 204, 205, 206, 207]],
+  ['W1: an edit spares what came after the answer that showed its row', 818, [201, 202, 203, 204, 206, 207, 208]],
+  ['V140: a shared mutation whose shown effect is lost is listed', 523, [201, 209, 210, 211, 212, 213, 214]],
+  ['V30: a queued update by filter goes on without a removed row', 895, [10, 11, 13]],
 ])('%s, in seed %i', async (_, seed, numbers) => {
   const schedule = drawSchedule(seed);
   const steps = schedule.steps.filter(({ number }) => numbers.includes(number));

@@ -1,6 +1,6 @@
 /** Steps in plain words. */
 import { collectionOf } from '../model/journal.ts';
-import type { Action, Actor, Edit, Hardship, Step, Values } from './steps.ts';
+import type { Action, Actor, Browsing, Edit, Hardship, Step, Values } from './steps.ts';
 
 const who = ({ user, server }: Actor): string => (server ? `${user} at ${server}` : `${user}'s device`);
 const listed = (values: Values): string =>
@@ -13,6 +13,10 @@ function editInWords(edit: Edit): string {
     case 'upsert':
     case 'update':
       return `${edit.kind}s ${edit.document} with ${listed(edit.values)}`;
+    case 'save':
+      return `upserts ${edit.document} with ${listed(edit.values)}, by a custom mutation (${edit.through})`;
+    case 'amend':
+      return `updates ${edit.document} with ${listed(edit.values)}, by a shared mutation that skips a missing row`;
     case 'add':
     case 'discard':
       return `${edit.kind}s the tag ${edit.tag} of ${edit.document}`;
@@ -63,6 +67,19 @@ function hardshipInWords(action: Hardship): string {
   }
 }
 
+function browsingInWords(action: Browsing): string {
+  switch (action.kind) {
+    case 'autoSync':
+      return `${action.device}'s device has only autoSync, with ${action.budget}`;
+    case 'open':
+      return `${action.device} opens ${action.page === 'row' ? 'the page of' : 'the list with'} ${action.document}`;
+    case 'leave':
+      return `${action.device} leaves the page`;
+    case 'form':
+      return `${action.device} opens a form, which calls basedOn()`;
+  }
+}
+
 function actionInWords(action: Action): string {
   switch (action.kind) {
     case 'write': {
@@ -97,6 +114,11 @@ function actionInWords(action: Action): string {
       return 'the admin backs up the hub';
     case 'restore':
       return 'the admin restores the hub, and the spoke accepts the loss';
+    case 'autoSync':
+    case 'open':
+    case 'leave':
+    case 'form':
+      return browsingInWords(action);
     default:
       return hardshipInWords(action);
   }
@@ -114,6 +136,7 @@ export function kindsOf(action: Action): readonly string[] {
   if (action.kind === 'proxy') return [`proxy ${action.proxy}`];
   if (action.kind === 'load') return [`load ${action.until}`];
   if (action.kind === 'release') return [`deploy of ${action.change}`];
+  if (action.kind === 'autoSync') return [`autoSync with ${action.budget}`];
   if (!('by' in action)) return [action.kind];
   const way = action.by.server ? 'over HTTP' : 'on a device';
   if (action.kind !== 'write') return [`${action.kind} ${way}`];
