@@ -9,7 +9,7 @@ import { attachmentLimits } from '../../common/limits/attachments.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { httpLimits } from '../../common/limits/http.ts';
 import { checkIntegers, jsonProblem } from '../../replica/values/json-text.ts';
-import type { UploadedFile } from '../records/attachments.ts';
+import type { UploadedFile } from '../records/uploaded-file.ts';
 import type { UploadSession } from '../upload-session.ts';
 import { storageEngine } from './storage-engine.ts';
 
@@ -64,7 +64,8 @@ export async function readForm(
     const fieldsByName = fieldsOf(request);
     return { fieldsByName, files: await uploads.keep() };
   } catch (error) {
-    if (!request.complete) {
+    // A client that sends too slowly already has its answer.
+    if (!request.complete && !response.headersSent) {
       response.setHeader('Connection', 'close');
       if (!isBodyHeldBack(request)) await drain(request);
     }
