@@ -16,6 +16,7 @@ import { quiet, temporaryFolder } from '../replica/replicas.ts';
 import { adminSecret } from '../server/identity/tokens.ts';
 import { closed, replicaAt, soon } from '../server/sites/watched.ts';
 import { startChild } from '../servers/child.ts';
+import { allowLoggedError } from '../servers/failure-guard.ts';
 import { startRedis } from '../servers/redis.ts';
 import { openHub, shopDefinitions } from '../servers/sites.ts';
 import { type Environment, openServer } from '../servers/tideline.ts';
@@ -77,6 +78,7 @@ it('Doctor names each setting of Redis that may lose the log, and its remedy', a
 });
 
 it('Doctor says why a spoke has no link', async () => {
+  allowLoggedError('the hub refused the link');
   await using hub = await openHub({ environment: closed });
   await using spoke = await hub.openSpoke('store-7', { kind: 'kiosk', isReady: false });
   await soon(() => replicaAt(spoke, 'hub { problem }')).toEqual({ hub: { problem: expect.stringContaining('kiosk') } });

@@ -13,6 +13,7 @@ import { openSystem } from '../../server/system.ts';
 import { ByteBudget } from '../../server/traffic/byte-budget.ts';
 import type { Pace } from '../../server/traffic/least-rate.ts';
 import { showing } from '../servers/answers.ts';
+import { allowAnswer } from '../servers/failure-guard.ts';
 import { eventually } from '../servers/wait.ts';
 import { root } from '../tidy/source-files.ts';
 
@@ -86,6 +87,7 @@ const isBusy = async (response: Response) => {
 
 describe.each(['application/json', 'application/graphql+json'])('request bodies in flight, as %s', (contentType) => {
   it('share a budget: beyond it large requests are refused, and small ones are served', async () => {
+    allowAnswer(503, '/graphql');
     await start(patient);
     const senders = Array.from({ length: 20 }, () => connected());
     const part = `{"query":"${' '.repeat(mebibyte - 10)}`;
@@ -108,6 +110,7 @@ describe.each(['application/json', 'application/graphql+json'])('request bodies 
 
 describe('the fields of a form', () => {
   it('count towards the budget, and its files do not', async () => {
+    allowAnswer(503, '/graphql');
     await start(patient, mebibyte);
     const form = (operations: string, file: string) => {
       const data = new FormData();
@@ -155,6 +158,7 @@ describe.each(['application/json', 'application/graphql+json'])('responses in fl
   });
 
   it('count towards the budget while they are not read, and do not block others', async () => {
+    allowAnswer(503, '/graphql');
     await start(patient, 20 * mebibyte);
     await writeLarge(8 * mebibyte);
     const readers = Array.from({ length: 8 }, () => connected());
@@ -184,6 +188,7 @@ describe.each(['application/json', 'application/graphql+json'])('responses in fl
 
 describe('a mutation with a large response', () => {
   it('is answered even if the budget is used up, because it is committed', async () => {
+    allowAnswer(503, '/graphql');
     // The kernel buffers megabytes per connection, so it takes several readers to fill the budget.
     await start(patient, 20 * mebibyte);
     await writeLarge(8 * mebibyte);

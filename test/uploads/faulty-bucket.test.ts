@@ -11,6 +11,7 @@ import { attachmentLimits } from '../../common/limits/attachments.ts';
 import { openBucketBlobs } from '../../uploads/blobs/bucket.ts';
 import { parseBucketAddress } from '../../uploads/blobs/bucket-address.ts';
 import { FaultLog } from '../../uploads/blobs/fault-log.ts';
+import { allowAnswer, allowLoggedError } from '../servers/failure-guard.ts';
 import { silentLogger } from '../servers/silent-logger.ts';
 import { type EmbeddedServer, type Environment, openServer } from '../servers/tideline.ts';
 import { sha256 } from './blobs/contract.ts';
@@ -63,6 +64,8 @@ it.each([
   { method: 'PUT', status: 404, code: 'NoSuchBucket' },
   { method: 'HEAD', status: 403, code: 'Unknown' },
 ])('logs $status $code to $method once, without the request', async (given) => {
+  allowLoggedError('the bucket of BLOB_STORE cannot be used');
+  allowAnswer(503, '/attachments');
   refusal = given;
 
   for (const seed of [1, 2, 3]) await expect(upload(server, patterned(10, seed))).rejects.toThrow('STORE_UNAVAILABLE');
@@ -97,6 +100,7 @@ it.each([
   ['truncated', (bytes: Uint8Array) => bytes.subarray(0, -1)],
   ['extended', (bytes: Uint8Array) => Buffer.concat([bytes, bytes])],
 ])('completes no download of an object that was %s, until an upload mends it', async (_, harm) => {
+  allowLoggedError('the stored bytes of an attachment are damaged');
   for (const bytes of [patterned(100), patterned(500_000)]) {
     const { id, url } = await upload(server, bytes);
     const download = async () => {

@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { isDefaultAt } from '../../../definitions/migrated-fields.ts';
 import { tokenOf } from '../../server/identity/tokens.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import type { WorldServer } from '../../world/server.ts';
 import { World } from '../../world/world.ts';
 import { asAdmin, migrating, release, settings } from './releases.ts';
@@ -168,6 +169,7 @@ it.each([
   { does: 'pauses for the lost removal at', removed: 'contact', job: { note: null, name: null, number: null } },
   { does: 'pauses for the lost removal at', removed: 'phone', job: { note: null, name: null, number: null } },
 ])('S37: a spoke $does a restored hub that has copied a field ($removed)', async ({ removed, job }) => {
+  allowLoggedError('the hub has documents or values again that were removed or moved away');
   await using world = await World.open();
   const site = await world.openSite({ collections: release(false), settings });
   const hub = site.at(0);

@@ -5,6 +5,7 @@ import { collection, counter, defineCollections, type ScheduleTools, schedule } 
 import { ruleWarnings } from '../../../definitions/rule-warnings.ts';
 import type { ScheduleOptions } from '../../../definitions/schedule-language.ts';
 import { quiet } from '../../replica/replicas.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { startRedis } from '../../servers/redis.ts';
 import { eventually } from '../../servers/wait.ts';
 import { admin, openSite, type Site, user } from '../sinks/site.ts';
@@ -96,6 +97,7 @@ describe('a schedule', () => {
   });
 
   it('O51: is tried again a few times, with writes that count once, and then waits for the next due time', async () => {
+    allowLoggedError('a schedule has failed');
     const timers = new SkippingClock(at('00:30'));
     const logger = { ...quiet, error: vi.fn() };
     const dueTimes: string[] = [];

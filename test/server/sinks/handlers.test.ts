@@ -11,6 +11,7 @@ import {
   sink,
   string,
 } from '../../../definitions/language.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { openWorld, settled } from '../../world/present.ts';
 import { idsIn, sources, user } from './site.ts';
 import { openSite, type Site } from './world-site.ts';
@@ -173,6 +174,7 @@ it('O32: ends a loop of two handlers, and says so', async () => {
 });
 
 it('fails an event whose handler has not awaited a refused transaction, but not one that has caught it', async () => {
+  allowLoggedError('an event has become a dead letter');
   const site = await openSite(
     defineCollections(sources, {
       sinks: {
@@ -234,6 +236,7 @@ it('O31: gives a sink with a role what the rules show to that role, and lets it 
 });
 
 it('O8: blocks a sink at a failing event, says why, and goes on once an operator skips it', async () => {
+  allowLoggedError('an event has become a dead letter');
   const got: string[] = [];
   const site = await openSite(
     defineCollections(sources, {
@@ -269,6 +272,7 @@ it('O8: blocks a sink at a failing event, says why, and goes on once an operator
 });
 
 it('O8: keeps a dead letter over a restart, and sends it again as it was', async () => {
+  allowLoggedError('an event has become a dead letter');
   const attempts: object[] = [];
   const definitions = (isBroken: boolean) => {
     const handle = (event: object) => {

@@ -1,6 +1,7 @@
 import { beforeEach, expect, it } from 'vitest';
 import { eventLimits } from '../../../common/limits/sinks.ts';
 import { defineCollections, sink } from '../../../definitions/language.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { openWorld, settled } from '../../world/present.ts';
 import { SkippingClock } from '../jobs/clock.ts';
 import { sources } from './site.ts';
@@ -15,6 +16,7 @@ const failing = sink({
 });
 
 it('O34: keeps the dead letters and the pause of a removed sink for as long as its events, and no longer', async () => {
+  allowLoggedError('an event has become a dead letter');
   const timers = new SkippingClock('2030-01-01T00:00:00Z');
   const site = await openSite(defineCollections(sources, { sinks: { gone: failing, kept: failing } }), {}, { timers });
   const restartWith = (sinks: Readonly<Record<string, typeof failing>>) =>

@@ -20,6 +20,7 @@ import {
 } from '../../../definitions/language.ts';
 import { createTideline } from '../../../server/embedded.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { silentLogger as logger } from '../../servers/silent-logger.ts';
 import { openWorld, settled } from '../../world/present.ts';
 import { endpoint, idsIn, sources, user } from './site.ts';
@@ -68,6 +69,7 @@ it('shows sets, sequences, values of the server, nested integers and cascades', 
 });
 
 it("holds a handler's writes to sequences and to beforeCommit", async () => {
+  allowLoggedError('an event has become a dead letter');
   await openWorld();
   const tickets = collection(
     'Ticket',

@@ -1,6 +1,7 @@
 /** The requests of a webhook, by Node's own `fetch` over real sockets. */
 import { Webhook } from 'standardwebhooks';
 import { expect, it } from 'vitest';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { hooked, idsIn, openReceiver, openSite, type Received, secret } from './site.ts';
 
 const verified = ({ body, headers }: Received, key = secret) =>
@@ -44,6 +45,7 @@ it('O6: follows no redirect, and sends a failed batch again under the same id', 
 });
 
 it('gives up on a receiver that does not answer, and reads no endless answer', async () => {
+  allowLoggedError('an event has become a dead letter');
   const receiver = await openReceiver((response, { events }) => {
     const [id] = idsIn(events);
     if (id === 'silent') return;

@@ -12,6 +12,7 @@ import { decodeMessage, encodeMessage, linkFormat } from '../../../replica/sites
 import { timers } from '../../../replica/store/machine.ts';
 import { signSpokeToken } from '../../../server/identity/spoke-tokens.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { type HubSite, openHub, type SpokeSite } from '../../servers/sites.ts';
 import {
   asAdmin,
@@ -227,6 +228,7 @@ describe('S22: a spoke that sends', () => {
 });
 
 it('S2: a new site cannot link under a name that is in use, until the other has gone', async () => {
+  allowLoggedError('the hub refused the link');
   const logger = recordingLogger();
   const system = { logger, linkLimits: { pingMilliseconds: 100, silentPings: 10 } };
   await using hub = await openHub({ system });

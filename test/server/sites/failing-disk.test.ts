@@ -2,12 +2,15 @@
 import { expect, it, vi } from 'vitest';
 import { StoreUnavailableError } from '../../../common/errors.ts';
 import { Store } from '../../../replica/lmdb/store.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { startRedis } from '../../servers/redis.ts';
 import { openHub } from '../../servers/sites.ts';
 import { healthAt, idsAt, order, quickRetries } from './shop.ts';
 import { replicaAt, soon } from './watched.ts';
 
 it('S53: a spoke after a cut, and its hub on Redis, blame their full disks until there is room', async () => {
+  allowLoggedError('the disk of DATA_DIR is full or failing');
+  allowLoggedError('cut off from its site');
   await using redis = await startRedis();
   await using hub = await openHub({ redisUrl: redis.url, system: { linkLimits: quickRetries } });
   await using spoke = await hub.openSpoke('store-7', { system: { linkLimits: quickRetries } });

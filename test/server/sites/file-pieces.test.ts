@@ -4,6 +4,7 @@ import { createServer, request as forward, type ServerResponse } from 'node:http
 import { connect } from 'node:net';
 import { pipeline } from 'node:stream';
 import { expect, it, onTestFinished } from 'vitest';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { freePort } from '../../servers/free-port.ts';
 import { startRedis } from '../../servers/redis.ts';
 import type { Site } from '../../servers/sites.ts';
@@ -45,6 +46,7 @@ it('S21: a file arrives in pieces although replicas without a bucket take turns'
 });
 
 it('S21: a file arrives through a proxy that hangs up on large bodies', async () => {
+  allowLoggedError('files cannot be sent to the hub');
   await using hub = await openShops();
   const HUB_URL = await openBalancer(hub, (response) => response.destroy());
   await using spoke = await hub.openSpoke('store-7', { environment: { HUB_URL } });

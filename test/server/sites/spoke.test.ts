@@ -3,6 +3,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { linkedFileLimits } from '../../../common/limits/linked-sites.ts';
 import { signSpokeToken } from '../../../server/identity/spoke-tokens.ts';
 import { lacksTls } from '../../../server/sites.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { claimsOf, shopDefinitions } from '../../servers/sites.ts';
 import { type Hub, openHub } from '../../world/hub.ts';
 import { pass, shareWorld } from '../../world/present.ts';
@@ -55,6 +56,9 @@ describe('S13: a new spoke', () => {
   ])(
     'names the remedy for an answer of %i, once, and sends its token in a header alone',
     async (status, headers, remedy) => {
+      allowLoggedError('HUB_URL redirects to /elsewhere');
+      allowLoggedError("the hub's address answered with the status 200");
+      allowLoggedError("the hub's address answered with the status 404");
       const targets: unknown[] = [];
       const other = createServer((request, response) => {
         targets.push(request.url);
@@ -91,6 +95,8 @@ describe('S2: a spoke that was linked', () => {
     ['without HUB_URL', 'store-3', { HUB_URL: '', HUB_TOKEN: '' }, 'HUB_URL is not set'],
     ['with the token of another', 'store-4', {}, 'HUB_TOKEN is one of store-4'],
   ])('%s reads, refuses shared writes, and loses nothing', async (what, name, variables, cause) => {
+    allowLoggedError('HUB_URL is not set');
+    allowLoggedError('this site is the spoke store-3, but HUB_TOKEN is one of store-4, so');
     await using misfit = await hub.openSpoke('store-3');
     misfit.line.cut();
     await order(misfit, what, '3');
@@ -156,6 +162,7 @@ describe('S2: a spoke that was linked', () => {
 });
 
 it('S16: a site with documents in a shared collection becomes a spoke only if it adopts them', async () => {
+  allowLoggedError('the hub shares orders, of which this site has documents of its own');
   await using spoke = await World.present.openServer(unlinked);
   const eve = await asUser('eve');
   await order(spoke, 'from-before', '9');

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { blockOf } from '../../guide/pages.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { openServer, startServer } from '../../servers/tideline.ts';
 import { tracesOf } from '../../servers/traces.ts';
 import { person } from '../../uploads/people.ts';
@@ -28,6 +29,7 @@ const users = [
 ];
 
 it('X2, X8, X11: erases cycles, removed dependents and dead letters, and clears references', async () => {
+  allowLoggedError('an event has become a dead letter');
   await using site = await openServer(environment, system);
   const messages = [
     { _id: 'a', author: 'ada', parent: 'b', text: 'Bernoulli' },

@@ -10,6 +10,7 @@ import { temporaryFolder } from '../../replica/replicas.ts';
 import { adminSecret } from '../../server/identity/tokens.ts';
 import { countAt, download, openShops, order } from '../../server/sites/files.ts';
 import { recordingLogger } from '../../server/sites/shop.ts';
+import { allowAnswer, allowLoggedError } from '../../servers/failure-guard.ts';
 import { freePort } from '../../servers/free-port.ts';
 import type { Site } from '../../servers/sites.ts';
 import { restoredCopyOf } from './restored-copy.ts';
@@ -74,6 +75,7 @@ it('S14: a restored spoke sends what it had not, counts nothing twice, and gets 
 });
 
 it("S15: a restored hub gets a spoke's later writes back, and knows the tokens from before its backup", async () => {
+  allowLoggedError('the hub lacks writes');
   await using folder = await temporaryFolder();
   const PORT = `${await freePort()}`;
   const first = await openRealHeadOffice({ PORT });
@@ -100,6 +102,9 @@ it("S15: a restored hub gets a spoke's later writes back, and knows the tokens f
 });
 
 it('S15, S21: a restored hub gets the files that it failed to take before its backup, and those sent after it', async () => {
+  allowLoggedError('ENOTDIR: not a directory, stat');
+  allowAnswer(500, '/link');
+  allowLoggedError('files cannot be sent to the hub');
   await using folder = await temporaryFolder();
   const [PORT, logger] = [`${await freePort()}`, recordingLogger()];
   const first = await openShops({ environment: { PORT } });
@@ -125,6 +130,7 @@ it('S15, S21: a restored hub gets the files that it failed to take before its ba
 });
 
 it('S19: a spoke tells the new tokens of a restored hub from old ones, also while its link is down', async () => {
+  allowLoggedError('the hub lacks writes');
   await using folder = await temporaryFolder();
   const PORT = `${await freePort()}`;
   const first = await openRealHeadOffice({ PORT });

@@ -4,6 +4,7 @@ import { beforeEach, expect, it } from 'vitest';
 import { blocksOf } from '../../guide/pages.ts';
 import { download, order } from '../../server/sites/files.ts';
 import { openShops } from '../../server/sites/world-shops.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { openWorld, pass } from '../../world/present.ts';
 import { edit, openHeadOffice, task, team, withPeople } from './shops.ts';
 
@@ -37,6 +38,7 @@ const takeBack = 'takeBackCopies(spoke: "east")';
 const noTasks = { tasks: { totalCount: 0 } };
 
 it('S37, S38: a removed member reads nothing at the shop, which names the seat until the hub removes it again', async () => {
+  allowLoggedError('the hub has documents or values again that were removed or moved away');
   const { hub, spoke, link } = await restoredAfter(({ admin }) =>
     admin.write(`${dismissal} removeNote(id: "guest") { __typename }`),
   );
@@ -57,6 +59,7 @@ it('S37, S38: a removed member reads nothing at the shop, which names the seat u
 });
 
 it('S15, S38: ended sessions stay ended at the shop, and the hub gets them back', async () => {
+  allowLoggedError('the hub lacks writes');
   const { hub, spoke, link } = await restoredAfter(({ admin }) => admin.write('endSessions(subject: "bob")'));
 
   await hub.admin.write(takeBack);
@@ -67,6 +70,7 @@ it('S15, S38: ended sessions stay ended at the shop, and the hub gets them back'
 });
 
 it('S38: the hub takes back what it had created, with the sales that the shop made on it', async () => {
+  allowLoggedError('the hub lacks writes');
   const { hub, spoke, link } = await restoredAfter(async ({ admin }, { ann }) => {
     const token = await admin.write(
       `${team('blue', 'east')} ${task('booking', 'title: "Ada", labels: ["vip"]', 'east', 'blue')} ${edit('booking', 'increment: { votes: 5 }')}`,
@@ -88,6 +92,7 @@ it('S38: the hub takes back what it had created, with the sales that the shop ma
 });
 
 it('S21, S38: the hub takes back a lost document with the file that the shop had fetched', async () => {
+  allowLoggedError('the hub lacks writes');
   const hub = await withPeople(await openShops());
   const backup = await hub.site.backup();
   await order(hub, '7a', 'lost');

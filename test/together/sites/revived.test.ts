@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { temporaryFolder } from '../../replica/replicas.ts';
 import { admin, fileOf, openShops, put } from '../../server/sites/files.ts';
 import { quickRetries } from '../../server/sites/shop.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { freePort } from '../../servers/free-port.ts';
 import { startRedis } from '../../servers/redis.ts';
 import { openServer } from '../../servers/tideline.ts';
@@ -11,6 +12,7 @@ import { restoredCopyOf } from './restored-copy.ts';
 it.each(['embedded', 'in Redis'])(
   'S37: a shop that opened after a removal pauses for it, at a hub %s',
   async (kind) => {
+    allowLoggedError('the hub has documents or values again that were removed or moved away');
     await using folder = await temporaryFolder();
     await using lostRedis = kind === 'in Redis' ? await startRedis() : undefined;
     await using newRedis = lostRedis && (await startRedis());

@@ -1,5 +1,6 @@
 /** A hub that is restored from an older backup lacks originals that nobody has removed. */
 import { beforeEach, expect, it } from 'vitest';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { openWorld, pass } from '../../world/present.ts';
 import { checkEncodings, openEmpty, type People, withPeople } from './site.ts';
 import { change, completions, reach, removal, sale, unset } from './two-sides.ts';
@@ -7,6 +8,7 @@ import { change, completions, reach, removal, sale, unset } from './two-sides.ts
 beforeEach(openWorld);
 
 it("H35: a hub keeps what a spoke's undo has restored if it had only lost the original", async () => {
+  allowLoggedError('the hub lacks writes');
   const near = await openEmpty();
   const far = await withPeople(await near.openSpoke('store-7'));
   await near.bob.did(`${sale('old')} ${unset('cents')('old')}`);
