@@ -19,6 +19,9 @@ const controlMilliseconds = 1_000;
 /** The controls of an attempt may outlast it. */
 const mostRounds = 2;
 
+/** The share of rounds that is skipped after a failed control. A proxy that says 429 has asked for fewer requests. */
+const skippedShares = { usual: 0.6, limited: 0.9 };
+
 export interface Controls {
   /** One attempt at a small request that takes the same way. It rejects unless it passes. */
   control(): Promise<unknown>;
@@ -61,6 +64,7 @@ export class Blockage {
   #attempt: AbortController | undefined;
   #rounds = 0;
   #hasFailedControl = false;
+  #skippedShare = skippedShares.usual;
 
   /** @param subject for the error, such as `the mutation (9000 bytes)` */
   constructor(subject: () => string) {
@@ -84,7 +88,7 @@ export class Blockage {
   sending(controls: Controls): void {
     if (this.#cause === undefined || this.#rounds === mostRounds) return;
     // Skipped rounds spare a server that is down, and keep a round robin from giving each attempt the bad replica.
-    if (this.#hasFailedControl && Math.random() < 0.6) return;
+    if (this.#hasFailedControl && Math.random() < this.#skippedShare) return;
     this.#attempt = new AbortController();
     this.#rounds += 1;
     void this.#runRound(controls, this.#attempt.signal).finally(() => {
@@ -96,6 +100,8 @@ export class Blockage {
     // The rest of a message is a remedy for a wrong address.
     const [problem] = (error instanceof Error ? error.message : String(error)).split(': ');
     this.#cause = isOfTheWay(error) ? problem : undefined;
+    const isLimited = error instanceof RequestError && error.code === 'RATE_LIMITED';
+    this.#skippedShare = isLimited ? skippedShares.limited : skippedShares.usual;
     this.#attempt?.abort();
     if (this.#cause !== undefined) return;
     this.isSuspected = false;
