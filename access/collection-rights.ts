@@ -10,7 +10,7 @@ import type { StoredDocument } from '../replica/query/stored-document.ts';
 import { formatKeypath, isWithin, overlaps, type Path } from '../replica/values/keypath.ts';
 import { equalValues } from '../replica/values/value.ts';
 import { everything, nothing } from './judgement.ts';
-import { type Account, mayNot, Refusal, type Refused } from './refusals.ts';
+import { type Account, explainRefusal, mayNot, Refusal, type Refused } from './refusals.ts';
 import type { MaskRule, RuleFilter } from './rule-filter.ts';
 import {
   type Former,
@@ -207,7 +207,7 @@ export class CollectionRights {
   #forbidden(opening: string, refused: Refused, rules: RuleList, judged: Judged): ForbiddenError {
     const told = this.#refusal(refused, rules, judged, [...this.hidden, ...this.masks.flatMap(({ paths }) => paths)]);
     const cause = this.#refusal(refused, rules, judged);
-    return new ForbiddenError(`${opening} ${told.reasons}`, { refusal: told.members, cause });
+    return new ForbiddenError(`${opening} ${explainRefusal(told)}`, { refusal: told.members, cause });
   }
 
   /** @param unseen see Telling */

@@ -64,11 +64,11 @@ export class Refusal {
     this.members = { ...refused, rules };
     this.id = id;
   }
-
-  get reasons(): string {
-    return reasonsOf({ about: this.members, id: this.id, allowed: false, rules: this.members.rules });
-  }
 }
+
+/** This is no method of `Refusal`, because a device makes refusals too and would then bundle all these texts. */
+export const explainRefusal = ({ members, id }: Refusal): string =>
+  reasonsOf({ about: members, id, allowed: false, rules: members.rules });
 
 export function reasonsOf({ about: { action, field }, id, allowed, rules }: Account): string {
   const allowing = rules.flatMap(({ rule, failed }) => (failed === undefined ? rule : []));

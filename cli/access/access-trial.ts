@@ -4,7 +4,7 @@ import type { AttachmentAccess } from '../../access/attachments.ts';
 import { GuardedReader } from '../../access/guarded-reader.ts';
 import { GuardedWriter } from '../../access/guarded-writer.ts';
 import type { Principal } from '../../access/principal.ts';
-import { refusalIn } from '../../access/refusals.ts';
+import { explainRefusal, refusalIn } from '../../access/refusals.ts';
 import type { Rights } from '../../access/rights.ts';
 import { rightsByRules } from '../../access/rules.ts';
 import { givenFields, givenOperations, ServerValues } from '../../access/server-values.ts';
@@ -62,14 +62,14 @@ function refusalOf(trial: Trial, rights: Rights, definitions: Definitions, docum
   const document = documents.get(collection, id);
   const field = action.kind === 'read' ? action.field : undefined;
   const hidden = document && rights.whyHidden(document, documents, field);
-  if (hidden !== undefined) return hidden.reasons;
+  if (hidden !== undefined) return explainRefusal(hidden);
   try {
     write(trial, new TrialWriter(documents, rights, principal.subject), definitions);
     return undefined;
   } catch (error) {
-    if (error instanceof ForbiddenError || error instanceof BadUserInputError)
-      return refusalIn(error)?.reasons ?? error.message;
-    throw error;
+    if (!(error instanceof ForbiddenError || error instanceof BadUserInputError)) throw error;
+    const refusal = refusalIn(error);
+    return refusal ? explainRefusal(refusal) : error.message;
   }
 }
 

@@ -5,7 +5,7 @@
 
 import type { GraphQLError } from 'graphql';
 import type { Principal } from '../../access/principal.ts';
-import type { Refusal } from '../../access/refusals.ts';
+import { explainRefusal, type Refusal } from '../../access/refusals.ts';
 import { StoreUnavailableError } from '../../common/errors.ts';
 import { operationLimits } from '../../common/limits/operations.ts';
 import type { MaybePromise } from '../../replica/environment/turns.ts';
@@ -251,11 +251,15 @@ export class Execution {
     return secrets?.mayBeAskedBy(prepared) ? undefined : secrets;
   }
 
-  #logRefusal({ principal }: OperationRequest, { members, id, reasons }: Refusal): void {
+  #logRefusal({ principal }: OperationRequest, refusal: Refusal): void {
     const { logger, logsRefusals } = this.#options;
     if (!logsRefusals || principal.viewed) return;
-    const { collection, action, field } = members;
-    logger.debug?.({ subject: principal.subject, action, collection, id, field, reasons }, 'the rules refused a write');
+    const { collection, action, field } = refusal.members;
+    const reasons = explainRefusal(refusal);
+    logger.debug?.(
+      { subject: principal.subject, action, collection, id: refusal.id, field, reasons },
+      'the rules refused a write',
+    );
   }
 
   /** Not async: each async function delays the response by turns of its own. */

@@ -4,7 +4,7 @@ import { createClient as createSocket } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import { anonymous } from '../../access/principal.ts';
-import { Refusal } from '../../access/refusals.ts';
+import { explainRefusal, Refusal } from '../../access/refusals.ts';
 import { createClient, memoryStorage } from '../../clients/client/client.ts';
 import { failureLimits } from '../../common/limits/inspection.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
@@ -238,7 +238,7 @@ describe('the list of one replica', () => {
     touched.refused(new Refusal({ collection: 'issues', action: 'read' }, [failure], value));
     failures.operation(undefined, { ...as('ann'), query: '', client: undefined, mayWrite: true, touched }, {});
 
-    expect(touched.refusal?.reasons).toContain(value);
+    expect(touched.refusal && explainRefusal(touched.refusal)).toContain(value);
     expect(failures.list()[0]?.denial?.rules).toEqual([
       { name: 'access.read', problem: 'fails on team (it needs a team)' },
     ]);
