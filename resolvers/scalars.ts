@@ -5,7 +5,7 @@ import { documentLimits } from '../common/limits/documents.ts';
 import { noZone } from '../definitions/kinds.ts';
 import { decimalFrom } from '../replica/values/decimal.ts';
 import { inForm } from '../replica/values/forms.ts';
-import { keepsDigits, lostDigits } from '../replica/values/json-text.ts';
+import { keepsDigits, lostDigits } from '../replica/values/integer-digits.ts';
 import { type LongNumber, numberFrom } from '../replica/values/long-number.ts';
 import { dayFrom, instantFrom, lacksZone } from '../replica/values/times.ts';
 

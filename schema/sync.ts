@@ -3,7 +3,7 @@ import { type GraphQLResolveInfo, type GraphQLSchema, getVariableValues, Kind, p
 import { LRUCache } from 'lru-cache';
 import { textOf } from '../access/text.ts';
 import { BadUserInputError } from '../common/errors.ts';
-import { syncLimits } from '../common/limits/devices.ts';
+import { loadLimits } from '../common/limits/devices.ts';
 import { memoized } from '../common/memoized.ts';
 import type { Json } from '../replica/values/json.ts';
 import { selectedFields } from '../resolvers/selection.ts';
@@ -127,7 +127,7 @@ export function addSync(builder: Builder): void {
 const typedValuesOf = memoized(
   (_: GraphQLSchema) =>
     new LRUCache<string, object>({
-      maxSize: syncLimits.keptFilterBytes,
+      maxSize: loadLimits.keptFilterBytes,
       sizeCalculation: (_, key) => 500 + 4 * key.length,
     }),
 );

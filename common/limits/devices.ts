@@ -37,12 +37,18 @@ export const syncLimits = {
   effectPaths: 32,
   /** Documents that are read at once. */
   pageRows: 1_000,
-  /** V124. To compare a row takes as long as to look at so many writes of others. */
-  writesPerComparedRow: 10,
   /** The memory of the documents of one event, but for the last. They are encoded in some milliseconds. */
   eventBytes: mebibyte,
   /** The same for the first events of a sync with a `mode`. They pass 32 kbit/s in some seconds. */
   firstEventBytes: 24 * kibibyte,
+  /** The summaries of one request. As Base64, they pass a proxy that takes a megabyte. */
+  summaryBytes: 512 * kibibyte,
+} as const;
+
+/** The limits by which a server plans and shares the loads of devices. */
+export const loadLimits = {
+  /** V124. To compare a row takes as long as to look at so many writes of others. */
+  writesPerComparedRow: 10,
   /** V122. The memory of the rows that loads keep for colleagues: some 60,000 small ones. A scope may take half. */
   keptLoadBytes: 48 * mebibyte,
   keptLoadNames: 10_000,
@@ -55,8 +61,6 @@ export const syncLimits = {
   /** A LIVE sync leaves the rest of a larger version to a load, which is compressed. */
   liveBytes: 256 * kibibyte,
   liveRows: 1_000,
-  /** The summaries of one request. As Base64, they pass a proxy that takes a megabyte. */
-  summaryBytes: 512 * kibibyte,
 } as const;
 
 /** The limits of what `autoSync` keeps for one user. */

@@ -8,6 +8,7 @@ import { BadUserInputError } from '../../common/errors.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { jsonLimits } from '../../common/limits/json.ts';
 import { codeUnitAt } from './code-units.ts';
+import { keepsDigits, lostDigits } from './integer-digits.ts';
 import { isBareKey } from './keypath.ts';
 import { LongNumber, numberFrom } from './long-number.ts';
 
@@ -48,15 +49,6 @@ export function jsonProblem(text: string): string | undefined {
 
 const tooDeep = `JSON may be nested at most ${jsonLimits.requestDepth} levels deep: make it flatter`;
 const tooManyValues = `a request may have at most ${jsonLimits.requestValues} JSON values (numbers, strings, objects, arrays, …): send less at once`;
-
-/** True if a double holds the integer exactly, or if JavaScript itself prints that double with these digits. */
-export function keepsDigits(integer: string): boolean {
-  const number = Number(integer);
-  return !Number.isFinite(number) || String(number) === integer || BigInt(number) === BigInt(integer);
-}
-
-export const lostDigits = (integer: string): string =>
-  `the integer ${integer.length > 40 ? `${integer.slice(0, 40)}…` : integer} would lose digits: write {"$int64": "…"} or {"$uint64": "…"}, or a float with an exponent`;
 
 /**
  * A cheap pre-check: a double holds every number of up to fifteen digits, unless it is next to 0. It looks only where a

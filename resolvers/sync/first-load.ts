@@ -5,7 +5,7 @@
  */
 import type { LiveCopy } from '../../access/live/live-copy.ts';
 import type { Outlook } from '../../access/returns/outlook.ts';
-import { syncLimits } from '../../common/limits/devices.ts';
+import { loadLimits } from '../../common/limits/devices.ts';
 import { memoized } from '../../common/memoized.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import type { FirstPages } from '../../replica/changes-page.ts';
@@ -118,7 +118,7 @@ export class FirstLoad {
     const outlook = this.#outlook;
     const tokens = replica.firstPages(collection);
     if (base === undefined || outlook === undefined || tokens === undefined) return undefined;
-    const ids = this.#copy.idsApartFrom(base.outlook, syncLimits.adaptedRows);
+    const ids = this.#copy.idsApartFrom(base.outlook, loadLimits.adaptedRows);
     if (ids === undefined) return undefined;
     const isMatch = compileFilter(filter);
     const changed = new Map<string, PlacedRow | undefined>(Array.from(ids, (id) => [id, undefined]));
@@ -155,8 +155,8 @@ export class FirstLoad {
         rows.push(...batch);
         bytes += more;
         kept.readingBytes += more;
-        if (bytes > syncLimits.keptLoadBytes / 2) kept.noteTooLarge(outlook);
-        if (bytes > syncLimits.keptLoadBytes / 2 || kept.readingBytes > syncLimits.keptLoadBytes) return undefined;
+        if (bytes > loadLimits.keptLoadBytes / 2) kept.noteTooLarge(outlook);
+        if (bytes > loadLimits.keptLoadBytes / 2 || kept.readingBytes > loadLimits.keptLoadBytes) return undefined;
         yield;
       }
       return kept.keep({ outlook, runs: runsOf(yield* sorted(rows, comparePlaces)) });

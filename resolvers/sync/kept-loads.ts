@@ -2,7 +2,7 @@
 import { LRUCache } from 'lru-cache';
 import type { Outlook } from '../../access/returns/outlook.ts';
 import { shortHash } from '../../access/text.ts';
-import { syncLimits } from '../../common/limits/devices.ts';
+import { loadLimits } from '../../common/limits/devices.ts';
 import type { SharedSteps } from '../../replica/environment/turns.ts';
 import type { PlacedRow, Run } from './row-runs.ts';
 
@@ -36,11 +36,11 @@ export class KeptLoads {
   /** By exact name. */
   readonly #readings = new Map<string, SharedSteps<number | undefined>>();
   readonly #byNumber = new LRUCache<number, KeptLoad>({
-    maxSize: syncLimits.keptLoadBytes,
+    maxSize: loadLimits.keptLoadBytes,
     sizeCalculation: ({ runs }) => runs.reduce((sum, run) => sum + memoryOf(run.rows), 4_000),
   });
-  readonly #numbers = new LRUCache<string, number>({ max: syncLimits.keptLoadNames });
-  readonly #tooLarge = new LRUCache<string, true>({ max: syncLimits.keptLoadNames });
+  readonly #numbers = new LRUCache<string, number>({ max: loadLimits.keptLoadNames });
+  readonly #tooLarge = new LRUCache<string, true>({ max: loadLimits.keptLoadNames });
   #count = 0;
 
   /** A slow device holds only the number, so the bound holds however many load. */

@@ -3,7 +3,7 @@ import type { GuardedReplica } from '../../access/live/guarded-replica.ts';
 import { both } from '../../access/sight.ts';
 import type { Digest } from '../../common/comparison/digest.ts';
 import { PayloadTooLargeError } from '../../common/errors.ts';
-import { syncLimits } from '../../common/limits/devices.ts';
+import { loadLimits, syncLimits } from '../../common/limits/devices.ts';
 import { liveLimits } from '../../common/limits/live-queries.ts';
 import type { ChangesPage } from '../../replica/changes-page.ts';
 import { sizeOfDocument } from '../../replica/crdt/memory.ts';
@@ -83,7 +83,7 @@ export function* missedPages(scope: PagedScope, token: string): Pages {
   const missed = decodeToken(scope.replica.token, 'token').position - decodeToken(token, 'after').position;
   if (scope.compares && missed > liveLimits.resumedChanges) {
     const rows = yield* scope.replica.costOf(scope);
-    if (rows * syncLimits.writesPerComparedRow <= missed) return differingPage(0);
+    if (rows * loadLimits.writesPerComparedRow <= missed) return differingPage(0);
   }
   return yield* changedPages(scope, token, false);
 }

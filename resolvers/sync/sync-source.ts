@@ -9,7 +9,7 @@ import { fenceFingerprint } from '../../access/operation-keys.ts';
 import { taggedForReadRules } from '../../access/token-tags.ts';
 import { asError } from '../../common/as-error.ts';
 import { ReplicaBehindError } from '../../common/errors.ts';
-import { syncLimits } from '../../common/limits/devices.ts';
+import { loadLimits, syncLimits } from '../../common/limits/devices.ts';
 import { operationLimits } from '../../common/limits/operations.ts';
 import { type Steps, unless } from '../../replica/environment/turns.ts';
 import { decodeToken, withoutTag } from '../../replica/names/causality-token.ts';
@@ -122,8 +122,8 @@ export class SyncSource implements OpenSource<SyncEvent>, FeedHost, KeyListener 
   /** V34. Whether a LIVE sync leaves the rest of its version to a load, which is compressed. */
   get isDeferred(): boolean {
     if (this.mode !== 'LIVE') return false;
-    const hasMany = this.#feeds.some(({ editCount }) => editCount > syncLimits.liveRows);
-    return hasMany || this.#sentBytes > syncLimits.liveBytes || this.#opening?.manifest !== undefined;
+    const hasMany = this.#feeds.some(({ editCount }) => editCount > loadLimits.liveRows);
+    return hasMany || this.#sentBytes > loadLimits.liveBytes || this.#opening?.manifest !== undefined;
   }
 
   async add(scope: CheckedScope, start: Start): Promise<void> {

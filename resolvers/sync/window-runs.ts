@@ -1,6 +1,6 @@
 /** V122. Each device reads its own windows. Those that find the same versions of documents share their runs. */
 import { LRUCache } from 'lru-cache';
-import { syncLimits } from '../../common/limits/devices.ts';
+import { loadLimits } from '../../common/limits/devices.ts';
 import { memoized } from '../../common/memoized.ts';
 import type { CollectionDefinition } from '../../definitions/definitions.ts';
 import { sizeOfDocument } from '../../replica/crdt/memory.ts';
@@ -16,7 +16,7 @@ interface WindowRuns {
   readonly runs: readonly Run[];
 }
 
-const keptOf = memoized((_keys: object) => new LRUCache<string, WindowRuns>({ maxSize: syncLimits.keptWindowBytes }));
+const keptOf = memoized((_keys: object) => new LRUCache<string, WindowRuns>({ maxSize: loadLimits.keptWindowBytes }));
 
 /** @param keys stand for the replica @returns undefined if the documents take too much memory */
 export function* windowRuns(
@@ -32,7 +32,7 @@ export function* windowRuns(
   const sizes = yield* mapped(documents, ({ state }) => sizeOfDocument(state).memoryBytes);
   // The rows take about as much again.
   const size = Math.ceil(sizes.reduce((sum, bytes) => sum + 2 * bytes, 1_000));
-  if (size > syncLimits.keptWindowBytes / 4) return undefined;
+  if (size > loadLimits.keptWindowBytes / 4) return undefined;
   const runs = runsOf(yield* mapped(documents, (document) => placedRow(document, definition, 0), judgedAtOnce));
   keptOf(keys).set(name, { definition, documents, runs }, { size });
   return runs;

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { GuardedReplica } from '../../../access/live/guarded-replica.ts';
 import { rightsByRules } from '../../../access/rules.ts';
-import { syncLimits } from '../../../common/limits/devices.ts';
+import { loadLimits, syncLimits } from '../../../common/limits/devices.ts';
 import { liveLimits } from '../../../common/limits/live-queries.ts';
 import { logLimits } from '../../../common/limits/log.ts';
 import { PrefixDocuments } from '../../../replica/state/prefix/prefix-documents.ts';
@@ -190,7 +190,7 @@ it('V123: a closed copy has no outlook, so an abandoned load leaves no rows for 
 
 it('V122: a load whose runs are dropped goes on with pages, and sends no row twice', async () => {
   limit(syncLimits, 'firstEventBytes', 200);
-  limit(syncLimits, 'keptLoadBytes', 60_000);
+  limit(loadLimits, 'keptLoadBytes', 60_000);
   const ann = deviceOf('ann');
   await ann.open();
   await ann.readOne();

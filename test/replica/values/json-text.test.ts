@@ -2,7 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BadUserInputError } from '../../../common/errors.ts';
 import { jsonLimits } from '../../../common/limits/json.ts';
-import { checkIntegers, hasManyDigits, jsonProblem, keepsDigits } from '../../../replica/values/json-text.ts';
+import { keepsDigits } from '../../../replica/values/integer-digits.ts';
+import { checkIntegers, hasManyDigits, jsonProblem } from '../../../replica/values/json-text.ts';
 import { scaled } from '../../seed.ts';
 
 function refusedArgument(text: string, argument = '', within: readonly string[] = []): string | undefined {
