@@ -5,12 +5,11 @@ import { jsonFromValue, valueFromJson } from '../replica/values/json.ts';
 import {
   type Attachment,
   type AttachmentState,
-  addUpload,
   type FetchEvent,
   findAttachment,
-  type UploadedFile,
 } from '../uploads/records/attachments.ts';
 import { type ImageFit, imageBox } from '../uploads/records/image-box.ts';
+import { addUpload, type UploadedFile } from '../uploads/records/uploaded-file.ts';
 import type { Context } from './context.ts';
 import { checkNoDryRun } from './dry-run.ts';
 import { newestOnly, Source } from './streams.ts';

@@ -8,8 +8,8 @@ import { PayloadTooLargeError, StoreUnavailableError } from '../common/errors.ts
 import type { Blobs, PartialBlob } from './blobs/blobs.ts';
 import { ConcurrentDeleteError } from './blobs/delete-notices.ts';
 import type { Holds } from './holds.ts';
-import { UploadedFile } from './records/attachments.ts';
 import { Examination } from './records/examination.ts';
+import { UploadedFile } from './records/uploaded-file.ts';
 
 interface ReceivedFile {
   readonly field: string;

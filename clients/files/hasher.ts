@@ -2,9 +2,8 @@
  * V111. The platform hashes a file if it can. It takes only whole files, so JavaScript hashes those that are too large
  *       for memory, and pauses for the screen: Hermes needs seconds for one photo.
  */
-import { sha256 } from '@noble/hashes/sha2.js';
-import { bytesToHex } from '@noble/hashes/utils.js';
 import { fileHashLimits } from '../../common/limits/file-transfers.ts';
+import { bytesToHex, sha256 } from '../../common/sha256.ts';
 import { badInput } from '../connection/request-error.ts';
 import type { NativeSha256 } from './file-types.ts';
 import { joined } from './joined.ts';

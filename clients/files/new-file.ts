@@ -1,11 +1,12 @@
 /** V20. Names a file as the server will, so that a mutation can refer to it before its upload. */
-import { bytesToHex } from '@noble/hashes/utils.js';
 import { TidelineError } from '../../common/errors.ts';
 import { deviceFileLimits } from '../../common/limits/devices.ts';
+import { bytesToHex } from '../../common/sha256.ts';
 import { utf8Length } from '../../common/utf8.ts';
 import type { Json } from '../../replica/values/json.ts';
-import { attachmentOf, type RecordFields, UploadedFile } from '../../uploads/records/attachments.ts';
-import { contentTypeOf, filenameOf, unknownContentType } from '../../uploads/records/names.ts';
+import type { RecordFields } from '../../uploads/records/attachments.ts';
+import { contentTypeOf, filenameOf, unknownContentType } from '../../uploads/records/given-names.ts';
+import { attachmentOf, UploadedFile } from '../../uploads/records/uploaded-file.ts';
 import { jsonFieldsOf } from '../connection/json.ts';
 import { badInput, finalErrors, RequestError } from '../connection/request-error.ts';
 import type { AddOptions } from './file-types.ts';

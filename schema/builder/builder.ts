@@ -26,8 +26,9 @@ import type { FieldOfGroup } from '../../resolvers/typed/aggregates.ts';
 import type { UpdateOperationInput } from '../../resolvers/update-operations.ts';
 import type { IdsPayload } from '../../resolvers/write-requests.ts';
 import type { DocumentPayload, DocumentsPayload } from '../../resolvers/writes.ts';
-import type { Attachment, AttachmentState, FetchEvent, UploadedFile } from '../../uploads/records/attachments.ts';
+import type { Attachment, AttachmentState, FetchEvent } from '../../uploads/records/attachments.ts';
 import type { ImageFit } from '../../uploads/records/image-box.ts';
+import type { UploadedFile } from '../../uploads/records/uploaded-file.ts';
 
 /** A type whose input and output values are the same: an enum, or a scalar written as text. */
 interface Same<Value> {

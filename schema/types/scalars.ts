@@ -1,6 +1,6 @@
 /** Adds the scalars of the API to the schema. */
 import { refusal, scalars } from '../../resolvers/scalars.ts';
-import { UploadedFile } from '../../uploads/records/attachments.ts';
+import { UploadedFile } from '../../uploads/records/uploaded-file.ts';
 import type { Builder } from '../builder/builder.ts';
 
 export function addScalars(builder: Builder): void {

@@ -1,6 +1,6 @@
 /** Attachments that both sites of the property have, whoever may see them. */
 import { createHash } from 'node:crypto';
-import { attachmentOf, UploadedFile } from '../../uploads/records/attachments.ts';
+import { attachmentOf, UploadedFile } from '../../uploads/records/uploaded-file.ts';
 import type { Api } from '../schema/api.ts';
 import { operator } from './rights.ts';
 

@@ -22,7 +22,7 @@ import type { Result } from '../../server/operation/result.ts';
 import { Subscription as OpenSubscription } from '../../server/subscriptions/subscription.ts';
 import { ClientShares } from '../../server/traffic/client-shares.ts';
 import { openFolderBlobs } from '../../uploads/blobs/folder.ts';
-import type { UploadedFile } from '../../uploads/records/attachments.ts';
+import type { UploadedFile } from '../../uploads/records/uploaded-file.ts';
 import { AttachmentService } from '../../uploads/service.ts';
 import { type Given, type OpenReplica, openEmbedded, quiet, temporaryFolder, timers } from '../replica/replicas.ts';
 import { type TestAnswer, TestReader } from '../server/subscriptions/test-reader.ts';

@@ -4,7 +4,8 @@ import { documentLimits } from '../../common/limits/documents.ts';
 import { attachmentsCollection } from '../../replica/values/collections.ts';
 import type { Json } from '../../replica/values/json.ts';
 import type { ValueObject } from '../../replica/values/value.ts';
-import { attachmentOf, attachmentRecord, UploadedFile } from '../../uploads/records/attachments.ts';
+import { attachmentRecord } from '../../uploads/records/attachments.ts';
+import { attachmentOf, UploadedFile } from '../../uploads/records/uploaded-file.ts';
 import { type OpenReplica, openEmbedded, temporaryFolder } from '../replica/replicas.ts';
 import { sha256 } from './blobs/contract.ts';
 

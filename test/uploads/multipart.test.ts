@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { TidelineError } from '../../common/errors.ts';
 import { Holds } from '../../uploads/holds.ts';
 import { type OperationParameters, readMultipartOperation } from '../../uploads/http/multipart.ts';
-import { UploadedFile } from '../../uploads/records/attachments.ts';
+import { UploadedFile } from '../../uploads/records/uploaded-file.ts';
 import { UploadSession } from '../../uploads/upload-session.ts';
 import { sha256 } from './blobs/contract.ts';
 import { fileOf, patterned, serve, temporaryBlobs } from './fixtures.ts';

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { anonymous } from '../../access/principal.ts';
 import { attachmentLimits } from '../../common/limits/attachments.ts';
-import { attachmentOf, UploadedFile } from '../../uploads/records/attachments.ts';
+import { attachmentOf, UploadedFile } from '../../uploads/records/uploaded-file.ts';
 import { seal, sealingKeyBytes, unseal } from '../../uploads/signing/sealing.ts';
 import { SignedUrls } from '../../uploads/signing/signed-urls.ts';
 import { openSiteKeys } from '../../uploads/signing/site-keys.ts';

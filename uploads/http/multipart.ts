@@ -7,7 +7,7 @@ import { BadUserInputError } from '../../common/errors.ts';
 import { attachmentLimits } from '../../common/limits/attachments.ts';
 import { httpLimits } from '../../common/limits/http.ts';
 import { keepDigits } from '../../replica/values/json-text.ts';
-import type { UploadedFile } from '../records/attachments.ts';
+import type { UploadedFile } from '../records/uploaded-file.ts';
 import type { UploadSession } from '../upload-session.ts';
 import { type HasRoom, jsonOfField, readForm } from './form.ts';
 

@@ -18,7 +18,7 @@ import type { Json } from '../../replica/values/json.ts';
 import { isSha256 } from '../blobs/blobs.ts';
 import { isErasedCopy, lastErasureOf, noteStoredCopy } from '../erased.ts';
 import { findAttachment, isAttachmentId, resumablePath } from '../records/attachments.ts';
-import { contentTypeOf, filenameOf } from '../records/names.ts';
+import { contentTypeOf, filenameOf } from '../records/given-names.ts';
 import type { ResumableUpload, UploadPlan, UploadResult } from '../resumable-uploads.ts';
 import type { UploadSession } from '../upload-session.ts';
 import { answerDiscard } from './discard.ts';

@@ -3,7 +3,7 @@
  * Source of the interface: multer's StorageEngine.md.
  */
 import type multer from 'multer';
-import { contentTypeOf, filenameOf } from '../records/names.ts';
+import { contentTypeOf, filenameOf } from '../records/given-names.ts';
 import type { UploadSession } from '../upload-session.ts';
 
 /** @param failed called at once on a failure; multer itself reports it only after reading the whole request */

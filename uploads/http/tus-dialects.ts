@@ -1,6 +1,6 @@
 /** Adapts the requests of all tus clients to @tus/server, and answers where that departs from the protocol. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { contentTypeOf } from '../records/names.ts';
+import { contentTypeOf } from '../records/given-names.ts';
 
 export const tusVersion = '1.0.0';
 

@@ -5,9 +5,8 @@
 import type { Readable } from 'node:stream';
 import type { AttachmentAccess } from '../../access/attachments.ts';
 import type { GuardedReader } from '../../access/guarded-reader.ts';
-import type { GuardedTransaction } from '../../access/guarded-transaction.ts';
 import type { Principal } from '../../access/principal.ts';
-import { BadUserInputError, PayloadTooLargeError } from '../../common/errors.ts';
+import { BadUserInputError } from '../../common/errors.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { sha256Hex } from '../../common/sha256.ts';
 import { utf8Length } from '../../common/utf8.ts';
@@ -59,30 +58,6 @@ export type RecordFields = {
 
 /** An attachment, and how the principal of an operation may use it. */
 export interface Attachment extends AttachmentRecord, AttachmentAccess {}
-
-/**
- * A file of a multipart request whose bytes are already in the blob store. The GraphQL scalar `File` accepts only
- * instances of this class, so JSON cannot forge one.
- */
-export class UploadedFile {
-  readonly sha256: string;
-  readonly size: number;
-  readonly filename: string | undefined;
-  readonly contentType: string;
-  /** @see AttachmentRecord.declaredType */
-  declaredType: string | undefined;
-  /**
-   * True once a transaction that is committed, or may be, made an attachment of the file. Other files are deleted when
-   * their request ends.
-   */
-  isUsed = false;
-  constructor(sha256: string, size: number, filename: string | undefined, contentType: string) {
-    this.sha256 = sha256;
-    this.size = size;
-    this.filename = filename;
-    this.contentType = contentType;
-  }
-}
 
 export type AttachmentState = 'NONE' | 'LOCAL' | 'REMOTE' | 'SYNCED';
 
@@ -159,51 +134,10 @@ export function attachmentRecord(document: StoredDocument): AttachmentRecord | u
   return withType({ id, ...content }, typeof detectedType === 'string' ? detectedType : contentType);
 }
 
-const withType = (record: AttachmentRecord, contentType: string): AttachmentRecord =>
+export const withType = (record: AttachmentRecord, contentType: string): AttachmentRecord =>
   contentType === record.contentType || !isContentType(contentType)
     ? record
     : { ...record, contentType, declaredType: record.contentType };
-
-export function fieldsOf({
-  size,
-  sha256,
-  filename,
-  contentType,
-  declaredType,
-  metadata,
-}: AttachmentRecord): RecordFields {
-  const types = declaredType === undefined ? { contentType } : { contentType: declaredType, detectedType: contentType };
-  return { size, sha256, ...types, metadata: canonicalJson(metadata), ...(filename !== undefined && { filename }) };
-}
-
-/**
- * Makes an attachment of an uploaded file: its record, and the fields to upsert in `attachmentsCollection`.
- * @param metadata null counts as {}
- * @throws {BadUserInputError} the metadata is not valid for the scalar JSON
- * @throws {PayloadTooLargeError} the metadata is larger than documentLimits.attachmentMetadataBytes
- */
-export function attachmentOf(file: UploadedFile, metadata: Json): { record: AttachmentRecord; fields: RecordFields } {
-  const canonical = jsonFromValue(valueFromJson(metadata ?? {}, 'metadata'));
-  const metadataBytes = utf8Length(canonicalJson(canonical));
-  if (metadataBytes > documentLimits.attachmentMetadataBytes) {
-    throw new PayloadTooLargeError('metadata', metadataBytes, documentLimits.attachmentMetadataBytes);
-  }
-  file.isUsed = true;
-  const { size, sha256, filename, contentType, declaredType = contentType } = file;
-  const content = { size, sha256, filename, contentType: declaredType, metadata: canonical };
-  const record = withType({ id: idOf(content), ...content }, contentType);
-  return { record, fields: fieldsOf(record) };
-}
-
-/** Records an attachment, and that the principal uploaded it. @throws {UnauthenticatedError} nobody is signed in */
-export function addUpload(transaction: GuardedTransaction, file: UploadedFile, metadata: Json): Attachment {
-  const { record, fields } = attachmentOf(file, metadata);
-  transaction.request((writer) => {
-    writer.addUpload(attachmentsCollection, record.id, fields);
-    return [record.id];
-  });
-  return { ...record, through: undefined };
-}
 
 /** Hashes each part after its length, so that no two attachments hash the same text. */
 export function idOf(content: Omit<AttachmentRecord, 'id'>): string {

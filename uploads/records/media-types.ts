@@ -4,7 +4,7 @@
  * download-http.ts sees to that.
  */
 import { lateImport } from '../../common/late-import.ts';
-import { contentTypeOf, unknownContentType } from './names.ts';
+import { contentTypeOf, unknownContentType } from './given-names.ts';
 
 export const loadFileTypes = lateImport(() => import('file-type'));
 

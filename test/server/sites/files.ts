@@ -7,7 +7,7 @@ import { expect } from 'vitest';
 import { owedCollection } from '../../../replica/hub-records/owed-attachments.ts';
 import { attachmentsCollection } from '../../../replica/values/collections.ts';
 import { AttachmentToken, type ValueObject } from '../../../replica/values/value.ts';
-import { attachmentOf, UploadedFile } from '../../../uploads/records/attachments.ts';
+import { attachmentOf, UploadedFile } from '../../../uploads/records/uploaded-file.ts';
 import { type HubSite, openHub, type SiteOptions } from '../../servers/sites.ts';
 import type { EmbeddedServer, TestServer } from '../../servers/tideline.ts';
 import { sha256 } from '../../uploads/blobs/contract.ts';
