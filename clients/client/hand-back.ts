@@ -6,7 +6,7 @@ import { attachmentIdsIn, type RecordFields } from '../../uploads/records/attach
 import { anySignal } from '../connection/signals.ts';
 import { Status } from '../connection/status.ts';
 import { nobody } from '../connection/users.ts';
-import { isWhole } from '../files/file-entries.ts';
+import { isWhole } from '../files/file-states.ts';
 import { FileStore } from '../files/file-store.ts';
 import { isJudged, nothingSeen, type OutboxWrite } from '../outbox/outbox-write.ts';
 import { isCancelled } from '../outbox/transitions.ts';

@@ -8,7 +8,7 @@ import { attachmentIdsIn, type RecordFields } from '../../uploads/records/attach
 import { probes } from '../connection/documents.ts';
 import { erasureIn } from '../connection/refused-writes.ts';
 import { RequestError } from '../connection/request-error.ts';
-import { isOnlyHere, isWhole } from '../files/file-entries.ts';
+import { isOnlyHere, isWhole } from '../files/file-states.ts';
 import type { UserFiles } from '../files/user-files.ts';
 import { isJudged, type OutboxWrite } from '../outbox/outbox-write.ts';
 import { isReplicaBehind } from '../outbox/transitions.ts';

@@ -2,8 +2,9 @@
 import { deviceFileLimits } from '../../common/limits/devices.ts';
 import { RequestError, temporaryErrors } from '../connection/request-error.ts';
 import { type FileDetails, fetchPiece, type WantedFile } from './fetch-piece.ts';
-import { isWhole, storedBytes } from './file-entries.ts';
+import { storedBytes } from './file-entries.ts';
 import type { FileRoute } from './file-route.ts';
+import { isWhole } from './file-states.ts';
 import type { FileStore } from './file-store.ts';
 import type { Hash, Hasher } from './hasher.ts';
 import { joined } from './joined.ts';

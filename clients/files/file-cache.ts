@@ -5,7 +5,8 @@
  */
 import { deviceFileLimits } from '../../common/limits/devices.ts';
 import type { RecordFields } from '../../uploads/records/attachments.ts';
-import { type FileEntry, isAdded, isOnlyHere } from './file-entries.ts';
+import type { FileEntry } from './file-entries.ts';
+import { isAdded, isOnlyHere } from './file-states.ts';
 import type { FileStore } from './file-store.ts';
 
 /** A form may still be open, and its mutation needs the file's record. */

@@ -5,7 +5,7 @@ import type { RecordFields } from '../../uploads/records/attachments.ts';
 import type { GraphQLAnswerError } from '../connection/request-error.ts';
 import type { DeviceStorage, Entries } from '../storage/storage.ts';
 
-const { chunkBytes, uploadKeptMilliseconds } = deviceFileLimits;
+const { chunkBytes } = deviceFileLimits;
 
 /** What only a file has that was added on this device, until a confirmed row names it. */
 export interface OwnFile {
@@ -40,26 +40,13 @@ export interface FileEntry {
   readonly own?: OwnFile | undefined;
 }
 
-const chunkCount = (size: number): number => Math.ceil(size / chunkBytes);
-
-export const isWhole = (entry: FileEntry | undefined): entry is FileEntry =>
-  entry !== undefined && entry.chunks >= chunkCount(entry.size);
+export const chunkCount = (size: number): number => Math.ceil(size / chunkBytes);
 
 export const storedBytes = (entry: FileEntry | undefined): number =>
   entry === undefined ? 0 : Math.min(entry.size, entry.chunks * chunkBytes + (entry.restBytes ?? 0));
 
 /** How many keys of chunks the entry uses. */
 export const placesOf = (entry: FileEntry | undefined): number => chunkCount(storedBytes(entry));
-
-/** V21. Whether the device may have the only copy. The server drops an upload that no document takes in time. */
-export function isOnlyHere(entry: FileEntry | undefined): entry is FileEntry & { readonly own: OwnFile } {
-  if (!isWhole(entry) || entry.own === undefined || entry.own.isAttached) return false;
-  const { uploaded } = entry.own;
-  return uploaded === undefined || Math.abs(Date.now() - uploaded.at) > uploadKeptMilliseconds;
-}
-
-/** Whether the user has added the file, so that it needs no row to stay. */
-export const isAdded = (entry: FileEntry | undefined): boolean => entry?.own !== undefined && !entry.own.isBorrowed;
 
 export const entryPrefix = 'file entry ';
 export const chunkKey = (key: string, place: number): string => `file chunk ${key} ${place} `;

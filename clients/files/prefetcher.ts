@@ -2,8 +2,9 @@
 import { finalErrors, RequestError } from '../connection/request-error.ts';
 import { Backoff } from './backoff.ts';
 import type { FileCache } from './file-cache.ts';
-import { isWhole, storedBytes } from './file-entries.ts';
+import { storedBytes } from './file-entries.ts';
 import { type FileRoute, isRefusal } from './file-route.ts';
+import { isWhole } from './file-states.ts';
 import type { FileStore } from './file-store.ts';
 import type { FileTransfer } from './file-types.ts';
 import { Obstacles } from './obstacles.ts';

@@ -13,9 +13,10 @@ import { type DeviceStorage, StorageError, storageErrorOf } from '../storage/sto
 import { joinTabs, type TellTabs } from '../storage/tabs.ts';
 import { checkAttached } from './attached-files.ts';
 import { FileCache } from './file-cache.ts';
-import { type FileEntry, isAdded, isOnlyHere, isWhole } from './file-entries.ts';
+import type { FileEntry } from './file-entries.ts';
 import { FileReads } from './file-reads.ts';
 import { FileRoute } from './file-route.ts';
+import { isAdded, isOnlyHere, isWhole } from './file-states.ts';
 import { FileStore } from './file-store.ts';
 import type { AddOptions, FileInfo, FileState, FilesStatus, FileTransfer, NativeSha256 } from './file-types.ts';
 import { Hasher } from './hasher.ts';
