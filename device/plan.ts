@@ -19,7 +19,6 @@ import {
   Kind,
   type SelectionSetNode,
   typeFromAST,
-  visit,
 } from 'graphql';
 import { canDivide } from '../replica/query/text/words.ts';
 import { withOwnMembers } from '../resolvers/inherited-names.ts';
@@ -28,6 +27,7 @@ import { type Resolver, resolvers } from './bindings.ts';
 import type { LocalRequest, Variables } from './engine-types.ts';
 import { entryOf } from './keyed.ts';
 import { NotSyncedError, needsServer, plainError } from './results.ts';
+import { nodesIn } from './syntax-nodes.ts';
 
 export interface SelectedField {
   readonly key: string;
@@ -210,12 +210,9 @@ export class Plan {
   }
 
   #checkVariables(node: FieldNode): void {
-    visit(node, {
-      SelectionSet: () => false,
-      Variable: ({ name }) => {
-        if (this.#foreignVariables.includes(name.value)) throw needsServer(`the type of $${name.value}`);
-      },
-    });
+    for (const part of nodesIn([...(node.arguments ?? []), ...(node.directives ?? [])]))
+      if (part.kind === Kind.VARIABLE && this.#foreignVariables.includes(part.name.value))
+        throw needsServer(`the type of $${part.name.value}`);
   }
 
   #isA(type: GraphQLObjectType, name = type.name): boolean {

@@ -1,15 +1,16 @@
-/** The rows that a mutation may name in its arguments. The device cannot run every resolver, so it goes by the texts. */
-import { type DocumentNode, visit } from 'graphql';
+/** The rows that a mutation may name in its arguments. The device cannot run every resolver, so it goes by texts. */
+import { type DocumentNode, Kind } from 'graphql';
 import { documentLimits } from '../../../common/limits/documents.ts';
 import { memoized } from '../../../common/memoized.ts';
 import type { LocalRequest } from '../../../device/engine-types.ts';
 import type { IdRead } from '../../../device/reads.ts';
+import { nodesIn } from '../../../device/syntax-nodes.ts';
 import { decodeGlobalId } from '../../../resolvers/global-ids.ts';
 
 const literalsOf = memoized((document: DocumentNode): readonly string[] => {
   const literals: string[] = [];
-  const add = ({ value }: { readonly value: string }) => void literals.push(value);
-  visit(document, { StringValue: add, IntValue: add });
+  for (const node of nodesIn([document]))
+    if (node.kind === Kind.STRING || node.kind === Kind.INT) literals.push(node.value);
   return literals;
 });
 
