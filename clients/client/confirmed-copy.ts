@@ -1,12 +1,11 @@
 /** What the server has confirmed to one user's device: rows, their token and the manifest, and their stored form. */
 import type { RowUpdate } from '../../device/engine-types.ts';
 import { rowsPerStep } from '../../device/pace.ts';
-import { each, mapped, type Steps } from '../../replica/environment/turns.ts';
-import type { ScopeChange, SyncRow } from '../../resolvers/sync/rows.ts';
+import { each, type Steps } from '../../replica/environment/turns.ts';
+import type { SyncRow } from '../../resolvers/sync/rows.ts';
 import { newKey } from '../connection/random.ts';
 import type { DeviceStorage, Entries } from '../storage/storage.ts';
-import type { HashedManifest, SyncBatch } from '../sync/batch.ts';
-import { idOf, patchedRow } from '../sync/row-changes.ts';
+import type { HashedManifest } from '../sync/batch.ts';
 import { inSlices } from '../sync/slices.ts';
 import { ScopeRows } from './scope-rows.ts';
 import type { KeyedScope } from './scopes.ts';
@@ -38,15 +37,6 @@ interface StoredState {
 
 /** Only this file writes these entries. */
 const stateIn = (found: Entries) => found.get(stateKey) as StoredState | undefined;
-
-function withEdges(former: KeyedScope['edges'], changed: NonNullable<ScopeChange['edges']>): KeyedScope['edges'] {
-  const edges = { ...former };
-  for (const [place, edge] of Object.entries(changed)) {
-    if (edge === null) delete edges[Number(place)];
-    else edges[Number(place)] = edge;
-  }
-  return edges;
-}
 
 /** The copy changes in steps. Only between the tasks of its `DeviceStore` are its rows those of its token. */
 export class ConfirmedCopy {
@@ -102,23 +92,6 @@ export class ConfirmedCopy {
     return new Map([[sendingKey, (isCurrent ? this.#ownSending : '') + newKey()]]);
   }
 
-  /** @throws {RangeError} a patch does not fit, and the copy is half changed */
-  *apply({ scopes, changes, token, version, manifest, syncedAt }: SyncBatch): Steps<void> {
-    yield* this.keepOnly(({ key }) => scopes.some((scope) => scope.key === key));
-    let rowCount = 0;
-    for (const change of changes) {
-      const scope = scopes.find(({ key }) => key === change.scope);
-      if (scope !== undefined) yield* this.#change(scope, change);
-      rowCount += (change.rows?.length ?? 0) + (change.patches?.length ?? 0) + (change.removed?.length ?? 0);
-      if (rowCount < rowsPerStep) continue;
-      rowCount = 0;
-      yield;
-    }
-    for (const { key, size } of scopes) if (size !== this.#byKey.get(key)?.scope.size) this.#amend(key, { size });
-    [this.token, this.basedOn, this.manifest] = [token, version, manifest ?? this.manifest];
-    this.syncedAt = syncedAt ?? this.syncedAt;
-  }
-
   *keepOnly(isKept: (scope: KeyedScope) => boolean): Steps<void> {
     for (const [key, { scope, rows }] of this.#byKey) {
       if (isKept(scope)) continue;
@@ -128,12 +101,18 @@ export class ConfirmedCopy {
     }
   }
 
-  /** V72. Gives the scope with this key a narrower filter. */
-  *narrow(scope: KeyedScope, isKept: (row: SyncRow) => boolean): Steps<void> {
-    const removed: string[] = [];
-    yield* each(this.rowsOf(scope.key), (row) => isKept(row) || removed.push(idOf(row)), rowsPerStep);
+  scopeOf(key: string): KeyedScope | undefined {
+    return this.#byKey.get(key)?.scope;
+  }
+
+  /** Replaces the scope with the same key, and keeps its rows. */
+  setScope(scope: KeyedScope): void {
     this.#byKey.set(scope.key, { scope, rows: this.#rowsOf(scope) });
-    yield* this.#change(scope, { scope: scope.key, removed });
+  }
+
+  /** Gives the rows of a scope for a change. The caller adds the id of each row that it changes to `changed`. */
+  edit(scope: KeyedScope): { readonly rows: ScopeRows; readonly changed: Set<string> } {
+    return { rows: this.#rowsOf(scope), changed: this.#unshownIn(scope) };
   }
 
   /** A row of two scopes comes twice. */
@@ -220,8 +199,8 @@ export class ConfirmedCopy {
     const { scopes = [] } = state ?? {};
     yield* this.keepOnly(({ key }) => scopes.some((scope) => scope.key === key));
     for (const { chunks, ...scope } of scopes) {
-      const [rows, changed] = [this.#rowsOf(scope), this.#unshownIn(scope)];
-      this.#byKey.set(scope.key, { scope, rows });
+      this.setScope(scope);
+      const { rows, changed } = this.edit(scope);
       for (let place = 0; place < Math.max(chunks.length, rows.chunks.length); place += 1) {
         const version = chunks[place] ?? '';
         if (rows.chunks[place]?.version === version) continue;
@@ -233,30 +212,6 @@ export class ConfirmedCopy {
     this.#sending = found.get(sendingKey);
     [this.#stored, this.token, this.basedOn] = [state, state?.token, state?.basedOn];
     this.syncedAt = state?.syncedAt;
-  }
-
-  *#change(scope: KeyedScope, change: ScopeChange): Steps<void> {
-    const { initial, rows = [], patches = [], removed = [], edge, edges } = change;
-    if (initial) yield* this.keepOnly(({ key }) => key !== scope.key);
-    const [held, changed] = [this.#rowsOf(scope), this.#unshownIn(scope)];
-    if (edge !== undefined) this.#amend(scope.key, { edge: edge ?? undefined });
-    if (edges) this.#amend(scope.key, { edges: withEdges(this.#byKey.get(scope.key)?.scope.edges, edges) });
-    const remove = (id: string) => {
-      changed.add(id);
-      held.delete(id);
-    };
-    yield* each(removed, remove, rowsPerStep);
-    const edited = yield* mapped(patches, (patch) => patchedRow(held.get(patch._id), patch), rowsPerStep);
-    const set = (row: SyncRow) => {
-      changed.add(idOf(row));
-      held.set(idOf(row), row);
-    };
-    yield* each(rows.concat(edited), set, rowsPerStep);
-  }
-
-  #amend(key: string, window: Pick<KeyedScope, 'edge' | 'edges' | 'size'>): void {
-    const held = this.#byKey.get(key);
-    if (held) held.scope = { ...held.scope, ...window };
   }
 
   #rowsOf(scope: KeyedScope): ScopeRows {

@@ -361,14 +361,15 @@ export class DeviceClient {
       },
     });
     const { fileCacheBytes, sha256 } = this.#checked;
+    const queries: Queries = new Queries(session, this.#chunk, storage, device, this.#checked);
     const later: LaterParts = new LaterParts(session, this.#chunk, {
       storage,
       device,
       fileSettings: { cacheBytes: fileCacheBytes, sha256, pauseChoice: this.files.pauseChoice },
       absence: this.#absence,
+      keptValues: queries.kept,
     });
     const mutations = new Mutations(session, later, formerUser, this.#checked);
-    const queries: Queries = new Queries(session, this.#chunk, storage, device, this.#checked);
     await queries.open(session.open(() => later.open()));
     return { session, mutations, queries, later };
   }

@@ -9,7 +9,7 @@ import { newKey } from '../connection/random.ts';
 import type { Status } from '../connection/status.ts';
 import type { OutboxWrite } from '../outbox/outbox-write.ts';
 import { type DeviceStorage, StorageError, storageErrorOf } from '../storage/storage.ts';
-import type { HashedManifest, SyncBatch } from '../sync/batch.ts';
+import type { HashedManifest } from '../sync/batch.ts';
 import { inSlices } from '../sync/slices.ts';
 import { basisKeys, ConfirmedCopy } from './confirmed-copy.ts';
 import { LostStore } from './lost/lost-store.ts';
@@ -30,6 +30,14 @@ export interface DeviceStoreOptions {
   rowsShown(changes: readonly RowUpdate[]): void;
 }
 
+/** V98. A batch of the sync brings the code that applies it, as that code comes with the second chunk. */
+export interface ArrivedBatch {
+  /** The keys of the operations that the batch includes. */
+  readonly included: readonly string[];
+  /** @throws {RangeError} a patch does not fit, and the copy is half changed */
+  apply(): Steps<void>;
+}
+
 const retryMilliseconds = 2_000;
 
 /** Each commit looks at the whole outbox. So while a long one drains, batches gather for a time that grows with it. */
@@ -45,7 +53,7 @@ export class DeviceStore {
   readonly #options: DeviceStoreOptions;
   readonly #status: Status;
   #tasks: Promise<unknown> = Promise.resolve();
-  readonly #batches: SyncBatch[] = [];
+  readonly #batches: ArrivedBatch[] = [];
   /** The task that applies `#batches`. */
   #taking = Promise.resolve();
   /** The keys of operations that the copy includes, and that the storage still has. */
@@ -111,7 +119,7 @@ export class DeviceStore {
   }
 
   /** Batches that arrive during a commit share the next. Resolves once the batch is stored and shown, or dropped. */
-  take(batch: SyncBatch): Promise<void> {
+  take(batch: ArrivedBatch): Promise<void> {
     if (this.#batches.push(batch) > 1) return this.#taking;
     this.#taking = this.inTurn(async () => {
       const rest = Math.floor(this.#options.shown.operationCount / operationsPerMillisecond);
@@ -203,9 +211,9 @@ export class DeviceStore {
     await this.#save();
   }
 
-  *#apply(batches: readonly SyncBatch[]): Steps<void> {
+  *#apply(batches: readonly ArrivedBatch[]): Steps<void> {
     for (const batch of batches) {
-      yield* this.lost.apply(batch, this.copy);
+      yield* batch.apply();
       for (const key of batch.included) this.#included.add(key);
       yield;
     }

@@ -15,10 +15,9 @@ export interface Opened {
 }
 
 /** @returns false if the session has ended, or more is to be sent @throws {RequestError} */
-export async function syncOnce({ mutations, queries, later }: Opened): Promise<boolean> {
+export async function syncOnce({ mutations, later }: Opened): Promise<boolean> {
   const parts = await later.unlessEnded();
-  const refreshValues = async () => (await queries.kept?.refreshUnmounted()) ?? false;
-  return parts !== undefined && (await parts.syncOnce(() => mutations.settled(), refreshValues));
+  return parts !== undefined && (await parts.syncOnce(() => mutations.settled()));
 }
 
 /** @param present gives the session of the user who is signed in @throws {RequestError} */

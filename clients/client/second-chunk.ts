@@ -14,9 +14,12 @@ import { isBound } from './auto-sync/eviction.ts';
 import { HandBack } from './hand-back.ts';
 import { Inclusions } from './inclusions.ts';
 import { LostList } from './lost/lost-list.ts';
+import { applyKeepingSuspects } from './lost/suspects.ts';
 import { awaitDeclared, evictedRow } from './offline-calls.ts';
 import type { OpenReader } from './open-reader.ts';
 import * as diagnostics from './queries/diagnostics.ts';
+import type { KeptValues } from './queries/kept-values.ts';
+import { ValueUpkeep } from './queries/value-upkeep.ts';
 import type { ClientRequest } from './requests.ts';
 import type { Session } from './session.ts';
 import { SessionFiles } from './session-files.ts';
@@ -34,6 +37,8 @@ export interface PartsOptions {
   /** @see deviceNameOf */
   readonly device: string;
   readonly fileSettings: FileSettings;
+  /** Undefined without `autoSync`. */
+  readonly keptValues: KeptValues | undefined;
 }
 
 export interface Parts {
@@ -46,22 +51,19 @@ export interface Parts {
   /** @returns false if something needs the row */
   evict(collection: unknown, id: unknown): Promise<boolean>;
   preload(request: ClientRequest): Promise<void>;
-  /**
-   * @param queued resolves once the mutations under way are queued
-   * @param refreshValues asks again for the server's stored values, and resolves with whether there were any
-   * @returns false if more is to be done
-   */
-  syncOnce(queued: () => Promise<unknown>, refreshValues: () => Promise<boolean>): Promise<boolean>;
+  /** @param queued resolves once the mutations under way are queued @returns false if more is to be done */
+  syncOnce(queued: () => Promise<unknown>): Promise<boolean>;
 }
 
 /** Call it in a task of the session's store, so that no row changes meanwhile. */
 export async function openParts(session: Session, options: PartsOptions): Promise<Parts> {
-  const { storage, absence, device, fileSettings } = options;
+  const { storage, absence, device, fileSettings, keptValues } = options;
   const files = new SessionFiles(session, storage, device, fileSettings);
   const lost = new LostList(session, files.operations, device);
   await files.open();
   const handBack = session.user === nobody ? undefined : new HandBack(session, files.userFiles.store, storage, absence);
   const derivation = session.autoSync && new Derivation(session, session.autoSync);
+  const upkeep = session.autoSync && keptValues && new ValueUpkeep(session, session.autoSync, keptValues);
   startSyncTimers(session.store, () => session.reader, session.signal);
   session.startSync(readerFor(session));
   const parts: Parts = {
@@ -74,7 +76,7 @@ export async function openParts(session: Session, options: PartsOptions): Promis
       return derivation ? await derivation.evict(row) : !isBound(session, row);
     },
     preload: (request) => (derivation ? derivation.preload(request) : awaitDeclared(session, request)),
-    syncOnce: (queued, refreshValues) => syncOnce(session, parts, queued, refreshValues),
+    syncOnce: (queued) => syncOnce(session, parts, upkeep, queued),
   };
   return parts;
 }
@@ -82,8 +84,8 @@ export async function openParts(session: Session, options: PartsOptions): Promis
 async function syncOnce(
   session: Session,
   parts: Parts,
+  upkeep: ValueUpkeep | undefined,
   queued: () => Promise<unknown>,
-  refreshValues: () => Promise<boolean>,
 ): Promise<boolean> {
   const { files, lost, handBack } = parts;
   const isEmpty = () => !session.store.findPending();
@@ -96,7 +98,7 @@ async function syncOnce(
   if (session.refusal) throw session.refusal;
   await parts.derivation?.settled();
   // New values may name rows that have yet to load, and are stored only then.
-  if (await refreshValues()) await parts.derivation?.settled();
+  if (await upkeep?.refreshUnmounted()) await parts.derivation?.settled();
   await lost.settled();
   if (!files.userFiles.isIdle) {
     await files.idle();
@@ -118,7 +120,8 @@ function readerFor({ connection, user, status, store, queue, shown, autoSync }: 
       storedLoad: new StoredLoad(storage, leader),
       inTurn: (task) => store.inTurn(task),
       matcherOf: (scope) => shown.engine?.matcherOf(scope),
-      next: (batch) => store.take(batch),
+      next: (batch) =>
+        store.take({ included: batch.included, apply: () => applyKeepingSuspects(batch, store.copy, store.lost) }),
       mostDerivedRows: autoSync?.mostRows,
       ...options,
     });

@@ -1,12 +1,4 @@
-/** Reads the rows and patches of `sync`. */
-import { patched } from '../../common/json-patch.ts';
-import type { RowPatch, SyncRow } from '../../resolvers/sync/rows.ts';
+/** Reads the rows of `sync`. */
+import type { SyncRow } from '../../resolvers/sync/rows.ts';
 
 export const idOf = ({ value }: SyncRow): string => String(value._id);
-
-/** @throws {RangeError} the patch does not fit */
-export function patchedRow(former: SyncRow | undefined, change: RowPatch): SyncRow {
-  if (former === undefined) throw new RangeError(`there is no row ${change._id}`);
-  const { patch, conflicts, attachments = former.attachments } = change;
-  return { value: patched(former.value, patch), ...(conflicts && { conflicts }), ...(attachments && { attachments }) };
-}

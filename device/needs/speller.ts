@@ -11,7 +11,8 @@ import type { Path } from '../../replica/values/keypath.ts';
 import { decodeGlobalId } from '../../resolvers/global-ids.ts';
 import { isTypedInput, type TypedInput } from '../../resolvers/typed/filters.ts';
 import { isMemberTest, type MemberTest } from './loaded-family.ts';
-import { familyName, type Member, type Need, needOfIds } from './needs.ts';
+import { familyName, type Member, type Need } from './needs.ts';
+import { needOfIds } from './planned-needs.ts';
 
 /** The typed conditions from which the parts of filters were made. */
 export type TypedConditions = WeakMap<Filter, TypedInput>;

@@ -17,7 +17,8 @@ import { ConfirmedRow, type Row } from '../row.ts';
 import { SortedView } from '../views.ts';
 import { edges, shortageOf, type WindowRead } from '../window.ts';
 import { listContinuedBy } from './keyset.ts';
-import { type Need, Needs, needOfIds } from './needs.ts';
+import type { Need } from './needs.ts';
+import { Needs, needOfIds } from './planned-needs.ts';
 import { type NeededWindow, Speller, type TypedConditions } from './speller.ts';
 
 /** So few values are likely constants of the query, such as the columns of a board. */

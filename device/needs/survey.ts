@@ -6,8 +6,8 @@ import { Paused } from '../pace.ts';
 import type { Plan, PlannedField } from '../plan.ts';
 import type { Ground } from '../reader.ts';
 import type { IdRead, Reads } from '../reads.ts';
-import type { Needs } from './needs.ts';
 import { ownRowsIn } from './own-rows.ts';
+import type { Needs } from './planned-needs.ts';
 import { SurveyReader } from './survey-reader.ts';
 
 export interface Survey {

@@ -6,7 +6,8 @@
 import { syncLimits } from '../../../common/limits/devices.ts';
 import { mebibyte } from '../../../common/limits/units.ts';
 import { entryOf } from '../../../device/keyed.ts';
-import { type Member, type Need, Needs } from '../../../device/needs/needs.ts';
+import type { Member, Need } from '../../../device/needs/needs.ts';
+import { Needs } from '../../../device/needs/planned-needs.ts';
 import type { ScopeName } from '../scopes.ts';
 
 /** A derived scope that the sync follows. */

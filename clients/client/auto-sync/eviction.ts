@@ -1,8 +1,10 @@
 /** V72. Takes members out of derived scopes, with their rows. That needs no server. */
-import { type Member, needMetBy, needOfIds, scopeFor } from '../../../device/needs/needs.ts';
+import { type Member, needMetBy } from '../../../device/needs/needs.ts';
+import { needOfIds, scopeFor } from '../../../device/needs/planned-needs.ts';
 import type { IdRead } from '../../../device/reads.ts';
 import type { Steps } from '../../../replica/environment/turns.ts';
 import type { SyncRow } from '../../../resolvers/sync/rows.ts';
+import { narrowScope } from '../copy-changes.ts';
 import type { KeyedScope } from '../scopes.ts';
 import type { Session } from '../session.ts';
 import { needsMetBy } from './arrangement.ts';
@@ -28,7 +30,7 @@ export function* narrow({ store: { copy }, shown }: Session, remainders: Remaind
     const placed = edges.flatMap((edge, place) => (edge === undefined ? [] : [[place, edge] as const]));
     const isOfMember = shown.engine?.matcherOf({ collection: scope.collection, where: { $each: where?.$each } });
     const isKept = (row: SyncRow) => isOfMember?.(row) !== false;
-    yield* copy.narrow({ ...scope, where, edges: Object.fromEntries(placed) }, isKept);
+    yield* narrowScope(copy, { ...scope, where, edges: Object.fromEntries(placed) }, isKept);
   }
 }
 

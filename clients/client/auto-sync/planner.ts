@@ -2,7 +2,8 @@
 import { Kind, print, visit } from 'graphql';
 import { syncLimits } from '../../../common/limits/devices.ts';
 import { memoized } from '../../../common/memoized.ts';
-import { type FamilyName, type Need, Needs, needMetBy, scopeFor } from '../../../device/needs/needs.ts';
+import { type FamilyName, type Need, needMetBy } from '../../../device/needs/needs.ts';
+import { Needs, scopeFor } from '../../../device/needs/planned-needs.ts';
 import { finalErrors, type GraphQLAnswerError, type RequestError } from '../../connection/request-error.ts';
 import type { ClientRequest } from '../requests.ts';
 import { nameOf, type ScopeName } from '../scopes.ts';

@@ -7,6 +7,7 @@ import { type ClientRequest, identifying } from '../requests.ts';
 import { askServer } from '../server-operations.ts';
 import type { Session } from '../session.ts';
 import type { Result } from '../types.ts';
+import type { RefreshQueue } from './refresh-queue.ts';
 
 /** Mounted queries get their values first, and the devices that return after an outage do not all ask at once. */
 const delayMilliseconds = 1_000;
@@ -36,10 +37,7 @@ function isRefusal({ data, errors }: Result): boolean {
 }
 
 export class ValueRefresh {
-  /** The keys of queries, in the order in which they are due. */
-  readonly outdated = new Set<string>();
-  /** The keys of queries whose rows or stored values have changed. */
-  readonly #changed = new Set<string>();
+  readonly #queue: RefreshQueue;
   readonly #session: Session;
   readonly #autoSync: AutoSync;
   readonly #keeper: Keeper;
@@ -47,32 +45,16 @@ export class ValueRefresh {
   #isAwaited = false;
   #restsUntil = 0;
 
-  constructor(session: Session, autoSync: AutoSync, keeper: Keeper) {
+  constructor(session: Session, autoSync: AutoSync, queue: RefreshQueue, keeper: Keeper) {
     this.#session = session;
     this.#autoSync = autoSync;
     this.#keeper = keeper;
-    autoSync.onChange((key) => this.check([key]));
-  }
-
-  /** Refreshes those of these queries that turn out to need it. */
-  check(keys: readonly string[]): void {
-    for (const key of keys) this.#changed.add(key);
-    this.wake();
-  }
-
-  outdateAll(): void {
-    const latestFirst = [...this.#autoSync.queries].sort(([, a], [, b]) => b.usedAt - a.usedAt);
-    this.outdate(latestFirst.map(([key]) => key));
-  }
-
-  outdate(keys: Iterable<string>): void {
-    for (const key of keys) this.outdated.add(key);
-    this.wake();
+    this.#queue = queue;
   }
 
   wake(): void {
-    if (this.outdated.size + this.#changed.size === 0 || this.#session.signal.aborted || !this.#session.reader?.isLive)
-      return;
+    if (this.#queue.outdated.size + this.#queue.changed.size === 0) return;
+    if (this.#session.signal.aborted || !this.#session.reader?.isLive) return;
     this.#running ??= this.#run().finally(() => {
       this.#running = undefined;
       this.#isAwaited = false;
@@ -103,7 +85,7 @@ export class ValueRefresh {
     if (result.data !== undefined) this.#keeper.take(request, new ServerAnswer(result, request));
     else if (isRefusal(result)) this.#keeper.dropStored(key);
     // A busy server must not cost the values of a user who syncs in order to go offline.
-    else this.outdate([key]);
+    else this.#queue.outdate([key]);
   }
 
   /** @returns undefined once the session has ended */
@@ -121,12 +103,12 @@ export class ValueRefresh {
     const session = this.#session;
     await this.#pause(delayMilliseconds * (1 + Math.random()));
     if (this.#isAwaited || performance.now() >= this.#restsUntil) await this.#judgeChanged();
-    for (const key of this.outdated) {
+    for (const key of this.#queue.outdated) {
       const request = this.#autoSync.queries.get(key)?.request;
       if (request)
         await session.until(() => !session.reader?.isLive || this.#autoSync.verdictOn(request) !== 'loading');
       if (!session.reader?.isLive) return;
-      if (!this.outdated.delete(key) || request?.kind !== 'query') continue;
+      if (!this.#queue.outdated.delete(key) || request?.kind !== 'query') continue;
       const needsValues =
         this.#autoSync.verdictOn(request) === 'synced' && (await session.shown.query(request)).kind === 'uncovered';
       if (needsValues) await this.#refresh(key, request);
@@ -137,11 +119,11 @@ export class ValueRefresh {
 
   async #judgeChanged(): Promise<void> {
     const unwatched = new Set(this.#keeper.unwatched());
-    for (const key of [...this.#changed]) {
-      this.#changed.delete(key);
+    for (const key of [...this.#queue.changed]) {
+      this.#queue.changed.delete(key);
       const request = this.#autoSync.queries.get(key)?.request;
       if (request && (unwatched.has(key) || (await this.#keeper.lacksValues(request)))) {
-        this.outdated.add(key);
+        this.#queue.outdated.add(key);
         this.#restsUntil = performance.now() + restMilliseconds;
       }
       await this.#pause(1);
@@ -150,9 +132,9 @@ export class ValueRefresh {
 
   async #refresh(key: string, request: ClientRequest): Promise<void> {
     const result = await askServer(this.#session, identifying(request).body);
-    if (result === undefined) return this.check([key]);
+    if (result === undefined) return this.#queue.check([key]);
     // If the user has lost rights meanwhile, the query is outdated again.
-    if (this.outdated.has(key)) return;
+    if (this.#queue.outdated.has(key)) return;
     if (isRefusal(result)) this.#keeper.dropStored(key);
     else this.#keeper.take(request, new ServerAnswer(result, request));
   }

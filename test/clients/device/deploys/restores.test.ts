@@ -2,6 +2,7 @@
 import { expect, it, vi } from 'vitest';
 import { ConfirmedCopy } from '../../../../clients/client/confirmed-copy.ts';
 import { LostStore } from '../../../../clients/client/lost/lost-store.ts';
+import { applyKeepingSuspects } from '../../../../clients/client/lost/suspects.ts';
 import { memoryStorage } from '../../../../clients/storage/memory-storage.ts';
 import { lostRowLimits } from '../../../../common/limits/devices.ts';
 import { lossDocument } from '../../../../common/sync-documents.ts';
@@ -120,9 +121,9 @@ it('keeps no more suspects than its limit, and says so', () => {
     included: [],
   };
   const rows = Array.from({ length: lostRowLimits.rows + 1 }, (_, place) => ({ value: { _id: `${place}` } }));
-  atOnce(store.apply({ ...batch, changes: [{ scope: 'k', rows }] }, copy));
+  atOnce(applyKeepingSuspects({ ...batch, changes: [{ scope: 'k', rows }] }, copy, store));
 
-  atOnce(store.apply({ ...batch, changes: [{ scope: 'k', initial: true, lostToken: 'lost' }] }, copy));
+  atOnce(applyKeepingSuspects({ ...batch, changes: [{ scope: 'k', initial: true, lostToken: 'lost' }] }, copy, store));
 
   expect([...store.pages.get().values()].flatMap((page) => page.rows).length).toBe(lostRowLimits.rows);
   expect(logged).toHaveBeenCalledOnce();

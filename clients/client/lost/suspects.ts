@@ -1,0 +1,59 @@
+/** V51. Each row that a batch drops or changes after a restore is stored as a suspect, in the batch's transaction. */
+import { lostRowLimits } from '../../../common/limits/devices.ts';
+import { sameJson } from '../../../device/results.ts';
+import { each, type Steps } from '../../../replica/environment/turns.ts';
+import type { SyncRow } from '../../../resolvers/sync/rows.ts';
+import type { SyncBatch } from '../../sync/batch.ts';
+import { idOf } from '../../sync/row-changes.ts';
+import type { ConfirmedCopy } from '../confirmed-copy.ts';
+import { applyBatch } from '../copy-changes.ts';
+import type { LostStore } from './lost-store.ts';
+import { type Page, pagesOf } from './pages.ts';
+
+/** They are compared in about a millisecond. */
+const rowsAtOnce = 256;
+
+/** By collection, the rows of a lost history. */
+type Formers = ReadonlyMap<string, { readonly token: string; readonly rowsById: Map<string, SyncRow> }>;
+
+/** Applies a batch to the copy, and keeps its suspects. Call it in a task of the `DeviceStore`. */
+export function* applyKeepingSuspects(batch: SyncBatch, copy: ConfirmedCopy, lost: LostStore): Steps<void> {
+  const formers = yield* formersIn(copy, batch);
+  yield* applyBatch(copy, batch);
+  for (const [collection, { token, rowsById }] of formers) {
+    const recounted = new Set(batch.changes.flatMap((change) => change.recounted ?? []));
+    const forgetIfSame = (row: SyncRow) => {
+      if (recounted.has(idOf(row))) return;
+      if (sameJson(rowsById.get(idOf(row))?.value, row.value)) rowsById.delete(idOf(row));
+    };
+    for (const scope of copy.scopes)
+      if (scope.collection === collection) yield* each(copy.rowsOf(scope.key), forgetIfSame, rowsAtOnce);
+    addWithinLimit(lost, yield* pagesOf(collection, token, rowsById.values()));
+  }
+}
+
+function addWithinLimit(lost: LostStore, pages: readonly Page[]): void {
+  let room: number = lostRowLimits.rows;
+  for (const { rows } of lost.pages.get().values()) room -= rows.length;
+  const fitting: Page[] = [];
+  for (const page of pages) {
+    room -= page.rows.length;
+    if (room < 0) break;
+    fitting.push(page);
+  }
+  if (room < 0) console.error(`status.lost keeps ${lostRowLimits.rows} rows: the site may have lost further ones`);
+  lost.add(fitting);
+}
+
+function* formersIn(copy: ConfirmedCopy, { changes, scopes }: SyncBatch): Steps<Formers> {
+  const formers = new Map<string, { token: string; rowsById: Map<string, SyncRow> }>();
+  const tokensByScope = new Map(changes.flatMap(({ scope, lostToken }) => (lostToken ? [[scope, lostToken]] : [])));
+  for (const { key, collection } of scopes) {
+    const token = tokensByScope.get(key);
+    if (token === undefined) continue;
+    const former = formers.get(collection) ?? { token, rowsById: new Map() };
+    formers.set(collection, former);
+    yield* each(copy.rowsOf(key), (row) => void former.rowsById.set(idOf(row), row), rowsAtOnce);
+  }
+  return formers;
+}
