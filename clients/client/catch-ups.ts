@@ -29,6 +29,8 @@ export interface CatchUpsOptions {
 }
 
 export class CatchUps {
+  /** V98. Comes with the second chunk, before the first reader. @see catchUpAsLeader */
+  asLeader: ((own: SyncReader, after: string | undefined, signal: AbortSignal) => Promise<boolean>) | undefined;
   readonly #options: CatchUpsOptions;
   /** By id, the tokens for which this tab has asked the leader to catch up. */
   readonly #asked = new Map<string, string | undefined>();
@@ -58,7 +60,7 @@ export class CatchUps {
     while (this.#asked.has(id) && !signal.aborted) {
       await until(() => !this.#asked.has(id) || reader() !== undefined, signal);
       const own = reader();
-      if (own && (await this.#asLeader(own, token, signal))) break;
+      if (own && (await this.asLeader?.(own, token, signal))) break;
     }
     this.#asked.delete(id);
     done.abort();
@@ -96,27 +98,5 @@ export class CatchUps {
     if (!tabs.isLeader) return;
     await this.run(token);
     if (!signal.aborted) tabs.tell({ kind: 'caught up', id });
-  }
-
-  /** L32. A probe's event comes behind the sync's. The server makes a further event only once that event has gone. */
-  async #asLeader(own: SyncReader, after: string | undefined, signal: AbortSignal): Promise<boolean> {
-    const { store, reader, until } = this.#options;
-    const isLive = () => own.isLive && (after !== undefined || own.hasAllScopes);
-    const live = () => until(() => reader() !== own || isLive() || own.error !== undefined, signal);
-    const { attempts } = own;
-    own.hurry();
-    await live();
-    // A subscription that has opened since the call has all that its replica had then.
-    const isFresh = after === undefined && own.attempts > attempts;
-    for (let round = 0; round < 2 && !isFresh; round += 1) {
-      const { whole } = own;
-      await this.flush(after, signal);
-      await live();
-      if (own.whole === whole) break;
-    }
-    await Promise.all([store.settled(), own.settled()]);
-    if (reader() !== own) return false;
-    if (after === undefined && !isFresh && !signal.aborted) own.confirm(Date.now());
-    return true;
   }
 }

@@ -13,6 +13,7 @@ import { Derivation } from './auto-sync/derivation.ts';
 import { isBound } from './auto-sync/eviction.ts';
 import { HandBack } from './hand-back.ts';
 import { Inclusions } from './inclusions.ts';
+import { catchUpAsLeader } from './leader-catch-up.ts';
 import { LostList } from './lost/lost-list.ts';
 import { applyKeepingSuspects } from './lost/suspects.ts';
 import { awaitDeclared, evictedRow } from './offline-calls.ts';
@@ -65,6 +66,7 @@ export async function openParts(session: Session, options: PartsOptions): Promis
   const derivation = session.autoSync && new Derivation(session, session.autoSync);
   const upkeep = session.autoSync && keptValues && new ValueUpkeep(session, session.autoSync, keptValues);
   startSyncTimers(session.store, () => session.reader, session.signal);
+  session.catchUps.asLeader = (own, after, signal) => catchUpAsLeader(session, own, after, signal);
   session.startSync(readerFor(session));
   const parts: Parts = {
     files,
