@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { attachmentLimits } from '../../common/limits/attachments.ts';
 import { blobPath } from '../../uploads/blobs/folder.ts';
+import { allowLoggedError } from '../servers/failure-guard.ts';
 import { startRedis } from '../servers/redis.ts';
 import { silentLogger } from '../servers/silent-logger.ts';
 import { type EmbeddedServer, openServer, type TestServer } from '../servers/tideline.ts';
@@ -28,6 +29,7 @@ describe.each([100, 3 * attachmentLimits.checkedPieceBytes + 1])('a file of %d b
     ['emptied', () => '', 3],
     ['extended', (bytes: Uint8Array) => Buffer.concat([bytes, bytes]), 4],
   ])('that was %s is logged and not served, until an upload mends it', async (_, harm, seed) => {
+    allowLoggedError('the file of an attachment is damaged');
     const bytes = patterned(size, seed);
     const { id, url } = await upload(server, bytes);
     expect(await hashAt(url)).toBe(sha256(bytes));
@@ -58,6 +60,7 @@ it('an upload mends a file whose damage nobody has seen', async () => {
 });
 
 it('a replica fetches a damaged file again from one that has it whole', async () => {
+  allowLoggedError('the file of an attachment is damaged');
   await using redis = await startRedis({ appendOnly: false });
   const system = { timing: { heartbeatMilliseconds: 100 } };
   await using a = await openServer({ REDIS_URL: redis.url, REPLICA_ID: 'a' }, system);
