@@ -161,7 +161,7 @@ export class SeenState {
       if (sighting?.token !== undefined) entryOf(rowsByToken, sighting.token, () => []).push(row);
       if (sighting?.kind === 'served') served.add(row);
     }
-    // A mutation that has failed on the device needs a row beyond the scopes, which is as good as never loaded.
+    // A mutation that has failed on the device needs a row beyond the scopes, so the last contact speaks for it.
     // The rows that the device does have are only as new as its sync.
     const filtered = trial.result.errors ? partlySynced(scopes) : new Set<string>();
     const held = this.#heldAmong(request, filtered).filter((row) => !served.has(row));

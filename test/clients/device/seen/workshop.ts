@@ -107,7 +107,8 @@ export async function openWorkshop(options: Partial<ClientOptions> = {}, client?
     /** The text of the remark, followed by the texts that it keeps as conflicts. */
     async texts() {
       const { remark } = await asAnn('{ remark(id: "leak") { text conflicts { retained { value } } } }');
-      const retained = remark?.conflicts.flatMap((conflict) => conflict.retained.map(({ value }) => value));
+      const conflicts: { retained: { value: string }[] }[] = remark?.conflicts ?? [];
+      const retained = conflicts.flatMap((conflict) => conflict.retained.map(({ value }) => value));
       return remark && [remark.text, ...retained];
     },
   };
