@@ -114,6 +114,9 @@ const definitionsWith = (events: SinkEvent[] | undefined) =>
 export interface Causality {
   readonly token?: string;
   readonly basedOn?: unknown;
+  readonly lastContact?: unknown;
+  readonly shown?: unknown;
+  readonly online?: unknown;
   readonly seen?: unknown;
   readonly writtenAt?: unknown;
   readonly client?: unknown;
