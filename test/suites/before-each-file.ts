@@ -3,6 +3,7 @@ import { statSync } from 'node:fs';
 import fc from 'fast-check';
 import { afterAll, beforeEach, expect, inject, vi } from 'vitest';
 import { scaled, seed, times } from '../seed.ts';
+import { FailureGuard } from '../servers/failure-guard.ts';
 import { watchProcess } from './process-state.ts';
 
 declare module 'vitest' {
@@ -25,6 +26,18 @@ expect.addEqualityTesters([(a, b) => areSameBytes(a, b) || undefined]);
 beforeEach(({ task, onTestFailed }) => {
   const command = `TEST_SEED=${seed} TEST_TIMES=${times} npx vitest run ${task.file.name}`;
   onTestFailed(() => console.error(`Repeat it: ${command}`));
+});
+
+const guard = new FailureGuard();
+
+// These hooks are the first that a file registers, so the checks run after its own cleanup.
+beforeEach(({ onTestFinished }) => {
+  guard.beginTest();
+  onTestFinished(() => guard.endTest());
+});
+afterAll(() => {
+  using _ = guard;
+  guard.check();
 });
 
 const changes = inject('isIsolated') ? () => [] : watchProcess();

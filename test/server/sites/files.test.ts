@@ -6,6 +6,7 @@ import { awaitedCollection } from '../../../replica/hub-records/owed-attachments
 import { attachmentsCollection } from '../../../replica/values/collections.ts';
 import { AttachmentToken } from '../../../replica/values/value.ts';
 import { signSpokeToken } from '../../../server/identity/spoke-tokens.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { silentLogger } from '../../servers/silent-logger.ts';
 import { claimsOf } from '../../servers/sites.ts';
 import { person } from '../../uploads/people.ts';
@@ -64,6 +65,7 @@ describe('a spoke', () => {
   });
 
   it('S21: says that a file has not arrived while the hub is away, and fetches it afterwards', async () => {
+    allowLoggedError('the bytes of an attachment could not be fetched from the hub');
     const id = await order(hub, '7b', 'later');
     await settled();
     expect(await stateOf(seven, '7b')).toBe('REMOTE');
