@@ -1,6 +1,6 @@
 /** Judges what became of each write: it counts or its user hears of the refusal, and either has a reason. */
 import { collectionOf, type Fault, type Name, type Receipts, type Write } from './journal.ts';
-import { type Act, type Past, undosOf } from './past.ts';
+import { type Act, type Fact, type Past, undosOf } from './past.ts';
 import { mayRead, postOf } from './rights.ts';
 import { screenWith } from './sight.ts';
 import { State } from './state.ts';
@@ -51,6 +51,20 @@ function mayBeRefused(past: Past, write: Write): boolean {
   });
 }
 
+/** conflicts.md: a removal is refused if somebody has changed a dependent. Only what its user may read counts. */
+function unseenDependentOf(removal: Write, state: State, removed: Name): Fact | undefined {
+  const { past } = state;
+  if (!removal.queued) return undefined;
+  return past.facts.find((fact) => {
+    const [, ...above] = past.lineOf(fact.document);
+    if (!above.includes(removed) || past.saw(removal, fact.write) !== no) return false;
+    // A document that has moved or lost its parent may not have depended on the removed one at that time.
+    const isPlain = (name: Name) => past.parentsOf(name).every((parent) => state.has(name, 'parent', parent) === yes);
+    if (![fact.document, ...above].every(isPlain)) return false;
+    return state.holds(fact) === yes && mayRead(state, removal.user, fact.document, fact.field) === yes;
+  });
+}
+
 /** Why the server that had this state should have refused the write. */
 function objectionTo(write: Write, state: State): Fault | undefined {
   const { past } = state;
@@ -61,6 +75,8 @@ function objectionTo(write: Write, state: State): Fault | undefined {
     const isThere = facts.some((fact) => state.holds(fact) === yes);
     if (isThere && mayRead(state, write.user, document, field) === no)
       return { kind: 'forbidden write', text: `${write.user} had no right to ${document}` };
+    const below = kind === 'remove' && isThere ? unseenDependentOf(write, state, document) : undefined;
+    if (below) return { kind: 'partial removal', text: `its user had not seen ${below.value} in ${below.document}` };
     if (!screenWith(write, document)) continue;
     const needsRow = kind !== 'remove' && write.form !== 'filter';
     if (needsRow && isGone && past.endsOf(document).some((end) => past.saw(write, end.write) === no))
