@@ -164,7 +164,8 @@ export class Mutations {
       // Only the tab that sends can hold later mutations back.
       await session.lead();
       const added = sessionFiles?.ownAmong(Object.keys(files ?? {})) ?? [];
-      const direct = () => this.#direct(request, trial, added, replaced);
+      const based = basedOn === undefined ? request : this.#basedOn(basedOn, request, seed);
+      const direct = () => this.#direct(based, trial, added, replaced);
       return [sessionFiles && added.length > 0 ? sessionFiles.uploaded(added).then(direct) : direct()];
     }
     if (trial.holes) making.onHoles?.(trial.holes);
@@ -212,6 +213,15 @@ export class Mutations {
     const withHoles = (answer: Result) =>
       answer === guess && trial.holes ? { ...asPending(guess), errors: trial.holes } : answer;
     return [answered.then((answer) => withId(withHoles(answer), write))];
+  }
+
+  /** A mutation that is never queued replaces whatever the server has, unless the app has passed `basedOn`. */
+  #basedOn(basedOn: string, request: ClientRequest, seed: string): ClientRequest {
+    const { seen, queue } = this.#session;
+    const { basis } = seen.byMutation(request, { kind: 'direct', result: {}, isOpenEnded: true }, basedOn);
+    const causality = { ...basis, client: queue.store.client };
+    const extensions = { ...request.body.extensions, causality, device: { seed } };
+    return { ...request, body: { ...request.body, extensions } };
   }
 
   async #direct(

@@ -159,6 +159,7 @@ describe('a form with basedOn()', () => {
   it.each([
     ['an update', update],
     ['an upsert', upsert],
+    ['a mutation that is never queued', mutation('rewordAtServer(id: "leak", text: "Bob")')],
   ])('on a list beyond the budget keeps the text that arrives under it, for %s', async (_, save) => {
     const { bob, open, annSets, deliver, texts } = await openWorkshop(overBudget);
     await open(remarkList);
@@ -170,6 +171,19 @@ describe('a form with basedOn()', () => {
 
     expect(await deliver()).toEqual([]);
     expect(await texts()).toEqual(['Bob', 'Ann']);
+  });
+
+  it('does not conflict with its own earlier saves, queued or not', async () => {
+    const { bob, open, deliver, texts } = await openWorkshop();
+    await open(remarkList);
+    const basedOn = bob.basedOn();
+
+    await bob.execute(update, {}, { basedOn });
+    for (const text of ['second', 'third'])
+      await bob.execute(mutation(`rewordAtServer(id: "leak", text: "${text}")`), {}, { basedOn });
+
+    expect(await deliver()).toEqual([]);
+    expect(await texts()).toEqual(['third']);
   });
 
   it('settles the conflict when it is opened again', async () => {
