@@ -2,9 +2,10 @@
 
 import { syncLimits } from '../../common/limits/devices.ts';
 import { aliasPrefix } from '../../common/operation-names.ts';
-import type { Trial } from '../../device/engine-types.ts';
+import type { QueuedOperation, Trial } from '../../device/engine-types.ts';
 import { sameJson } from '../../device/results.ts';
 import { ServerAnswer } from '../../device/values/server-answer.ts';
+import type { EditMoment } from '../connection/moments.ts';
 import { newKey } from '../connection/random.ts';
 import { badInput, finalErrors, RequestError, temporaryErrors } from '../connection/request-error.ts';
 import { timeoutSignal } from '../connection/signals.ts';
@@ -18,7 +19,7 @@ import type { WriteChanges } from '../outbox/write-store.ts';
 import { Cancellations, receiptOfCancelled } from './cancellations.ts';
 import { withoutErased } from './erased-operation.ts';
 import type { LaterParts } from './later-parts.ts';
-import { fileIdsOf, operationIn } from './operation-queue.ts';
+import { fileIdsOf, type OperationWrite, operationIn } from './operation-queue.ts';
 import { overdueCode } from './overdue.ts';
 import {
   type ClientRequest,
@@ -30,6 +31,7 @@ import {
   tokenIn,
 } from './requests.ts';
 import { renewLiveAnswers } from './seen/renewal.ts';
+import type { SeenByMutation } from './seen/seen-state.ts';
 import {
   askServer,
   haveArrived,
@@ -99,6 +101,16 @@ interface Making extends VerdictOptions, Pick<OperationOptions, 'basedOn' | 'onS
   readonly replaced?: OutboxWrite;
   /** Learns which parts of the result only the server can give. */
   readonly onHoles?: (holes: NonNullable<Result['errors']>) => void;
+}
+
+/** A mutation that the device has tried, and is about to queue. */
+interface Tried {
+  readonly operation: ClientRequest & QueuedOperation;
+  readonly trial: Trial;
+  readonly seen: SeenByMutation;
+  readonly moment: EditMoment;
+  /** Whether its caller waits for the server's result. */
+  readonly needsServer: boolean;
 }
 
 export class Mutations {
@@ -171,37 +183,16 @@ export class Mutations {
     if (trial.holes) making.onHoles?.(trial.holes);
     const [local, isCovered] = [resultFrom('device', trial.result), trial.kind === 'answered'];
     // The probe below takes time, and what arrives meanwhile is not what the user has acted on.
-    const { basis, served } = hasUnseenChanges(replaced)
+    const seen = hasUnseenChanges(replaced)
       ? session.seen.byInsistingMutation(request, trial)
       : session.seen.byMutation(request, trial, basedOn);
     if (local.errors && (isCovered || !(await isOnline(session)))) return [local];
     if (shown.operationCount >= syncLimits.operations)
       throw new RequestError(finalErrors('PAYLOAD_TOO_LARGE', outboxFull));
+    const needsServer = waitFor === 'server' || !isCovered;
     // A mutation that has waited for the probe is made only now, when the device is known to be connected.
     const madeAt = local.errors ? queue.outbox.moment() : moment;
-    const order = queue.outbox.now();
-    const needsServer = waitFor === 'server' || !isCovered;
-    const awaitedUntil = needsServer && trial.effects ? order + patienceMilliseconds : undefined;
-    const seen = { ...basis, writtenAt: madeAt.date, moment: madeAt, awaitedUntil };
-    const { body } = request;
-    // V28. The user may see a row that the device lacks: in an answer of the server, or in a form that is still open.
-    const isUnseen = (row: string) => basedOn === undefined && (replaced !== undefined || !served.has(row));
-    const rows = trial.rows && { ...trial.rows, absent: trial.rows.absent.filter(isUnseen) };
-    const device = { seed, matched: trial.matched, rows, effects: trial.effects };
-    const made = queue.writeOf(
-      { ...body, extensions: { ...body.extensions, device } },
-      seen,
-      order,
-      files || this.#later.hasUnsentFiles ? { files, footprint: shown.engine?.footprintOf(operation) } : {},
-    );
-    const named = () => shown.engine?.namedBy(operation) ?? [];
-    const formerUser = this.#formerUser;
-    const write = {
-      ...made,
-      ...(replaced && keysOfRetry(replaced, body)),
-      ...(formerUser && { formerUser }),
-      ...queue.creations.useOf(made.key, trial.creates, named),
-    };
+    const write = this.#writeOf({ operation, trial, seen, moment: madeAt, needsServer }, making);
     if (onShown && shown.engine?.hasEffect(operation)) guarded(onShown);
     const stored = store.add(write, replaced?.key);
     if (replaced) await stored;
@@ -213,6 +204,31 @@ export class Mutations {
     const withHoles = (answer: Result) =>
       answer === guess && trial.holes ? { ...asPending(guess), errors: trial.holes } : answer;
     return [answered.then((answer) => withId(withHoles(answer), write))];
+  }
+
+  #writeOf({ operation, trial, seen, moment, needsServer }: Tried, { basedOn, replaced }: Making): OperationWrite {
+    const { shown, queue } = this.#session;
+    const { body, seed, files } = operation;
+    const order = queue.outbox.now();
+    const awaitedUntil = needsServer && trial.effects ? order + patienceMilliseconds : undefined;
+    // V28. The user may see a row that the device lacks: in an answer of the server, or in a form that is still open.
+    const isUnseen = (row: string) => basedOn === undefined && (replaced !== undefined || !seen.unsynced.has(row));
+    const rows = trial.rows && { ...trial.rows, absent: trial.rows.absent.filter(isUnseen) };
+    const device = { seed, matched: trial.matched, rows, effects: trial.effects };
+    const made = queue.writeOf(
+      { ...body, extensions: { ...body.extensions, device } },
+      { ...seen.basis, writtenAt: moment.date, moment, awaitedUntil },
+      order,
+      files || this.#later.hasUnsentFiles ? { files, footprint: shown.engine?.footprintOf(operation) } : {},
+    );
+    const named = () => shown.engine?.namedBy(operation) ?? [];
+    const formerUser = this.#formerUser;
+    return {
+      ...made,
+      ...(replaced && keysOfRetry(replaced, body)),
+      ...(formerUser && { formerUser }),
+      ...queue.creations.useOf(made.key, trial.creates, named),
+    };
   }
 
   /** A mutation that is never queued replaces whatever the server has, unless the app has passed `basedOn`. */

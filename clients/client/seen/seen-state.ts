@@ -34,8 +34,8 @@ interface Snapshot {
 
 export interface SeenByMutation {
   readonly basis: Basis;
-  /** The rows of `basis.shown` that an answer of the server has shown. */
-  readonly served: ReadonlySet<string>;
+  /** The rows within the mutation's reach that the user has seen, although the device lacks them. */
+  readonly unsynced: ReadonlySet<string>;
 }
 
 /** The server reads a token's tag by its length. With or without its own 8 characters, it ignores so many more. */
@@ -133,8 +133,8 @@ export class SeenState {
   byMutation(request: LocalRequest, trial: Trial, basedOn: string | undefined): SeenByMutation {
     if (basedOn === undefined) return this.#seenIn(this.#presentFor(trial), request, trial);
     const ofToken = { version: basedOn, scopes: this.#shown.scopes, lastContact: basedOn, sightingsUpTo: 0 };
-    const { basis, served } = this.#seenIn(this.#snapshots.get(basedOn) ?? ofToken, request, trial);
-    return { basis: { ...basis, isExplicit: true }, served };
+    const { basis, unsynced } = this.#seenIn(this.#snapshots.get(basedOn) ?? ofToken, request, trial);
+    return { basis: { ...basis, isExplicit: true }, unsynced };
   }
 
   /** The user has been told that rows have changed, and insists. So no older answer holds the mutation back again. */
@@ -155,21 +155,22 @@ export class SeenState {
   #seenIn(snapshot: Snapshot, request: LocalRequest, trial: Trial): SeenByMutation {
     const { version, scopes, lastContact, sightingsUpTo } = snapshot;
     const rowsByToken = new Map<string, string[]>();
-    const served = new Set<string>();
+    const unsynced = new Set<string>();
     for (const row of this.#rowsWithinReach(request, trial, sightingsUpTo)) {
-      const sighting = this.#sightings.of(row, sightingsUpTo);
-      if (sighting?.token !== undefined) entryOf(rowsByToken, sighting.token, () => []).push(row);
-      if (sighting?.kind === 'served') served.add(row);
+      const token = this.#sightings.of(row, sightingsUpTo)?.token;
+      if (token === undefined) continue;
+      entryOf(rowsByToken, token, () => []).push(row);
+      unsynced.add(row);
     }
     // A mutation that has failed on the device needs a row beyond the scopes, so the last contact speaks for it.
     // The rows that the device does have are only as new as its sync.
     const filtered = trial.result.errors ? partlySynced(scopes) : new Set<string>();
-    const held = this.#heldAmong(request, filtered).filter((row) => !served.has(row));
+    const held = this.#heldAmong(request, filtered).filter((row) => !unsynced.has(row));
     if (held.length > 0) entryOf(rowsByToken, version, () => []).push(...held);
     const shown = Array.from(rowsByToken, ([token, rows]): ShownGroup => ({ token, rows }));
     const collections = collectionsOf(scopes).filter((collection) => !filtered.has(collection));
     const basis = { basedOn: version, collections, lastContact };
-    return { basis: shown.length > 0 ? { ...basis, shown } : basis, served };
+    return { basis: shown.length > 0 ? { ...basis, shown } : basis, unsynced };
   }
 
   #heldAmong(request: LocalRequest, collections: ReadonlySet<string>): readonly string[] {

@@ -287,6 +287,25 @@ it('does not bring back a row that the server showed, and that was removed while
   expect(await texts()).toBeNull();
 });
 
+it.each([
+  ['does not bring back a row that had left the device, and was then removed unseen', 'offline', null],
+  ['creates a row again whose removal the device has shown', 'online', ['Bob']],
+])('%s', async (_, network, expected) => {
+  const { device, bob, open, annWrites, deliver, texts } = await openWorkshop();
+  const stop = await open(remarkList);
+  if (network === 'offline') {
+    await annWrites('updateRemark(id: "leak", set: { job: "door" })');
+    device.goOffline();
+  }
+  await annWrites('removeRemark(id: "leak")');
+  stop();
+
+  await bob.execute(upsert);
+
+  expect(await deliver()).toEqual(expected ? [] : ['DOCUMENT_NOT_FOUND']);
+  expect(await texts()).toEqual(expected);
+});
+
 it('takes a second removal from a live list that does not show the changed field', async () => {
   const { world, bob, open, annWrites, texts } = await openWorkshop(overBudget);
   await open(remarkList);

@@ -53,6 +53,11 @@ const collections = defineCollections(model, {
   },
 });
 
+interface Remark {
+  text: string;
+  conflicts: { retained: { value: string }[] }[];
+}
+
 export const jobList = '{ jobs { nodes { title } } }';
 
 /** A budget in which no scope fits, so the server answers every query. */
@@ -64,10 +69,10 @@ export async function openWorkshop(options: Partial<ClientOptions> = {}, client?
   const settings = { JWT_SECRET: jwtSecret, ADMIN_SECRET: adminSecret };
   const site = await world.openSite({ collections, settings, replicas: 2 });
   const annsToken = await tokenOf({ sub: 'ann' });
-  const asAnn = async (query: string) => {
+  const asAnn = async <Data>(query: string) => {
     const { data, errors } = await site.at(0).ask(query, {}, bearer(annsToken));
     expect(errors).toEqual([]);
-    return data;
+    return data as Data;
   };
   const annWrites = async (fields: string) => {
     await asAnn(`mutation { ${fields} { __typename } }`);
@@ -106,9 +111,9 @@ export async function openWorkshop(options: Partial<ClientOptions> = {}, client?
     },
     /** The text of the remark, followed by the texts that it keeps as conflicts. */
     async texts() {
-      const { remark } = await asAnn('{ remark(id: "leak") { text conflicts { retained { value } } } }');
-      const conflicts: { retained: { value: string }[] }[] = remark?.conflicts ?? [];
-      const retained = conflicts.flatMap((conflict) => conflict.retained.map(({ value }) => value));
+      const query = '{ remark(id: "leak") { text conflicts { retained { value } } } }';
+      const { remark } = await asAnn<{ remark: Remark | null }>(query);
+      const retained = (remark?.conflicts ?? []).flatMap((conflict) => conflict.retained.map(({ value }) => value));
       return remark && [remark.text, ...retained];
     },
   };
