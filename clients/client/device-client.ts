@@ -199,9 +199,11 @@ export class DeviceClient {
   readonly noteRendered = async (request: ClientRequest, result: Result): Promise<void> => {
     const { session } = await this.#onceKnown();
     if (session.user !== result.extensions.renderedFor) return;
-    // Only the schema tells the collection of a row that has no global id in the result.
+    const answer = new ServerAnswer(result, request);
+    session.seen.noteShown(answer);
+    // On a first visit, the schema comes later. Only it tells the collection of a row that has no global id.
     await session.until(() => session.shown.engine !== undefined);
-    session.seen.noteShown(new ServerAnswer(result, request));
+    session.seen.noteShown(answer);
   };
 
   readonly close = (): Promise<void> => {

@@ -33,7 +33,7 @@ export interface LibraryOptions extends WatchOptions {
   readonly awaitsValues?: boolean;
 }
 
-/** What only `tideline/next` calls. */
+/** The device client as `tideline/next` knows it. This method is no part of the public `Client`. */
 export interface RenderingClient {
   noteRendered(request: ClientRequest, result: Result): Promise<void>;
 }

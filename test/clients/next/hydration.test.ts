@@ -5,6 +5,7 @@ import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { ClientOptions } from '../../../clients/client/types.ts';
 import { userOf } from '../../../clients/connection/users.ts';
 import { partsOf, valueAt } from '../../../clients/libraries/data.ts';
+import { memoryStorage } from '../../../clients/storage/memory-storage.ts';
 import { tokenOf } from '../../server/identity/tokens.ts';
 import { type Bundle, bundle } from '../../world/platform/bundles.ts';
 import { World } from '../../world/world.ts';
@@ -275,5 +276,26 @@ it('W8: a write to a rendered row keeps an edit that the page has not shown', as
 
   expect(await asAdmin(site.at(0), '{ message(id: "m9") { text conflicts { retained { value } } } }')).toEqual({
     message: { text: 'Ann', conflicts: [{ retained: [{ value: 'unseen' }] }] },
+  });
+});
+
+it('W8: a form that opens before the first sync replaces the rendered value', async () => {
+  const { world, site, device, render, openPage } = await open({ autoSync: true });
+  const query = documentOf('{ message(id: "m9") { id text } }');
+  const setText = (text: string) => `mutation { updateMessage(id: "m9", set: { text: "${text}" }) { __typename } }`;
+  await asAdmin(site.at(0), setText('rendered'));
+  const html = await render(query);
+  device.storage = memoryStorage();
+  const page = openPage();
+  await page.receive(html, query);
+  await world.pass(100);
+  const basedOn = page.client.basedOn();
+  await world.settled();
+
+  await page.client.execute(setText('Ann'), {}, { basedOn });
+
+  await world.settled();
+  expect(await asAdmin(site.at(0), '{ message(id: "m9") { text conflicts { path } } }')).toEqual({
+    message: { text: 'Ann', conflicts: [] },
   });
 });
