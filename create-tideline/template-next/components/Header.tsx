@@ -10,6 +10,7 @@ import { Form } from './Form.tsx';
 const reasons: Record<string, string> = {
   FORBIDDEN: 'you may not change this team.',
   DOCUMENT_NOT_FOUND: 'the task is gone, or you have left its team.',
+  PRECONDITION_FAILED: 'somebody has changed the task meanwhile. Check it, and try again.',
 };
 
 export function Header() {
