@@ -3,10 +3,12 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { collection, dateTime, defineCollections, role, schedule, sink } from '../../../definitions/language.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { openSite, sources } from '../sinks/site.ts';
 import { SkippingClock } from './clock.ts';
 
 it('has a line in the audit log for each write of a handler, a schedule and expiry, and for each refusal', async () => {
+  allowLoggedError('an event has become a dead letter');
   await using folder = await temporaryFolder();
   const AUDIT_LOG = join(folder.path, 'audit.log');
   const timers = new SkippingClock('2030-01-01T00:00:00Z');
