@@ -23,6 +23,7 @@ const tideline = await createTideline({
   adminSecret: process.env.ADMIN_SECRET,
   dataDir: process.env.DATA_DIR,
   redisUrl: process.env.REDIS_URL,
+  maxCutOffSeconds: process.env.MAX_CUT_OFF_SECONDS ? Number(process.env.MAX_CUT_OFF_SECONDS) : undefined,
   shutdownDelaySeconds: Number(process.env.SHUTDOWN_DELAY_SECONDS || 0),
   logLevel: 'warn',
 });
