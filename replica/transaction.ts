@@ -29,6 +29,8 @@ export interface EarlierWrite {
   readonly collections?: readonly string[] | undefined;
   /** Speaks for the other collections. Undefined: of those, the client had seen all up to `writtenAt`. */
   readonly lastContact?: Token | undefined;
+  /** Whether the client was online when it wrote. `writtenAt` then speaks for the documents that it never loaded. */
+  readonly wasInContact?: boolean | undefined;
   /** By collection, a space and id: the documents that the client had last seen under a token of their own. */
   readonly shown?: ReadonlyMap<string, Token> | undefined;
   /** A24. What its user had seen and written elsewhere. Undefined: all that was written up to `writtenAt`. */

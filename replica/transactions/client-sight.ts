@@ -27,7 +27,7 @@ import { digitsOfLog, isOfClient, markOf, type SeenTimes, seenTimes } from '../u
 import type { Path } from '../values/keypath.ts';
 import { compareStrings } from '../values/value.ts';
 import { LastRemovals } from './last-removals.ts';
-import { collectionTokenOf, documentTokenOf, isSynced, shownTokenOf } from './write-basis.ts';
+import { absenceTokenOf, collectionTokenOf, documentTokenOf, isSynced, shownTokenOf } from './write-basis.ts';
 
 /** A token has no transaction of its own. */
 const nobody = { origin: '', number: 0 };
@@ -133,8 +133,13 @@ export class ClientSight implements MissedRemovals {
     };
   }
 
-  /** X5. Whether the client knew of a transaction. Without a token for the collection, the times decide. */
-  hasSeen(collection: string, dot: Dot, time: Time): boolean {
+  /** X5, V28. Whether the client knew of a transaction that has removed or erased a document. */
+  hasSeenEnd({ collection, id }: DocumentName, dot: Dot, time: Time): boolean {
+    return this.#shows(absenceTokenOf(this.#write, collection, id), dot, time);
+  }
+
+  /** Whether the client knew of a transaction. Without a token for the collection, the times decide. */
+  #hasSeen(collection: string, dot: Dot, time: Time): boolean {
     return this.#shows(collectionTokenOf(this.#write, collection), dot, time);
   }
 
@@ -155,7 +160,7 @@ export class ClientSight implements MissedRemovals {
     // X4. The commit of an upsert waits for the tombstone.
     if (awaitsErasure(this.#prefix, name)) return true;
     const tombstone = anyTombstoneOf(this.#prefix, name);
-    return tombstone !== undefined && !this.hasSeen(name.collection, tombstone.arrival, tombstone.time);
+    return tombstone !== undefined && !this.hasSeenEnd(name, tombstone.arrival, tombstone.time);
   }
 
   isErased(name: DocumentName): boolean {
@@ -166,7 +171,7 @@ export class ClientSight implements MissedRemovals {
     const erasure = this.#write.onErased && this.#erasureOver(name);
     if (erasure === undefined) return;
     // X5. An upsert from after the erasure may mean a new document.
-    const isAfter = this.#isOlder(erasure) || this.hasSeen(name.collection, erasure.arrival, erasure.time);
+    const isAfter = this.#isOlder(erasure) || this.hasSeenEnd(name, erasure.arrival, erasure.time);
     if (write === 'upsert' && isAfter) this.#createdAnew.add(keyOf(name));
     if (!this.#createdAnew.has(keyOf(name))) this.#write.onErased?.(name);
   }
@@ -202,14 +207,14 @@ export class ClientSight implements MissedRemovals {
         this.#placed(this.#write.basedOn)?.progress?.time ?? this.earlierAt(this.#prefix.removed.newest).time;
       return this.#prefix.removed.reachBackTo(since) ? 'none' : 'unknown';
     }
-    if (this.hasSeen(collection, removed, removed.time)) return 'none';
+    if (this.hasSeenEnd(name, removed, removed.time)) return 'none';
     const removal = this.#removals.of(name);
     if (removal === undefined) return this.#isOlder(removed) ? 'possible' : 'missed';
     if (removal.isOwn(this.#write, subject)) return 'none';
     const { has } = this.of(collection, id, { state: removal.state, hidden: false });
     const stamps = removal.state ? stampsInNode(removal.state.root) : [];
     const wasShown = stamps.some(
-      (stamp) => !isBackfill(stamp, removal.state) && (has(stamp) || this.hasSeen(collection, stamp, stamp.time)),
+      (stamp) => !isBackfill(stamp, removal.state) && (has(stamp) || this.#hasSeen(collection, stamp, stamp.time)),
     );
     return wasShown ? 'missed' : 'none';
   }
@@ -284,7 +289,7 @@ export class ClientSight implements MissedRemovals {
   }
 
   #isUnconfirmed(collection: string, stamp: Stamp): boolean {
-    return this.#isOwn(stamp) && !this.hasSeen(collection, stamp, stamp.time);
+    return this.#isOwn(stamp) && !this.#hasSeen(collection, stamp, stamp.time);
   }
 
   #vacancyOf(collection: string, key: string): 'yes' | 'no' | 'unknown' {

@@ -163,7 +163,7 @@ export class ErasedWrites {
       removal && { log: this.#logged.head.log, position: removal.position, origin: '-', number: 1 },
     ];
     const erasedAt = (request ?? tombstone).time;
-    if (dots.some((dot) => dot && sight.hasSeen(name.collection, dot, erasedAt))) return undefined;
+    if (dots.some((dot) => dot && sight.hasSeenEnd(name, dot, erasedAt))) return undefined;
     return { ...name, erasure: tombstone.erasure, precedesWrite: millisecondsOf(erasedAt) < millisecondsOf(time) };
   }
 

@@ -10,8 +10,19 @@ export const shownTokenOf = ({ shown }: EarlierWrite, collection: string, id: st
   shown?.get(`${collection} ${id}`);
 
 /** Undefined if the write has no token for the collection. Its time then decides. */
-export const collectionTokenOf = (write: EarlierWrite, collection: string): Token | undefined =>
-  isSynced(write, collection) ? write.basedOn : write.lastContact;
+export function collectionTokenOf(write: EarlierWrite, collection: string): Token | undefined {
+  if (isSynced(write, collection)) return write.basedOn;
+  return write.wasInContact ? undefined : write.lastContact;
+}
+
+/**
+ * V28. The token up to which the client can know that a document is gone. The answer that showed the document cannot
+ * tell of its removal, but a later answer can. A client that was merely online has learned nothing.
+ */
+export function absenceTokenOf(write: EarlierWrite, collection: string, id: string): Token | undefined {
+  const wasShown = shownTokenOf(write, collection, id) !== undefined;
+  return wasShown && !isSynced(write, collection) ? write.lastContact : collectionTokenOf(write, collection);
+}
 
 /** @see collectionTokenOf */
 export const documentTokenOf = (write: EarlierWrite, collection: string, id: string): Token | undefined =>

@@ -17,6 +17,8 @@ export interface EarlierRequest {
   readonly shown?: EarlierWrite['shown'];
   /** Whether the client says that it has been connected ever since the write. */
   readonly isOnline?: boolean;
+  /** Set if the server believes `isOnline`. */
+  readonly wasInContact?: EarlierWrite['wasInContact'];
   readonly seen?: EarlierWrite['seen'];
   /** Milliseconds since 1970. */
   readonly writtenAt: number | undefined;
@@ -55,7 +57,7 @@ export function earlierIn(causality: unknown, argument: string): EarlierRequest 
 
 /** Without a name, only a subject is a client. */
 export function earlierWriteOf(
-  { basedOn, collections, lastContact, shown, seen, writtenAt, client }: EarlierRequest,
+  { basedOn, collections, lastContact, wasInContact, shown, seen, writtenAt, client }: EarlierRequest,
   principal: Principal,
 ): EarlierWrite {
   const author = authorOf(principal);
@@ -65,6 +67,7 @@ export function earlierWriteOf(
     basedOn,
     collections,
     lastContact,
+    wasInContact,
     shown,
     seen: seen && { ...seen, clients: seen.clients.map(hashOf) },
     writtenAt,

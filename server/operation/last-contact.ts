@@ -13,7 +13,6 @@ function isFromOlderClient({ collections, lastContact }: EarlierRequest, { exten
  * old. A network can fail unnoticed and deliver a request much later, so that holds only for a prompt arrival.
  * Clients up to 0.3.0 say nothing of their connection, and the version of their sync is their last known contact.
  * @param now the time of the arrival, in milliseconds since 1970
- * @returns the write without `lastContact` if it has seen all up to its `writtenAt`
  */
 export function withLastContact(earlier: EarlierRequest, request: OperationRequest, now: number): EarlierRequest {
   if (earlier.writtenAt === undefined) return earlier;
@@ -23,5 +22,5 @@ export function withLastContact(earlier: EarlierRequest, request: OperationReque
       ? { ...earlier, lastContact: earlier.basedOn }
       : earlier;
   const wasInContact = earlier.isOnline && delay <= operationLimits.onlineWriteMilliseconds;
-  return wasInContact ? { ...earlier, lastContact: undefined } : earlier;
+  return wasInContact ? { ...earlier, wasInContact: true } : earlier;
 }

@@ -93,6 +93,7 @@ export async function openWorkshop(options: Partial<ClientOptions> = {}, client?
   await open(jobList);
   return {
     world,
+    site,
     device,
     tab,
     bob: tab.client,

@@ -1,0 +1,76 @@
+/** A row that only the server has shown may be missing where its write arrives: removed since, or not there yet. */
+import { beforeEach, describe, expect, it } from 'vitest';
+import { openWorld } from '../../../world/present.ts';
+import { asAdmin } from '../../adapters/members.ts';
+import { openWorkshop, overBudget } from './workshop.ts';
+
+beforeEach(openWorld);
+
+const remarkList = '{ remarks { nodes { text } } }';
+const upsert = 'mutation { upsertRemark(remark: { _id: "leak", text: "Bob" }) { __typename } }';
+
+describe('V28: an online upsert of a row that a colleague has removed', () => {
+  it('is refused if the network has lost the news of the removal', async () => {
+    const { world, device, bob, open, annWrites, deliver, texts } = await openWorkshop(overBudget);
+    await open(remarkList);
+    device.line.freeze('answers');
+    await annWrites('removeRemark(id: "leak")');
+
+    void bob.execute(upsert, {}, { listRefusals: true });
+
+    await world.pass(1_000);
+    expect(await deliver()).toEqual(['DOCUMENT_NOT_FOUND']);
+    expect(await texts()).toBeNull();
+  });
+
+  it('is refused if the app has read the row once, and heard nothing since', async () => {
+    const { world, bob, openTab, annWrites, deliver, texts } = await openWorkshop(overBudget);
+    await bob.close();
+    const { client } = openTab();
+    await client.execute(remarkList);
+    await world.settled();
+    await annWrites('removeRemark(id: "leak")');
+
+    await client.execute(upsert, {}, { listRefusals: true });
+
+    expect(await deliver(client)).toEqual(['DOCUMENT_NOT_FOUND']);
+    expect(await texts()).toBeNull();
+  });
+
+  it('is refused if the removal was an erasure', async () => {
+    const { world, site, device, bob, open, deliver, texts } = await openWorkshop(overBudget);
+    await open(remarkList);
+    device.line.freeze('answers');
+    await asAdmin(site.at(0), 'mutation { erase(collection: "remarks", id: "leak") { __typename } }');
+    await world.pass(1_000);
+
+    void bob.execute(upsert, {}, { listRefusals: true });
+
+    await world.pass(1_000);
+    expect(await deliver()).toEqual(['DOCUMENT_NOT_FOUND']);
+    expect(await texts()).toBeNull();
+  });
+
+  it.each(['live', 'read again'])('creates the row if a list that is %s has shown the removal', async (list) => {
+    const { bob, open, annWrites, deliver, texts } = await openWorkshop(overBudget);
+    const stop = await open(remarkList);
+    if (list !== 'live') stop();
+    await annWrites('removeRemark(id: "leak")');
+    if (list !== 'live') await bob.execute(remarkList);
+
+    await bob.execute(upsert, {}, { listRefusals: true });
+
+    expect(await deliver()).toEqual([]);
+    expect(await texts()).toEqual(['Bob']);
+  });
+
+  it('creates the row if the device never loaded it', async () => {
+    const { bob, annWrites, deliver, texts } = await openWorkshop(overBudget);
+    await annWrites('removeRemark(id: "leak")');
+
+    await bob.execute(upsert, {}, { listRefusals: true });
+
+    expect(await deliver()).toEqual([]);
+    expect(await texts()).toEqual(['Bob']);
+  });
+});
