@@ -21,7 +21,9 @@ const causedByLack: ReadonlySet<string | undefined> = new Set([
 /** A token of another history than that of the sync is one that the device has left behind, and may never arrive. */
 function isLater(token: Token, after: Token): boolean {
   if (after === nothingSeen) return token !== nothingSeen;
-  return token.log === after.log && token.position > after.position;
+  if (token.log !== after.log) return false;
+  if (token.position > after.position) return true;
+  return [...token.journaled].some(([origin, number]) => number > (after.journaled.get(origin) ?? 0));
 }
 
 /** @throws {ReplicaBehindError} a replica that is cut off, or a spoke, has refused the write, and may take it later */
@@ -33,16 +35,25 @@ export async function runAfterBase(
   const lacksCause = after === nothingSeen ? undefined : await waitFor(replica, encodeToken(after));
   if (lacksCause) throw lacksCause;
   // Another replica may have given the device a later token than its sync has. Without it, seen values would conflict.
-  if (isLater(lastContact, after)) await waitFor(replica, encodeToken(lastContact));
+  const tokens = isLater(lastContact, after) ? [lastContact] : [];
   // A device has left behind a `basedOn` that `after` does not include, so nothing waits for it.
-  if (after !== nothingSeen) return await mutate();
-  const behind = basedOn === nothingSeen ? undefined : await waitFor(replica, encodeToken(basedOn));
+  if (after === nothingSeen && basedOn !== nothingSeen) tokens.push(basedOn);
+  const lacks: { readonly token: Token; readonly error: ReplicaBehindError }[] = [];
+  for (const token of tokens) {
+    const error = await waitFor(replica, encodeToken(token));
+    if (error) lacks.push({ token, error });
+  }
   const result = await mutate();
-  if (behind === undefined || !causedByLack.has(codeOf(result))) return result;
+  const lack = lacks.find(({ token }) => mayGetLater(replica, token));
+  if (lack && causedByLack.has(codeOf(result))) throw lack.error;
+  return result;
+}
+
+function mayGetLater(replica: Replica, token: Token): boolean {
+  if (!replica.status.connected) return true;
   // S19. What a spoke lacks of another site's token comes with its hub.
   const spoke = replica.hub.status?.name;
-  if (!replica.status.connected || (spoke !== undefined && spoke !== basedOn.spoke?.name)) throw behind;
-  return result;
+  return spoke !== undefined && spoke !== token.spoke?.name;
 }
 
 /** @returns the error of a replica that is still behind the token */
