@@ -138,6 +138,32 @@ it('notices half a transaction, a repeated one, an effect before its cause, and 
   expect(after({ ...screen([0], { title: ['first'] }), known: new Set([1]) })).toEqual(['write goes back']);
 });
 
+describe('a queued write that shows without a cause', () => {
+  const cause = write(1, [0], { ...title('cause'), document: 'topics/other' });
+  const end = screen([0, 1, 2], { title: ['newer'] });
+  const asksFor = (name: string) => name === document;
+
+  it.each<[string, 'device' | 'server', string | undefined, number, number[], boolean]>([
+    ['on its own device, whose sync is behind the answer', 'server', 'ann', 100, [0, 1], false],
+    ['on its own device, which had the cause', 'device', 'ann', 100, [0, 1], true],
+    ['at a replica that has waited in vain for the answer', 'server', undefined, 5_000, [0], false],
+    ['at a replica that has not waited for the answer', 'server', undefined, 4_999, [0], true],
+    ['at a replica that has only waited for the version of the device', 'device', undefined, 5_000, [0], true],
+    ['on another device, although its replica had the cause', 'server', 'bob', 5_000, [0, 1], true],
+  ])('is judged %s', (_, source, reader, delay, receipts, isFault) => {
+    const shown = { ...screen([0, 1], { title: ['first'] }), device: source === 'device' ? 'ann' : undefined };
+    const sight: Sight = { views: [{ screen: shown, isLatest: true }], contactAt: 90_000 };
+    const queued = { before: sight, after: sight, lineResetTimes: undefined };
+    const arrivals = [{ at: newer.at + delay, receipts: new Set(receipts) }];
+    const effect = { ...newer, device: 'ann', arrivals, queued };
+    const early = { ...screen([0, 2], { title: ['newer'] }), device: reader, isSettled: false, asksFor };
+
+    expect(faultsOf([first, cause, effect], { ...end, asksFor }, early)).toEqual(
+      isFault ? ['effect before cause'] : [],
+    );
+  });
+});
+
 it('notices a ward that somebody reads without a post there', () => {
   const end = screen([0], { title: ['East'] }, 'wards/w');
   const writes = [write(0, [], { ...title('East'), document: 'wards/w' })];

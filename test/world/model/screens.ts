@@ -1,6 +1,15 @@
 /** Judges each answer that anybody got, by the writes whose receipts the answer has. */
 
-import { type Fault, type Field, fields, isRegister, type Name, type Screen, type Versions } from './journal.ts';
+import {
+  type Fault,
+  type Field,
+  fields,
+  isRegister,
+  type Name,
+  type Screen,
+  type Versions,
+  type Write,
+} from './journal.ts';
 import { clockToleranceMilliseconds, type Past, undosOf } from './past.ts';
 import { admin, isPublic, mayRead } from './rights.ts';
 import { State } from './state.ts';
@@ -42,6 +51,24 @@ function* judgeField(state: State, screen: Screen, document: Name, field: Field)
   }
 }
 
+/** limits.md: the wait for a causality token. */
+const tokenWaitMilliseconds = 5_000;
+
+/**
+ * device-sync.md: a replica takes a queued write "only once it has the version that the device shows". That version may
+ * lack a cause which only an answer of the server has shown.
+ */
+function mayPrecede({ journal }: Past, write: Write, cause: Write, screen: Screen): boolean {
+  const views = write.queued?.before.views;
+  if (!views || views.some((view) => view.screen.device !== undefined && view.screen.receipts.has(cause.number)))
+    return false;
+  // device-sync.md: "A tab shows the confirmed rows, with the operations that they do not include replayed on top."
+  if (screen.device === write.device && !screen.isSettled) return true;
+  // earlier-writes.md: "The request waits for its token, and then runs even without it." A replica that is cut off does not wait.
+  const waitEndsAt = Math.min(write.at + tokenWaitMilliseconds, journal.firstOutageAt);
+  return write.arrivals.some(({ at, receipts }) => at >= waitEndsAt && !receipts.has(cause.number));
+}
+
 /** No write leaves the screen again, and none shows before its causes. */
 function* judgeOrder(past: Past, screen: Screen, end: Screen): Generator<Fault> {
   const { writes } = past.journal;
@@ -64,8 +91,9 @@ function* judgeOrder(past: Past, screen: Screen, end: Screen): Generator<Fault> 
         (write) =>
           write.device === device && write.at <= cause.at && write.changes.some(({ field }) => field === 'photo'),
       );
-    for (const write of writes)
-      if (screen.receipts.has(write.number) && past.saw(write, cause) === yes && !mayBePassed(write.device))
+    const effects = writes.filter((write) => screen.receipts.has(write.number) && past.saw(write, cause) === yes);
+    for (const write of effects)
+      if (!mayBePassed(write.device) && !mayPrecede(past, write, cause, screen))
         yield { kind: 'effect before cause', text: `shows write ${write.number} before its cause ${cause.number}` };
   }
 }
