@@ -26,26 +26,32 @@ function isLater(token: Token, after: Token): boolean {
   return [...token.journaled].some(([origin, number]) => number > (after.journaled.get(origin) ?? 0));
 }
 
+/** What the user has seen besides `after`. Without these writes, seen values would conflict, and seen rows be missing. */
+function awaitedTokensOf(earlier: EarlierRequest): readonly Token[] {
+  const { basedOn = nothingSeen, after = nothingSeen, lastContact = nothingSeen, shown } = earlier;
+  // Only a replica that is cut off shows writes that the last contact lacks, so one such token is enough.
+  const apart = [...(shown?.values() ?? [])].findLast((token) => isLater(token, lastContact)) ?? nothingSeen;
+  // A device has left behind a `basedOn` that `after` does not include, so nothing waits for it.
+  const base = after === nothingSeen ? basedOn : nothingSeen;
+  return [...new Set([lastContact, apart, base])].filter((token) => isLater(token, after));
+}
+
 /** @throws {ReplicaBehindError} a replica that is cut off, or a spoke, has refused the write, and may take it later */
 export async function runAfterBase(
   replica: Replica,
-  { basedOn = nothingSeen, after = nothingSeen, lastContact = nothingSeen }: EarlierRequest,
+  earlier: EarlierRequest,
   mutate: () => MaybePromise<Result>,
 ): Promise<Result> {
+  const { after = nothingSeen } = earlier;
   const lacksCause = after === nothingSeen ? undefined : await waitFor(replica, encodeToken(after));
   if (lacksCause) throw lacksCause;
-  // Another replica may have given the device a later token than its sync has. Without it, seen values would conflict.
-  const tokens = isLater(lastContact, after) ? [lastContact] : [];
-  // A device has left behind a `basedOn` that `after` does not include, so nothing waits for it.
-  if (after === nothingSeen && basedOn !== nothingSeen) tokens.push(basedOn);
-  const lacks: { readonly token: Token; readonly error: ReplicaBehindError }[] = [];
-  for (const token of tokens) {
-    const error = await waitFor(replica, encodeToken(token));
-    if (error) lacks.push({ token, error });
-  }
+  const tokens = awaitedTokensOf(earlier);
+  const waits = await Promise.all(
+    tokens.map(async (token) => ({ token, error: await waitFor(replica, encodeToken(token)) })),
+  );
   const result = await mutate();
-  const lack = lacks.find(({ token }) => mayGetLater(replica, token));
-  if (lack && causedByLack.has(codeOf(result))) throw lack.error;
+  const behind = waits.find(({ token, error }) => error && mayGetLater(replica, token))?.error;
+  if (behind && causedByLack.has(codeOf(result))) throw behind;
   return result;
 }
 

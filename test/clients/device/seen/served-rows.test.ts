@@ -76,25 +76,33 @@ describe('V28: an online upsert of a row that a colleague has removed', () => {
 });
 
 it.each([
-  ['is cut off', 1, 10_000],
-  ['has yet to hear from a replica that was cut off', 0, 1_000],
-])('W4: the edit of a shown row counts although its replica lacks the row, and %s', async (_, cutOff, milliseconds) => {
-  const options = { autoSync: false, sync: [{ collection: 'jobs' }] };
-  const { world, site, device, bob, annWrites, asAnn, deliver } = await openWorkshop(options);
-  device.line.leadTo(site.at(0));
-  device.line.reset();
-  await world.pass(3_000);
-  site.at(cutOff).cutFromRedis('reset');
-  await annWrites('upsertRemark(remark: { _id: "new", job: "roof", text: "Ann" })');
-  await bob.execute(remarkList);
-  device.line.leadTo(site.at(1));
-  device.line.reset();
-  const update = 'mutation { updateRemark(id: "new", set: { text: "Bob" }) { __typename } }';
+  ['is cut off', 1, 10_000, false],
+  ['has yet to hear from a replica that was cut off', 0, 1_000, false],
+  ['has given the device a later token', 0, 1_000, true],
+])(
+  'W4: the edit of a shown row counts although its replica lacks the row, and %s',
+  async (_, cutOff, milliseconds, hasContact) => {
+    const options = { autoSync: false, sync: [{ collection: 'jobs' }] };
+    const { world, site, device, bob, annWrites, asAnn, deliver } = await openWorkshop(options);
+    device.line.leadTo(site.at(0));
+    device.line.reset();
+    await world.pass(3_000);
+    site.at(cutOff).cutFromRedis('reset');
+    await annWrites('upsertRemark(remark: { _id: "new", job: "roof", text: "Ann" })');
+    await bob.execute(remarkList);
+    device.line.leadTo(site.at(1));
+    device.line.reset();
+    if (hasContact) {
+      await asAdmin(site.at(1), 'mutation { updateJob(id: "door", set: { title: "Gate" }) { __typename } }');
+      await world.pass(3_000);
+    }
+    const update = 'mutation { updateRemark(id: "new", set: { text: "Bob" }) { __typename } }';
 
-  void bob.execute(update, {}, { listRefusals: true });
+    void bob.execute(update, {}, { listRefusals: true });
 
-  await world.pass(milliseconds);
-  site.at(cutOff).healRedis();
-  expect(await deliver()).toEqual([]);
-  expect(await asAnn('{ remark(id: "new") { text } }')).toEqual({ remark: { text: 'Bob' } });
-});
+    await world.pass(milliseconds);
+    site.at(cutOff).healRedis();
+    expect(await deliver()).toEqual([]);
+    expect(await asAnn('{ remark(id: "new") { text } }')).toEqual({ remark: { text: 'Bob' } });
+  },
+);
