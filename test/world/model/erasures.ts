@@ -55,6 +55,13 @@ function isFileErased(end: State, fact: Fact): boolean {
   });
 }
 
+/** device-files.md, V22: "The exception is a file that the user has added and that no row of the device has named". */
+function isOnlyAdded({ journal }: Past, { value }: Fact, user: string | undefined): boolean {
+  if (user === undefined || journal.addersByFile.get(value) !== user) return false;
+  const rows = journal.screens.filter(({ device }) => device === user).flatMap((screen) => [...screen.rows.values()]);
+  return !rows.some(({ photo }) => photo.includes(value));
+}
+
 /** No storage has an erased value or file. */
 export function* keptAfterErasure(end: State): Generator<Fault> {
   const { facts, journal } = end.past;
@@ -64,8 +71,8 @@ export function* keptAfterErasure(end: State): Generator<Fault> {
       fact.field === 'photo'
         ? isFileErased(end, fact)
         : facts.every((other) => other.value !== fact.value || isErased(end, other) === yes);
-    for (const { place, values } of isGone ? journal.holdings : [])
-      if (values.has(fact.value))
+    for (const { place, user, values } of isGone ? journal.holdings : [])
+      if (values.has(fact.value) && !isOnlyAdded(end.past, fact, user))
         yield { kind: 'erased value', text: `${place} has ${fact.value} of the erased ${fact.document}` };
   }
 }

@@ -1,6 +1,7 @@
 /** The judge accepts the right end of a small story, and notices each wrong one. */
 import { describe, expect, it } from 'vitest';
 import { importsOf, projectFiles } from '../../tidy/source-files.ts';
+import { keptAfterErasure } from './erasures.ts';
 import { type Change, Journal, type Row, type Screen, type Sight, type View, type Write } from './journal.ts';
 import { judge } from './judge.ts';
 import { judgeShelves, leafletsOf } from './library.ts';
@@ -169,6 +170,24 @@ it('notices a ward that somebody reads without a post there', () => {
   const writes = [write(0, [], { ...title('East'), document: 'wards/w' })];
 
   expect(faultsOf(writes, end, { ...end, user: 'eve' })).toEqual(['leak']);
+});
+
+it.each([
+  ['the device that added it, and never had its row', 'ann', undefined, []],
+  ['the device that added it, and had its row', 'ann', 'ann', ['erased value']],
+  ['another device', 'bob', undefined, ['erased value']],
+  ['a server', undefined, undefined, ['erased value']],
+])('judges an erased file on %s', (_, user, device, faults) => {
+  const journal = new Journal();
+  const photo: Change = { kind: 'set', document, field: 'photo', value: 'face' };
+  journal.writes.push(write(0, [], photo), { ...write(1, [0], { kind: 'erase', document }), form: 'erasure' });
+  journal.addersByFile.set('face', 'ann');
+  journal.screens.push({ ...screen([0], { photo: ['face'] }), device });
+  journal.holdings.push({ place: 'a storage', user, values: new Set(['face']) });
+
+  const end = new State(new Past(journal), screen([0, 1], {}));
+
+  expect([...keptAfterErasure(end)].map(({ kind }) => kind)).toEqual(faults);
 });
 
 it('holds `cancel()` to its answer', () => {
