@@ -26,7 +26,7 @@ function isLater(token: Token, after: Token): boolean {
   return [...token.journaled].some(([origin, number]) => number > (after.journaled.get(origin) ?? 0));
 }
 
-/** What the user has seen besides `after`. Without these writes, seen values would conflict, and seen rows be missing. */
+/** What the user has seen besides `after`. Without it, seen values would conflict, and seen rows would be missing. */
 function awaitedTokensOf(earlier: EarlierRequest): readonly Token[] {
   const { basedOn = nothingSeen, after = nothingSeen, lastContact = nothingSeen, shown } = earlier;
   // Only a replica that is cut off shows writes that the last contact lacks, so one such token is enough.
