@@ -225,6 +225,20 @@ it.each([
   expect([...judgeLosses(new Past(journal), kept)].map(({ kind }) => kind)).toEqual(faults);
 });
 
+it.each([
+  ['the spoke', [0, 1], maybe],
+  ['the hub', [0, 1], no],
+  ['the spoke', [0], no],
+])('judges a value that a restore has lost, after an undo at %s of a write that had seen %j', (place, seen, truth) => {
+  const journal = new Journal();
+  const isAtSpoke = place === 'the spoke';
+  const undos = [{ at: 150_000, isAtSpoke, outcome: 'accepted' as const }];
+  journal.writes.push(first, older, { ...write(2, seen, title('mistake')), isAtSpoke, undos });
+  journal.restores.push({ at: 180_000, kept: new Set([0]) });
+
+  expect(new State(new Past(journal), screen([0], {})).has(document, 'title', 'older')).toBe(truth);
+});
+
 it('denies a fee to an answer that is later than the loss of the role, and to the list of lost rows', () => {
   const journal = new Journal();
   const fee: Change = { kind: 'set', document: 'wards/w', field: 'fee', value: 'high' };

@@ -55,7 +55,7 @@ export class State {
   }
 
   holdsUnlessErased(fact: Fact): Truth {
-    const isWritten = this.#isInEffect(fact, fact);
+    const isWritten = any(this.#isInEffect(fact, fact), this.#mayReturnFromSpoke(fact) ? maybe : no);
     if (isWritten === no) return no;
     const takers = this.#takersOf(fact);
     const undone = takers.filter((act) => this.#hasUndo(act) && this.#reaches(act, fact) !== no);
@@ -78,6 +78,14 @@ export class State {
 
   #hasUndo({ write }: Act): boolean {
     return undosOf(write, this.moment.at).length > 0;
+  }
+
+  /** backup.md: a restored hub "gets back what its spokes wrote". A spoke's undo has written the values that it restored. */
+  #mayReturnFromSpoke(fact: Fact): boolean {
+    const { past, moment } = this;
+    if (!past.mayBeLost(fact.write) || past.journal.restores.every(({ at }) => at > moment.at)) return false;
+    const isUndoneAtSpoke = ({ write }: Act) => undosOf(write, moment.at).some(({ isAtSpoke }) => isAtSpoke);
+    return this.#takersOf(fact).some((act) => isUndoneAtSpoke(act) && this.#reaches(act, fact) !== no);
   }
 
   #takersOf({ document, field, value, write }: Fact): readonly Act[] {
