@@ -33,6 +33,7 @@ export class Seat {
   readonly #recorder: Recorder;
   #hoursAhead = 0;
   /** Undefined once a server has answered since then. */
+  readonly #closedTabs = new WeakSet<AppTab>();
   #clockSetAt: number | undefined;
   /** Their writer may not have known its clock's offset. */
   readonly #writesAfterClockSet: Write[] = [];
@@ -63,6 +64,7 @@ export class Seat {
       this.front = back;
       this.#back = undefined;
     } else if (event === 'reloads a tab') {
+      this.#closedTabs.add(front);
       await front.tab.close();
       this.front = this.#open();
     } else {
@@ -122,11 +124,17 @@ export class Seat {
 
   /** @param place among the unsent writes */
   async cancel(place: number): Promise<boolean> {
-    const entry = this.front.client.status.get().unsent.at(place);
+    const { front } = this;
+    const entry = front.client.status.get().unsent.at(place);
     const write = entry && this.#recorder.write(numberType.parse(entry.variables));
     if (!entry || !write) return false;
     write.cancellation ??= 'asked';
-    const isCancelled = await entry.cancel();
+    const isCancelled = await entry.cancel().catch((error: unknown) => {
+      // A client that is closed while it waits for the server cannot tell the outcome, and says so.
+      if (this.#closedTabs.has(front) && String(error).includes('before the mutation was cancelled')) return undefined;
+      throw error;
+    });
+    if (isCancelled === undefined) return false;
     this.#recorder.note(this.device.name, () => `cancels write ${write.number}: ${isCancelled}`);
     if (write.cancellation === 'asked') write.cancellation = isCancelled ? 'done' : 'too late';
     return isCancelled;
