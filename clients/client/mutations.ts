@@ -1,6 +1,7 @@
 /** Runs a session's mutations: on the device and into the outbox, or at the server. Hands refused ones back. */
 
 import { syncLimits } from '../../common/limits/devices.ts';
+import { lineLimits } from '../../common/limits/lines.ts';
 import { aliasPrefix } from '../../common/operation-names.ts';
 import type { QueuedOperation, Trial } from '../../device/engine-types.ts';
 import { sameJson } from '../../device/results.ts';
@@ -252,13 +253,17 @@ export class Mutations {
     const releaseLater = queue.outbox.hold(queue.outbox.now());
     await whileOnline(session, hasEarlier);
     const wasConnected = connection.status.get().isConnected;
+    const sentAt = performance.now();
     const result = await askServer(session, body, headers);
     const token = result && tokenIn(result);
     if (hasEarlier()) queue.outbox.accepted({ source: queue.name }, token);
     releaseLater();
     if (result === undefined) {
       const { errors = [] } = withSchemaHint(trial?.result ?? neverSynced.offline);
-      const doubt = wasConnected ? '. The connection was lost on the way, so the mutation may have counted' : '';
+      // Offline, a request fails at once. One that has hung may have arrived, even if the device seemed offline.
+      const hasHung = performance.now() - sentAt > lineLimits.quietMilliseconds;
+      const doubt =
+        wasConnected || hasHung ? '. The connection was lost on the way, so the mutation may have counted' : '';
       return resultFrom('device', { errors: errors.map((error) => ({ ...error, message: error.message + doubt })) });
     }
     if (token === undefined) return result;
