@@ -1,9 +1,15 @@
 /** The three adapters in two tabs, in virtual time. `npm run soak -- outbox` runs 1,000 schedules. */
+
 import { expect, it } from 'vitest';
 import { scaled, seed } from '../../seed.ts';
+import { allowAnswer, allowLoggedError } from '../../servers/failure-guard.ts';
 import { bundle, type Mutation } from '../../world/platform/bundles.ts';
 import { type AppBundle, runSchedule } from './simulation/schedule.ts';
 import { lostPlaceholder, seedWithoutLocks, stories, storySeed } from './simulation/stories.ts';
+
+// The schedules make a check of the app throw.
+allowLoggedError('the custom check has a fault');
+allowAnswer(500, '/api/v1/replication/');
 
 const app: AppBundle = await bundle('./test/clients/outbox/simulation/app.ts');
 

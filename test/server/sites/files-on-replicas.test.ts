@@ -1,6 +1,8 @@
 /** S21. Attachments between linked sites of two replicas each, with folders and with buckets. */
+
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { type BucketServer, startBucket } from '../../servers/bucket.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
 import { caughtUp } from '../../servers/sites.ts';
 import { there } from '../../servers/there.ts';
@@ -30,6 +32,7 @@ async function uploadResumably(at: TestServer, body: string): Promise<string> {
 it.each(['folders', 'buckets'])(
   'S21: files cross both ways between all replicas, after a cut too: %s',
   async (kind) => {
+    allowLoggedError('files cannot be sent to the hub');
     const site = (prefix: string) => ({
       ...{ redisUrl: redis.url, replicas: 2, system: { linkLimits: { longestRetryMilliseconds: 100 } } },
       environment: kind === 'buckets' ? { ...bucket.environment, BLOB_STORE: `s3://${bucket.name}/${prefix}` } : {},
