@@ -86,6 +86,7 @@ function choosingLink(rendered: RenderedResults): ApolloLink {
           if (isComplete) observer.complete();
         },
       };
+      rendered.begin(read);
       const subscription = results.subscribe({
         next: (result) => rendered.take(read, resultOf(result)),
         error: (error) => observer.error(error),

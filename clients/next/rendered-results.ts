@@ -77,14 +77,25 @@ export class RenderedResults {
     if (token && !isBehind(token, this.#served)) this.#served = token;
   }
 
-  take(read: Read, own: Result): void {
-    read.own = own;
+  begin(read: Read): void {
     this.#reads.add(read);
+  }
+
+  take(read: Read, own: Result): void {
+    const isAwaited = this.#awaitsRendered(read);
+    read.own = own;
     this.#review(read);
+    if (isAwaited) this.#reviewAll();
   }
 
   end(read: Read): void {
     this.#reads.delete(read);
+    if (this.#awaitsRendered(read)) this.#reviewAll();
+  }
+
+  /** Whether a read has a rendered result, and the client has yet to answer it. */
+  #awaitsRendered({ key, own }: Read): boolean {
+    return own === undefined && this.#resultsByKey.has(key);
   }
 
   get #hasWrites(): boolean {
@@ -118,6 +129,8 @@ export class RenderedResults {
   #besideRendered(own: Result, shown: Result | undefined): Result | undefined {
     if (shown === own || this.#resultsByKey.size === 0 || !this.#isBehind(own, this.#rendered)) return own;
     if (!shown && this.#isCatchingUp()) return undefined;
+    // The adapter can defend rendered data only once the query of that data has given it a result.
+    if (!shown && [...this.#reads].some((read) => this.#awaitsRendered(read))) return undefined;
     const isStuck = shown === asSuperseded(own) || !this.#client.status.get().isConnected;
     return isStuck && !this.#hasWrites ? asSuperseded(own) : own;
   }
