@@ -1,8 +1,10 @@
 /** What the tests of a link's status share: closed sites, the operations of the guide, and a hub that loses a write. */
+
 import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { freePort } from '../../servers/free-port.ts';
 import { caughtUp, openHub, type Site } from '../../servers/sites.ts';
 import type { EmbeddedServer, TestServer } from '../../servers/tideline.ts';
@@ -47,6 +49,7 @@ export async function writeInVain(
 
 /** An embedded hub that is back at a copy of its folder, and its spoke, which has seen the dish `rum` since. */
 export async function restoredHub() {
+  allowLoggedError('the hub lacks writes that this spoke has received from it');
   const folder = await mkdtemp(join(tmpdir(), 'tideline-restored-'));
   const PORT = `${await freePort()}`;
   const startIn = (name: string) => openHub({ environment: { ...closed, PORT, DATA_DIR: join(folder, name) } });

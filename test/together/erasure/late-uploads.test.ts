@@ -1,7 +1,9 @@
 /** A device uploads its old copy of a file where the file's erasure is not known yet. */
+
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { UploadSession } from '../../../uploads/upload-session.ts';
 import { type BucketServer, startBucket } from '../../servers/bucket.ts';
+import { allowAnswer, allowLoggedError } from '../../servers/failure-guard.ts';
 import { startProxy } from '../../servers/proxy.ts';
 import { startRedis } from '../../servers/redis.ts';
 import { openHub } from '../../servers/sites.ts';
@@ -72,6 +74,11 @@ it('X9: erases it from a spoke that is away', async () => {
 const races = ['folder', 'bucket'].flatMap((place) => ['commit', 'keep', 'release'].map((step) => [place, step]));
 
 it.each(races)('X46: leaves nothing in a %s if the erasure comes just before the %s', async (place, step) => {
+  if (step === 'keep') {
+    // The erasure deletes the partial file under the upload. The client's next attempt learns of the erasure.
+    allowLoggedError('an upload cannot be written to the disk');
+    allowAnswer(503, '/attachments/uploads');
+  }
   await using site = await openServer({ ...environment, ...(place === 'bucket' && bucket.environment) }, system);
   const photo = await addPhoto(site);
   const { replica } = site.tideline;
