@@ -250,8 +250,9 @@ export function bodyOf(request: WriteRequest, clock: SiteClock, writer: object, 
   return { ...body, extensions: { ...Reflect.get(body, 'extensions'), causality, ...extensions } };
 }
 
-function unsyncedBasisOf({ collections, lastContact, shown }: Causality): object | undefined {
-  return collections && { collections, lastContact, shown };
+/** The two tokens are usually equal, and a long outbox would repeat the second in each mutation. */
+function unsyncedBasisOf({ basedOn, collections, lastContact, shown }: Causality): object | undefined {
+  return collections && { collections, lastContact: lastContact === basedOn ? 'basedOn' : lastContact, shown };
 }
 
 function basisOf({ basedOn, writtenAt, moment }: Causality, clock: SiteClock): object {

@@ -46,13 +46,11 @@ export function earlierIn(causality: unknown, argument: string): EarlierRequest 
   const client = given.client == null ? undefined : checkedClient(given.client, `${argument}.client`);
   const collections =
     given.collections == null ? undefined : checkedNames(given.collections, `${argument}.collections`);
-  const lastContact = given.lastContact == null ? undefined : checkedBase(given.lastContact, `${argument}.lastContact`);
+  const lastContact = checkedContact(given, basedOn, `${argument}.lastContact`);
   const shown = given.shown == null ? undefined : checkedShown(given.shown, `${argument}.shown`);
   const isOnline = checkedFlag(given.online ?? false, `${argument}.online`);
   if (basedOn === undefined && writtenAt === undefined) return undefined;
-  // The documents of one token share one record for undos, so equal texts give one object.
-  const sharedContact = given.lastContact === given.basedOn ? basedOn : lastContact;
-  return { basedOn, after, collections, lastContact: sharedContact, shown, isOnline, seen, writtenAt, client };
+  return { basedOn, after, collections, lastContact, shown, isOnline, seen, writtenAt, client };
 }
 
 /** Without a name, only a subject is a client. */
@@ -80,6 +78,14 @@ function checkedBase(token: unknown, argument: string): Token {
   if (token === '') return nothingSeen;
   if (typeof token === 'string') return decodeToken(token, argument);
   throw new BadUserInputError(argument, 'must be a string: the token of the response or event that the user had seen');
+}
+
+/** A token that equals `basedOn` gives the same object, because the documents of one token share a record for undos. */
+function checkedContact(given: Readonly<Record<string, unknown>>, basedOn: Token | undefined, argument: string) {
+  const { lastContact } = given;
+  if (lastContact == null) return undefined;
+  const isSame = lastContact === 'basedOn' || lastContact === given.basedOn;
+  return isSame ? basedOn : checkedBase(lastContact, argument);
 }
 
 function checkedTime(time: unknown, argument: string): number {
