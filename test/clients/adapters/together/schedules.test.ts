@@ -3,7 +3,9 @@
  * reloads, second tabs, expired tokens, rights that go and come, and compactions all the time. At the end everybody has
  * the same text, with each character that was typed and not deleted exactly once, in a bounded number of documents.
  */
+
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { tunnelLimits } from '../../../../common/limits/tunnels.ts';
 import { scaled, seed } from '../../../seed.ts';
 import { tokenOf } from '../../../server/identity/tokens.ts';
 import type { EmbeddedServer } from '../../../servers/tideline.ts';
@@ -101,6 +103,8 @@ async function run(runSeed: number): Promise<void> {
   ];
   const states = [...new Set(await texts())].map((text) => [...text].sort().join(''));
   expect(states, `seed ${runSeed}`).toEqual([[...expected].sort().join('')]);
+  // A tab that has reloaded while its tunnel was cut stays present until the server gives that tunnel up.
+  await world.pass(tunnelLimits.abandonedMilliseconds);
   await world.settled();
   expect(windows.map(({ editor }) => editor.awareness.getStates().size)).toEqual([4, 4, 4, 4]);
 
