@@ -1,9 +1,11 @@
 /** The table and the sink of docs/guide/postgresql.md, as they stand there, on a real PostgreSQL. */
+
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
 import { adminSecret, bearer, jwtSecret } from '../server/identity/tokens.ts';
 import { compilerErrors } from '../servers/compiler.ts';
+import { allowLoggedError } from '../servers/failure-guard.ts';
 import { type Postgres, startPostgres } from '../servers/postgres.ts';
 import { openServer } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
@@ -147,6 +149,7 @@ it('The schedule copies all pages of the collection, and drops other rows', asyn
 }, 60_000);
 
 it('After a gap, the sink copies what the dropped events had', async () => {
+  allowLoggedError('a sink was too far behind');
   await using site = await openSite('forgetful', definitions.replace('timeoutSeconds:', 'keepMebibytes: 0.002, $&'));
   await site.upsert({ _id: 'removed' });
   await shows('removed|');

@@ -1,8 +1,10 @@
 /** `tideline/rxdb`: how the offline edits of two members merge, and what their apps are shown. */
+
 import { createRevision, now } from 'rxdb';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { atOnce } from '../../../clients/rxdb/edits.ts';
 import { tokenOf } from '../../server/identity/tokens.ts';
+import { allowAnswer } from '../../servers/failure-guard.ts';
 import type { World } from '../../world/world.ts';
 import type { Card } from './schedules/app.ts';
 import { openRxDbApp } from './schedules/rxdb-app.ts';
@@ -213,6 +215,7 @@ describe('an offline edit in RxDB', () => {
   });
 
   it('W17: of a unique value waits while its replica is cut off, and lets others pass', async () => {
+    allowAnswer(503, '/api/v1/replication/');
     const { board, ann, stored } = await begin();
     site.replicas[0].cutFromRedis();
     onTestFinished(() => site.replicas[0].healRedis());

@@ -1,8 +1,10 @@
 /** Better Auth at two replicas over a real Redis. Replica b has a slow line, so it hears of each write late. */
+
 import { genericOAuth } from 'better-auth/plugins';
 import { createClient } from 'graphql-ws';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
+import { allowAnswer, allowLoggedError } from '../../servers/failure-guard.ts';
 import { type Proxy as Line, startProxy } from '../../servers/proxy.ts';
 import { type RedisServer, startRedis } from '../../servers/redis.ts';
 import {
@@ -218,6 +220,8 @@ describe.each(['cut', 'freeze'] as const)('a replica whose line to Redis has a %
   });
 
   it('serves the sessions that it knows, and signs nobody out whose session it lacks', async () => {
+    allowLoggedError('Failed to get session');
+    allowAnswer(503, '/graphql');
     const known = await Browser.signedUp(b);
     line[fault]();
     const unknown = await Browser.signedUp(a);
