@@ -59,6 +59,8 @@ export class UpgradeCheck implements Disposable {
   /** Call it after `run`, so that no later start checks again. Never rejects. */
   async remember(): Promise<void> {
     const { definitions, store, logger } = this.#options;
+    // Without `nonNull`, no default stands in for a value. So the check is still due if the app turns that on.
+    if (!definitions.api.nonNull) return;
     await record(store.replica, definitions.api.readDefaults !== false).catch((err: unknown) => {
       if (this.#closing.signal.aborted) return;
       logger.warn({ err }, 'the site could not record whether it reads defaults; the next start tries again');
