@@ -1,4 +1,5 @@
 /** The bundled server, as a process: what it loads, and what a bundle could break. */
+
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { beforeAll, expect, it } from 'vitest';
 import packageFile from '../../package.json' with { type: 'json' };
 import { startChild } from '../servers/child.ts';
+import { allowAnswer, allowLoggedError } from '../servers/failure-guard.ts';
 import { freePort } from '../servers/free-port.ts';
 import { root } from '../tidy/source-files.ts';
 
@@ -94,6 +96,8 @@ it('The first request for a feature loads its libraries', async () => {
 });
 
 it('A server whose package is gone keeps what it has loaded, and tells other requests to try again', async () => {
+  allowLoggedError('the package was replaced under this server');
+  for (const path of ['/graphql', '/api/openapi.json', '/attachments/any']) allowAnswer(503, path);
   const copy = mkdtempSync(join(tmpdir(), 'tideline-replaced-'));
   for (const name of ['dist', 'package.json']) cpSync(join(root, name), join(copy, name), { recursive: true });
   symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'));

@@ -1,5 +1,6 @@
 import { text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
+import { allowLoggedError } from '../servers/failure-guard.ts';
 import { type Environment, startServer } from '../servers/tideline.ts';
 import { patterned, serve, upload } from './fixtures.ts';
 
@@ -26,6 +27,8 @@ async function outputOf(environment: Environment): Promise<string> {
 }
 
 it('loads the S3 client only if a bucket is configured', async () => {
+  // This mock of a bucket knows too few calls to pass the server's check.
+  allowLoggedError('the bucket of BLOB_STORE cannot be used');
   const storedPaths = new Set<string | undefined>();
   await using bucket = await serve(async (request, response) => {
     await text(request);

@@ -1,4 +1,5 @@
 /** Downloads of a file that is larger than what the system buffers for a client that does not read. */
+
 import { once } from 'node:events';
 import type { ReadStream } from 'node:fs';
 import { type FileHandle, open, truncate } from 'node:fs/promises';
@@ -7,6 +8,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
 import { blobPath } from '../../uploads/blobs/folder.ts';
+import { allowLoggedError } from '../servers/failure-guard.ts';
 import { type EmbeddedServer, openServer } from '../servers/tideline.ts';
 import { eventually } from '../servers/wait.ts';
 import { sha256 } from './blobs/contract.ts';
@@ -80,6 +82,7 @@ it('stops reading the file for a client that does not read', async () => {
 });
 
 it('ends the connection early if the file gets shorter while it is sent', async () => {
+  allowLoggedError('the stored bytes of an attachment are damaged');
   const response = await fetch(url);
 
   await truncate(path(), content.length - 1);

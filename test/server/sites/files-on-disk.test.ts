@@ -1,4 +1,5 @@
 /** S21. Unfinished files and backups of linked sites, with real disks and sockets. */
+
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,6 +8,7 @@ import { backUp } from '../../../cli/site/backup.ts';
 import { BackupSource } from '../../../cli/site/backup-source.ts';
 import { readConfiguration } from '../../../server/config/configuration.ts';
 import { timers } from '../../replica/replicas.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { silentLogger } from '../../servers/silent-logger.ts';
 import type { EmbeddedServer } from '../../servers/tideline.ts';
 import { adminSecret } from '../identity/tokens.ts';
@@ -14,6 +16,10 @@ import { countAt, download, evict, fileOf, largeText, openShops, order, partials
 
 const mebibyte = 2 ** 20;
 const system = { linkLimits: { longestRetryMilliseconds: 100 } };
+
+// Each test cuts the link between the sites.
+allowLoggedError('the bytes of an attachment could not be fetched from the hub');
+allowLoggedError('files cannot be sent to the hub');
 
 it('S21: a spoke goes on with a download after a cut, for the client that is reading', async () => {
   await using hub = await openShops();

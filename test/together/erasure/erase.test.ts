@@ -123,6 +123,7 @@ it('X4: keeps a user who signs up again at once, and can erase that user too', a
 });
 
 it('X12: keeps what beforeCommit refuses, erases the rest, and tells doctor', async () => {
+  allowLoggedError('an erasure is held up');
   await using site = await openServer(environment, system);
   const messages = [
     { _id: 'held', author: 'ada', text: 'evidence' },

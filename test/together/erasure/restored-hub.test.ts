@@ -1,7 +1,9 @@
 /** A hub that is restored from a backup, and a spoke that has followed its erasure. */
+
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { temporaryFolder } from '../../replica/replicas.ts';
+import { allowLoggedError } from '../../servers/failure-guard.ts';
 import { freePort } from '../../servers/free-port.ts';
 import { openHub } from '../../servers/sites.ts';
 import { tracesOf } from '../../servers/traces.ts';
@@ -69,6 +71,7 @@ it('X17: goes on from an older backup if the restore has carried the erasure', a
 });
 
 it.for([false, true])('X9: pauses after an older backup until it erases again, with a recall: %s', async (recalls) => {
+  allowLoggedError('the hub has documents or values again that were removed');
   const { hub, spoke, linkIs, expectErased } = await restoredFrom('before');
   await linkIs('PAUSED');
   if (recalls) {
@@ -83,6 +86,7 @@ it.for([false, true])('X9: pauses after an older backup until it erases again, w
 });
 
 it('X9: a spoke that accepts the loss of an erasure has the user again, until the next erasure', async () => {
+  allowLoggedError('the hub has documents or values again that were removed');
   const { hub, spoke, linkIs, expectErased } = await restoredFrom('before');
   await linkIs('PAUSED');
 
