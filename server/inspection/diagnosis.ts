@@ -168,6 +168,10 @@ async function diagnoseRedis(url: string, { namespace, snapshotBucket }: Configu
       ...(snapshotBucket ? [] : judgeRoom(generation?.bytes ?? 0, memoryLimitIn(info))),
       ...(await ofBucket(position === null ? 'ABSENT' : hasGrown ? 'GROWN' : 'UNCHANGED')),
     ];
+  } catch (error) {
+    if (connection.redis.status === 'ready') throw error;
+    // The connection has ended between two commands.
+    return [fault(`${place} cannot be used: ${problem}`)];
   } finally {
     connection.close();
   }
