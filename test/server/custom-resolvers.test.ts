@@ -84,17 +84,16 @@ it('does not hold up the end of the server', async () => {
   await writeFile(
     file,
     `import { defineCollections } from 'tideline';
-    const resolve = () => {
-      Object.assign(globalThis, { isWaiting: true });
-      return new Promise(() => {});
-    };
+    const resolve = () => new Promise((release) => Object.assign(globalThis, { releaseResolver: release }));
     export default defineCollections({}, { extend: (builder) => builder.mutationField('never', (t) => t.boolean({ resolve })) });`,
   );
   const server = await openServer({ COLLECTIONS: file });
   const answered = server.ask('mutation { never }').catch(() => 'no answer');
-  await eventually('the custom resolver is waiting', () => 'isWaiting' in globalThis);
+  await eventually('the custom resolver is waiting', () => 'releaseResolver' in globalThis);
   await server[Symbol.asyncDispose]();
   expect(await answered).toBe('no answer');
+  // Otherwise the resolver's time limit would end, and be logged, during another test.
+  Reflect.get(globalThis, 'releaseResolver')(true);
 });
 
 it('sells the last piece twice if two replicas cannot reach each other, and both sales count', async () => {

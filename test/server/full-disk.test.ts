@@ -1,6 +1,6 @@
 /** A server with a full disk refuses writes, reports the reason in /health/ready, and continues once there is room. */
 import { expect, it } from 'vitest';
-import { allowLoggedError } from '../servers/failure-guard.ts';
+import { allowAnswer, allowLoggedError } from '../servers/failure-guard.ts';
 import { program } from '../servers/programs.ts';
 import { answerOf, startServer } from '../servers/tideline.ts';
 
@@ -9,6 +9,7 @@ const startWithRoom = (kibibytes: number) =>
   startServer({ LOG_LEVEL: 'warn' }, true, [program('bash'), '-c', `ulimit -S -f ${kibibytes}; exec "$@"`, '--']);
 
 it('a server refuses writes while its disk is full, and /health/ready gives the reason until a write succeeds', async () => {
+  allowAnswer(503, '/attachments');
   allowLoggedError('an upload cannot be written to the disk');
   await using server = await startWithRoom(4_096);
   const write = (id: string) =>

@@ -160,6 +160,7 @@ it('P110: past the limit of a silent Redis, every path refuses users and visitor
 }, 60_000);
 
 it('P110: the time of a stop counts only if Redis is away at the start, and a clock set back resets nothing', async () => {
+  allowAnswer(503, '/graphql');
   allowLoggedError('has been cut off from Redis');
   const { line, environment } = await replicaWithLine(1_800);
   async function errorsAfterStart(offset: number) {
@@ -179,6 +180,7 @@ it('P110: the time of a stop counts only if Redis is away at the start, and a cl
 }, 120_000);
 
 it('P110: a damaged count is taken as past the limit', async () => {
+  allowAnswer(503, '/graphql');
   allowLoggedError('has been cut off from Redis');
   const { line, environment } = await replicaWithLine(1_800);
   await (await openServer(environment))[Symbol.asyncDispose]();

@@ -71,6 +71,7 @@ it('X17: goes on from an older backup if the restore has carried the erasure', a
 });
 
 it.for([false, true])('X9: pauses after an older backup until it erases again, with a recall: %s', async (recalls) => {
+  allowLoggedError('the hub lacks writes that this spoke has received from it');
   allowLoggedError('the hub has documents or values again that were removed');
   const { hub, spoke, linkIs, expectErased } = await restoredFrom('before');
   await linkIs('PAUSED');
