@@ -20,7 +20,7 @@ const controlMilliseconds = 1_000;
 const mostRounds = 2;
 
 /** The share of rounds that is skipped after a failed control. A proxy that says 429 has asked for fewer requests. */
-const skippedShares = { usual: 0.6, limited: 0.9 };
+const skippedShares = { usual: 0.6, limited: 0.97 };
 
 export interface Controls {
   /** One attempt at a small request that takes the same way. It rejects unless it passes. */
