@@ -1,5 +1,5 @@
 /** An unexpected error is logged, and no answer shows its message, its stack or a path of the server. */
-import { writeFile } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createYoga } from 'graphql-yoga';
 import { expect, it, vi } from 'vitest';
@@ -34,10 +34,16 @@ it('masks and logs an error outside of the hooks of Yoga', async () => {
 it('masks and logs an error of a backup whose answer has begun, and names its code', async () => {
   allowLoggedError('EEXIST');
   await using server = await openLogged();
-  await writeFile(join(server.dataFolder, 'outgoing-backups'), 'a file in the place of the folder');
+  const folder = join(server.dataFolder, 'outgoing-backups');
+  // The server's start deletes that path in the background, so the first file may go.
+  const backUp = async () => {
+    await rm(folder, { recursive: true, force: true });
+    await writeFile(folder, 'a file in the place of the folder');
+    const response = await fetch(`${server.url}/backup`, { method: 'POST' });
+    return (await response.text()).trim();
+  };
 
-  const response = await fetch(`${server.url}/backup`, { method: 'POST' });
+  await expect.poll(backUp).toBe(`{"problem":"Unexpected error (EEXIST): see the server's log"}`);
 
-  expect(await response.json()).toEqual({ problem: "Unexpected error (EEXIST): see the server's log" });
   expect(server.error).toHaveBeenCalledOnce();
 });
