@@ -1,7 +1,8 @@
 /** A device of a test site: the real client, with a line that can be cut and a storage that outlasts it. */
+
+import { requestOf } from '../clients/client/api/requests.ts';
+import type { Client, Document, OperationOptions } from '../clients/client/api/types.ts';
 import { createClient } from '../clients/client/client.ts';
-import { requestOf } from '../clients/client/requests.ts';
-import type { Client, Document, OperationOptions } from '../clients/client/types.ts';
 import { Outbox } from '../clients/outbox/outbox.ts';
 import { memoryStorage } from '../clients/storage/memory-storage.ts';
 import type { Clock } from './clock.ts';

@@ -1,6 +1,6 @@
 /** The public types of the test site. */
 import type { GraphQLFormattedError } from 'graphql';
-import type { Client, ClientOptions, Document, OperationOptions } from '../clients/client/types.ts';
+import type { Client, ClientOptions, Document, OperationOptions } from '../clients/client/api/types.ts';
 import type { Logger } from '../common/logger.ts';
 import type { CollectionSources, SiteOptions } from '../definitions/language.ts';
 import type { SettingOptions } from '../server/config/option-types.ts';

@@ -1,7 +1,7 @@
 /** Apollo's first link, which answers each operation from the live queries, and what else Apollo must be told. */
 import type * as Apollo from '@apollo/client';
 import { libraryLimits } from '../../common/limits/libraries.ts';
-import type { OperationClient, Result } from '../client/types.ts';
+import type { OperationClient, Result } from '../client/api/types.ts';
 import { guarded } from '../connection/store.ts';
 import { continuationOf } from '../libraries/continuation.ts';
 import { asSuccess, withGuessedValues } from '../libraries/holes.ts';

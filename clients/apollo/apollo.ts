@@ -1,6 +1,6 @@
 /** The entry `tideline/apollo`: the device client beneath Apollo Client. docs/internals/apollo.md. */
 import type * as Apollo from '@apollo/client';
-import type { OperationClient } from '../client/types.ts';
+import type { OperationClient } from '../client/api/types.ts';
 import { badInput } from '../connection/request-error.ts';
 import { UnsupportedVersionError } from '../libraries/versions.ts';
 import { Adapter } from './adapter.ts';

@@ -2,7 +2,7 @@
 import type { ApolloCache, StoreObject } from '@apollo/client';
 import { type DocumentNode, Kind, OperationTypeNode, visit } from 'graphql';
 import { memoized } from '../../common/memoized.ts';
-import type { Result } from '../client/types.ts';
+import type { Result } from '../client/api/types.ts';
 import { isContainer, valueAt } from '../libraries/data.ts';
 import { type ErrorPath, withKnownValues } from '../libraries/holes.ts';
 import { isHole } from '../libraries/results.ts';

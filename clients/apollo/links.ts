@@ -6,7 +6,7 @@ import type * as Apollo from '@apollo/client';
 import { type DocumentNode, getOperationAST, print } from 'graphql';
 import { libraryLimits } from '../../common/limits/libraries.ts';
 import { memoized } from '../../common/memoized.ts';
-import type { OperationClient, Result, WatchOptions } from '../client/types.ts';
+import type { OperationClient, Result, WatchOptions } from '../client/api/types.ts';
 import { temporaryErrors } from '../connection/request-error.ts';
 import { optionsIn } from '../libraries/context.ts';
 import { headerCheck } from '../libraries/headers.ts';

@@ -1,9 +1,10 @@
 /** `tideline/client`: the app's own GraphQL on the device, with or without a network. docs/clients/client.md */
-import { ChunkLoader } from './chunk-loader.ts';
-import type { AnyCollections } from './collection-types.ts';
+
+import type { AnyCollections } from './api/collection-types.ts';
+import type { Client, ClientOptions } from './api/types.ts';
 import { clientOf } from './create-client.ts';
-import * as secondChunk from './second-chunk.ts';
-import type { Client, ClientOptions } from './types.ts';
+import { ChunkLoader } from './session/chunk-loader.ts';
+import * as secondChunk from './session/second-chunk.ts';
 
 export * from './exports.ts';
 

@@ -1,8 +1,8 @@
 /** What both entries do in `createClient`. */
-import type { OptimisticFunctions } from '../../device/engine.ts';
-import type { ChunkLoader } from './chunk-loader.ts';
+import type { OptimisticFunctions } from '../device/engine.ts';
+import type { Client, ClientOptions } from './api/types.ts';
 import { DeviceClient } from './device-client.ts';
-import type { Client, ClientOptions } from './types.ts';
+import type { ChunkLoader } from './session/chunk-loader.ts';
 
 export function clientOf<Collections>(options: ClientOptions<Collections>, chunk: ChunkLoader): Client<Collections> {
   // The types of collections and documents exist only for the compiler.

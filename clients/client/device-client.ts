@@ -2,41 +2,48 @@
 
 import { handled } from '../../common/handled.ts';
 import { memoized } from '../../common/memoized.ts';
-import { ServerAnswer } from '../../device/values/server-answer.ts';
 import { BaseConnection } from '../connection/base-connection.ts';
 import type { Connection } from '../connection/connection.ts';
 import { badInput, RequestError } from '../connection/request-error.ts';
 import { type RefusedWrite, type Status, statusOf } from '../connection/status.ts';
 import { guarded, WritableStore } from '../connection/store.ts';
 import { isSomebody, nobody, type User } from '../connection/users.ts';
+import { ServerAnswer } from '../device/values/server-answer.ts';
 import { Outbox } from '../outbox/outbox.ts';
 import { nothingSeen } from '../outbox/outbox-write.ts';
 import { isLocked } from '../storage/encryption-port.ts';
 import { memoryStorage } from '../storage/memory-storage.ts';
-import { Absence, mayLackToken } from './absence.ts';
-import { AppResolvers, type ResolverOptions } from './app-resolvers.ts';
-import type { ChunkLoader } from './chunk-loader.ts';
-import { ClientFiles } from './client-files.ts';
-import { conflictsIn } from './conflicts.ts';
-import { CookieUser } from './cookie-user.ts';
-import { whileDialing } from './early-socket.ts';
-import { formerWritesAdopter } from './former-writes.ts';
-import { LaterParts } from './later-parts.ts';
-import { likelyUser } from './likely-user.ts';
-import { noLostRows } from './lost/lost-store.ts';
-import { Mutations } from './mutations.ts';
-import { closeSession, type Opened, preload, syncOnce } from './opened-session.ts';
-import { type CheckedOptions, checkedOptions } from './options.ts';
-import type { Inspection } from './queries/inspection.ts';
-import { Queries } from './queries/queries.ts';
-import type { Watch } from './reads.ts';
-import { type ClientRequest, failure, requestOf, resultFrom } from './requests.ts';
-import { checkedName, nameOf, withoutFiles } from './scopes.ts';
-import { Session } from './session.ts';
-import { cleared, closed, unknownUser } from './session-errors.ts';
-import { StorageGate } from './storage-gate.ts';
-import type { ClientOptions, ClientStatus, OperationOptions, RefusedOperation, Result, WatchOptions } from './types.ts';
-import { clearUser, deviceNameOf } from './user-storage.ts';
+import type { Inspection } from './api/inspection.ts';
+import { type ClientRequest, failure, requestOf, resultFrom } from './api/requests.ts';
+import type {
+  ClientOptions,
+  ClientStatus,
+  OperationOptions,
+  RefusedOperation,
+  Result,
+  WatchOptions,
+} from './api/types.ts';
+import { ClientFiles } from './files/client-files.ts';
+import { whileDialing } from './link/early-socket.ts';
+import { Mutations } from './mutations/mutations.ts';
+import { AppResolvers, type ResolverOptions } from './rows/app-resolvers.ts';
+import { conflictsIn } from './rows/conflicts.ts';
+import { noLostRows } from './rows/lost-store.ts';
+import { checkedName, nameOf, withoutFiles } from './rows/scopes.ts';
+import type { ChunkLoader } from './session/chunk-loader.ts';
+import { formerWritesAdopter } from './session/former-writes.ts';
+import { LaterParts } from './session/later-parts.ts';
+import { closeSession, type Opened, preload, syncOnce } from './session/opened-session.ts';
+import { type CheckedOptions, checkedOptions } from './session/options.ts';
+import { Session } from './session/session.ts';
+import { StorageGate } from './storage/storage-gate.ts';
+import { clearUser, deviceNameOf } from './storage/user-storage.ts';
+import { Absence, mayLackToken } from './users/absence.ts';
+import { CookieUser } from './users/cookie-user.ts';
+import { likelyUser } from './users/likely-user.ts';
+import { cleared, closed, unknownUser } from './users/session-errors.ts';
+import { Queries } from './watches/queries.ts';
+import type { Watch } from './watches/reads.ts';
 
 type Options = Omit<ClientOptions, 'sync' | keyof ResolverOptions> &
   ResolverOptions & { readonly sync?: readonly unknown[] | undefined };

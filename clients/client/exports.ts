@@ -9,5 +9,5 @@ export { clearStored } from '../outbox/clear-stored.ts';
 export { indexedDbStorage } from '../storage/indexed-db-storage.ts';
 export { memoryStorage } from '../storage/memory-storage.ts';
 export type { DeviceStorage } from '../storage/storage.ts';
-export type { Optimistic, Resolvers, Scope } from './collection-types.ts';
-export type * from './types.ts';
+export type { Optimistic, Resolvers, Scope } from './api/collection-types.ts';
+export type * from './api/types.ts';

@@ -1,4 +1,4 @@
-import type { OperationOptions } from '../client/types.ts';
+import type { OperationOptions } from '../client/api/types.ts';
 
 const text = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
 

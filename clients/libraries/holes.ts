@@ -1,5 +1,5 @@
 /** W66. Offline, a field whose value the device lacks keeps the value that the library has. */
-import type { Result } from '../client/types.ts';
+import type { Result } from '../client/api/types.ts';
 import { valueAt, withValueAt } from './data.ts';
 import { isHole } from './results.ts';
 

@@ -5,7 +5,7 @@
  */
 
 import { libraryLimits } from '../../common/limits/libraries.ts';
-import type { OperationClient, Result } from '../client/types.ts';
+import type { OperationClient, Result } from '../client/api/types.ts';
 import { guarded } from '../connection/store.ts';
 import { LiveQuery } from './live-query.ts';
 import { keyOf, Page, type Request, type Source } from './page.ts';

@@ -1,5 +1,5 @@
 /** A query that is in use, with the pages that the app has loaded for it. */
-import type { Result } from '../client/types.ts';
+import type { Result } from '../client/api/types.ts';
 import { continuationOf } from './continuation.ts';
 import { GrowingPages } from './growing-pages.ts';
 import { keyOf, type Page, type Request } from './page.ts';

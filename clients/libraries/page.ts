@@ -1,7 +1,7 @@
 /** One watch of a live query: its first page, or a page that has been loaded since. */
 import type { DocumentNode } from 'graphql';
-import type { LibraryOptions } from '../client/requests.ts';
-import type { OperationOptions, Result, WatchOptions } from '../client/types.ts';
+import type { LibraryOptions } from '../client/api/requests.ts';
+import type { OperationOptions, Result, WatchOptions } from '../client/api/types.ts';
 import { jsonOf } from './data.ts';
 import { isUnreachable } from './results.ts';
 

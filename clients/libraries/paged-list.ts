@@ -6,7 +6,7 @@
  *      shows those up to the last known row. A list that has reached its end keeps reaching it.
  */
 import { libraryLimits } from '../../common/limits/libraries.ts';
-import type { Result } from '../client/types.ts';
+import type { Result } from '../client/api/types.ts';
 import type { Continuation } from './continuation.ts';
 import { keyOf, type Page, type Request } from './page.ts';
 import { isNotSynced } from './results.ts';

@@ -1,6 +1,6 @@
 /** What a result says about itself. */
 import type { GraphQLFormattedError } from 'graphql';
-import type { Result } from '../client/types.ts';
+import type { Result } from '../client/api/types.ts';
 import { valueAt } from './data.ts';
 
 export const isNotSynced = ({ extensions }: GraphQLFormattedError): boolean => extensions?.code === 'NOT_SYNCED';

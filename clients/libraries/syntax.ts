@@ -1,7 +1,7 @@
 /** What the adapters ask of a document. Its syntax tree answers, because a string or a comment may contain any word. */
 import { type ArgumentNode, type DocumentNode, Kind, type ObjectFieldNode, visit } from 'graphql';
 import { memoized } from '../../common/memoized.ts';
-import { documentOf } from '../client/requests.ts';
+import { documentOf } from '../client/api/requests.ts';
 import type { Request } from './page.ts';
 
 export interface Syntax {

@@ -1,7 +1,7 @@
 /** A mutation with files in its variables goes straight to the server, as a GraphQL multipart request. */
 import { libraryLimits } from '../../common/limits/libraries.ts';
-import { failure, requestOf, resultFrom } from '../client/requests.ts';
-import type { OperationClient, Result } from '../client/types.ts';
+import { failure, requestOf, resultFrom } from '../client/api/requests.ts';
+import type { OperationClient, Result } from '../client/api/types.ts';
 import { RequestError, temporaryErrors } from '../connection/request-error.ts';
 import { isContainer, type Path, withValueAt } from './data.ts';
 import type { Source, Variables } from './page.ts';

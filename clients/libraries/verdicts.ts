@@ -1,4 +1,4 @@
-import type { OperationClient, Result } from '../client/types.ts';
+import type { OperationClient, Result } from '../client/api/types.ts';
 
 /**
  * W65. The app's updater puts a queued mutation into lists that the server answers. If that mutation is refused or

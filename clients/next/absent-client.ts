@@ -1,7 +1,8 @@
 /** W80. What `useTideline` gives at the server: a client that opens nothing, and that hooks can render. */
-import { ClientFiles } from '../client/client-files.ts';
-import { failure } from '../client/requests.ts';
-import type { Client } from '../client/types.ts';
+
+import { failure } from '../client/api/requests.ts';
+import type { Client } from '../client/api/types.ts';
+import { ClientFiles } from '../client/files/client-files.ts';
 import { BaseConnection } from '../connection/base-connection.ts';
 import { badInput, raise } from '../connection/request-error.ts';
 import { WritableStore } from '../connection/store.ts';

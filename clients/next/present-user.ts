@@ -1,4 +1,4 @@
-import type { OperationClient } from '../client/types.ts';
+import type { OperationClient } from '../client/api/types.ts';
 import { WritableStore } from '../connection/store.ts';
 import { nobody, type User } from '../connection/users.ts';
 

@@ -4,8 +4,8 @@
  */
 import { libraryLimits } from '../../common/limits/libraries.ts';
 import { memoized } from '../../common/memoized.ts';
+import type { OperationClient, Result } from '../client/api/types.ts';
 import { isBehind } from '../client/seen/token-order.ts';
-import type { OperationClient, Result } from '../client/types.ts';
 import { probes } from '../connection/documents.ts';
 import { jsonOf } from '../libraries/data.ts';
 import { isUnreachable } from '../libraries/results.ts';

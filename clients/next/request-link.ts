@@ -2,7 +2,7 @@
 import { ApolloLink, Observable } from '@apollo/client';
 import type { FormattedExecutionResult } from 'graphql';
 import { libraryLimits } from '../../common/limits/libraries.ts';
-import { requestOf } from '../client/requests.ts';
+import { requestOf } from '../client/api/requests.ts';
 import { failureOf, parsed } from '../connection/http.ts';
 import { badInput } from '../connection/request-error.ts';
 import type { User } from '../connection/users.ts';

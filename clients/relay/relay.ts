@@ -13,7 +13,7 @@ import type {
 } from 'relay-runtime';
 // Node finds no named exports in this CommonJS package.
 import relay from 'relay-runtime';
-import type { OperationClient, Result } from '../client/types.ts';
+import type { OperationClient, Result } from '../client/api/types.ts';
 import { typesWithoutIdentity } from '../libraries/context.ts';
 import { asSuccess, withGuessedValues } from '../libraries/holes.ts';
 import { LiveQueries } from '../libraries/live-queries.ts';

@@ -8,7 +8,7 @@ import type {
   UploadableMap,
   Variables,
 } from 'relay-runtime';
-import type { Result } from '../client/types.ts';
+import type { Result } from '../client/api/types.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';
 import { optionsIn } from '../libraries/context.ts';
 import { withValueAt } from '../libraries/data.ts';

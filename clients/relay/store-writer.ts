@@ -1,7 +1,7 @@
 /** Writes the results of live queries into Relay's store, around the app's own updates. */
 import type { Environment, EnvironmentConfig } from 'relay-runtime';
 import relay from 'relay-runtime';
-import type { OperationClient, Result } from '../client/types.ts';
+import type { OperationClient, Result } from '../client/api/types.ts';
 import { isContainer, partsOf } from '../libraries/data.ts';
 import { withKnownValues } from '../libraries/holes.ts';
 import type { LiveQueries } from '../libraries/live-queries.ts';

@@ -1,7 +1,7 @@
 /** What the sync hands over to the store. */
 import type { Manifest } from '../../resolvers/manifest.ts';
 import type { ScopeChange } from '../../resolvers/sync/rows.ts';
-import type { KeyedScope } from '../client/scopes.ts';
+import type { KeyedScope } from '../client/rows/scopes.ts';
 
 export interface HashedManifest {
   readonly manifest: Manifest;

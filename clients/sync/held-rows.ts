@@ -3,7 +3,7 @@ import { syncLimits } from '../../common/limits/devices.ts';
 import { each, type Steps } from '../../replica/environment/turns.ts';
 import { splitEach } from '../../resolvers/sync/each.ts';
 import type { ScopeChange, SyncRow } from '../../resolvers/sync/rows.ts';
-import type { KeyedScope } from '../client/scopes.ts';
+import type { KeyedScope } from '../client/rows/scopes.ts';
 import { newKey } from '../connection/random.ts';
 import { patchedRow } from './patched-row.ts';
 import { idOf } from './row-changes.ts';

@@ -1,6 +1,6 @@
 /** The errors that cost a device one scope, while the others go on. */
 import { syncLimits } from '../../common/limits/devices.ts';
-import type { ScopeName } from '../client/scopes.ts';
+import type { ScopeName } from '../client/rows/scopes.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';
 import type { Track } from './track.ts';
 

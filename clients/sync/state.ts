@@ -7,7 +7,7 @@
  *     └─────▶ loading ◀────────────────┘ much is due
  */
 import type { ScopeChange } from '../../resolvers/sync/rows.ts';
-import type { KeyedScope } from '../client/scopes.ts';
+import type { KeyedScope } from '../client/rows/scopes.ts';
 import type { RequestError } from '../connection/request-error.ts';
 import type { SyncStatus } from '../connection/status.ts';
 import type { HashedManifest } from './batch.ts';

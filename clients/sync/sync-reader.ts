@@ -1,7 +1,7 @@
 /** Runs the requests that the state of the sync asks for, and hands their events over only as whole versions (V1). */
 import { syncLimits } from '../../common/limits/devices.ts';
 import { amendmentDocument } from '../../common/sync-documents.ts';
-import { nameOf, type ScopeName, tooManyScopes, type WindowSizes } from '../client/scopes.ts';
+import { nameOf, type ScopeName, tooManyScopes, type WindowSizes } from '../client/rows/scopes.ts';
 import type { Connection } from '../connection/connection.ts';
 import { newKey } from '../connection/random.ts';
 import { loadErrorOf, type RequestError } from '../connection/request-error.ts';

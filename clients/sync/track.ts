@@ -1,6 +1,6 @@
 /** How far one scope has come on its way to the next whole version. Pure. */
 import type { ScopeChange } from '../../resolvers/sync/rows.ts';
-import type { KeyedScope } from '../client/scopes.ts';
+import type { KeyedScope } from '../client/rows/scopes.ts';
 
 /** From where the server brings the scope's rows up to date. */
 export type Resume =

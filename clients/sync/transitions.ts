@@ -1,6 +1,6 @@
 /** The transitions of a device's sync. Pure: the reader starts and ends the requests that each state asks for. */
 import type { ScopeChange } from '../../resolvers/sync/rows.ts';
-import { type KeyedScope, nameOf, type ScopeName } from '../client/scopes.ts';
+import { type KeyedScope, nameOf, type ScopeName } from '../client/rows/scopes.ts';
 import type { RequestError } from '../connection/request-error.ts';
 import type { HashedManifest } from './batch.ts';
 import {

@@ -1,7 +1,7 @@
 /** The app's own cache, which stands before the device client. */
 import { type Client, formatDocument, makeOperation, type Operation } from '@urql/core';
 import { pipe, subscribe } from 'wonka';
-import type { Result } from '../client/types.ts';
+import type { Result } from '../client/api/types.ts';
 
 export type CacheKind = 'none' | 'document' | 'normalized';
 

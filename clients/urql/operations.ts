@@ -2,7 +2,7 @@
 import { makeResult, type Operation, type OperationResult } from '@urql/core';
 import { type DocumentNode, Kind, print } from 'graphql';
 import { memoized } from '../../common/memoized.ts';
-import type { Result } from '../client/types.ts';
+import type { Result } from '../client/api/types.ts';
 import { optionsIn } from '../libraries/context.ts';
 import type { Request } from '../libraries/page.ts';
 

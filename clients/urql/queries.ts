@@ -1,7 +1,7 @@
 /** Keeps urql's queries live, and tells urql their results. */
 import type { Client, Operation, OperationResult } from '@urql/core';
 import { libraryLimits } from '../../common/limits/libraries.ts';
-import type { OperationClient, Result } from '../client/types.ts';
+import type { OperationClient, Result } from '../client/api/types.ts';
 import { guarded } from '../connection/store.ts';
 import { partsOf, valueAt } from '../libraries/data.ts';
 import { withKnownValues, withoutRowErrors } from '../libraries/holes.ts';

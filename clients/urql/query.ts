@@ -1,6 +1,6 @@
 /** One query of urql: its watch while it is in use, and its last data afterwards. */
 import type { Operation } from '@urql/core';
-import type { Result } from '../client/types.ts';
+import type { Result } from '../client/api/types.ts';
 import { idOf, valueAt } from '../libraries/data.ts';
 import { GrowingPages } from '../libraries/growing-pages.ts';
 import { type ErrorPath, withKnownValues } from '../libraries/holes.ts';

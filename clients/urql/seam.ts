@@ -3,7 +3,7 @@
  * rows up to that page, however many they have become, and keeps the cursor that leads there.
  */
 import { libraryLimits } from '../../common/limits/libraries.ts';
-import type { Result } from '../client/types.ts';
+import type { Result } from '../client/api/types.ts';
 import { type Continuation, continuationOf } from '../libraries/continuation.ts';
 import { idOf, jsonOf, partsOf, valueAt, withValueAt } from '../libraries/data.ts';
 import { keyOf, type Page, type Request } from '../libraries/page.ts';

@@ -2,7 +2,7 @@
 import type { Exchange, Operation, OperationResult } from '@urql/core';
 import * as core from '@urql/core';
 import { filter, makeSubject, merge, pipe, tap } from 'wonka';
-import type { OperationClient, Result } from '../client/types.ts';
+import type { OperationClient, Result } from '../client/api/types.ts';
 import { headerCheck } from '../libraries/headers.ts';
 import { asSuccess } from '../libraries/holes.ts';
 import { sourceFor } from '../libraries/uploads.ts';

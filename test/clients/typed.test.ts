@@ -72,7 +72,7 @@ const scalars = { JSON: 'unknown', DateTime: 'string', CausalToken: 'string', Fi
 const query = `query People($where: PersonFilter) { people(where: $where) { totalCount nodes { id _id name age } } }`;
 
 /** Uses the document `people` with the device client: rightly twice, and wrongly twice. */
-const onDevice = `import type { Client } from '${join(root, 'clients/client/types.ts')}';
+const onDevice = `import type { Client } from '${join(root, 'clients/client/api/types.ts')}';
   declare const client: Client;
   export const total: number | undefined = (await client.execute(people, { where: {} })).data?.people.totalCount;
   client.watch(people, {}, ({ data }) => data?.people.totalCount.toFixed());

@@ -2,8 +2,7 @@
 import { type DocumentNode, type FormattedExecutionResult, parse } from 'graphql';
 import type { Principal } from '../../access/principal.ts';
 import { rightsByRules } from '../../access/rules.ts';
-import type { Definitions } from '../../definitions/definitions.ts';
-import { Engine, type OptimisticFunctions } from '../../device/engine.ts';
+import { Engine, type OptimisticFunctions } from '../../clients/device/engine.ts';
 import type {
   LoadedScope,
   LocalAnswer,
@@ -11,9 +10,10 @@ import type {
   RowUpdate,
   Trial,
   Variables,
-} from '../../device/engine-types.ts';
-import { engineExtension } from '../../device/extension.ts';
-import { entryOf } from '../../device/keyed.ts';
+} from '../../clients/device/engine-types.ts';
+import { engineExtension } from '../../clients/device/extension.ts';
+import { entryOf } from '../../clients/device/keyed.ts';
+import type { Definitions } from '../../definitions/definitions.ts';
 import type { Manifest } from '../../resolvers/manifest.ts';
 import type { SyncRow } from '../../resolvers/sync/rows.ts';
 import { manifestOf } from '../../schema/manifest.ts';

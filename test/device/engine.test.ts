@@ -2,9 +2,9 @@
 import { createContext, runInContext } from 'node:vm';
 import { build } from 'esbuild';
 import { describe, expect, it, vi } from 'vitest';
-import { Engine, type OptimisticFunctions } from '../../device/engine.ts';
-import type { LoadedScope, QueuedOperation, RowUpdate } from '../../device/engine-types.ts';
-import { engineExtension } from '../../device/extension.ts';
+import { Engine, type OptimisticFunctions } from '../../clients/device/engine.ts';
+import type { LoadedScope, QueuedOperation, RowUpdate } from '../../clients/device/engine-types.ts';
+import { engineExtension } from '../../clients/device/extension.ts';
 import type { SyncRow } from '../../resolvers/sync/rows.ts';
 import { textAt } from '../schema/api.ts';
 import { scaled, seed } from '../seed.ts';
@@ -280,7 +280,7 @@ describe('a watch', () => {
 
 it('gives the same ids and cursors in a bundle for browsers, without the globals of Node', async () => {
   const { outputFiles } = await build({
-    entryPoints: ['device/engine.ts'],
+    entryPoints: ['clients/device/engine.ts'],
     bundle: true,
     platform: 'browser',
     globalName: 'bundle',

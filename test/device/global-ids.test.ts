@@ -1,9 +1,9 @@
 /** A global id in the place of an `_id` names the same document, at the server and on a device. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import type { Variables } from '../../clients/device/engine-types.ts';
 import { documentLimits } from '../../common/limits/documents.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import { claim, collection, defineCollections, id, reference, signedIn, string } from '../../definitions/language.ts';
-import type { Variables } from '../../device/engine-types.ts';
 import { encodeGlobalId } from '../../resolvers/global-ids.ts';
 import { operator } from '../access/rights.ts';
 import { ann, asJson, Device, openSite, operation, resultOf, type Site } from './device.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { implies } from '../../device/implication.ts';
-import { ConfirmedRow } from '../../device/row.ts';
+import { implies } from '../../clients/device/implication.ts';
+import { ConfirmedRow } from '../../clients/device/row.ts';
 import { compileFilter, type Filter } from '../../replica/query/filters/filter.ts';
 import { scaled, seed } from '../seed.ts';
 import { Random } from '../simulation/random.ts';

@@ -1,6 +1,6 @@
 /** Random operations run on a device and on a real server. */
 import { describe, expect, it } from 'vitest';
-import type { LocalAnswer } from '../../device/engine-types.ts';
+import type { LocalAnswer } from '../../clients/device/engine-types.ts';
 import { Subscription } from '../../server/subscriptions/subscription.ts';
 import { operator } from '../access/rights.ts';
 import { scaled, seed } from '../seed.ts';

@@ -1,12 +1,12 @@
 /** Searches and pages over more rows than the engine sorts or scans at once, beside a real server. */
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
+import { Engine } from '../../clients/device/engine.ts';
+import type { LocalAnswer, RowUpdate } from '../../clients/device/engine-types.ts';
+import { engineExtension } from '../../clients/device/extension.ts';
+import { Run } from '../../clients/device/run.ts';
+import { WordIndex } from '../../clients/device/word-index.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import * as t from '../../definitions/language.ts';
-import { Engine } from '../../device/engine.ts';
-import type { LocalAnswer, RowUpdate } from '../../device/engine-types.ts';
-import { engineExtension } from '../../device/extension.ts';
-import { Run } from '../../device/run.ts';
-import { WordIndex } from '../../device/word-index.ts';
 import { atOnce, type Steps } from '../../replica/environment/turns.ts';
 import { textAt } from '../schema/api.ts';
 import { scaled, seed } from '../seed.ts';

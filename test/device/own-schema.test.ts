@@ -2,11 +2,11 @@
 import SchemaBuilder, { BasePlugin, type SchemaTypes } from '@pothos/core';
 import { GraphQLError, type GraphQLFieldResolver } from 'graphql';
 import { expect, expectTypeOf, it } from 'vitest';
-import type { ClientOptions } from '../../clients/client/types.ts';
+import type { ClientOptions } from '../../clients/client/api/types.ts';
+import { Engine } from '../../clients/device/engine.ts';
+import { engineExtension } from '../../clients/device/extension.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import * as t from '../../definitions/language.ts';
-import { Engine } from '../../device/engine.ts';
-import { engineExtension } from '../../device/extension.ts';
 import { World } from '../world/world.ts';
 import { manifestFor, operation, outcomeOf } from './device.ts';
 

@@ -1,11 +1,11 @@
 import { expect, it, vi } from 'vitest';
 import { definitionChanges } from '../../cli/check/definition-changes.ts';
-import { AppResolvers } from '../../clients/client/app-resolvers.ts';
+import { AppResolvers } from '../../clients/client/rows/app-resolvers.ts';
+import { Engine } from '../../clients/device/engine.ts';
+import type { RowUpdate } from '../../clients/device/engine-types.ts';
+import { engineExtension } from '../../clients/device/extension.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import { defineCollections } from '../../definitions/language.ts';
-import { Engine } from '../../device/engine.ts';
-import type { RowUpdate } from '../../device/engine-types.ts';
-import { engineExtension } from '../../device/extension.ts';
 import { outlineOf, valueFrom } from '../../resolvers/typed/result-outline.ts';
 import { buildSchema } from '../../schema/schema.ts';
 import { KeySeal } from '../../server/operation/result-seal.ts';

@@ -1,6 +1,6 @@
 import type { FormattedExecutionResult } from 'graphql';
 import { describe, expect, it } from 'vitest';
-import type { ClientOptions } from '../../clients/client/types.ts';
+import type { ClientOptions } from '../../clients/client/api/types.ts';
 import { encodeGlobalId } from '../../resolvers/global-ids.ts';
 import { bearer, tokenOf } from '../server/identity/tokens.ts';
 import { allowLoggedError } from '../servers/failure-guard.ts';

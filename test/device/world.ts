@@ -1,7 +1,8 @@
 /** Random rules, documents, scopes and operations over all kinds of fields. */
+
+import type { LoadedScope, Variables } from '../../clients/device/engine-types.ts';
 import { checkDefinitions } from '../../definitions/check.ts';
 import * as t from '../../definitions/language.ts';
-import type { LoadedScope, Variables } from '../../device/engine-types.ts';
 import { encodeGlobalId } from '../../resolvers/global-ids.ts';
 import type { Random } from '../simulation/random.ts';
 import { openSite, operation, type Site, type TestOperation } from './device.ts';

@@ -1,6 +1,6 @@
 /** The files of a device, between release 0697735b and today's client and server. */
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
-import type { Client } from '../../clients/client/types.ts';
+import type { Client } from '../../clients/client/api/types.ts';
 import * as language from '../../definitions/language.ts';
 import { openWorld } from '../world/present.ts';
 import { presentProgram } from '../world/program.ts';

@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { Client } from '../../clients/client/types.ts';
+import type { Client } from '../../clients/client/api/types.ts';
 import { blockSyncAt } from '../clients/device/deploys/faults.ts';
 import { refusals } from '../clients/device/shop.ts';
 import { temporaryFolder } from '../replica/replicas.ts';

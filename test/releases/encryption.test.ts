@@ -1,6 +1,6 @@
 /** An app turns encryption on, on a device that release 0697735b or today's plain client has used. */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { Client } from '../../clients/client/types.ts';
+import type { Client } from '../../clients/client/api/types.ts';
 import type { StorageKey } from '../../clients/encryption/encryption.ts';
 import { encryptingClient } from '../clients/encryption/in-world.ts';
 import { failed, key, otherKey } from '../clients/encryption/keys.ts';

@@ -1,8 +1,8 @@
 /** An app of jobs, for what releases store since 0.3.0: migrated documents, and the storage of a device in Node. */
 import { join } from 'node:path';
+import type { Client } from '../../clients/client/api/types.ts';
 import type * as clientEntry from '../../clients/client/client.ts';
 import type * as nodeEntry from '../../clients/client/node.ts';
-import type { Client } from '../../clients/client/types.ts';
 import type * as encryptionEntry from '../../clients/encryption/encryption.ts';
 import { key } from '../clients/encryption/keys.ts';
 import { jwtSecret, tokenOf } from '../server/identity/tokens.ts';

@@ -1,6 +1,6 @@
 /** An issue tracker under a membership rule, on two replicas behind a proxy. Each part runs either version. */
 import { expect } from 'vitest';
-import type { Client } from '../../clients/client/types.ts';
+import type { Client } from '../../clients/client/api/types.ts';
 import * as language from '../../definitions/language.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../server/identity/tokens.ts';
 import type { Environment } from '../servers/tideline.ts';

@@ -1,5 +1,5 @@
 /** A user's device: a browser with a clock, a disk and a line. Each tab runs its own copy of the real client. */
-import type { Client, ClientOptions } from '../../clients/client/types.ts';
+import type { Client, ClientOptions } from '../../clients/client/api/types.ts';
 import { memoryStorage } from '../../clients/storage/memory-storage.ts';
 import type { DeviceStorage } from '../../clients/storage/storage.ts';
 import type { Process } from '../simulation/process.ts';

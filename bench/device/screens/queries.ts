@@ -1,5 +1,5 @@
 /** The screens as GraphQL. */
-import type { Client } from '../../../clients/client/types.ts';
+import type { Client } from '../../../clients/client/api/types.ts';
 import { type Mount, shownCounts, statuses } from './app.ts';
 
 export const card = '{ _id title rank assignedTo: assignee { _id name } }';

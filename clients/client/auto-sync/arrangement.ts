@@ -5,10 +5,10 @@
  */
 import { syncLimits } from '../../../common/limits/devices.ts';
 import { mebibyte } from '../../../common/limits/units.ts';
-import { entryOf } from '../../../device/keyed.ts';
-import type { Member, Need } from '../../../device/needs/needs.ts';
-import { Needs } from '../../../device/needs/planned-needs.ts';
-import type { ScopeName } from '../scopes.ts';
+import { entryOf } from '../../device/keyed.ts';
+import type { Member, Need } from '../../device/needs/needs.ts';
+import { Needs } from '../../device/needs/planned-needs.ts';
+import type { ScopeName } from '../rows/scopes.ts';
 
 /** A derived scope that the sync follows. */
 export interface HeldScope extends Need {

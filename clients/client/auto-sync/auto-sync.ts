@@ -1,12 +1,12 @@
 /** Keeps on the device what the app's queries read. docs/internals/auto-sync.md */
 import { autoSyncLimits } from '../../../common/limits/devices.ts';
-import type { IdRead } from '../../../device/reads.ts';
 import type { RequestError } from '../../connection/request-error.ts';
 import { anySignal } from '../../connection/signals.ts';
 import { guarded } from '../../connection/store.ts';
+import type { IdRead } from '../../device/reads.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
-import type { ClientRequest } from '../requests.ts';
-import type { ScopeName } from '../scopes.ts';
+import type { ClientRequest } from '../api/requests.ts';
+import type { ScopeName } from '../rows/scopes.ts';
 import { KeptQueries, type KeptQuery, keyOfQuery } from './kept-queries.ts';
 import type { Budget } from './options.ts';
 

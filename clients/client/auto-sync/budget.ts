@@ -1,8 +1,8 @@
 /** V68. Which kept queries fit the budget. Pure. */
 import { autoSyncLimits } from '../../../common/limits/devices.ts';
-import { entryOf } from '../../../device/keyed.ts';
-import type { FamilyName, Member, Need } from '../../../device/needs/needs.ts';
-import { Needs } from '../../../device/needs/planned-needs.ts';
+import { entryOf } from '../../device/keyed.ts';
+import type { FamilyName, Member, Need } from '../../device/needs/needs.ts';
+import { Needs } from '../../device/needs/planned-needs.ts';
 import { groupOf, type HeldScope, needsMetBy } from './arrangement.ts';
 import type { Budget } from './options.ts';
 

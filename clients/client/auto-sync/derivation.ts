@@ -1,14 +1,14 @@
 /** Derives the scopes of the kept queries, in rounds. It comes with the second chunk (V98). */
 
-import type { IdRead } from '../../../device/reads.ts';
 import { atOnce, type Steps } from '../../../replica/environment/turns.ts';
 import { RequestError } from '../../connection/request-error.ts';
 import { uncounted } from '../../connection/status.ts';
+import type { IdRead } from '../../device/reads.ts';
 import { storageErrorOf } from '../../storage/storage.ts';
 import { inSlices } from '../../sync/slices.ts';
-import type { ClientRequest } from '../requests.ts';
-import type { ScopeName } from '../scopes.ts';
-import type { Session } from '../session.ts';
+import type { ClientRequest } from '../api/requests.ts';
+import type { ScopeName } from '../rows/scopes.ts';
+import type { Session } from '../session/session.ts';
 import type { AutoSync, DerivedScopes, Verdict } from './auto-sync.ts';
 import { evictRow, narrow } from './eviction.ts';
 import { type KeptQueries, type KeptQuery, keyOfQuery } from './kept-queries.ts';

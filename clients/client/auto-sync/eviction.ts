@@ -1,12 +1,13 @@
 /** V72. Takes members out of derived scopes, with their rows. That needs no server. */
-import { type Member, needMetBy } from '../../../device/needs/needs.ts';
-import { needOfIds, scopeFor } from '../../../device/needs/planned-needs.ts';
-import type { IdRead } from '../../../device/reads.ts';
+
 import type { Steps } from '../../../replica/environment/turns.ts';
 import type { SyncRow } from '../../../resolvers/sync/rows.ts';
-import { narrowScope } from '../copy-changes.ts';
-import type { KeyedScope } from '../scopes.ts';
-import type { Session } from '../session.ts';
+import { type Member, needMetBy } from '../../device/needs/needs.ts';
+import { needOfIds, scopeFor } from '../../device/needs/planned-needs.ts';
+import type { IdRead } from '../../device/reads.ts';
+import { narrowScope } from '../rows/copy-changes.ts';
+import type { KeyedScope } from '../rows/scopes.ts';
+import type { Session } from '../session/session.ts';
 import { needsMetBy } from './arrangement.ts';
 import type { KeptQueries } from './kept-queries.ts';
 import type { Surveys } from './surveys.ts';

@@ -1,14 +1,14 @@
 /** V70. The queries that the device keeps, in the storage and in each tab, and which of them some tab is using. */
 import { memoized } from '../../../common/memoized.ts';
 import { sha256Hex } from '../../../common/sha256.ts';
-import type { IdRead } from '../../../device/reads.ts';
-import { sameJson } from '../../../device/results.ts';
 import { canonicalJson } from '../../../replica/values/canonical-json.ts';
 import { newKey } from '../../connection/random.ts';
 import type { GraphQLAnswerError } from '../../connection/request-error.ts';
+import type { IdRead } from '../../device/reads.ts';
+import { sameJson } from '../../device/results.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
 import { joinTabs, type TellTabs } from '../../storage/tabs.ts';
-import { type ClientRequest, type RequestBody, requestOf } from '../requests.ts';
+import { type ClientRequest, type RequestBody, requestOf } from '../api/requests.ts';
 
 interface StoredQuery {
   readonly body: RequestBody;

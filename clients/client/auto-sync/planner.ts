@@ -2,12 +2,12 @@
 import { Kind, print, visit } from 'graphql';
 import { syncLimits } from '../../../common/limits/devices.ts';
 import { memoized } from '../../../common/memoized.ts';
-import { type FamilyName, type Need, needMetBy } from '../../../device/needs/needs.ts';
-import { Needs, scopeFor } from '../../../device/needs/planned-needs.ts';
 import { finalErrors, type GraphQLAnswerError, type RequestError } from '../../connection/request-error.ts';
-import type { ClientRequest } from '../requests.ts';
-import { nameOf, type ScopeName } from '../scopes.ts';
-import type { Session } from '../session.ts';
+import { type FamilyName, type Need, needMetBy } from '../../device/needs/needs.ts';
+import { Needs, scopeFor } from '../../device/needs/planned-needs.ts';
+import type { ClientRequest } from '../api/requests.ts';
+import { nameOf, type ScopeName } from '../rows/scopes.ts';
+import type { Session } from '../session/session.ts';
 import { additions, type HeldScope, needsMetBy, replacements, type UsedScope, withUses } from './arrangement.ts';
 import { admit, type Candidate, exceedsBudget } from './budget.ts';
 import { type KeptQueries, storedBytesOf } from './kept-queries.ts';

@@ -1,10 +1,11 @@
 /** V65. What each kept query needs. A survey holds until its reads change, or its scopes come. */
-import { needMetBy } from '../../../device/needs/needs.ts';
-import { Needs } from '../../../device/needs/planned-needs.ts';
-import { type Survey, surveyOf } from '../../../device/needs/survey.ts';
-import { sameJson } from '../../../device/results.ts';
+
 import type { Steps } from '../../../replica/environment/turns.ts';
-import type { ShownState } from '../shown-state.ts';
+import { needMetBy } from '../../device/needs/needs.ts';
+import { Needs } from '../../device/needs/planned-needs.ts';
+import { type Survey, surveyOf } from '../../device/needs/survey.ts';
+import { sameJson } from '../../device/results.ts';
+import type { ShownState } from '../rows/shown-state.ts';
 import { needsMetBy } from './arrangement.ts';
 import type { KeptQuery } from './kept-queries.ts';
 

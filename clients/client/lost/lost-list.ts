@@ -10,11 +10,11 @@ import { inRounds } from '../../connection/rounds.ts';
 import { anySignal } from '../../connection/signals.ts';
 import { joinTabs, type TellTabs } from '../../storage/tabs.ts';
 import { idOf } from '../../sync/row-changes.ts';
-import type { OperationFiles } from '../operation-files.ts';
-import type { Session } from '../session.ts';
-import type { LostRows } from '../types.ts';
-import { type LostStore, noLostRows } from './lost-store.ts';
-import type { FormerRow, Page } from './pages.ts';
+import type { LostRows } from '../api/types.ts';
+import type { OperationFiles } from '../files/operation-files.ts';
+import type { FormerRow, Page } from '../rows/lost-pages.ts';
+import { type LostStore, noLostRows } from '../rows/lost-store.ts';
+import type { Session } from '../session/session.ts';
 import { judgedPages, sampleOf } from './verdicts.ts';
 
 /** A firewall, a proxy or the server may refuse a request for what its rows contain. */

@@ -1,14 +1,14 @@
 /** V51. Each row that a batch drops or changes after a restore is stored as a suspect, in the batch's transaction. */
 import { lostRowLimits } from '../../../common/limits/devices.ts';
-import { sameJson } from '../../../device/results.ts';
 import { each, type Steps } from '../../../replica/environment/turns.ts';
 import type { SyncRow } from '../../../resolvers/sync/rows.ts';
+import { sameJson } from '../../device/results.ts';
 import type { SyncBatch } from '../../sync/batch.ts';
 import { idOf } from '../../sync/row-changes.ts';
-import type { ConfirmedCopy } from '../confirmed-copy.ts';
-import { applyBatch } from '../copy-changes.ts';
-import type { LostStore } from './lost-store.ts';
-import { type Page, pagesOf } from './pages.ts';
+import type { ConfirmedCopy } from '../rows/confirmed-copy.ts';
+import { applyBatch } from '../rows/copy-changes.ts';
+import { type Page, pagesOf } from '../rows/lost-pages.ts';
+import type { LostStore } from '../rows/lost-store.ts';
 
 /** They are compared in about a millisecond. */
 const rowsAtOnce = 256;

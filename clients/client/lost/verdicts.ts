@@ -1,10 +1,10 @@
 /** Which lost rows a device asks the server about, and what the verdicts make of them. Pure. */
 import { lostRowLimits } from '../../../common/limits/devices.ts';
 import type { LossVerdict } from '../../../common/loss-verdicts.ts';
-import { sameJson } from '../../../device/results.ts';
 import { attachmentIdsIn } from '../../../uploads/records/attachments.ts';
+import { sameJson } from '../../device/results.ts';
 import { idOf } from '../../sync/row-changes.ts';
-import type { FormerRow, Page } from './pages.ts';
+import type { FormerRow, Page } from '../rows/lost-pages.ts';
 
 export type Verdicts = ReadonlyMap<FormerRow, LossVerdict>;
 

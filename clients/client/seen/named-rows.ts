@@ -2,10 +2,10 @@
 import { type DocumentNode, Kind } from 'graphql';
 import { documentLimits } from '../../../common/limits/documents.ts';
 import { memoized } from '../../../common/memoized.ts';
-import type { LocalRequest } from '../../../device/engine-types.ts';
-import type { IdRead } from '../../../device/reads.ts';
-import { nodesIn } from '../../../device/syntax-nodes.ts';
 import { decodeGlobalId } from '../../../resolvers/global-ids.ts';
+import type { LocalRequest } from '../../device/engine-types.ts';
+import type { IdRead } from '../../device/reads.ts';
+import { nodesIn } from '../../device/syntax-nodes.ts';
 
 const literalsOf = memoized((document: DocumentNode): readonly string[] => {
   const literals: string[] = [];

@@ -3,8 +3,8 @@
  * token stays old, and each removal of that row would be refused. So a refusal renews the tokens of live answers.
  */
 import { timeoutSignal } from '../../connection/signals.ts';
-import { patienceMilliseconds } from '../server-operations.ts';
-import type { Session } from '../session.ts';
+import { patienceMilliseconds } from '../link/server-operations.ts';
+import type { Session } from '../session/session.ts';
 
 export async function renewLiveAnswers(session: Session): Promise<void> {
   const { seen, catchUps } = session;

@@ -10,15 +10,15 @@
  */
 import { syncLimits } from '../../../common/limits/devices.ts';
 import { documentLimits } from '../../../common/limits/documents.ts';
-import type { LocalRequest, RowUpdate, Trial } from '../../../device/engine-types.ts';
-import { keyOf } from '../../../device/footprint.ts';
-import { entryOf } from '../../../device/keyed.ts';
-import type { ServerAnswer } from '../../../device/values/server-answer.ts';
 import { newKey } from '../../connection/random.ts';
+import type { LocalRequest, RowUpdate, Trial } from '../../device/engine-types.ts';
+import { keyOf } from '../../device/footprint.ts';
+import { entryOf } from '../../device/keyed.ts';
+import type { ServerAnswer } from '../../device/values/server-answer.ts';
 import { type Basis, nothingSeen, type ShownGroup } from '../../outbox/outbox-write.ts';
-import { tokenIn } from '../requests.ts';
-import type { KeyedScope } from '../scopes.ts';
-import type { ShownState } from '../shown-state.ts';
+import { tokenIn } from '../api/requests.ts';
+import type { KeyedScope } from '../rows/scopes.ts';
+import type { ShownState } from '../rows/shown-state.ts';
 import { namedRows } from './named-rows.ts';
 import { RowSightings } from './row-sightings.ts';
 import { isBehind } from './token-order.ts';

@@ -1,7 +1,7 @@
 /** A chat with a long past, and a device that keeps its latest messages. */
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import type { Client, Result } from '../../../clients/client/types.ts';
+import type { Client, Result } from '../../../clients/client/api/types.ts';
 import { BulkReader } from '../../../clients/connection/bulk-reader.ts';
 import { bulkType } from '../../../common/bulk-format.ts';
 import type { TestServer } from '../../servers/tideline.ts';

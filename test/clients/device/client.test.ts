@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { Client, ClientOptions } from '../../../clients/client/types.ts';
+import type { Client, ClientOptions } from '../../../clients/client/api/types.ts';
 import { syncLimits } from '../../../common/limits/devices.ts';
 import { tokenOf } from '../../server/identity/tokens.ts';
 import type { WorldServer } from '../../world/server.ts';

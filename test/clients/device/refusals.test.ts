@@ -1,6 +1,6 @@
 /** The mutations that the server refuses, and their retries. */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import type { Client, ClientOptions } from '../../../clients/client/types.ts';
+import type { Client, ClientOptions } from '../../../clients/client/api/types.ts';
 import { allowLoggedError } from '../../servers/failure-guard.ts';
 import type { WorldServer } from '../../world/server.ts';
 import { World } from '../../world/world.ts';

@@ -5,7 +5,7 @@ import { Client as Urql } from '@urql/core';
 import relay from 'relay-runtime';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { createApolloClient } from '../../../clients/apollo/apollo.ts';
-import type { Client } from '../../../clients/client/types.ts';
+import type { Client } from '../../../clients/client/api/types.ts';
 import { createRelayEnvironment } from '../../../clients/relay/relay.ts';
 import { tidelineExchange } from '../../../clients/urql/urql.ts';
 import type { WorldServer } from '../../world/server.ts';

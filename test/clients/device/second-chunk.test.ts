@@ -1,6 +1,6 @@
 /** A page whose second chunk comes late, or not at all. */
 import { beforeAll, expect, it } from 'vitest';
-import type { Result } from '../../../clients/client/types.ts';
+import type { Result } from '../../../clients/client/api/types.ts';
 import { adminSecret, jwtSecret, tokenOf } from '../../server/identity/tokens.ts';
 import type { ClientBundle } from '../../world/device.ts';
 import { bundle } from '../../world/platform/bundles.ts';

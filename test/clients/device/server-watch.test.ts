@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Client, Result } from '../../../clients/client/types.ts';
+import type { Client, Result } from '../../../clients/client/api/types.ts';
 import { temporaryFolder } from '../../replica/replicas.ts';
 import { answerOf, type TestServer } from '../../servers/tideline.ts';
 import type { WorldServer } from '../../world/server.ts';

@@ -1,7 +1,7 @@
 /** Each operation arrives and shows once, whoever else uses the storage, and whatever the storage forgets. */
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest';
-import { ConfirmedCopy } from '../../../clients/client/confirmed-copy.ts';
-import type { Client } from '../../../clients/client/types.ts';
+import type { Client } from '../../../clients/client/api/types.ts';
+import { ConfirmedCopy } from '../../../clients/client/rows/confirmed-copy.ts';
 import { type DeviceStorage, type StorageEnd, StorageError } from '../../../clients/storage/storage.ts';
 import { atOnce } from '../../../replica/environment/turns.ts';
 import type { WorldServer } from '../../world/server.ts';

@@ -1,7 +1,7 @@
 /** A shop's server, its devices, and the operations that their tests share. */
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import type { Client, ClientOptions, Result } from '../../../clients/client/types.ts';
+import type { Client, ClientOptions, Result } from '../../../clients/client/api/types.ts';
 import type { EmbeddedServer } from '../../servers/tideline.ts';
 import { root } from '../../tidy/source-files.ts';
 import { closedSite } from '../adapters/members.ts';

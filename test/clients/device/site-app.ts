@@ -1,5 +1,5 @@
 /** The scopes and operations of an app for site-collections.ts. Browsers load this file, too. */
-import type { ClientOptions } from '../../../clients/client/types.ts';
+import type { ClientOptions } from '../../../clients/client/api/types.ts';
 
 export const appOptions: Pick<ClientOptions, 'sync' | 'optimistic'> = {
   sync: [{ collection: 'cards' }, { collection: 'ballots' }],

@@ -1,8 +1,8 @@
 /** Real servers with site-collections.ts, their members, and devices whose networks fail. */
 import { join } from 'node:path';
 import { WebSocket } from 'ws';
+import type { Client, ClientOptions } from '../../../clients/client/api/types.ts';
 import { createClient, memoryStorage } from '../../../clients/client/client.ts';
-import type { Client, ClientOptions } from '../../../clients/client/types.ts';
 import { tokenOf } from '../../server/identity/tokens.ts';
 import { type Proxy as Link, startProxy } from '../../servers/proxy.ts';
 import type { EmbeddedServer, TestServer } from '../../servers/tideline.ts';

@@ -88,8 +88,8 @@ it('V98: with esbuild, the lazy entry has one later chunk, and stays within its 
       'clients/connection/socket.ts',
       'clients/files/user-files.ts',
       'clients/sync/sync-reader.ts',
-      'device/needs/survey.ts',
-      'device/validation.ts',
+      'clients/device/needs/survey.ts',
+      'clients/device/validation.ts',
       'replica/query/aggregates/grouping.ts',
     ]),
   );

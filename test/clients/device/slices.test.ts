@@ -1,6 +1,6 @@
 /** Thousands of rows in tabs that are so slow that their work pauses wherever it can. */
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { Client } from '../../../clients/client/types.ts';
+import type { Client } from '../../../clients/client/api/types.ts';
 import { inSlices } from '../../../clients/sync/slices.ts';
 import { mapped } from '../../../replica/environment/turns.ts';
 import type { Device, Tab } from '../../world/device.ts';

@@ -1,7 +1,7 @@
 /** The client reads a document by its syntax tree, so a string, a comment or an alias decides nothing. */
 import { expect, it } from 'vitest';
-import { mayLackToken } from '../../../clients/client/absence.ts';
-import { requestOf, resultFrom } from '../../../clients/client/requests.ts';
+import { requestOf, resultFrom } from '../../../clients/client/api/requests.ts';
+import { mayLackToken } from '../../../clients/client/users/absence.ts';
 import { continuationOf } from '../../../clients/libraries/continuation.ts';
 import { differByOffset } from '../../../clients/urql/seam.ts';
 

@@ -1,7 +1,7 @@
 /** The app's token endpoint fails: `accessToken` throws, hangs, or gives no token. */
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { Client } from '../../../clients/client/types.ts';
+import type { Client } from '../../../clients/client/api/types.ts';
 import type { ConnectionOptions } from '../../../clients/connection/connection.ts';
 import { syncLimits } from '../../../common/limits/devices.ts';
 import { root } from '../../tidy/source-files.ts';

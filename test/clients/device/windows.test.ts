@@ -1,6 +1,6 @@
 /** Scopes with `orderBy` and `first`, at two real replicas. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { Client } from '../../../clients/client/types.ts';
+import type { Client } from '../../../clients/client/api/types.ts';
 import type { WorldServer } from '../../world/server.ts';
 import type { Site } from '../../world/site.ts';
 import { World } from '../../world/world.ts';

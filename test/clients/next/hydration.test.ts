@@ -2,7 +2,7 @@
 import { addTypenameToDocument } from '@apollo/client/utilities';
 import { type DocumentNode, parse, print } from 'graphql';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import type { ClientOptions } from '../../../clients/client/types.ts';
+import type { ClientOptions } from '../../../clients/client/api/types.ts';
 import { userOf } from '../../../clients/connection/users.ts';
 import { partsOf, valueAt } from '../../../clients/libraries/data.ts';
 import { memoryStorage } from '../../../clients/storage/memory-storage.ts';

@@ -1,7 +1,7 @@
 import 'fake-indexeddb/auto';
 import { deleteDB } from 'idb';
 import { afterEach, expect, it, vi } from 'vitest';
-import { storageOf } from '../../../clients/client/user-storage.ts';
+import { storageOf } from '../../../clients/client/storage/user-storage.ts';
 import { nobody } from '../../../clients/connection/users.ts';
 import { WriteStore } from '../../../clients/outbox/write-store.ts';
 import { indexedDbStorage } from '../../../clients/storage/indexed-db-storage.ts';

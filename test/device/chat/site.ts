@@ -1,5 +1,5 @@
 /** The chat app on two replicas without sticky sessions, and Ann's phone. */
-import type { ClientOptions } from '../../../clients/client/types.ts';
+import type { ClientOptions } from '../../../clients/client/api/types.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../../server/identity/tokens.ts';
 import type { World } from '../../world/world.ts';
 import { resolvers } from './resolvers.ts';

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { command } from '../../../cli/commands/migrate.ts';
-import type { Client } from '../../../clients/client/types.ts';
+import type { Client } from '../../../clients/client/api/types.ts';
 import { runCommand } from '../../cli/start-script.ts';
 import { asAdmin, closedSite, type Member, upsert } from '../../clients/adapters/members.ts';
 import { Device, newMember } from '../../clients/device/site.ts';

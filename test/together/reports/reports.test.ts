@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { createClient } from 'graphql-ws';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
-import type { ClientOptions } from '../../../clients/client/types.ts';
+import type { ClientOptions } from '../../../clients/client/api/types.ts';
 import { asAdmin, closedSite, type Member, upsert } from '../../clients/adapters/members.ts';
 import { Device, newMember, replicated } from '../../clients/device/site.ts';
 import { bearer } from '../../server/identity/tokens.ts';

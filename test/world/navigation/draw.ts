@@ -1,5 +1,5 @@
 /** Draws a schedule of navigation from its seed. Any part of its steps is a schedule too. */
-import type { AutoSyncBudget } from '../../../clients/client/types.ts';
+import type { AutoSyncBudget } from '../../../clients/client/api/types.ts';
 import { Random } from '../../simulation/random.ts';
 import { chatOf, ids, memberOf, messageOf, personOf, ranks, someChat } from './app.ts';
 import { drawScreen, drawTour } from './screens.ts';

@@ -1,5 +1,5 @@
 /** Judges the answers and the storage of a device by what the server gives its user. */
-import type { AutoSyncBudget, Result } from '../../../clients/client/types.ts';
+import type { AutoSyncBudget, Result } from '../../../clients/client/api/types.ts';
 import type { Entries } from '../../../clients/storage/storage.ts';
 import type { Fault } from '../model/journal.ts';
 

@@ -1,5 +1,5 @@
 /** The user of a navigation schedule, with up to three tabs on one device. */
-import type { AutoSyncBudget, Client, Result } from '../../../clients/client/types.ts';
+import type { AutoSyncBudget, Client, Result } from '../../../clients/client/api/types.ts';
 import type { Device, Tab } from '../device.ts';
 import { World } from '../world.ts';
 import { resolvers } from './app.ts';

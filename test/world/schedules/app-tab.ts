@@ -1,6 +1,6 @@
 /** The clinic's page. Its watches tell the recorder all that they show. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Client, ClientOptions, Result } from '../../../clients/client/types.ts';
+import type { Client, ClientOptions, Result } from '../../../clients/client/api/types.ts';
 import type { Device, Tab } from '../device.ts';
 import { collectionOf, idOf, type Name, type Screen, type Sight, type View } from '../model/journal.ts';
 import { resolvers } from './clinic.ts';

@@ -1,6 +1,6 @@
 /** What `autoSync` gives up, and when. */
 import { beforeEach, expect, it } from 'vitest';
-import type { Client } from '../../../../clients/client/types.ts';
+import type { Client } from '../../../../clients/client/api/types.ts';
 import { openWorld } from '../../../world/present.ts';
 import { chatList, chatScreen, edit, messageOf, openChats, range } from './chats.ts';
 

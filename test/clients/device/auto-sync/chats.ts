@@ -1,6 +1,6 @@
 /** Chats under a membership rule on two replicas, and the device of one member, which names no scope. */
 import { expect } from 'vitest';
-import type { Client, ClientOptions, Result } from '../../../../clients/client/types.ts';
+import type { Client, ClientOptions, Result } from '../../../../clients/client/api/types.ts';
 import {
   claim,
   collection,

@@ -1,8 +1,8 @@
 /** `tideline/client` in the pages of the bench `device`. */
 import { type Card, listLength } from '../../../../bench/device/lists.ts';
 import type { Subject, Visit } from '../../../../bench/device/page.ts';
+import type { Result } from '../../../../clients/client/api/types.ts';
 import { createClient, type DeviceStorage } from '../../../../clients/client/client.ts';
-import type { Result } from '../../../../clients/client/types.ts';
 
 type Issues = { readonly issues: { readonly nodes: readonly Card[]; readonly totalCount: number } };
 

@@ -1,6 +1,7 @@
 /** The page of bench/device/sync. It also runs with the client of the former release. */
+
+import type { Client } from '../../../../clients/client/api/types.ts';
 import { createClient, indexedDbStorage } from '../../../../clients/client/client.ts';
-import type { Client } from '../../../../clients/client/types.ts';
 
 let client: Client;
 let begun = 0;

@@ -1,4 +1,4 @@
-import type { Client } from '../../../../clients/client/types.ts';
+import type { Client } from '../../../../clients/client/api/types.ts';
 import { tokenOf } from '../../../server/identity/tokens.ts';
 import type { TestServer } from '../../../servers/tideline.ts';
 import type { World } from '../../../world/world.ts';

@@ -1,8 +1,8 @@
 /** A device whose site has gone back to a backup. */
 import { expect, it, vi } from 'vitest';
-import { ConfirmedCopy } from '../../../../clients/client/confirmed-copy.ts';
-import { LostStore } from '../../../../clients/client/lost/lost-store.ts';
 import { applyKeepingSuspects } from '../../../../clients/client/lost/suspects.ts';
+import { ConfirmedCopy } from '../../../../clients/client/rows/confirmed-copy.ts';
+import { LostStore } from '../../../../clients/client/rows/lost-store.ts';
 import { memoryStorage } from '../../../../clients/storage/memory-storage.ts';
 import { lostRowLimits } from '../../../../common/limits/devices.ts';
 import { lossDocument } from '../../../../common/sync-documents.ts';

@@ -10,7 +10,7 @@ import {
   useLayoutEffect,
 } from 'react';
 import { createRoot } from 'react-dom/client';
-import type { OperationClient } from '../../../../clients/client/types.ts';
+import type { OperationClient } from '../../../../clients/client/api/types.ts';
 import type { Write } from './story.ts';
 
 export interface Row {

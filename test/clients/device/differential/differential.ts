@@ -1,7 +1,7 @@
 /** Runs seeded stories under a plain library and under the device client: docs/internals/world.md. */
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { ClientOptions } from '../../../../clients/client/types.ts';
+import type { ClientOptions } from '../../../../clients/client/api/types.ts';
 import { scaled, seed } from '../../../seed.ts';
 import { root } from '../../../tidy/source-files.ts';
 import { bundle } from '../../../world/platform/bundles.ts';

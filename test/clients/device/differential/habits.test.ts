@@ -4,7 +4,7 @@ import { cacheExchange as graphcache } from '@urql/exchange-graphcache';
 import { parse } from 'graphql';
 import relay from 'relay-runtime';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { Client, ClientOptions } from '../../../../clients/client/types.ts';
+import type { Client, ClientOptions } from '../../../../clients/client/api/types.ts';
 import { partsOf, valueAt } from '../../../../clients/libraries/data.ts';
 import { createRelayEnvironment } from '../../../../clients/relay/relay.ts';
 import { tidelineExchange } from '../../../../clients/urql/urql.ts';

@@ -5,7 +5,7 @@ import { simplePagination } from '@urql/exchange-graphcache/extras';
 import { GraphQLError } from 'graphql';
 import relay from 'relay-runtime';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { Client, ClientOptions } from '../../../../clients/client/types.ts';
+import type { Client, ClientOptions } from '../../../../clients/client/api/types.ts';
 import { partsOf, valueAt } from '../../../../clients/libraries/data.ts';
 import { createRelayEnvironment } from '../../../../clients/relay/relay.ts';
 import { tidelineExchange } from '../../../../clients/urql/urql.ts';

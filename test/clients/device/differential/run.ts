@@ -1,5 +1,5 @@
 /** Plays a story in a world of its own, and records what the app shows at each step. */
-import type { ClientOptions } from '../../../../clients/client/types.ts';
+import type { ClientOptions } from '../../../../clients/client/api/types.ts';
 import { tokenOf } from '../../../server/identity/tokens.ts';
 import type { Bundle } from '../../../world/platform/bundles.ts';
 import { Page } from '../../../world/platform/page.ts';

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import type { Client, ClientOptions } from '../../../../clients/client/types.ts';
+import type { Client, ClientOptions } from '../../../../clients/client/api/types.ts';
 import { deviceFileLimits } from '../../../../common/limits/devices.ts';
 import { there } from '../../../servers/there.ts';
 import type { TestServer } from '../../../servers/tideline.ts';

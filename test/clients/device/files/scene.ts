@@ -1,5 +1,5 @@
 /** What the tests of transfers in a World share. */
-import type { Client } from '../../../../clients/client/types.ts';
+import type { Client } from '../../../../clients/client/api/types.ts';
 import type { ProxyBehaviour } from '../../../world/network/proxy.ts';
 import { World } from '../../../world/world.ts';
 import { upsert } from '../../adapters/members.ts';

@@ -3,7 +3,7 @@
  * server must end as if it had got them in their order. With TEST_SEED, the schedule of that number runs first.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { Client } from '../../../../clients/client/types.ts';
+import type { Client } from '../../../../clients/client/api/types.ts';
 import { scaled, seed } from '../../../seed.ts';
 import { Random } from '../../../simulation/random.ts';
 import type { Site } from '../../../world/site.ts';

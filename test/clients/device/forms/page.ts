@@ -1,7 +1,7 @@
 /** An editor of a note's text, under StrictMode. It runs in a page of the world. */
 import { createElement, StrictMode, useEffect, useLayoutEffect, useState } from 'react';
 import { createRoot } from 'react-dom/client';
-import type { Client, Document } from '../../../../clients/client/types.ts';
+import type { Client, Document } from '../../../../clients/client/api/types.ts';
 import { type Conflict, type Draft, useConflicts, useDraft } from '../../../../clients/react/react.ts';
 import { container } from '../differential/app.ts';
 

@@ -1,6 +1,6 @@
 /** The field `_pending`. */
 import { describe, expect, it } from 'vitest';
-import type { Client } from '../../../../clients/client/types.ts';
+import type { Client } from '../../../../clients/client/api/types.ts';
 import { checkDefinitions } from '../../../../definitions/check.ts';
 import { collection, defineCollections, string } from '../../../../definitions/language.ts';
 import { appSchema } from '../../../../schema/app-schema.ts';

@@ -1,6 +1,6 @@
 /** Mutations that wait for the server's verdict. */
 import { describe, expect, it } from 'vitest';
-import type { OperationOptions } from '../../../../clients/client/types.ts';
+import type { OperationOptions } from '../../../../clients/client/api/types.ts';
 import { optionsIn } from '../../../../clients/libraries/context.ts';
 import { invariant } from '../../../../common/invariant.ts';
 import { Line } from '../../../world/network/line.ts';

@@ -1,7 +1,7 @@
 /** The client's stores serve Svelte, and listeners that only want to hear of changes. */
 import { derived, fromStore, get } from 'svelte/store';
 import { expect, expectTypeOf, it } from 'vitest';
-import type { ClientStatus } from '../../../../clients/client/types.ts';
+import type { ClientStatus } from '../../../../clients/client/api/types.ts';
 import { type Store, WritableStore } from '../../../../clients/connection/store.ts';
 import { World } from '../../../world/world.ts';
 import { openScene } from '../files/scene.ts';

@@ -4,7 +4,7 @@ import { buildClientSchema, getIntrospectionQuery, parse, printSchema } from 'gr
 import relay from 'relay-runtime';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createApolloClient } from '../../../../clients/apollo/apollo.ts';
-import type { OperationClient } from '../../../../clients/client/types.ts';
+import type { OperationClient } from '../../../../clients/client/api/types.ts';
 import { createRelayEnvironment } from '../../../../clients/relay/relay.ts';
 import { tidelineExchange } from '../../../../clients/urql/urql.ts';
 import { createTestSite } from '../../../../testing/testing.ts';

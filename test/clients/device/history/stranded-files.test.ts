@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { openBoard, setJob, sync } from './board.ts';
 
-vi.mock(import('../../../../clients/client/erased-operation.ts'), async (original) => ({
+vi.mock(import('../../../../clients/client/queue/erased-operation.ts'), async (original) => ({
   ...(await original()),
   suspectsOf: () => [],
 }));

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { ApolloClient, ApolloLink, InMemoryCache } from '@apollo/client';
 import { parse } from 'graphql';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import type { ClientOptions } from '../../../../clients/client/types.ts';
+import type { ClientOptions } from '../../../../clients/client/api/types.ts';
 import { partsOf, valueAt, withValueAt } from '../../../../clients/libraries/data.ts';
 import { tokenOf } from '../../../server/identity/tokens.ts';
 import { root } from '../../../tidy/source-files.ts';

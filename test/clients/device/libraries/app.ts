@@ -1,8 +1,8 @@
 /** What the pages of the three libraries share: the device client, and views whose every commit is recorded. */
 import { Component, type ComponentType, createElement, Profiler, type ReactNode, StrictMode, Suspense } from 'react';
 import { createRoot } from 'react-dom/client';
+import type { OperationClient } from '../../../../clients/client/api/types.ts';
 import { createClient, indexedDbStorage } from '../../../../clients/client/client.ts';
-import type { OperationClient } from '../../../../clients/client/types.ts';
 import { useSyncStatus } from '../../../../clients/react/react.ts';
 import type collections from '../../adapters/collections.ts';
 

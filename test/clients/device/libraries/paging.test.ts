@@ -1,6 +1,6 @@
 /** Each way in which an app asks for the next page, against a list in memory. */
 import { describe, expect, it } from 'vitest';
-import type { Result } from '../../../../clients/client/types.ts';
+import type { Result } from '../../../../clients/client/api/types.ts';
 import { partsOf, valueAt } from '../../../../clients/libraries/data.ts';
 import { LiveQuery } from '../../../../clients/libraries/live-query.ts';
 import { Page, type Request, type Source, type Variables } from '../../../../clients/libraries/page.ts';

@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import type { OperationClient } from '../../../../clients/client/types.ts';
+import type { OperationClient } from '../../../../clients/client/api/types.ts';
 import { createRelayEnvironment } from '../../../../clients/relay/relay.ts';
 import { tidelineExchange } from '../../../../clients/urql/urql.ts';
 

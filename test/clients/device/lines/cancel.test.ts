@@ -1,6 +1,6 @@
 /** The list of unsent mutations, and taking them back. */
 import { describe, expect, it } from 'vitest';
-import type { Client } from '../../../../clients/client/types.ts';
+import type { Client } from '../../../../clients/client/api/types.ts';
 import { openWorld } from '../../../world/present.ts';
 import { World } from '../../../world/world.ts';
 import { upsert } from '../../adapters/members.ts';

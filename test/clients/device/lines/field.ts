@@ -1,7 +1,7 @@
 /** A member's device in the field: behind a proxy, before two replicas without sticky sessions. */
 
 import { z } from 'zod';
-import type { Client, ClientOptions } from '../../../../clients/client/types.ts';
+import type { Client, ClientOptions } from '../../../../clients/client/api/types.ts';
 import {
   claim,
   collection,

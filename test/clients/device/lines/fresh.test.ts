@@ -1,6 +1,6 @@
 /** First answers that wait for a catch-up. */
 import { describe, expect, it } from 'vitest';
-import type { Client, OperationOptions, Result } from '../../../../clients/client/types.ts';
+import type { Client, OperationOptions, Result } from '../../../../clients/client/api/types.ts';
 import { upsert } from '../../adapters/members.ts';
 import { openField } from './field.ts';
 

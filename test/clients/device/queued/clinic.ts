@@ -1,6 +1,6 @@
 /** Ann, Bob and Nia are members of the ward `w`. Ann's device has synced everything, and is offline. */
 import { expect } from 'vitest';
-import type { Client } from '../../../../clients/client/types.ts';
+import type { Client } from '../../../../clients/client/api/types.ts';
 import { createTestSite } from '../../../../testing/testing.ts';
 import collections from './collections.ts';
 

@@ -1,6 +1,6 @@
 /** A workshop whose remarks go with their job, and the device of Bob, which has only `autoSync`. */
 import { expect } from 'vitest';
-import type { Client, ClientOptions, Result } from '../../../../clients/client/types.ts';
+import type { Client, ClientOptions, Result } from '../../../../clients/client/api/types.ts';
 import {
   collection,
   defineCollections,

@@ -1,5 +1,5 @@
 /** Ann's device behind a proxy to two replicas. She reads the three messages of one chat. */
-import type { Client, Result, WatchOptions } from '../../../../clients/client/types.ts';
+import type { Client, Result, WatchOptions } from '../../../../clients/client/api/types.ts';
 import * as language from '../../../../definitions/language.ts';
 import type { Release } from '../../../releases/in-world.ts';
 import { adminSecret, bearer, jwtSecret, tokenOf } from '../../../server/identity/tokens.ts';

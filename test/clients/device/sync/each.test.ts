@@ -1,8 +1,9 @@
 /** Scopes with `$each`, from the server to the stored copy. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
-import type { KeyedScope } from '../../../../clients/client/scopes.ts';
-import type { ClientOptions } from '../../../../clients/client/types.ts';
+import type { ClientOptions } from '../../../../clients/client/api/types.ts';
+import type { KeyedScope } from '../../../../clients/client/rows/scopes.ts';
+import type { LoadedScope } from '../../../../clients/device/engine-types.ts';
 import {
   claim,
   collection,
@@ -14,7 +15,6 @@ import {
   signedIn,
   string,
 } from '../../../../definitions/language.ts';
-import type { LoadedScope } from '../../../../device/engine-types.ts';
 import * as observers from '../../../../replica/query/indexes/read-observer.ts';
 import { conditionOf, splitEach } from '../../../../resolvers/sync/each.ts';
 import type { SyncRow } from '../../../../resolvers/sync/rows.ts';

@@ -1,6 +1,6 @@
 /** A change of scopes costs its difference, and holds up no other scope. */
 import { beforeEach, expect, it } from 'vitest';
-import type { Client } from '../../../../clients/client/types.ts';
+import type { Client } from '../../../../clients/client/api/types.ts';
 import { openWorld } from '../../../world/present.ts';
 import { gzippedBytes, idOf, issues, loaded, openWorkspaces, ranks, vote, workspaces } from './workspaces.ts';
 

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import { expect } from 'vitest';
-import type { Client, ClientOptions } from '../../../../clients/client/types.ts';
+import type { Client, ClientOptions } from '../../../../clients/client/api/types.ts';
 import {
   claim,
   collection,

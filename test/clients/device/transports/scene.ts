@@ -1,5 +1,5 @@
 /** A member's device behind a proxy that takes turns between two replicas. */
-import type { Client, Result } from '../../../../clients/client/types.ts';
+import type { Client, Result } from '../../../../clients/client/api/types.ts';
 import type { ProxyBehaviour } from '../../../world/network/proxy.ts';
 import type { Deployment } from '../../../world/server.ts';
 import { World } from '../../../world/world.ts';

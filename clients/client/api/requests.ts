@@ -1,0 +1,112 @@
+/** The app's documents and variables, in the forms that the engine and the server take. */
+import { type DocumentNode, GraphQLError, getOperationAST, type OperationTypeNode, parse, print } from 'graphql';
+import { memoized } from '../../../common/memoized.ts';
+import { jsonFieldsOf } from '../../connection/json.ts';
+import { checkedHeaders } from '../../connection/own-headers.ts';
+import { badInput, finalErrors, RequestError } from '../../connection/request-error.ts';
+import type { LocalRequest, Variables } from '../../device/engine-types.ts';
+import type { Result, WaitFor, WatchOptions } from './types.ts';
+
+export interface RequestBody {
+  readonly query: string;
+  readonly operationName?: string | undefined;
+  readonly variables: Variables;
+  readonly extensions: { readonly trusted: string | true; readonly identify?: true };
+}
+
+export interface ClientRequest extends LocalRequest {
+  readonly kind: `${OperationTypeNode}`;
+  readonly body: RequestBody;
+  readonly isFresh: boolean;
+  readonly headers?: Readonly<Record<string, string>>;
+  /** The option `partial`. */
+  readonly allowsPartial?: boolean | undefined;
+  /** @see CheckedOptions */
+  readonly takesHoles?: boolean;
+  /** @see LibraryOptions */
+  readonly awaitsValues?: boolean;
+}
+
+/** What only the adapters of the libraries pass. */
+export interface LibraryOptions extends WatchOptions {
+  /** V87. Online, a watch shows no new hole, as a library's components rely on the schema's types. */
+  readonly awaitsValues?: boolean;
+}
+
+/** The device client as `tideline/next` knows it. This method is no part of the public `Client`. */
+export interface RenderingClient {
+  noteRendered(request: ClientRequest, result: Result): Promise<void>;
+}
+
+/** Apps have fewer documents, unless they put values into the text. */
+const mostParsed = 1_000;
+
+const parsedByText = new Map<string, DocumentNode>();
+
+/** @throws {GraphQLError} */
+export function documentOf(text: string): DocumentNode {
+  const document = parsedByText.get(text) ?? parse(text);
+  if (parsedByText.size >= mostParsed) parsedByText.clear();
+  parsedByText.set(text, document);
+  return document;
+}
+
+const printed = memoized((document: DocumentNode) => print(document));
+
+const isNode = (document: unknown): document is DocumentNode => Array.isArray(Object(document).definitions);
+
+/** Copies the variables, as the app may change them later. @throws {RequestError} @throws {GraphQLError} */
+export function requestOf(given: unknown, values: unknown, options: LibraryOptions = {}): ClientRequest {
+  const query = isNode(given) ? printed(given) : String(given);
+  const [document, operationName] = [documentOf(query), options.operationName || undefined];
+  const kind = getOperationAST(document, operationName)?.operation;
+  if (kind === undefined) throw badInput('operationName: name one operation of the document');
+  const variables = jsonFieldsOf(Object(values), ['variables']);
+  const { __meta__, documentId } = Object(given);
+  const trusted = options.documentId ?? __meta__?.hash ?? documentId ?? true;
+  return {
+    kind,
+    document,
+    operationName,
+    variables,
+    body: { query, operationName, variables, extensions: { trusted } },
+    isFresh: options.fresh === true,
+    headers: checkedHeaders(options.headers),
+    allowsPartial: checkedFlag('partial', options.partial),
+    awaitsValues: options.awaitsValues,
+  };
+}
+
+/** V84. Asks the server to name each document in the result of a query. */
+export function identifying(request: ClientRequest): ClientRequest {
+  const { kind, body } = request;
+  if (kind !== 'query') return request;
+  return { ...request, body: { ...body, extensions: { ...body.extensions, identify: true } } };
+}
+
+/** @throws {RequestError} */
+export function checkedFlag(name: string, given: unknown): boolean | undefined {
+  if (given == null || typeof given === 'boolean') return given ?? undefined;
+  throw badInput(`${name}: pass true or false`);
+}
+
+/** @throws {RequestError} */
+export function checkedWaitFor(given: unknown): WaitFor | undefined {
+  if (given == null || given === 'device' || given === 'server') return given ?? undefined;
+  throw badInput("waitFor: pass 'device' or 'server'");
+}
+
+export const resultFrom = (source: Result['extensions']['source'], result: unknown): Result => ({
+  ...Object(result),
+  extensions: { ...Object(result).extensions, source },
+});
+
+export const tokenIn = ({ extensions }: { readonly extensions?: unknown }): string | undefined =>
+  Object(extensions).causality?.token;
+
+/** The result of an operation that the device itself has ended. */
+export function failure(error: unknown): Result {
+  if (error instanceof RequestError) return resultFrom('device', { errors: error.errors });
+  const code = error instanceof GraphQLError ? 'GRAPHQL_PARSE_FAILED' : 'INTERNAL_SERVER_ERROR';
+  return resultFrom('device', { errors: finalErrors(code, String(Object(error).message ?? error)) });
+}

@@ -1,0 +1,319 @@
+/**
+ * One user's mutations in the connection's outbox.
+ * V5. They reach the server in their order, but for V23, each as one transaction. Those that wait share a request.
+ */
+import { syncLimits } from '../../../common/limits/devices.ts';
+import { lineLimits } from '../../../common/limits/lines.ts';
+import { utf8Length } from '../../../common/utf8.ts';
+import { BatchSize } from '../../connection/batch-size.ts';
+import { newKey } from '../../connection/random.ts';
+import { type RequestError, raise } from '../../connection/request-error.ts';
+import type { Status } from '../../connection/status.ts';
+import type { User } from '../../connection/users.ts';
+import type { Footprint, QueuedOperation, Trial } from '../../device/engine-types.ts';
+import { bodyOf } from '../../outbox/delivery.ts';
+import type { Outbox } from '../../outbox/outbox.ts';
+import { type Causality, idempotencyKeyOf, type OutboxWrite, operationRequest } from '../../outbox/outbox-write.ts';
+import { claimed, judged, lostBySite, type Verdict } from '../../outbox/transitions.ts';
+import type { Turn, WriteSource } from '../../outbox/write-source.ts';
+import type { LastAnswer, WriteStore } from '../../outbox/write-store.ts';
+import { documentOf, type RequestBody } from '../api/requests.ts';
+import { rootFieldsOf } from '../api/syntax.ts';
+import { whenOverdue } from '../link/overdue.ts';
+import { Creations } from './creations.ts';
+
+export interface OperationBody extends RequestBody {
+  readonly extensions: RequestBody['extensions'] & {
+    readonly device: Pick<QueuedOperation, 'seed' | 'matched' | 'rows'> & Pick<Trial, 'effects'>;
+  };
+}
+
+/** The device's store has only the writes of `OperationQueue.writeOf`. */
+export const operationIn = ({ request }: OutboxWrite) => request?.body as OperationBody;
+
+/** V23. What an operation has while files wait for their upload. */
+export interface FileUse extends Pick<QueuedOperation, 'files'> {
+  readonly footprint?: Footprint | undefined;
+}
+
+export type OperationWrite = OutboxWrite & FileUse;
+
+export const fileIdsOf = (write: OperationWrite | undefined): readonly string[] => Object.keys(write?.files ?? {});
+
+export interface Uploads {
+  readonly isPaused?: boolean;
+  isAside(write: OutboxWrite): boolean;
+  /** Lets the outbox's token include the uploads of these files. @returns false if one has to be made again */
+  join(ids: readonly string[], signal: AbortSignal): Promise<boolean>;
+  /** @returns whether a file for which the server has refused the operation is uploaded again */
+  mend(write: OperationWrite, refusal: RequestError): Promise<boolean>;
+}
+
+/** A batch that takes so long has met a slower line, or none. */
+const longestBatchMilliseconds = 5 * lineLimits.batchMilliseconds;
+
+/** After a failure. Otherwise each of many refusals would send the whole outbox again. */
+const shortBatch = 8;
+
+type BatchAnswer = { readonly extensions?: { readonly causality?: { readonly token: string } } };
+
+export interface OperationQueueOptions {
+  readonly outbox: Outbox;
+  readonly store: WriteStore;
+  readonly user: User;
+  readonly status: Status;
+  readonly customMutations: ReadonlySet<string>;
+  isLeader(): boolean;
+  shownVersion(): string;
+  /** `answers` has a further one. */
+  answered(): void;
+}
+
+export class OperationQueue implements WriteSource {
+  readonly name: string;
+  readonly user: User;
+  readonly outbox: Outbox;
+  readonly store: WriteStore;
+  readonly isReady: () => boolean;
+  readonly after: () => string;
+  /** By key. It takes the server's answers only for the keys that it has. */
+  readonly answers = new Map<string, unknown>();
+  /** To be stored when an operation leaves the outbox. */
+  lastAnswer: LastAnswer | undefined;
+  uploads: Uploads | undefined;
+  readonly creations: Creations;
+  readonly customMutations: ReadonlySet<string>;
+  readonly #answered: () => void;
+  readonly #status: Status;
+  /** The keys of the stored operations that are known to have arrived. */
+  readonly #arrived = new Set<string>();
+  /** The operation that ended the last batch. Only a request of its own gets it a verdict. */
+  #failedKey: string | undefined;
+  #turnKey = '';
+  #batchLength: number = syncLimits.batchedOperations;
+  readonly #batchSize = new BatchSize();
+
+  constructor({
+    outbox,
+    store,
+    user,
+    status,
+    customMutations,
+    isLeader,
+    shownVersion,
+    answered,
+  }: OperationQueueOptions) {
+    this.name = `operations of ${user}`;
+    this.outbox = outbox;
+    this.store = store;
+    this.isReady = isLeader;
+    this.after = shownVersion;
+    this.#answered = answered;
+    this.customMutations = customMutations;
+    this.user = user;
+    this.#status = status.part();
+    this.creations = new Creations(store);
+    store.subscribe((changes) => {
+      for (const [key, write] of changes) if (write === undefined) this.#arrived.delete(key);
+      // At once, as the app may dismiss the creation and end.
+      if (this.creations.notice(changes) && isLeader()) this.#refuseBaseless();
+    });
+  }
+
+  /** V24. @returns whether there were any */
+  #refuseBaseless(): boolean {
+    const baseless = this.creations.takeBaseless();
+    this.store.put(baseless.flatMap(([write, error]) => judged(write, { kind: 'refused', error }) ?? []));
+    return baseless.length > 0;
+  }
+
+  /** @param order see `Outbox.now` */
+  writeOf(body: OperationBody, causality: Causality, order: number, use: FileUse): OperationWrite {
+    return {
+      key: newKey(),
+      source: this.name,
+      user: this.user,
+      made: { first: order, last: order },
+      // As writes to one document, operations never pass each other.
+      ...{ collection: 'GraphQL', ids: [''], seen: [], needsSource: true, state: 'queued' },
+      request: operationRequest(body, causality),
+      ...use,
+    };
+  }
+
+  isAside(write: OutboxWrite): boolean {
+    return this.uploads?.isAside(write) ?? false;
+  }
+
+  /** A custom resolver may wait for another service, which a repetition would call again. */
+  isPrompt(write: OutboxWrite): boolean {
+    const { query, operationName } = operationIn(write);
+    return !rootFieldsOf(documentOf(query), operationName).some((name) => this.customMutations.has(name));
+  }
+
+  waiting(user: User | null, error: RequestError | undefined): void {
+    if (user !== this.user) return;
+    this.#status.set({ error });
+    if (error !== undefined) this.#keep(error);
+  }
+
+  /** W54. Stores the error with the operation whose turn it is, for other tabs and later pages. */
+  #keep({ errors }: RequestError): void {
+    const write = this.store.writes.get(this.#turnKey);
+    if (write === undefined || write.lastErrors?.[0]?.message === errors[0]?.message) return;
+    void this.store.update([write.key], (writes) => byKey(writes.map((one) => ({ ...one, lastErrors: errors }))));
+  }
+
+  keepAnswer(key: string, answer: unknown): void {
+    if (!this.answers.has(key)) return;
+    this.answers.set(key, answer);
+    this.#answered();
+  }
+
+  /** Later operations wait for this token, whichever replica gets them. */
+  arrived(write: OutboxWrite, token: string | undefined, answer?: unknown): void {
+    if (answer !== undefined) this.keepAnswer(write.key, answer);
+    if (write.state === 'accepted' || this.#arrived.has(write.key) || !this.store.writes.has(write.key)) return;
+    this.#arrived.add(write.key);
+    this.lastAnswer = this.outbox.accepted(write, token);
+  }
+
+  refuse(write: OutboxWrite, error: RequestError): void {
+    this.store.put([judged(write, { kind: 'refused', error }) ?? write]);
+  }
+
+  /** V39. Release 0697735b stored only the token of the last answer, which the next answer replaces. */
+  adoptStoredToken(): void {
+    const { store } = this;
+    const token = store.answer?.token;
+    const bare = [...store.writes.values()].filter(({ state, acceptedAt }) => state === 'accepted' && !acceptedAt);
+    void store.update(keysOf(bare), (writes) => byKey(writes.map((write) => ({ ...write, acceptedAt: token }))));
+  }
+
+  /** V39. */
+  handBackLost(lost: readonly OutboxWrite[]): void {
+    void this.store.update(keysOf(lost), (writes) => byKey(writes.map(lostBySite)));
+  }
+
+  async send(turn: Turn): Promise<Verdict | undefined> {
+    const stop = whenOverdue(this.outbox.connection, (error) => this.waiting(this.user, error));
+    return await this.#send(turn).finally(stop);
+  }
+
+  async #send(turn: Turn): Promise<Verdict | undefined> {
+    const { write, signal } = turn;
+    this.#turnKey = write.key;
+    // The tab that has seen the refusal may have ended.
+    if (this.#refuseBaseless()) return undefined;
+    if (write.key !== this.#failedKey) {
+      // More operations gather while the server is away.
+      const waiting = (error: RequestError) => this.waiting(this.user, error);
+      const since = await this.outbox.clock.read({ user: this.user, signal, waiting });
+      const batch = this.#batchOf(turn);
+      if (batch.length > 1) {
+        if (await this.#hasUploads(batch, signal)) await this.#sendTogether(batch, since, signal);
+        return undefined;
+      }
+    }
+    if (!(await this.#hasUploads([write], signal))) return undefined;
+    const sentAt = performance.now();
+    const verdict = await turn.post();
+    if (verdict !== undefined) this.#batchSize.answered(bytesOf([write]), sentAt, performance.now());
+    if (verdict?.kind === 'accepted') this.arrived(write, verdict.token, verdict.answer);
+    if (verdict?.kind !== 'refused' || !(await this.uploads?.mend(write, verdict.error))) return verdict;
+    // W36. Its next attempt finds its key fenced, and goes on under the next.
+    await this.store.update([write.key], (writes) => byKey(writes.map((one) => ({ ...one, state: 'queued' }))));
+    return undefined;
+  }
+
+  /** The request of an operation, with its key. */
+  bodyOf(write: OutboxWrite): object {
+    const [{ outbox }, { client }] = [this, this.store];
+    const keyed = { idempotencyKey: idempotencyKeyOf(write), idempotencySince: write.since };
+    if (write.request === undefined) return {};
+    const seen = outbox.seen(write, client);
+    const writer = { client, seen, after: this.after(), ...outbox.whileConnected(write) };
+    return bodyOf(write.request, outbox.clock, writer, keyed);
+  }
+
+  #hasUploads(writes: readonly OutboxWrite[], signal: AbortSignal): Promise<boolean> | true {
+    const ids = writes.flatMap(fileIdsOf);
+    return ids.length === 0 || this.uploads === undefined || this.uploads.join(ids, signal);
+  }
+
+  #batchOf(turn: Turn): readonly OutboxWrite[] {
+    let room = this.#batchSize.bytesAt(performance.now());
+    return leading(turn.due(this.#batchLength), (write) => {
+      room -= bytesOf([write]);
+      return room >= 0 && !this.outbox.isHeld(write) ? write : undefined;
+    });
+  }
+
+  /** One attempt. The server stops at the first operation that fails. */
+  async #sendTogether(batch: readonly OutboxWrite[], since: string | undefined, signal: AbortSignal): Promise<void> {
+    const { outbox, store } = this;
+    const claim = (write: OutboxWrite) => claimed(write, outbox.tab, Date.now(), { ...write, since });
+    const claims = await store.update(keysOf(batch), (writes) => byKey(leading(writes, claim)));
+    const sent = [...claims.values()].filter((write) => write !== undefined);
+    const answers = sent.length === 0 ? [] : await this.#post(sent, signal);
+    const taken = leading(sent, (write, place) => {
+      const token = answers[place]?.extensions?.causality?.token;
+      if (token !== undefined) this.arrived(write, token, answers[place]);
+      return token === undefined ? undefined : write;
+    });
+    this.#failedKey = batch[taken.length]?.key;
+    if (this.#failedKey === undefined)
+      this.#batchLength = Math.min(shortBatch * this.#batchLength, syncLimits.batchedOperations);
+    else if (batch.length > shortBatch) this.#batchLength = shortBatch;
+    // V39. The last token stands for the whole batch, so a sync has few tokens to check.
+    const token = answers[taken.length - 1]?.extensions?.causality?.token;
+    const accept = (write: OutboxWrite) => judged(write, { kind: 'accepted', token });
+    await store.update(keysOf(taken), (writes) => byKey(leading(writes, accept)), { answer: this.lastAnswer });
+  }
+
+  async #post(writes: readonly OutboxWrite[], signal: AbortSignal): Promise<readonly BatchAnswer[]> {
+    const { connection, token, clock } = this.outbox;
+    const bodies = writes.map((write) => this.bodyOf(write));
+    const isPrompt = writes.every((write) => this.isPrompt(write));
+    const sentAt = performance.now();
+    try {
+      const options = {
+        user: this.user,
+        signal,
+        token,
+        member: '0',
+        failed: raise,
+        isPrompt,
+        mostMilliseconds: isPrompt ? longestBatchMilliseconds : undefined,
+      };
+      const { data } = await connection.post<readonly BatchAnswer[]>('', bodies, options);
+      this.#batchSize.answered(bytesOf(writes), sentAt, performance.now());
+      return data;
+    } catch {
+      // The sync may have confirmed the batch before its answer came.
+      if (!signal.aborted) this.#batchSize.failed(bytesOf(writes));
+      clock.doubt();
+      return [];
+    }
+  }
+}
+
+const bytesOf = (writes: readonly OutboxWrite[]) => utf8Length(JSON.stringify(writes.map(({ request }) => request)));
+
+const keysOf = (writes: readonly OutboxWrite[]) => writes.map(({ key }) => key);
+
+const byKey = (writes: readonly OutboxWrite[]) => new Map(writes.map((write) => [write.key, write]));
+
+/** Converts writes, up to the first for which that gives nothing. */
+function leading(
+  writes: readonly OutboxWrite[],
+  convert: (write: OutboxWrite, place: number) => OutboxWrite | undefined,
+): readonly OutboxWrite[] {
+  const converted: OutboxWrite[] = [];
+  for (const write of writes) {
+    const next = convert(write, converted.length);
+    if (next === undefined) break;
+    converted.push(next);
+  }
+  return converted;
+}

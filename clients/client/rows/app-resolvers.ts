@@ -1,0 +1,72 @@
+/** The options `resolvers` and `optimistic`: the app's own code, which each engine of a client runs. */
+
+import type { Manifest } from '../../../resolvers/manifest.ts';
+import { badInput } from '../../connection/request-error.ts';
+import { Engine, type OptimisticFunctions } from '../../device/engine.ts';
+import type { EngineExtension } from '../../device/extension.ts';
+import { isScalar, type PageResolvers } from '../../device/schema.ts';
+
+export interface ResolverOptions {
+  readonly resolvers?: PageResolvers | undefined;
+  readonly optimistic?: OptimisticFunctions | undefined;
+}
+
+function entriesOf(value: unknown, name: string): [string, unknown][] {
+  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return Object.entries(value);
+  throw badInput(`${name}: pass an object, as in { Query: { me: (parent, args, tools) => … } }`);
+}
+
+export class AppResolvers {
+  /** The names of the custom mutations that the device queues. */
+  readonly mutations: readonly string[];
+  readonly #resolvers: PageResolvers | undefined;
+  readonly #optimistic: OptimisticFunctions;
+  readonly #extension: () => EngineExtension | undefined;
+  readonly #fields: (readonly [type: string, field: string])[] = [];
+  readonly #warnings = new Set<string>();
+
+  /** @param extension undefined until the second chunk is here @throws {RequestError} an option is wrong */
+  constructor(
+    { resolvers, optimistic, autoSync }: ResolverOptions & { readonly autoSync?: unknown },
+    extension: () => EngineExtension | undefined,
+  ) {
+    this.#extension = extension;
+    for (const [type, fields = {}] of entriesOf(resolvers ?? {}, 'resolvers')) {
+      const entries = entriesOf(fields, `resolvers.${type}`);
+      for (const [field, resolver] of isScalar(fields) || type === 'Subscription' ? [] : entries) {
+        if (typeof resolver !== 'function') throw badInput(`resolvers.${type}.${field}: pass a function`);
+        this.#fields.push([type, field]);
+      }
+    }
+    this.#resolvers = resolvers ?? (autoSync ? {} : undefined);
+    this.#optimistic = optimistic ?? {};
+    this.mutations = Object.keys({ ...optimistic, ...resolvers?.Mutation });
+  }
+
+  engineOf(manifest: Manifest): Engine {
+    const engine = new Engine(manifest, this.#optimistic, this.#resolvers);
+    const extension = this.#extension();
+    return extension ? engine.extend(extension) : engine;
+  }
+
+  /** Warns of each resolver that the device will not run. A missing type may only be closed to this user. */
+  check({ types, mutations, subject, isUnlimited }: Manifest): void {
+    for (const name of Object.keys(this.#optimistic))
+      if (!mutations.includes(name)) this.#warn(`optimistic.${name}: the server has no such custom mutation`);
+    // On a sign-in page, the rules close most types, and with them the fields that return these.
+    if (subject === null && !isUnlimited) return;
+    for (const [type, field] of this.#fields) {
+      const described = types[type];
+      if (!described || !('fields' in described) || described.shared?.[field]) continue;
+      if (type === 'Mutation' && mutations.includes(field)) continue;
+      this.#warn(
+        `resolvers.${type}.${field}: the server does not share this field with this user: use shared(…) in extend, and let the user read its type`,
+      );
+    }
+  }
+
+  #warn(text: string): void {
+    if (!this.#warnings.has(text)) console.warn(text);
+    this.#warnings.add(text);
+  }
+}

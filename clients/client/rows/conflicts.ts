@@ -1,0 +1,17 @@
+/** The conflicts of the rows that a device shows, in the form that the adapters have. */
+import type { VariantShape } from '../../../resolvers/document.ts';
+import type { ConflictsById, Variant } from '../../connection/status.ts';
+import type { ShownState } from './shown-state.ts';
+
+const variantOf = ({ value, writtenAt, replica }: VariantShape): Variant => ({
+  value,
+  writtenAt: new Date(writtenAt).toISOString(),
+  replica,
+});
+
+export const conflictsIn = (state: ShownState | undefined): ConflictsById => ({
+  get: (id) =>
+    state?.engine
+      ?.conflictsOf(id)
+      ?.map(({ path, shown, retained }) => ({ path, shown: variantOf(shown), retained: retained.map(variantOf) })),
+});

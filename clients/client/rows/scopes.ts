@@ -1,0 +1,161 @@
+/** Which scopes a device wants: those in the options of its open tabs, and those that the app has added. */
+import { syncLimits } from '../../../common/limits/devices.ts';
+import { memoized } from '../../../common/memoized.ts';
+import { canonicalJson } from '../../../replica/values/canonical-json.ts';
+import { jsonFieldsOf } from '../../connection/json.ts';
+import { badInput, type RequestError } from '../../connection/request-error.ts';
+import type { LoadedScope } from '../../device/engine-types.ts';
+import type { DeviceStorage, Entries } from '../../storage/storage.ts';
+
+/** A scope as canonical JSON. Only the names of `checkedName` have `files`. */
+export type ScopeName = string;
+
+export interface KeyedScope extends LoadedScope {
+  /** Names one load of the scope. After an eviction, the scope comes back under another key. */
+  readonly key: string;
+}
+
+export const nameOf = memoized(
+  ({ collection, where, orderBy, first, isDerived }: LoadedScope): ScopeName =>
+    canonicalJson({
+      collection,
+      ...(where && Object.keys(where).length > 0 && { where }),
+      ...(orderBy && orderBy.length > 0 && { orderBy }),
+      ...(first !== undefined && { first }),
+      ...(isDerived && { isDerived }),
+    }),
+);
+
+/** The name of the rows alone, which stay when `files` changes. */
+export const withoutFiles = (name: ScopeName): ScopeName => nameOf(JSON.parse(name));
+
+/** @throws {RequestError} */
+export function checkedName(scope: unknown): ScopeName {
+  const { collection, where, orderBy, first, files, ...others } = jsonFieldsOf(Object(scope), ['sync']);
+  const [other] = Object.keys(others);
+  if (typeof collection !== 'string') throw badInput('sync.collection: give each scope the name of a collection');
+  if (other !== undefined)
+    throw badInput(`sync.${other}: a scope has only collection, where, orderBy, first and files`);
+  if (where != null && (typeof where !== 'object' || Array.isArray(where)))
+    throw badInput(`sync.where: give ${collection} a filter, such as { status: { eq: 'OPEN' } }`);
+  if (files != null && typeof files !== 'boolean') throw badInput(`sync.files: give ${collection} true or false`);
+  const name = nameOf({ collection, where: Object(where), ...checkedWindow(collection, orderBy, first) });
+  return files ? canonicalJson({ ...JSON.parse(name), files }) : name;
+}
+
+function checkedWindow(collection: string, orderBy: unknown, first: unknown): Pick<LoadedScope, 'orderBy' | 'first'> {
+  if (orderBy == null && first == null) return {};
+  const most = syncLimits.windowRows;
+  if (typeof first !== 'number' || !Number.isInteger(first) || first < 1 || first > most)
+    throw badInput(`sync.first: give the window of ${collection} 1 to ${most} rows, or leave orderBy out too`);
+  const fields: readonly unknown[] = [orderBy ?? []].flat();
+  if (fields.some((field) => typeof field !== 'object' || Object.keys(field ?? {}).length !== 1))
+    throw badInput(`sync.orderBy: give ${collection} one field, such as { sentAt: 'DESC' }, or a list of these`);
+  return { orderBy: fields.map(Object), first };
+}
+
+/** The sizes to which windows grow. */
+export type WindowSizes = readonly (readonly [name: ScopeName, size: number])[];
+
+export const tooManyScopes = (): RequestError =>
+  badInput(`sync: a device may have ${syncLimits.scopes} scopes: evict some, or join them with the filter \`in\``);
+
+/** Each further attempt would load all the rows again. */
+const isTooLarge = ({ code }: RequestError) => code === 'PAYLOAD_TOO_LARGE';
+
+const addedKey = 'scopes';
+
+/** Only this file writes the entry. */
+const addedIn = (found: Entries) => (found.get(addedKey) ?? []) as readonly ScopeName[];
+
+export class WantedScopes {
+  /** In the options of this tab and of the others. */
+  readonly declared: Set<ScopeName>;
+  /** These are left out until the next connection, or until the app adds them again. */
+  readonly refused = new Map<ScopeName, RequestError>();
+  /** Whether the storage has told which scopes are added. */
+  isLoaded = false;
+  readonly #storage: DeviceStorage;
+  #added: readonly ScopeName[] = [];
+  readonly #sizes = new Map<ScopeName, number>();
+  /** The scopes that this tab was the first to add, until their first refusal. */
+  readonly #new = new Set<ScopeName>();
+
+  constructor(storage: DeviceStorage, declared: readonly ScopeName[]) {
+    this.#storage = storage;
+    this.declared = new Set(declared);
+  }
+
+  get names(): readonly ScopeName[] {
+    return [...this.#wanted()].filter((name) => !this.refused.has(name));
+  }
+
+  /** The scopes whose attachments are wanted, too. */
+  get withFiles(): ReadonlySet<ScopeName> {
+    return new Set([...this.declared, ...this.#added].filter((name) => JSON.parse(name).files).map(withoutFiles));
+  }
+
+  get sizes(): WindowSizes {
+    return [...this.#sizes];
+  }
+
+  /** V19. A window keeps its size until the tab closes, or the app evicts it. */
+  grow(sizes: WindowSizes): void {
+    for (const [name, size] of sizes) this.#sizes.set(name, Math.max(size, this.#sizes.get(name) ?? 0));
+  }
+
+  /** @throws {StorageError} */
+  async load(): Promise<void> {
+    this.#added = addedIn(await this.#storage.read(addedKey));
+    this.#loaded();
+  }
+
+  assume(name: ScopeName): void {
+    if (!this.names.includes(name)) this.#added = [...this.#added, name];
+  }
+
+  /** @returns whether to drop an added scope. A scope that has loaded stays, as the next deploy may take it again. */
+  refuse(name: ScopeName, error: RequestError, hasRows: boolean): boolean {
+    this.refused.set(name, error);
+    return (this.#new.delete(name) && !hasRows) || isTooLarge(error);
+  }
+
+  /** @returns the scopes that get another try */
+  forgetRefusals(): readonly ScopeName[] {
+    const wanted = this.#wanted();
+    const names = [...this.refused].flatMap(([name, error]) => (wanted.has(name) && !isTooLarge(error) ? [name] : []));
+    for (const name of names) this.refused.delete(name);
+    return names;
+  }
+
+  /** @throws {StorageError} the change holds only in memory */
+  set(name: ScopeName, isAdded: boolean): Promise<void> {
+    const rows = withoutFiles(name);
+    const isIt = (other: ScopeName) => withoutFiles(other) === rows;
+    if (isAdded && !this.#added.some(isIt)) this.#new.add(rows);
+    return this.save((names) => {
+      if (!isAdded) return names.filter((other) => !isIt(other));
+      return names.some(isIt) ? names.map((other) => (isIt(other) ? name : other)) : [...names, name];
+    });
+  }
+
+  /** @throws {StorageError} */
+  async save(changed = (names: readonly ScopeName[]) => names): Promise<void> {
+    this.#added = changed(this.#added);
+    await this.#storage.update([addedKey], (found) => {
+      this.#added = changed(found.has(addedKey) ? addedIn(found) : this.#added);
+      this.#loaded();
+      return new Map([[addedKey, this.#added]]);
+    });
+  }
+
+  #loaded(): void {
+    const wanted = this.#wanted();
+    this.isLoaded = true;
+    for (const name of this.#sizes.keys()) if (!wanted.has(name)) this.#sizes.delete(name);
+  }
+
+  #wanted(): ReadonlySet<ScopeName> {
+    return new Set([...this.declared, ...this.#added].map(withoutFiles));
+  }
+}

@@ -1,0 +1,59 @@
+/** Checks the options of `createClient`. */
+import { deviceFileLimits, syncLimits } from '../../../common/limits/devices.ts';
+import { badInput } from '../../connection/request-error.ts';
+import type { NativeSha256 } from '../../files/file-types.ts';
+import { checkedFlag, checkedWaitFor } from '../api/requests.ts';
+import type { WaitFor } from '../api/types.ts';
+import { type Budget, checkedBudget } from '../auto-sync/options.ts';
+import { checkedName, type ScopeName, tooManyScopes } from '../rows/scopes.ts';
+
+export interface CheckedOptions {
+  readonly scopes: readonly ScopeName[];
+  readonly fileCacheBytes: number;
+  readonly sha256: NativeSha256 | undefined;
+  /** Undefined without `autoSync`. */
+  readonly budget: Budget | undefined;
+  readonly allowsPartial: boolean;
+  /** Whether the app names an option under which an offline result may have data beside its errors. */
+  readonly takesHoles: boolean;
+  readonly waitFor: WaitFor | undefined;
+  readonly listRefusals: boolean | undefined;
+}
+
+interface GivenOptions {
+  readonly sync?: readonly unknown[] | undefined;
+  readonly webSocketImpl?: unknown;
+  readonly accessToken?: unknown;
+  readonly fileCacheBytes?: unknown;
+  readonly sha256?: NativeSha256 | undefined;
+  readonly autoSync?: unknown;
+  readonly resolvers?: unknown;
+  readonly partial?: unknown;
+  readonly waitFor?: unknown;
+  readonly listRefusals?: unknown;
+}
+
+/** @throws {RequestError} */
+export function checkedOptions(options: GivenOptions): CheckedOptions {
+  const scopes = [...new Set((options.sync ?? []).map(checkedName))];
+  if (scopes.length > syncLimits.scopes) throw tooManyScopes();
+  if (options.webSocketImpl != null && typeof options.webSocketImpl !== 'function')
+    throw badInput("webSocketImpl: pass a class, such as the WebSocket of the package 'ws'");
+  if (options.accessToken !== undefined && typeof options.accessToken !== 'function')
+    throw badInput('accessToken: pass a function that returns the token');
+  const fileCacheBytes = options.fileCacheBytes ?? deviceFileLimits.cacheBytes;
+  if (typeof fileCacheBytes !== 'number' || !(fileCacheBytes >= 0))
+    throw badInput('fileCacheBytes: pass a number of bytes');
+  if (options.sha256 !== undefined && typeof options.sha256 !== 'function')
+    throw badInput('sha256: pass a function that hashes bytes');
+  return {
+    scopes,
+    fileCacheBytes,
+    sha256: options.sha256,
+    budget: checkedBudget(options.autoSync),
+    allowsPartial: checkedFlag('partial', options.partial) ?? false,
+    takesHoles: Boolean(options.autoSync || options.resolvers),
+    waitFor: checkedWaitFor(options.waitFor),
+    listRefusals: checkedFlag('listRefusals', options.listRefusals),
+  };
+}

@@ -1,0 +1,130 @@
+/**
+ * V98. The code that a device does not need to read and write its stored documents. With lazy.ts, it is a chunk of its
+ *      own. The sync is part of it, so a page that has synced has all its code.
+ */
+
+import { nobody } from '../../connection/users.ts';
+import type { FileSettings } from '../../files/user-files.ts';
+import type { DeviceStorage } from '../../storage/storage.ts';
+import { StoredLoad } from '../../sync/stored-load.ts';
+import { SyncReader } from '../../sync/sync-reader.ts';
+import type { ClientRequest } from '../api/requests.ts';
+import { Derivation } from '../auto-sync/derivation.ts';
+import { isBound } from '../auto-sync/eviction.ts';
+import { awaitDeclared, evictedRow } from '../auto-sync/offline-calls.ts';
+import { SessionFiles } from '../files/session-files.ts';
+import { LostList } from '../lost/lost-list.ts';
+import { applyKeepingSuspects } from '../lost/suspects.ts';
+import { Inclusions } from '../queue/inclusions.ts';
+import { catchUpAsLeader } from '../rows/leader-catch-up.ts';
+import type { OpenReader } from '../rows/open-reader.ts';
+import { startSyncTimers } from '../rows/sync-timers.ts';
+import type { Absence } from '../users/absence.ts';
+import { HandBack } from '../users/hand-back.ts';
+import type { KeptValues } from '../values/kept-values.ts';
+import { ValueUpkeep } from '../values/value-upkeep.ts';
+import * as diagnostics from '../watches/diagnostics.ts';
+import type { Session } from './session.ts';
+
+export { socketsOf } from '../../connection/sockets.ts';
+export { engineExtension } from '../../device/extension.ts';
+export { adoptReleased } from '../../tanstack-db/released-writes.ts';
+// Metro does not take `export * as`.
+export { diagnostics };
+
+export interface PartsOptions {
+  readonly storage: DeviceStorage;
+  readonly absence: Absence;
+  /** @see deviceNameOf */
+  readonly device: string;
+  readonly fileSettings: FileSettings;
+  /** Undefined without `autoSync`. */
+  readonly keptValues: KeptValues | undefined;
+}
+
+export interface Parts {
+  readonly files: SessionFiles;
+  readonly lost: LostList;
+  /** Undefined in a session without a token. */
+  readonly handBack: HandBack | undefined;
+  /** Undefined without `autoSync`. */
+  readonly derivation: Derivation | undefined;
+  /** @returns false if something needs the row */
+  evict(collection: unknown, id: unknown): Promise<boolean>;
+  preload(request: ClientRequest): Promise<void>;
+  /** @param queued resolves once the mutations under way are queued @returns false if more is to be done */
+  syncOnce(queued: () => Promise<unknown>): Promise<boolean>;
+}
+
+/** Call it in a task of the session's store, so that no row changes meanwhile. */
+export async function openParts(session: Session, options: PartsOptions): Promise<Parts> {
+  const { storage, absence, device, fileSettings, keptValues } = options;
+  const files = new SessionFiles(session, storage, device, fileSettings);
+  const lost = new LostList(session, files.operations, device);
+  await files.open();
+  const handBack = session.user === nobody ? undefined : new HandBack(session, files.userFiles.store, storage, absence);
+  const derivation = session.autoSync && new Derivation(session, session.autoSync);
+  const upkeep = session.autoSync && keptValues && new ValueUpkeep(session, session.autoSync, keptValues);
+  startSyncTimers(session.store, () => session.reader, session.signal);
+  session.catchUps.asLeader = (own, after, signal) => catchUpAsLeader(session, own, after, signal);
+  session.startSync(readerFor(session));
+  const parts: Parts = {
+    files,
+    lost,
+    handBack,
+    derivation,
+    async evict(collection, id) {
+      const row = evictedRow(session, collection, id);
+      return derivation ? await derivation.evict(row) : !isBound(session, row);
+    },
+    preload: (request) => (derivation ? derivation.preload(request) : awaitDeclared(session, request)),
+    syncOnce: (queued) => syncOnce(session, parts, upkeep, queued),
+  };
+  return parts;
+}
+
+async function syncOnce(
+  session: Session,
+  parts: Parts,
+  upkeep: ValueUpkeep | undefined,
+  queued: () => Promise<unknown>,
+): Promise<boolean> {
+  const { files, lost, handBack } = parts;
+  const isEmpty = () => !session.store.findPending();
+  files.userFiles.hurry();
+  await queued();
+  await handBack?.settled();
+  await session.catchUps.run(undefined);
+  if (!isEmpty() && (await session.until(() => isEmpty() || session.refusal !== undefined)))
+    await session.catchUps.run(undefined);
+  if (session.refusal) throw session.refusal;
+  await parts.derivation?.settled();
+  // New values may name rows that have yet to load, and are stored only then.
+  if (await upkeep?.refreshUnmounted()) await parts.derivation?.settled();
+  await lost.settled();
+  if (!files.userFiles.isIdle) {
+    await files.idle();
+    return false;
+  }
+  if (session.signal.aborted || !isEmpty()) return false;
+  await files.userFiles.settled();
+  return true;
+}
+
+function readerFor({ connection, user, status, store, queue, shown, autoSync }: Session): OpenReader {
+  return (storage, leader, options) =>
+    new SyncReader({
+      connection,
+      user,
+      status,
+      copy: store.copy,
+      inclusions: new Inclusions(queue),
+      storedLoad: new StoredLoad(storage, leader),
+      inTurn: (task) => store.inTurn(task),
+      matcherOf: (scope) => shown.engine?.matcherOf(scope),
+      next: (batch) =>
+        store.take({ included: batch.included, apply: () => applyKeepingSuspects(batch, store.copy, store.lost) }),
+      mostDerivedRows: autoSync?.mostRows,
+      ...options,
+    });
+}

@@ -1,0 +1,163 @@
+/**
+ * V26. Lists for a user who has returned the mutations that were refused in their absence. A visitor may have made
+ * them, so those that still wait are sent without a token, and only `retry` sends any as the user.
+ */
+import { attachmentIdsIn, type RecordFields } from '../../../uploads/records/attachments.ts';
+import { anySignal } from '../../connection/signals.ts';
+import { Status } from '../../connection/status.ts';
+import { nobody } from '../../connection/users.ts';
+import { isWhole } from '../../files/file-states.ts';
+import { FileStore } from '../../files/file-store.ts';
+import { isJudged, nothingSeen, type OutboxWrite } from '../../outbox/outbox-write.ts';
+import { isCancelled } from '../../outbox/transitions.ts';
+import { WriteStore } from '../../outbox/write-store.ts';
+import { type DeviceStorage, StorageError } from '../../storage/storage.ts';
+import { Cancellations } from '../queue/cancellations.ts';
+import { fileIdsOf, OperationQueue, type OperationWrite, operationIn } from '../queue/operation-queue.ts';
+import { basisKeys, ConfirmedCopy } from '../rows/confirmed-copy.ts';
+import type { Session } from '../session/session.ts';
+import { partOf } from '../storage/user-storage.ts';
+import type { Absence, FailedMutation } from './absence.ts';
+
+const ignore = (): void => {};
+
+export class HandBack {
+  readonly #session: Session;
+  readonly #absence: Absence;
+  readonly #userFiles: FileStore;
+  readonly #visitorFiles: FileStore;
+  readonly #visitorWrites: WriteStore;
+  /** By key, the visitor's refused writes that the user is yet to get. */
+  readonly #refused = new Map<string, OutboxWrite>();
+  #tasks: Promise<void> = Promise.resolve();
+  #sent: Promise<void> | undefined;
+
+  constructor(session: Session, userFiles: FileStore, storage: DeviceStorage, absence: Absence) {
+    // A listener would outlive the session.
+    const part = { ...partOf(storage, nobody), onEnd: ignore };
+    this.#session = session;
+    this.#absence = absence;
+    this.#userFiles = userFiles;
+    this.#visitorFiles = new FileStore(part, ignore);
+    this.#visitorWrites = new WriteStore(part, ignore);
+    this.#inTurn(() => this.#followVisitor());
+    this.takeFailed();
+  }
+
+  takeFailed(): void {
+    this.#inTurn(() => this.#absence.end(this.#session.user, (failed) => this.#list(failed)));
+  }
+
+  /** Resolves once each mutation is accepted or listed, or the server holds them up, or the session has ended. */
+  async settled(): Promise<void> {
+    await this.#tasks;
+    await this.#sent;
+    await this.#tasks;
+  }
+
+  /** What a failing storage leaves undone, the user's next session does. */
+  #inTurn(task: () => Promise<void>): void {
+    this.#tasks = this.#tasks.then(() => (this.#session.signal.aborted ? undefined : task())).catch(ignore);
+  }
+
+  async #followVisitor(): Promise<void> {
+    const { user } = this.#session;
+    const waiting = new Set<string>();
+    let end = ignore;
+    await this.#visitorWrites.load();
+    this.#visitorWrites.subscribe((changes) => {
+      for (const [key, write] of changes) {
+        waiting.delete(key);
+        if (write?.formerUser !== user) continue;
+        if (!isJudged(write)) waiting.add(key);
+        if (write.state === 'refused' && !isCancelled(write)) this.#refused.set(key, write);
+      }
+      if (this.#refused.size > 0) this.#inTurn(() => this.#takeRefused());
+      if (waiting.size === 0) end();
+    });
+    if (waiting.size === 0 || this.#session.signal.aborted) return;
+    // Node warns of more than ten listeners on one signal.
+    const signal = anySignal([this.#session.signal]);
+    this.#sent = new Promise((resolve) => {
+      end = resolve;
+    });
+    signal.addEventListener('abort', end);
+    const status = new Status();
+    status.subscribe(() => status.get().error && end());
+    this.#sendAsVisitor(status, signal);
+  }
+
+  #sendAsVisitor(status: Status, signal: AbortSignal): void {
+    const { outbox, customMutations } = this.#session.queue;
+    const store = this.#visitorWrites;
+    // V4. Another tab may still show the visitor's rows.
+    store.companion = { names: basisKeys, change: (found) => new ConfirmedCopy().noteSending(found) };
+    const queue = new OperationQueue({
+      customMutations,
+      outbox,
+      store,
+      status,
+      user: nobody,
+      isLeader: () => true,
+      shownVersion: () => nothingSeen,
+      answered: ignore,
+    });
+    new Cancellations(queue, signal).follow();
+    outbox.add(store, signal);
+    outbox.attach(queue, signal);
+    outbox.serve(nobody);
+  }
+
+  async #takeRefused(): Promise<void> {
+    const failed = Array.from(this.#refused, ([key, write]) => ({
+      key,
+      body: operationIn(write),
+      writtenAt: write.made.last,
+      errors: write.errors ?? [],
+    }));
+    this.#refused.clear();
+    await this.#list(failed);
+  }
+
+  /** Moves mutations, with their files, into the user's part of the storage. @throws {StorageError} */
+  async #list(failed: readonly FailedMutation[]): Promise<void> {
+    if (failed.length === 0) return;
+    const { queue } = this.#session;
+    const writes: OperationWrite[] = [];
+    for (const mutation of failed) {
+      const { key, body, writtenAt, errors } = mutation;
+      const write = queue.writeOf(body, { basedOn: nothingSeen, writtenAt }, writtenAt, {
+        files: await this.#copyFiles(mutation),
+      });
+      writes.push({ ...write, key, errors, state: 'refused' });
+    }
+    let isStored = false;
+    const stored = () => {
+      isStored = true;
+    };
+    await queue.store.adopt(writes, stored, { mustStore: true });
+    if (!isStored) throw new StorageError('the refused mutations are not stored');
+    await this.#visitorWrites.commit(new Map(writes.map(({ key }) => [key, undefined])));
+    const copied = writes.flatMap(fileIdsOf);
+    if (copied.length === 0) return;
+    const named = new Set([...this.#visitorWrites.writes.values()].flatMap(fileIdsOf));
+    for (const id of copied) if (!named.has(id)) await this.#visitorFiles.change(id, () => undefined);
+  }
+
+  /** A copy counts as a refused upload, which only a retry sends. @returns the records of the copies, by id */
+  async #copyFiles({ body, errors }: FailedMutation): Promise<Record<string, RecordFields>> {
+    const records: Record<string, RecordFields> = {};
+    for (const id of attachmentIdsIn(JSON.stringify(body))) {
+      const entry = await this.#visitorFiles.refresh(id);
+      if (!isWhole(entry) || entry.own === undefined) continue;
+      const own = { ...entry.own, upload: undefined, uploaded: undefined, isAttached: false, errors };
+      await this.#userFiles.change(id, (present) => present ?? { ...entry, chunks: 0, own });
+      for (let place = 0; place < entry.chunks; place += 1) {
+        const chunk = await this.#visitorFiles.chunk(id, place);
+        if (chunk !== undefined) await this.#userFiles.append(id, place, chunk);
+      }
+      records[id] = own.fields;
+    }
+    return records;
+  }
+}

@@ -1,0 +1,13 @@
+/** The errors of a call that finds no session. */
+import { finalErrors, RequestError, temporaryErrors } from '../../connection/request-error.ts';
+
+export const closed = (): RequestError =>
+  new RequestError(finalErrors('BAD_USER_INPUT', 'the client is closed: create another'));
+
+export const cleared = temporaryErrors('NOT_SYNCED', 'the app has cleared the data of this user: reload the page');
+
+export function unknownUser(cause: unknown): RequestError {
+  if (cause instanceof RequestError) return cause;
+  const problem = `the device cannot tell who is signed in${cause === undefined ? '' : ` (${String(cause)})`}`;
+  return new RequestError(temporaryErrors('NOT_SYNCED', `${problem}: go online, or check accessToken`));
+}

@@ -1,0 +1,67 @@
+/** In development, warns once of each query that would fail offline, and of each collection that syncs as empty. */
+import type { GraphQLFormattedError } from 'graphql';
+import type { ClientRequest } from '../api/requests.ts';
+import type { ChunkLoader, SecondChunk } from '../session/chunk-loader.ts';
+import type { Session } from '../session/session.ts';
+
+type Diagnostics = SecondChunk['diagnostics'];
+
+/** An app that puts values into the text of its queries has any number of them. */
+const mostWarnings = 100;
+
+declare const process: { readonly env: { readonly NODE_ENV?: string } };
+
+/** Bundlers replace the expression. A page without a bundler has no `process`. */
+function isDevelopment(): boolean {
+  try {
+    return process.env.NODE_ENV !== 'production';
+  } catch {
+    return false;
+  }
+}
+
+const subjectOf = ({ body }: ClientRequest): string => `${body.operationName} ${body.query}`;
+
+export class Warnings {
+  readonly #session: Session;
+  readonly #chunk: ChunkLoader;
+  readonly #isOn = isDevelopment();
+  /** What has had its warning, or is being judged. */
+  readonly #subjects = new Set<string>();
+
+  constructor(session: Session, chunk: ChunkLoader) {
+    this.#chunk = chunk;
+    this.#session = session;
+  }
+
+  serverAsked(request: ClientRequest): void {
+    if (request.kind === 'query')
+      void this.#warn(subjectOf(request), ({ offlineWarning }) => offlineWarning(this.#session, request));
+  }
+
+  unstorable(request: ClientRequest): void {
+    void this.#warn(`values ${subjectOf(request)}`, ({ unstorableWarning }) => unstorableWarning(request));
+  }
+
+  /** A53. Without a warning, the developer would not notice that the mutation shows no effect offline. */
+  mutationTried(request: ClientRequest, holes: readonly GraphQLFormattedError[]): void {
+    const reasons = holes.filter(({ extensions }) => extensions?.option === 'deviceClaims');
+    if (reasons.length > 0) void this.#warn(subjectOf(request), ({ effectWarning }) => effectWarning(request, reasons));
+  }
+
+  checkScopes(): void {
+    const { copy } = this.#session.store;
+    for (const name of (this.#isOn && copy.manifest?.manifest.unreadable) || [])
+      if (copy.scopes.some(({ collection }) => collection === name))
+        void this.#warn(name, ({ unreadableHint }) => unreadableHint(name));
+  }
+
+  async #warn(subject: string, judge: (loaded: Diagnostics) => string | Promise<string | undefined>): Promise<void> {
+    if (!this.#isOn || this.#subjects.has(subject) || this.#subjects.size >= mostWarnings) return;
+    this.#subjects.add(subject);
+    const loaded = await this.#chunk.load().catch(() => undefined);
+    const warning = loaded && (await judge(loaded.diagnostics));
+    if (warning === undefined) this.#subjects.delete(subject);
+    else console.warn(`Tideline: ${warning}`);
+  }
+}

@@ -1,0 +1,114 @@
+/** V78. Calls the app's own code, which may throw anything, and may catch what the engine throws through its tools. */
+import { hiddenMessage, TidelineError } from '../../common/errors.ts';
+import { canDivide } from '../../replica/query/text/words.ts';
+import type { ResolverQuery } from '../../resolvers/typed/resolver-writer.ts';
+import { type readTools, settledValue } from '../../resolvers/typed/shared-tools.ts';
+import type { Api } from './api.ts';
+import { Paused } from './pace.ts';
+import { NotSyncedError, needsServer } from './results.ts';
+import { guardedClaims } from './withheld-claims.ts';
+
+/** An error that the app throws on purpose. */
+export class AppError extends TidelineError {
+  readonly code: string;
+  readonly #extensions: Readonly<Record<string, unknown>>;
+
+  constructor(error: Error & { readonly code?: unknown; readonly extensions?: object }) {
+    super(error.message);
+    this.code = typeof error.code === 'string' ? error.code : 'BAD_USER_INPUT';
+    this.#extensions = { ...error.extensions };
+  }
+
+  override get details() {
+    return this.#extensions;
+  }
+}
+
+/** The cause may be the device's platform or a provisional row, so the server gets to try. Offline, its error shows. */
+export class ResolverFailedError extends NotSyncedError {
+  constructor(field: string, cause: unknown) {
+    super(hiddenMessage, { cause });
+    console.error(`resolvers.${field} failed:`, cause);
+  }
+
+  override get details() {
+    return { code: 'INTERNAL_SERVER_ERROR' };
+  }
+}
+
+/** The app may import another copy of graphql. */
+const isGraphQLError = (error: unknown): error is Error =>
+  error instanceof Error && Reflect.get(error, Symbol.toStringTag) === 'GraphQLError';
+
+type Tools = ReturnType<typeof readTools>;
+
+/** One call of a resolver. */
+export class AppCall {
+  /** A resolver may return its claims, so a later call may be the one that reads them. */
+  static #running: AppCall | undefined;
+  readonly #api: Api;
+  /** Ends the call, whatever the resolver makes of it. */
+  #interruption: NotSyncedError | Paused | undefined;
+
+  constructor(api: Api) {
+    this.#api = api;
+  }
+
+  /** @throws {Paused} @throws {TidelineError} */
+  run(field: string, tools: Tools, resolve: (tools: object) => unknown): unknown {
+    const outer = AppCall.#running;
+    AppCall.#running = this;
+    try {
+      const value = settledValue(resolve(this.#guarded(tools)), field);
+      if (this.#interruption) throw this.#interruption;
+      return value;
+    } catch (error) {
+      if (this.#interruption) throw this.#interruption;
+      if (error instanceof TidelineError) throw error;
+      throw isGraphQLError(error) ? new AppError(error) : new ResolverFailedError(field, error);
+    } finally {
+      AppCall.#running = outer;
+    }
+  }
+
+  #guarded(tools: Tools): object {
+    const guarded: Record<string, unknown> = { ...tools, principal: this.#principal(tools) };
+    for (const [name, tool] of Object.entries<unknown>(tools)) {
+      if (typeof tool !== 'function' || name === 'globalId') continue;
+      const isQuery = name === 'find' || name === 'count';
+      guarded[name] = (collection: string, given?: ResolverQuery, options?: object) => {
+        if (this.#interruption) throw this.#interruption;
+        if (!this.#api.definitions.get(collection)) this.#lack(`the collection ${collection}`);
+        if (isQuery && given?.search && !canDivide(given.search)) this.#lack('on this platform, this search');
+        try {
+          return tool(collection, given, options);
+        } catch (error) {
+          if (error instanceof NotSyncedError || error instanceof Paused) this.#interruption = error;
+          throw error;
+        }
+      };
+    }
+    return guarded;
+  }
+
+  #principal({ principal }: Tools): object {
+    const { roles, cookie } = this.#api.manifest;
+    if (roles) return principal;
+    if (cookie) {
+      const interrupt = (error: NotSyncedError) => (AppCall.#running ?? this).#interrupt(error);
+      return { ...principal, claims: guardedClaims(principal.claims, cookie.knownClaims, interrupt) };
+    }
+    // A server without shared resolvers does not tell roles and claims.
+    const lacking = { enumerable: true, get: () => this.#lack('principal') };
+    return Object.defineProperties({ ...principal }, { roles: lacking, claims: lacking });
+  }
+
+  #lack(what: string): never {
+    return this.#interrupt(needsServer(what));
+  }
+
+  #interrupt(error: NotSyncedError): never {
+    this.#interruption ??= error;
+    throw this.#interruption;
+  }
+}

@@ -1,0 +1,106 @@
+/** V77. Binds the app's own fields: those that the server and the page share, and those that show a property. */
+import {
+  type GraphQLArgument,
+  type GraphQLField,
+  type GraphQLInputField,
+  type GraphQLObjectType,
+  getNamedType,
+  isInputObjectType,
+  isNonNullType,
+  isObjectType,
+} from 'graphql';
+import { withDoubles } from '../../replica/values/long-number.ts';
+import type { ManifestObject } from '../../resolvers/manifest.ts';
+import type { TypedDocument } from '../../resolvers/nodes.ts';
+import type { SharedContext } from '../../resolvers/shared-context.ts';
+import { resolverDocument } from '../../resolvers/typed/resolver-documents.ts';
+import { readTools, type SharedResolver } from '../../resolvers/typed/shared-tools.ts';
+import type { Api } from './api.ts';
+import { AppCall, ResolverFailedError } from './app-code.ts';
+import { type Resolver, resolvers } from './bindings.ts';
+import { NotSyncedError, needsServer } from './results.ts';
+
+type Field = GraphQLField<unknown, unknown>;
+
+/** The contexts that show a page's guess of a mutation. Its objects have a property for each field. */
+export const guessing = new WeakSet<SharedContext>();
+
+export function bindCustomFields(api: Api): void {
+  for (const [name, described] of Object.entries(api.manifest.types)) {
+    const type = api.schema.getType(name);
+    if (name === 'Mutation' || !isObjectType(type) || !('fields' in described)) continue;
+    for (const field of Object.values(type.getFields())) {
+      const resolve = resolverOf(api, type, field, described);
+      if (described.is === 'custom') resolvers.set(field, orGuess(field.name, resolve));
+      else if (resolve && described.is === 'node')
+        resolvers.set(field, (typed: TypedDocument, ...rest) => resolve(resolverDocument(typed), ...rest));
+      else if (resolve && name === 'Query') resolvers.set(field, resolve);
+    }
+  }
+}
+
+export function pageResolver({ resolvers: ofPage }: Api, type: string, field: string): SharedResolver | undefined {
+  const fields = ofPage?.[type];
+  return fields && Object.hasOwn(fields, field) ? Reflect.get(fields, field) : undefined;
+}
+
+/** V79. Why the device cannot give a resolver the server's arguments, or show its result as the server would. */
+export function foreignTypeIn(field: Field): NotSyncedError | undefined {
+  const members = new Set<Field | GraphQLArgument | GraphQLInputField>([field, ...field.args]);
+  for (const member of members) {
+    const type = getNamedType(member.type);
+    const { isForeign, isOfPage } = type.extensions;
+    if (isForeign)
+      return new NotSyncedError(`the type ${type} needs the server: if it is a scalar, add it to resolvers`);
+    // The manifest has only the JSON of a parsed default.
+    if (isOfPage && 'defaultValue' in member && member.defaultValue != null)
+      return needsServer(`the default of ${member.name}`);
+    if (isInputObjectType(type)) for (const inner of Object.values(type.getFields())) members.add(inner);
+  }
+  return undefined;
+}
+
+function resolverOf(
+  api: Api,
+  type: GraphQLObjectType,
+  field: Field,
+  { shared = {} }: ManifestObject,
+): Resolver | undefined {
+  if (!Object.hasOwn(shared, field.name)) return undefined;
+  const name = `${type}.${field.name}`;
+  const property = shared[field.name]?.property;
+  const own = [type, ...type.getInterfaces()].map((owner) => pageResolver(api, owner.name, field.name)).find(Boolean);
+  if (property === undefined && own === undefined) return undefined;
+  const foreign = foreignTypeIn(field);
+  const isRequired = isNonNullType(field.type);
+  return (parent, args, context) => {
+    if (foreign) throw foreign;
+    const value =
+      property === undefined
+        ? new AppCall(api).run(name, readTools(context), (tools) => own?.(parent, withDoubles(args), tools))
+        : propertyOf(parent, property);
+    if (value == null && isRequired) throw new ResolverFailedError(name, 'a non-null field has no value');
+    return value;
+  };
+}
+
+/** graphql-js would await, throw or call such a value. */
+const isUnsettled = (value: unknown) =>
+  value instanceof Promise || value instanceof Error || typeof value === 'function';
+
+function propertyOf(parent: unknown, name: string): unknown {
+  const value = typeof parent === 'object' && parent !== null ? Reflect.get(parent, name) : undefined;
+  if (isUnsettled(parent) || isUnsettled(value)) throw needsServer(`the field ${name}`);
+  return value;
+}
+
+const orGuess =
+  (name: string, resolve: Resolver | undefined): Resolver =>
+  (parent, args, context, info) => {
+    if (guessing.has(context)) {
+      const guess = propertyOf(parent, name);
+      if (guess !== undefined || resolve === undefined) return guess;
+    }
+    if (resolve === undefined) throw needsServer(`the field ${name}`);
+    return resolve(parent, args, context, info);
+  };

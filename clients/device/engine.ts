@@ -1,0 +1,283 @@
+/** V10. Runs the typed GraphQL API over the rows of a device. docs/internals/device-engine.md. */
+import type { DocumentNode, FormattedExecutionResult, GraphQLError } from 'graphql';
+import { memoized } from '../../common/memoized.ts';
+import { fieldAt } from '../../definitions/values.ts';
+import { atOnce, type Steps } from '../../replica/environment/turns.ts';
+import type { ConflictShape } from '../../resolvers/document.ts';
+import { decodeGlobalId } from '../../resolvers/global-ids.ts';
+import type { Manifest } from '../../resolvers/manifest.ts';
+import type { SyncRow } from '../../resolvers/sync/rows.ts';
+import { type Api, apiOf } from './api.ts';
+import { bindResolvers } from './bindings.ts';
+import { Coverage, type Evidence } from './coverage.ts';
+import { bindCustomFields } from './custom-fields.ts';
+import type { OptimisticFunctions as Functions } from './custom-mutations.ts';
+import type {
+  EngineUpdate,
+  Footprint,
+  LoadedScope,
+  LocalAnswer,
+  LocalEngine,
+  LocalRequest,
+  QueuedOperation,
+  StepRunner,
+  Trial,
+} from './engine-types.ts';
+import type { EngineExtension } from './extension.ts';
+import { footprintOf, namedIn } from './footprint.ts';
+import { ByDocument } from './keyed.ts';
+import type { Version } from './layer.ts';
+import { MutationRun } from './mutation.ts';
+import type { Need } from './needs/needs.ts';
+import type { Survey, surveyOf } from './needs/survey.ts';
+import { Paused } from './pace.ts';
+import { Plan, planOf } from './plan.ts';
+import type { Ground } from './reader.ts';
+import { Changes, type IdRead, Reads } from './reads.ts';
+import { needsServer, notSynced, sameJson } from './results.ts';
+import { ConfirmedRow } from './row.ts';
+import type { PageResolvers } from './schema.ts';
+import { type Effect, Store } from './store.ts';
+import { Watch } from './watch.ts';
+import { Watches, type WatchSource } from './watches.ts';
+import { changedEdges } from './window.ts';
+
+export type OptimisticFunctions = Functions;
+
+/** Views that no watch reads are not worth following more changes at once. */
+const manyChanges = 100;
+
+/** Engines of one manifest share it, so that their watches keep their plans. */
+const boundApis = new WeakMap<Manifest, Api>();
+const extendedApis = new WeakSet<Api>();
+
+function boundApiOf(manifest: Manifest, resolvers: PageResolvers | undefined): Api {
+  const known = boundApis.get(manifest);
+  if (known && known.resolvers === resolvers) return known;
+  const api = apiOf(manifest, resolvers);
+  bindResolvers(api);
+  bindCustomFields(api);
+  boundApis.set(manifest, api);
+  return api;
+}
+
+/** All that coverage depends on, but for the place of an edge. */
+const outlineOf = ({ key, collection, where, orderBy, first, edge }: LoadedScope) => [
+  key,
+  collection,
+  where,
+  orderBy,
+  first,
+  !edge,
+];
+
+const declaredOutlineOf = (scopes: readonly LoadedScope[]) => scopes.filter((one) => !one.isDerived).map(outlineOf);
+
+/** A survey's first run may scan for so many steps. */
+const surveySteps = 16;
+
+export class Engine implements LocalEngine {
+  readonly #optimistic: OptimisticFunctions;
+  readonly #store = new Store((operation, over) => this.#replay(operation, over));
+  readonly #source: WatchSource = {
+    store: this.#store,
+    ground: () => this.#ground,
+    planOf: (request) => this.#planOf(request),
+  };
+  /** Undefined until `extend`. */
+  #faultsOf: ((document: DocumentNode) => readonly GraphQLError[]) | undefined;
+  #watches = new Watches(this.#source);
+  #scopes: readonly LoadedScope[] = [];
+  #ground: Ground;
+  /** Those since `takeChanges`. They touch all until its first call, and so cost nothing without `autoSync`. */
+  #changes = new Changes();
+  readonly #confirmed: Evidence = {
+    confirmed: (collection, id) => this.#store.confirmed(collection, id),
+    slot: (collection, id) => this.#store.confirmed(collection, id),
+  };
+
+  constructor(manifest: Manifest, optimistic: OptimisticFunctions = {}, resolvers?: PageResolvers) {
+    const api = boundApiOf(manifest, resolvers);
+    this.#optimistic = optimistic;
+    this.#ground = { api, coverage: new Coverage(api, []), version: this.#store };
+    this.#changes.touchAll();
+  }
+
+  get isExtended(): boolean {
+    return this.#faultsOf !== undefined;
+  }
+
+  /** V98. Calls the watches whose answers change. */
+  extend({ bindAggregates, errorsIn }: EngineExtension): this {
+    if (this.isExtended) return this;
+    const { api } = this.#ground;
+    if (!extendedApis.has(api)) bindAggregates(api);
+    extendedApis.add(api);
+    this.#faultsOf = memoized((document: DocumentNode) => errorsIn(document, api));
+    this.#watches.planAgain();
+    return this;
+  }
+
+  update(update: EngineUpdate): void {
+    const [former, { scopes = former }] = [this.#scopes, update];
+    const hasOtherScopes = scopes !== former && !sameJson(scopes.map(outlineOf), former.map(outlineOf));
+    if (hasOtherScopes) this.#ground = { ...this.#ground, coverage: new Coverage(this.#ground.api, scopes) };
+    this.#scopes = scopes;
+    const rows = [...(update.rows ?? []), ...changedEdges(former, scopes)];
+    if (rows.length > manyChanges) this.#store.dropIdleViews(this.#watches.reads());
+    const changes = this.#store.update({ ...update, rows }, hasOtherScopes);
+    this.#changes.addAll(changes);
+    if (hasOtherScopes && !sameJson(declaredOutlineOf(scopes), declaredOutlineOf(former))) this.#changes.touchAll();
+    if (hasOtherScopes) changes.touchAll();
+    if (!changes.isEmpty) this.#watches.show(changes);
+  }
+
+  /** V65. What may have changed the needs of queries since the last call, but for derived scopes. */
+  takeChanges(): Changes {
+    const changes = this.#changes;
+    this.#changes = new Changes();
+    return changes;
+  }
+
+  /**
+   * V65. The survey is of the version at its last step.
+   * @param documents further rows that the query needs @param run comes with the second chunk (V98)
+   */
+  *survey(request: LocalRequest, documents: readonly IdRead[], run: typeof surveyOf): Steps<Survey> {
+    this.#store.sweep(this.#watches.reads());
+    for (let steps = surveySteps; ; steps *= 2) {
+      // A plan remembers its filters, but each run must see them made.
+      const plan = this.#planOf(request);
+      if (!(plan instanceof Plan)) return { ...run(this.#ground, undefined, documents), errors: plan.errors };
+      const outcome = this.#store.pace.within(steps, () => run(this.#ground, plan, documents));
+      if (!(outcome instanceof Paused)) return outcome;
+      try {
+        yield* outcome.rest;
+      } catch {
+        // The next run meets the same error, and goes on past it.
+        steps = Number.POSITIVE_INFINITY;
+      }
+    }
+  }
+
+  hasConfirmed({ collection, id }: IdRead): boolean {
+    return Boolean(this.#store.confirmed(collection, id));
+  }
+
+  /** V71. */
+  rowsOfOutbox(): readonly IdRead[] {
+    return this.#store.rowsOfOutbox();
+  }
+
+  /** V72. The members of derived scopes that a confirmed row matches. */
+  membersWith({ collection, id }: IdRead): readonly Need[] {
+    const row = this.#store.confirmed(collection, id);
+    return row ? this.#ground.coverage.membersWith(row, this.#confirmed) : [];
+  }
+
+  /** V58. Makes the indexes and views that the watches of another engine need, so that `succeed` is quick. */
+  rehearse(former: Engine): Steps<void> {
+    return this.#watches.rehearse(former.#watches);
+  }
+
+  /** V58. Takes over the watches of an engine that is no longer used, and calls those whose answers change. */
+  succeed(former: Engine): void {
+    this.#watches = former.#watches;
+    this.#watches.moveTo(this.#source);
+  }
+
+  get api(): Api {
+    return this.#ground.api;
+  }
+
+  query(request: LocalRequest): LocalAnswer {
+    this.#store.sweep(this.#watches.reads());
+    return new Watch(this.#planOf(request), request).answer(this.#ground);
+  }
+
+  attempt(operation: QueuedOperation): Trial {
+    const run = this.#runOf(operation, this.#store);
+    if (!(run instanceof MutationRun)) return { kind: 'direct', result: run };
+    const tried = run.trial();
+    // The device cannot tell which rows a filter or a cascade reaches if it lacks some of them.
+    const isBlind = tried.kind === 'uncovered' && this.lenientKeysOf(operation).length > 0;
+    const trial: Trial = isBlind ? { ...tried, isOpenEnded: true } : tried;
+    const basedOn = this.#store.hiderOf(run.replaced)?.basedOn;
+    return basedOn === undefined ? trial : { ...trial, basedOn };
+  }
+
+  /** @param given a global id, or an `_id` that only one collection has */
+  conflictsOf(given: string): readonly ConflictShape[] | undefined {
+    const global = decodeGlobalId(given);
+    const found = this.#ground.api.definitions.collections.flatMap(({ name, fields }) => {
+      const row = this.#store.rows(name).get(name === global?.collection ? global.id : given);
+      return row ? [row.conflicts?.filter(({ field }) => fieldAt(fields, field))] : [];
+    });
+    return found.length === 1 ? found[0] : undefined;
+  }
+
+  hasEffect(operation: QueuedOperation): boolean {
+    let hasWrites = false;
+    this.#replay(operation, this.#store).writes.each(() => {
+      hasWrites = true;
+    });
+    return hasWrites;
+  }
+
+  footprintOf(operation: QueuedOperation): Footprint | undefined {
+    const run = this.#runOf(operation, this.#store);
+    if (!(run instanceof MutationRun)) return undefined;
+    const { writes, isWhole } = run.touched();
+    return isWhole ? footprintOf(this.#ground, writes, run.isCustom) : undefined;
+  }
+
+  namedBy(operation: QueuedOperation): readonly string[] {
+    const run = this.#runOf(operation, this.#store);
+    return run instanceof MutationRun ? namedIn(this.#ground, run.touched().writes) : [];
+  }
+
+  lenientKeysOf(request: LocalRequest): readonly string[] {
+    const plan = this.#planOf(request);
+    if (!(plan instanceof Plan)) return [];
+    const { collections } = this.#ground.api.definitions;
+    const { renamed } = this.#ground.api.manifest;
+    const lenient = collections.flatMap(({ type, names }) => [
+      renamed?.[`Mutation.remove${type}`] ?? `remove${type}`,
+      names.removeMany,
+      names.updateMany,
+    ]);
+    return plan.fields.filter(({ name }) => lenient.includes(name)).map(({ key }) => key);
+  }
+
+  matcherOf({ collection, where }: LoadedScope): (row: SyncRow) => boolean {
+    const coverage = new Coverage(this.#ground.api, [{ collection, where }]);
+    return (synced) => {
+      const row = new ConfirmedRow(collection, String(synced.value._id), synced);
+      return coverage.declaresRow(row, this.#confirmed) || coverage.membersWith(row, this.#confirmed).length > 0;
+    };
+  }
+
+  watch(request: LocalRequest, listener: (answer: LocalAnswer) => void, run: StepRunner = atOnce): () => void {
+    return this.#watches.open(request, listener, run);
+  }
+
+  #planOf(request: LocalRequest): Plan | FormattedExecutionResult {
+    try {
+      return planOf(this.#ground.api.schema, request, this.#faultsOf?.(request.document) ?? []);
+    } catch (error) {
+      return notSynced(error);
+    }
+  }
+
+  #runOf(operation: QueuedOperation, version: Version): MutationRun | FormattedExecutionResult {
+    const plan = this.#planOf(operation);
+    if (!(plan instanceof Plan)) return plan;
+    if (plan.root !== 'Mutation') return notSynced(needsServer('this operation'));
+    return new MutationRun({ ...this.#ground, version }, plan, operation, this.#optimistic);
+  }
+
+  #replay(operation: QueuedOperation, over: Version): Effect {
+    const run = this.#runOf(operation, over);
+    return run instanceof MutationRun ? run.replay() : { reads: new Reads(), writes: new ByDocument() };
+  }
+}

@@ -1,0 +1,172 @@
+/**
+ * Resolves planned fields. Unlike the executor of graphql-js, it can keep what it has made of a document: a watch then
+ * pays only for the documents that have changed.
+ * Source: the GraphQL specification, "Value Completion" and "Handling Field Errors".
+ */
+import { type FormattedExecutionResult, GraphQLError, type GraphQLFormattedError } from 'graphql';
+import { TidelineError } from '../../common/errors.ts';
+import { invariant } from '../../common/invariant.ts';
+import type { StoredDocument } from '../../replica/query/stored-document.ts';
+import type { TypedDocument } from '../../resolvers/nodes.ts';
+import { ResolverDocument } from '../../resolvers/typed/resolver-documents.ts';
+import { entryOf } from './keyed.ts';
+import type { PlannedField, SelectedField, Shape } from './plan.ts';
+import type { LocalReader } from './reader.ts';
+import { Reads } from './reads.ts';
+import { NotSyncedError, plainError } from './results.ts';
+import { Row } from './row.ts';
+
+type Data = Record<string, unknown>;
+type Fields = readonly PlannedField[];
+
+/** What a watch has made of documents. Without reads, the data depends on the document alone. */
+export type Memory = Map<
+  Fields,
+  WeakMap<StoredDocument, { readonly data: Data | null; readonly reads: Reads | undefined }>
+>;
+
+/** A field that the device cannot answer. It is null in the data, also if it is required. */
+export interface Hole {
+  readonly path: readonly (string | number)[];
+  /** The nearest document around the field. */
+  readonly within: TypedDocument | undefined;
+  readonly reason: NotSyncedError;
+}
+
+/** Whether the server would answer with this error, too. */
+export const isRefusal = (error: unknown): error is TidelineError =>
+  error instanceof TidelineError && !(error instanceof NotSyncedError);
+
+export const errorAt = (
+  error: Error,
+  { info }: SelectedField,
+  path: readonly (string | number)[],
+): GraphQLFormattedError =>
+  plainError(new GraphQLError(error.message, { nodes: info.fieldNodes, path, originalError: error }));
+
+const isTyped = (value: unknown): value is TypedDocument => Object(value).document instanceof Row;
+
+/** Optimistic functions return documents as custom resolvers do. */
+const typedOf = (value: unknown): TypedDocument | undefined =>
+  value instanceof ResolverDocument ? ResolverDocument.typed(value) : isTyped(value) ? value : undefined;
+
+export class Execution {
+  /** Learns what is shown of each document that is within no other one. */
+  onDocument: ((id: string, data: unknown) => void) | undefined;
+  /** If set, a field that throws NotSyncedError is noted here, and the run goes on. */
+  holes: Hole[] | undefined;
+  protected readonly errors: GraphQLFormattedError[] = [];
+  protected readonly path: (string | number)[] = [];
+  readonly #reader: LocalReader;
+  readonly #memory: Memory | undefined;
+  #within: TypedDocument | undefined;
+
+  constructor(reader: LocalReader, memory?: Memory) {
+    this.#reader = reader;
+    this.#memory = memory;
+  }
+
+  /** @throws {NotSyncedError} and other errors, if a value does not fit its type */
+  run(fields: Fields): FormattedExecutionResult {
+    const data = this.object(fields, undefined);
+    return this.errors.length === 0 ? { data } : { data, errors: this.errors };
+  }
+
+  /** Null if a required field has failed. */
+  protected object(fields: Fields, parent: unknown): Data | null {
+    const data: Data = {};
+    for (const field of fields) {
+      this.path.push(field.key);
+      const value = this.field(field, parent);
+      this.path.pop();
+      if (value === null && field.shape.isRequired) return null;
+      data[field.key] = value ?? null;
+    }
+    return data;
+  }
+
+  /** Undefined for a hole. */
+  protected field(field: PlannedField, parent: unknown): unknown {
+    try {
+      return this.#complete(field.shape, field.resolve(parent, field.args, this.#reader.context, field.info));
+    } catch (error) {
+      if (this.holes && error instanceof NotSyncedError) return this.missed(field, parent, error);
+      if (!isRefusal(error)) throw error;
+      this.errors.push(errorAt(error, field, [...this.path]));
+      return null;
+    }
+  }
+
+  /** @returns what stands in for a field that the device cannot answer */
+  protected missed(_field: PlannedField, _parent: unknown, reason: NotSyncedError): unknown {
+    this.holes?.push({ path: [...this.path], within: this.#within, reason });
+    return undefined;
+  }
+
+  #complete(shape: Shape | undefined, value: unknown): unknown {
+    invariant(shape !== undefined && (value != null || !shape.isRequired), 'a value fits its type');
+    if (value == null) return null;
+    switch (shape.kind) {
+      case 'leaf': {
+        const json = shape.type.serialize(value);
+        // As from a server: ordinary objects that no row shares, and no negative zero.
+        return typeof json === 'object' || Object.is(json, -0) ? JSON.parse(JSON.stringify(json)) : json;
+      }
+      case 'list':
+        return this.#list(shape.item, value);
+      case 'abstract':
+        return this.#complete(shape.types.get(typedOf(value)?.definition.type ?? Object(value).__typename), value);
+      case 'object':
+        invariant(typeof value === 'object', 'a value fits its type');
+        return this.object(shape.fields, value);
+      case 'document': {
+        const typed = typedOf(value);
+        invariant(typed?.definition.type === shape.name, 'a value fits its type');
+        const outer = this.#within;
+        this.#within = typed;
+        const data = this.document(shape.fields, typed);
+        this.#within = outer;
+        if (outer === undefined) this.onDocument?.(typed.document.id, data);
+        return data;
+      }
+    }
+  }
+
+  #list(shape: Shape, values: unknown): unknown[] | null {
+    invariant(Array.isArray(values), 'a value fits its type');
+    const items: unknown[] = [];
+    for (const value of values) {
+      this.path.push(items.length);
+      const item = this.#complete(shape, value);
+      this.path.pop();
+      if (item === null && shape.isRequired) return null;
+      items.push(item);
+    }
+    return items;
+  }
+
+  protected document(fields: Fields, typed: TypedDocument): Data | null {
+    if (this.#memory === undefined) return this.object(fields, typed);
+    const made = entryOf(this.#memory, fields, () => new WeakMap());
+    const [known, outer] = [made.get(typed.document), this.#reader.reads];
+    if (known && (known.reads ?? outer).round === outer.round) {
+      if (known.reads) outer.parts.push(known.reads);
+      return known.data;
+    }
+    const reads = new Reads(outer.round);
+    const { length } = this.errors;
+    const shortages = this.#reader.shortages?.length;
+    this.#reader.reads = reads;
+    const holes = this.holes?.length;
+    try {
+      const data = this.object(fields, typed);
+      const isWhole = this.errors.length === length && this.#reader.shortages?.length === shortages;
+      if (isWhole && this.holes?.length === holes)
+        made.set(typed.document, { data, reads: reads.isEmpty ? undefined : reads });
+      return data;
+    } finally {
+      this.#reader.reads = outer;
+      if (!reads.isEmpty) outer.parts.push(reads);
+    }
+  }
+}

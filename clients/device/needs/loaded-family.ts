@@ -1,0 +1,95 @@
+/** V66. The loaded scopes of one family. A read looks up its own members, however many others there are. */
+import { fieldReader } from '../../../replica/query/filters/fields.ts';
+import type { Filter } from '../../../replica/query/filters/filter.ts';
+import type { OrderField } from '../../../replica/query/filters/order.ts';
+import { equalValues, type Value } from '../../../replica/values/value.ts';
+import { allOf } from '../../../resolvers/filters.ts';
+import type { LoadedScope } from '../engine-types.ts';
+import type { Row } from '../row.ts';
+import { edgeIdOf, Window } from '../window.ts';
+import type { FamilyName, Member, Need } from './needs.ts';
+
+/** What picks the documents of one member. */
+export type MemberTest = Extract<Filter, { readonly value: Value }> & { readonly kind: 'eq' | 'contains' };
+
+export const isMemberTest = (filter: Filter | undefined): filter is MemberTest =>
+  (filter?.kind === 'eq' || filter?.kind === 'contains') && typeof filter.value !== 'object';
+
+/** The members of a scope, by the value that documents have. */
+export type MemberTests = ReadonlyMap<unknown, { readonly member: Member; readonly test: MemberTest | undefined }>;
+
+export interface LoadedMember {
+  readonly need: Need;
+  readonly test: MemberTest | undefined;
+  readonly scope: LoadedScope;
+  /** Undefined unless the member has a window. While that has all matches, there is no such edge. */
+  readonly edgeId: string | undefined;
+}
+
+export class LoadedFamily {
+  readonly #name: FamilyName;
+  readonly #rest: Filter | undefined;
+  readonly #order: readonly OrderField[];
+  readonly #scopes: { readonly scope: LoadedScope; readonly place: number; readonly tests: MemberTests }[] = [];
+  /** The test of any member; undefined if the family has no path. */
+  #sample: MemberTest | undefined;
+
+  constructor(name: FamilyName, rest: Filter | undefined, order: readonly OrderField[]) {
+    this.#name = name;
+    this.#rest = rest;
+    this.#order = order;
+  }
+
+  /** @param place of the scope among all */
+  add(scope: LoadedScope, place: number, tests: MemberTests): void {
+    this.#scopes.push({ scope, place, tests });
+    this.#sample ??= tests.values().next().value?.test;
+  }
+
+  namedIn(filter: Filter | undefined): readonly LoadedMember[] {
+    return this.#having(this.#sample ? operandsIn(filter, this.#sample) : ['']);
+  }
+
+  /** The members that a row belongs to, if it meets the other conditions. */
+  namedBy(row: Row): readonly LoadedMember[] {
+    const value: unknown = this.#sample ? fieldReader(this.#sample.path)(row) : '';
+    return this.#having([value].flat());
+  }
+
+  /** Holds for the matches of one or more members. */
+  filterOf(members: readonly LoadedMember[]): Filter | undefined {
+    const tests = members.flatMap(({ test }) => test ?? []);
+    return allOf([this.#rest, anyOf(tests)].filter((part) => part !== undefined));
+  }
+
+  windowOf(member: LoadedMember, edgeId: string): Window {
+    return new Window(member.scope, edgeId, this.filterOf([member]), this.#order, member.need);
+  }
+
+  #having(values: readonly unknown[]): readonly LoadedMember[] {
+    const members: LoadedMember[] = [];
+    for (const value of values)
+      for (const { scope, place, tests } of this.#scopes) {
+        const found = tests.get(value);
+        if (found === undefined) continue;
+        const need = { family: this.#name, members: [found.member], size: scope.first ?? 0 };
+        const edgeId = scope.first ? edgeIdOf(scope, place, found.member) : undefined;
+        members.push({ need, test: found.test, scope, edgeId });
+      }
+    return members;
+  }
+}
+
+function anyOf(tests: readonly MemberTest[]): Filter | undefined {
+  const [first] = tests;
+  if (first === undefined || tests.length === 1) return first;
+  if (first.kind === 'contains') return { kind: 'or', filters: tests };
+  return { kind: 'in', path: first.path, values: tests.map(({ value }) => value) };
+}
+
+function operandsIn(filter: Filter | undefined, sample: MemberTest): readonly Value[] {
+  if (filter === undefined) return [];
+  if ('filters' in filter) return filter.filters.flatMap((part) => operandsIn(part, sample));
+  if (filter.kind === 'in') return equalValues(filter.path, sample.path) ? filter.values : [];
+  return isMemberTest(filter) && equalValues(filter.path, sample.path) ? [filter.value] : [];
+}

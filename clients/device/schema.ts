@@ -1,0 +1,125 @@
+/** The types of a manifest as a schema of graphql-js. bindings.ts adds the resolvers. */
+import {
+  assertInputType,
+  assertInterfaceType,
+  assertNullableType,
+  assertObjectType,
+  assertOutputType,
+  GraphQLEnumType,
+  GraphQLInputObjectType,
+  GraphQLInterfaceType,
+  GraphQLList,
+  type GraphQLNamedType,
+  GraphQLNonNull,
+  GraphQLObjectType,
+  GraphQLScalarType,
+  GraphQLSchema,
+  type GraphQLType,
+  GraphQLUnionType,
+  specifiedScalarTypes,
+} from 'graphql';
+import {
+  byKeyMark,
+  type Manifest,
+  type ManifestInput,
+  type ManifestOutput,
+  type ManifestType,
+  serverOnlyType,
+} from '../../resolvers/manifest.ts';
+import { scalars } from '../../resolvers/scalars.ts';
+import { needsServer } from './results.ts';
+
+export const mapMembers = <Member, Other>(
+  members: Readonly<Record<string, Member>>,
+  convert: (member: Member, name: string) => Other,
+): Record<string, Other> =>
+  Object.fromEntries(Object.entries(members).map(([name, member]) => [name, convert(member, name)]));
+
+const serverOnly = new GraphQLScalarType({
+  name: serverOnlyType,
+  parseValue() {
+    throw needsServer('this filter');
+  },
+});
+
+/** The option `resolvers`, by the name of a type: the resolvers of its fields, or the functions of a scalar. */
+export type PageResolvers = Readonly<Record<string, object | undefined>>;
+
+export const isScalar = (
+  given: unknown,
+): given is Pick<GraphQLScalarType, 'serialize' | 'parseValue' | 'parseLiteral'> =>
+  typeof given === 'object' && given !== null && 'serialize' in given;
+
+function customScalar(name: string, given: unknown): GraphQLScalarType {
+  if (!isScalar(given)) return new GraphQLScalarType({ name, extensions: { isForeign: true } });
+  const { serialize, parseValue, parseLiteral } = given;
+  return new GraphQLScalarType({ name, serialize, parseValue, parseLiteral, extensions: { isOfPage: true } });
+}
+
+/** V95. Whether the device gives a type the field `_pending`. A manifest names only an app's own field of that name. */
+export function marksPending(type: ManifestType | undefined): boolean {
+  if (type === undefined || !('fields' in type) || type.is !== 'node') return false;
+  return type.fields._pending === undefined && !type.serverOnly?.includes('_pending');
+}
+
+export function schemaOf(manifest: Manifest, resolvers?: PageResolvers): GraphQLSchema {
+  const types = new Map<string, GraphQLNamedType>(specifiedScalarTypes.map((type) => [type.name, type]));
+  const objectType = (name: string) => assertObjectType(types.get(name));
+
+  function typeOf(text: string): GraphQLType {
+    if (text.endsWith(byKeyMark)) return typeOf(text.slice(0, -1));
+    if (text.endsWith('!')) return new GraphQLNonNull(assertNullableType(typeOf(text.slice(0, -1))));
+    return text.endsWith(']') ? new GraphQLList(typeOf(text.slice(1, -1))) : (types.get(text) ?? serverOnly);
+  }
+
+  function inputOf(input: ManifestInput) {
+    const [type, defaultValue] = typeof input === 'string' ? [input] : input;
+    return { type: assertInputType(typeOf(type)), defaultValue };
+  }
+
+  function outputOf(output: ManifestOutput) {
+    const [type, args = {}] = typeof output === 'string' ? [output] : output;
+    return { type: assertOutputType(typeOf(type)), args: mapMembers(args, inputOf) };
+  }
+
+  function namedType(name: string, type: ManifestType): GraphQLNamedType {
+    if ('opaque' in type) {
+      const { interfaceFields } = type;
+      if (interfaceFields)
+        return new GraphQLInterfaceType({ name, fields: () => mapMembers(interfaceFields, outputOf) });
+      return new GraphQLScalarType({ name, extensions: { isOpaque: true, isForeign: true } });
+    }
+    if ('scalar' in type && type.scalar === '') return customScalar(name, resolvers?.[name]);
+    if ('scalar' in type)
+      return new GraphQLScalarType<unknown>({ name, ...new Map(Object.entries(scalars)).get(type.scalar) });
+    if ('values' in type)
+      return new GraphQLEnumType({
+        name,
+        values: mapMembers(type.values, (value) => ({ value })),
+        extensions: { isForeign: type.isForeign },
+      });
+    if ('members' in type) return new GraphQLUnionType({ name, types: () => type.members.map(objectType) });
+    if ('inputs' in type)
+      return new GraphQLInputObjectType({
+        name,
+        isOneOf: type.isOneOf,
+        fields: () => mapMembers(type.inputs, inputOf),
+      });
+    const shared = mapMembers(type.shared ?? {}, ({ output }) => output);
+    const mark = marksPending(type) && { _pending: 'Boolean!' };
+    const fields = () => mapMembers({ ...type.fields, ...shared, ...mark }, outputOf);
+    if (type.is === 'interface') return new GraphQLInterfaceType({ name, fields });
+    const implied = type.is === 'node' || type.is === 'attachment' ? [manifest.names.Node] : [];
+    const interfaces = () => implied.concat(type.interfaces ?? []).map((one) => assertInterfaceType(types.get(one)));
+    return new GraphQLObjectType({ name, fields, interfaces, extensions: { is: type.is } });
+  }
+
+  for (const [name, type] of Object.entries(manifest.types)) types.set(name, namedType(name, type));
+  return new GraphQLSchema({
+    query: objectType('Query'),
+    mutation: objectType('Mutation'),
+    subscription: objectType('Subscription'),
+    types: [...types.values()],
+    assumeValid: true,
+  });
+}

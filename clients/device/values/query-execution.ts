@@ -1,0 +1,286 @@
+/**
+ * V83. A hole costs only itself. It gets the server's value, or else a partial value if the request allows that, or
+ *      else an error at its path.
+ * V85. A document within a server's value is shown from its row, if the device has that.
+ */
+import type { FormattedExecutionResult } from 'graphql';
+import { identityKey } from '../../../common/identity-key.ts';
+import { memoized } from '../../../common/memoized.ts';
+import type { CollectionDefinition } from '../../../definitions/definitions.ts';
+import { referenceShownBy, storedKey } from '../../../definitions/names.ts';
+import { memberAt } from '../../../definitions/required.ts';
+import { definedFields } from '../../../definitions/values.ts';
+import { attachmentsCollection } from '../../../replica/values/collections.ts';
+import type { TypedDocument } from '../../../resolvers/nodes.ts';
+import type { LocalRequest, Merged } from '../engine-types.ts';
+import { Execution, type Hole, type Memory } from '../execution.ts';
+import type { Plan, PlannedField } from '../plan.ts';
+import type { Shortage } from '../reader.ts';
+import type { IdRead } from '../reads.ts';
+import { LackingRowsError, type NotSyncedError, needsServer, plainError } from '../results.ts';
+import { ConfirmedRow, rowOf, type Slot } from '../row.ts';
+import type { QueryReader } from './query-reader.ts';
+import type { Selection } from './selection.ts';
+import {
+  type Address,
+  type Data,
+  eachObject,
+  Failure,
+  identityOf,
+  isData,
+  isStub,
+  type KeptValue,
+  keyOfAddress,
+  mapObjects,
+  stubOf,
+} from './server-values.ts';
+
+export interface Query {
+  readonly request: LocalRequest;
+  readonly plan: Plan;
+  readonly selection: Selection;
+  readonly memory: Memory;
+}
+
+/**
+ * By a document in a server's value: what an unsent write has made of it. The confirmation may take the row from the
+ * device before the server's next value replaces that object.
+ */
+const writtenSlots = new WeakMap<Data, Slot>();
+
+const guardedPaths = memoized((definition: CollectionDefinition) =>
+  definedFields(definition).flatMap(({ path, field }) => (field.read ? [path] : [])),
+);
+
+/** An attachment owns its `url`, as a write may put another file into its field. */
+const isAttachment = (parent: unknown): parent is { readonly id: string } =>
+  isData(parent) && 'through' in parent && typeof parent.id === 'string';
+
+export class QueryExecution extends Execution {
+  /** Also those that are filled. */
+  override holes: Hole[] = [];
+  readonly shortages: Shortage[] = [];
+  readonly #reader: QueryReader;
+  readonly #query: Query;
+  /** The keys of the holes that have no value. */
+  readonly #unfilled: string[] = [];
+  readonly #kept: KeptValue[] = [];
+  /** By a document in a server's value that is shown from its row. */
+  readonly #stubs = new WeakMap<object, unknown>();
+  readonly #marks: { stale?: true; partial?: true } = {};
+  #owner: { readonly name: IdRead; readonly depth: number } | undefined;
+  /** The document within a server's value whose fields are being resolved. */
+  #overlaid: TypedDocument | undefined;
+  #isMergeable = true;
+  /** Why each root field is a hole, for those that are. */
+  readonly #rootReasons: NotSyncedError[] = [];
+
+  constructor(reader: QueryReader, query: Query) {
+    super(reader, query.memory);
+    this.#reader = reader;
+    this.#query = query;
+  }
+
+  /** @param result of `run` @returns undefined if the server's values cannot be matched to the device's documents */
+  merged({ data, errors }: FormattedExecutionResult, fields: readonly PlannedField[]): Merged | undefined {
+    if (!this.#isMergeable) return undefined;
+    const isUnfilled = (key: string) =>
+      this.#unfilled.includes(keyOfAddress({ owner: undefined, place: '', path: [key] }));
+    const roots = fields.filter(({ name }) => name !== '__typename');
+    const hasData = roots.some(({ key }) => !isUnfilled(key));
+    const lacksRows = this.#rootReasons.some((reason) => reason instanceof LackingRowsError);
+    const mixesVersions = lacksRows && this.#rootReasons.length < roots.length;
+    const result = { ...(hasData && { data }), ...(errors && { errors }), extensions: this.#marks };
+    return { result, unfilled: this.#unfilled, kept: this.#kept, mixesVersions };
+  }
+
+  protected override document(fields: readonly PlannedField[], typed: TypedDocument): Data | null {
+    return this.#ownedBy(typed.document, () => super.document(fields, typed));
+  }
+
+  protected override object(fields: readonly PlannedField[], parent: unknown): Data | null {
+    if (!isAttachment(parent)) return super.object(fields, parent);
+    return this.#ownedBy({ collection: attachmentsCollection, id: parent.id }, () => super.object(fields, parent));
+  }
+
+  protected override field(field: PlannedField, parent: unknown): unknown {
+    const reader = this.#reader;
+    if (this.#overlaid && parent === this.#overlaid && this.#mayBeConcealed(field, this.#overlaid))
+      return this.missed(field, parent, needsServer(`the field ${field.name}`));
+    const shortageCount = reader.shortages.length;
+    const errorCount = this.errors.length;
+    const unfilledCount = this.#unfilled.length;
+    reader.missedTarget = undefined;
+    const value = super.field(field, parent);
+    if (reader.shortages.length === shortageCount) return value;
+
+    const own = reader.shortages.splice(shortageCount);
+    for (const shortage of own) {
+      this.shortages.push(shortage);
+      super.missed(field, parent, shortage.error);
+    }
+    const lacking = own.find(({ isShort }) => !isShort);
+    if (lacking === undefined) {
+      this.#marks.partial = true;
+      return value;
+    }
+    if (lacking.isTold && this.#valueAt(this.#address()) === undefined) return value;
+    this.errors.length = errorCount;
+    this.#unfilled.length = unfilledCount;
+    reader.missedTarget = undefined;
+    return this.#filled(field, parent, lacking.error);
+  }
+
+  protected override missed(field: PlannedField, parent: unknown, reason: NotSyncedError): unknown {
+    super.missed(field, parent, reason);
+    return this.#filled(field, parent, reason);
+  }
+
+  #ownedBy(name: IdRead, resolve: () => Data | null): Data | null {
+    const outer = this.#owner;
+    this.#owner = { name, depth: this.path.length };
+    const data = resolve();
+    this.#owner = outer;
+    return data;
+  }
+
+  #address(): Address {
+    const { name, depth = 0 } = this.#owner ?? {};
+    const place = this.#query.selection.at(this.path.slice(0, depth))?.place ?? '';
+    return { owner: name && { collection: name.collection, id: name.id }, place, path: this.path.slice(depth) };
+  }
+
+  #valueAt(address: Address): unknown {
+    try {
+      return this.#query.request.values?.at(address);
+    } catch {
+      this.#isMergeable = false;
+      return undefined;
+    }
+  }
+
+  /** Undefined stands for a null that does not bubble. */
+  #filled(field: PlannedField, parent: unknown, reason: NotSyncedError): unknown {
+    const { request } = this.#query;
+    if (this.path.length === 1) this.#rootReasons.push(reason);
+    const address = this.#address();
+    const selection = this.#query.selection.at(this.path);
+    const value = selection && this.#serverValue(field, address, selection);
+    if (selection && value !== undefined) {
+      const { length } = this.errors;
+      const shown = this.#shown(value, selection);
+      this.#marks.stale = true;
+      if (request.keepsValues && this.errors.length === length) this.#keep(address, value, selection);
+      return shown ?? undefined;
+    }
+    const isList = field.shape.kind === 'list' || field.shape.kind === 'object';
+    const mayBePartial = request.partial === 'lists' ? isList : request.partial;
+    const partial = mayBePartial ? this.#partialValue(field, parent) : undefined;
+    if (partial !== undefined) {
+      this.#marks.partial = true;
+      return partial;
+    }
+    this.#unfilled.push(keyOfAddress(address));
+    this.errors.push({ ...plainError(reason), path: [...this.path] });
+    return undefined;
+  }
+
+  /** A write may have changed a reference, so its value is the document that the row names now. */
+  #serverValue({ shape }: PlannedField, address: Address, { place }: Selection): unknown {
+    const value = this.#valueAt(address);
+    const target = shape.kind === 'document' ? this.#reader.missedTarget : undefined;
+    if (target === undefined) return value;
+    const isOther = isData(value) && (identityOf(value) ?? target).id !== target.id;
+    if (value && !isOther) return value;
+    return this.#valueAt({ owner: target, place, path: [] }) ?? (isOther ? undefined : value);
+  }
+
+  #partialValue(field: PlannedField, parent: unknown): unknown {
+    const reader = this.#reader;
+    try {
+      const value = reader.leniently(() => field.resolve(parent, field.args, reader.context, field.info));
+      return value == null && field.shape.isRequired
+        ? undefined
+        : super.field({ ...field, resolve: () => value }, parent);
+    } catch (error) {
+      // A shared resolver may fail at a row that the server would find. A pause is no Error.
+      if (error instanceof Error) return undefined;
+      throw error;
+    }
+  }
+
+  /** Undefined for a document that is removed, and for an item of a list that only wraps one, such as an edge. */
+  #shown(value: unknown, selection: Selection | undefined, isItem = false): unknown {
+    if (value instanceof Failure) {
+      for (const error of value.errors) this.errors.push({ ...error, path: [...this.path, ...(error.path ?? [])] });
+      return null;
+    }
+    if (Array.isArray(value)) return this.#shownItems(value, selection);
+    if (selection === undefined || selection.isLeaf || !isData(value)) return value;
+    const identity = identityOf(value);
+    const slot = identity && this.#slotOf(identity, value);
+    const definition = identity?.isTyped && this.#reader.context.definitions.get(identity.collection);
+    const fields = slot && definition && this.#query.plan.fieldsOf(definition.type, selection.nodes);
+    if (slot && definition && fields) {
+      this.#stubs.set(value, stubOf(value));
+      return this.#shownRow(fields, { definition, document: slot });
+    }
+    if (slot === null || (identity && isStub(value))) return undefined;
+    const { [identityKey]: _, ...data } = value;
+    for (const key in data) {
+      this.path.push(key);
+      const member = this.#shown(data[key], selection.members.get(key));
+      this.path.pop();
+      if (member === undefined && isItem && identity === undefined) return undefined;
+      data[key] = member ?? null;
+    }
+    return data;
+  }
+
+  #shownItems(values: readonly unknown[], selection: Selection | undefined): readonly unknown[] {
+    const items: unknown[] = [];
+    for (const value of values) {
+      this.path.push(items.length);
+      const item = this.#shown(value, selection, true);
+      this.path.pop();
+      if (item !== undefined) items.push(item);
+    }
+    return items;
+  }
+
+  #shownRow(fields: readonly PlannedField[], typed: TypedDocument): Data | null {
+    const outer = this.#overlaid;
+    this.#overlaid = typed;
+    const data = this.document(fields, typed);
+    this.#overlaid = outer;
+    return data;
+  }
+
+  #slotOf({ collection, id }: IdRead, value: Data): Slot {
+    const slot = this.#reader.slot(collection, id);
+    if (slot === undefined) return writtenSlots.get(value);
+    writtenSlots.set(value, slot instanceof ConfirmedRow ? undefined : slot);
+    return slot;
+  }
+
+  /** With `asAdmin`, a resolver can show a field that the rules keep out of the user's row. */
+  #mayBeConcealed({ name }: PlannedField, { definition, document }: TypedDocument): boolean {
+    const paths = guardedPaths(definition);
+    if (paths.length === 0) return false;
+    const key = referenceShownBy(definition.fields, name) ?? storedKey(definition.fields, name);
+    const rows = [rowOf(document), this.#reader.confirmed(document.collection, document.id)];
+    return paths.some(
+      (path) => path[0] === key && rows.every((row) => !row || memberAt(row.fields, path) === undefined),
+    );
+  }
+
+  #keep(address: Address, given: unknown, selection: Selection): void {
+    const documents: IdRead[] = [];
+    eachObject(given, selection, (object) => {
+      const identity = identityOf(object);
+      if (identity) documents.push({ collection: identity.collection, id: identity.id });
+    });
+    const value = mapObjects(given, selection, (object) => object, this.#stubs);
+    this.#kept.push({ key: keyOfAddress(address), value, owner: address.owner, documents });
+  }
+}
