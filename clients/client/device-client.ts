@@ -109,7 +109,7 @@ export class DeviceClient {
     this.#opening = statusOf(connection).part();
     this.#opening.set({ loading: { loaded: 0 } });
     const unsent: ClientStatus['unsent'] = [];
-    const lists = { refused: [], unsent, lost: noLostRows };
+    const lists = { refused: [], unsent, lost: noLostRows, storage: 'ready' as const };
     this.status = new WritableStore<ClientStatus>({ ...connection.status.get(), ...lists });
     const operationsIn = memoized((refused: readonly RefusedWrite[]) => refused.filter(isOperation));
     connection.status.subscribe(() => {

@@ -101,9 +101,11 @@ interface AddedStatus {
   readonly unsent: readonly UnsentOperation[];
   /** Confirmed rows that the site has lost, as in a restore. Each entry stays until it is dismissed. */
   readonly lost: readonly LostRows[];
+  /** While the storage is unavailable, the client works online without it, and `error` says why. */
+  readonly storage: 'ready' | 'opening' | 'unavailable';
 }
 
-export interface ClientStatus extends Omit<SyncStatus, 'unsent'>, WithAdded<AddedStatus, 'lost' | 'unsent'> {
+export interface ClientStatus extends Omit<SyncStatus, 'unsent'>, WithAdded<AddedStatus, 'lost' | 'unsent' | 'storage'> {
   readonly refused: readonly RefusedOperation[];
   /** When the rows were last known to be up to date, in milliseconds since 1970. Undefined before the first sync. */
   readonly lastSyncedAt?: number | undefined;
@@ -116,6 +118,26 @@ export interface AutoSyncBudget {
   /** By default, 1,000. A query counts once for each set of variables. */
   readonly queries?: number | undefined;
 }
+
+/** One transition of a state machine of the client, as JSON. It has no values of rows or variables. */
+export interface LogEntry {
+  /** By the device's clock, in milliseconds since 1970. */
+  readonly at: number;
+  readonly machine: 'watch' | 'mutation' | 'tab' | 'storage';
+  /** The same in all entries of one watch, mutation, tab or storage. */
+  readonly id: number;
+  /** The name of the GraphQL operation, if it has one. */
+  readonly operation?: string | undefined;
+  readonly from: string;
+  readonly event: string;
+  readonly to: string;
+  /** What the client does because of the transition. */
+  readonly effects: readonly string[];
+  /** Flags, counts and error codes that explain the transition. */
+  readonly details?: Readonly<Record<string, string | number | boolean | undefined>> | undefined;
+}
+
+export type Log = (entry: LogEntry) => void;
 
 export interface ClientOptions<Collections = AnyCollections> extends ConnectionOptions {
   /** By default, memory. */
@@ -137,6 +159,8 @@ export interface ClientOptions<Collections = AnyCollections> extends ConnectionO
   readonly fileCacheBytes?: number | undefined;
   /** A native hash for files, where `crypto.subtle` is missing, as in React Native. */
   readonly sha256?: NativeSha256 | undefined;
+  /** Gets each transition of a watch, a mutation, the tab's role and the storage, as a trace for a bug report. */
+  readonly log?: Log | undefined;
 }
 
 interface AddedMembers<Collections> {

@@ -3,7 +3,7 @@ import { deviceFileLimits, syncLimits } from '../../../common/limits/devices.ts'
 import { badInput } from '../../connection/request-error.ts';
 import type { NativeSha256 } from '../../files/file-types.ts';
 import { checkedFlag, checkedWaitFor } from '../api/requests.ts';
-import type { WaitFor } from '../api/types.ts';
+import type { Log, WaitFor } from '../api/types.ts';
 import { type Budget, checkedBudget } from '../auto-sync/options.ts';
 import { checkedName, type ScopeName, tooManyScopes } from '../rows/scopes.ts';
 
@@ -18,6 +18,7 @@ export interface CheckedOptions {
   readonly takesHoles: boolean;
   readonly waitFor: WaitFor | undefined;
   readonly listRefusals: boolean | undefined;
+  readonly log: Log | undefined;
 }
 
 interface GivenOptions {
@@ -31,6 +32,7 @@ interface GivenOptions {
   readonly partial?: unknown;
   readonly waitFor?: unknown;
   readonly listRefusals?: unknown;
+  readonly log?: Log | undefined;
 }
 
 /** @throws {RequestError} */
@@ -47,6 +49,8 @@ export function checkedOptions(options: GivenOptions): CheckedOptions {
   if (options.sha256 !== undefined && typeof options.sha256 !== 'function')
     throw badInput('sha256: pass a function that hashes bytes');
   return {
+    // An app of an earlier release may have passed its own `log`, such as a flag, along with the options.
+    log: typeof options.log === 'function' ? options.log : undefined,
     scopes,
     fileCacheBytes,
     sha256: options.sha256,
