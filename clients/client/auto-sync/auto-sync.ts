@@ -23,6 +23,7 @@ export interface DerivedScopes {
   wake(): void;
   drop(keys: readonly string[]): void;
   changed(): void;
+  freeSpace(): Promise<boolean>;
 }
 
 /** Hardly a stored row has fewer. */
@@ -89,6 +90,14 @@ export class AutoSync {
       // Nothing expires offline, so there the newest query has to go.
       if (isSurplus && !this.kept.isInUse(key)) this.kept.drop([key]);
     };
+  }
+
+  /**
+   * Makes room in a full storage: drops kept queries that no tab is using, with their rows. Each call that resolves
+   * with true has dropped something for good, so a caller may repeat it. Do not call it from a task of the store.
+   */
+  async freeSpace(): Promise<boolean> {
+    return (await this.derived?.freeSpace()) ?? false;
   }
 
   /** Also syncs these documents for a query, in the place of those of the last call. */

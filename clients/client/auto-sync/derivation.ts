@@ -11,6 +11,7 @@ import type { ScopeName } from '../rows/scopes.ts';
 import type { Session } from '../session/session.ts';
 import type { AutoSync, DerivedScopes, Verdict } from './auto-sync.ts';
 import { evictRow, narrow } from './eviction.ts';
+import { freeSpace } from './free-space.ts';
 import { type KeptQueries, type KeptQuery, keyOfQuery } from './kept-queries.ts';
 import { Planner } from './planner.ts';
 import { Surveys } from './surveys.ts';
@@ -102,6 +103,10 @@ export class Derivation implements DerivedScopes {
     const isEvicted = await session.store.reshape(() => evictRow(session, this.#kept, this.#surveys, row));
     await this.#kept.saved();
     return isEvicted === true;
+  }
+
+  freeSpace(): Promise<boolean> {
+    return freeSpace(this.#session, this.#kept, this.#surveys);
   }
 
   /** This tab begins to sync, from the stored scopes. Another process may have kept further queries. */

@@ -46,6 +46,8 @@ export class ConfirmedCopy {
   /** @see SyncBatch.syncedAt */
   syncedAt: number | undefined;
   manifest: HashedManifest | undefined;
+  /** False from the start of a commit until one succeeds, so also while the storage lacks rows that are in memory. */
+  isSaved = true;
   readonly #byKey = new Map<string, { scope: KeyedScope; readonly rows: ScopeRows }>();
   /** By collection, the ids whose changes are not shown yet. */
   readonly #unshown = new Map<string, Set<string>>();
@@ -60,6 +62,11 @@ export class ConfirmedCopy {
 
   get scopes(): readonly KeyedScope[] {
     return Array.from(this.#byKey.values(), ({ scope }) => scope);
+  }
+
+  /** The scopes that a restart would find. */
+  get storedScopes(): readonly KeyedScope[] {
+    return this.#stored?.scopes ?? [];
   }
 
   sizeOf(key: string): number {
@@ -157,7 +164,9 @@ export class ConfirmedCopy {
     const state: StoredState = { version, token, basedOn, syncedAt, manifest: manifest?.hash, scopes };
     if (state.manifest !== this.#stored?.manifest) entries.set(manifestKey, JSON.stringify(manifest));
     this.#offeredVersion = version;
+    this.isSaved = false;
     const saved = () => {
+      this.isSaved = true;
       this.#stored = state;
       for (const { rows } of held) for (const chunk of rows.chunks) chunk.version ??= version;
     };
@@ -213,6 +222,7 @@ export class ConfirmedCopy {
     this.#sending = found.get(sendingKey);
     [this.#stored, this.token, this.basedOn] = [state, state?.token, state?.basedOn];
     this.syncedAt = state?.syncedAt;
+    this.isSaved = true;
   }
 
   #rowsOf(scope: KeyedScope): ScopeRows {
