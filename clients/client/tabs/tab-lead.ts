@@ -1,89 +1,108 @@
-/**
- * V6. One tab of a store syncs and sends: the one that claimed the lead last. A tab claims it when it opens or comes to
- * the front, and when the leader has left or does not answer. A Web Lock would stay with a frozen tab.
- */
+/** Connects the machine of transitions.ts to the storage, the other tabs, the page and a timer. */
+import { ignore } from '../../../common/ignore.ts';
 import { newKey } from '../../connection/random.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
 import { joinTabs, type TellTabs } from '../../storage/tabs.ts';
+import type { Log, LogEntry } from '../api/types.ts';
+import { Machine } from '../machines/machine.ts';
+import {
+  type LeadMessage,
+  opening,
+  roleOf,
+  type TabEffect,
+  type TabEvent,
+  type TabState,
+  transition,
+} from './transitions.ts';
 
 const leaderKey = 'leader';
 const pingMilliseconds = 1_000;
-const mostMissedPings = 3;
-
-type Signal = 'claimed' | 'left' | 'ping' | 'pong';
 
 export interface TabLeadOptions<Message> {
   readonly storage: DeviceStorage;
-  /** The same in all tabs of the store. */
+  /** Names the channel, so it must be the same in all tabs of the store. */
   readonly name: string;
   readonly signal: AbortSignal;
-  /** Some tab has taken the lead. */
+  readonly log?: Log | undefined;
+  /** This tab or another one has taken the lead. */
   changed(): void;
+  /** Gets the messages of other tabs that are not about the lead. */
   hear(message: Message): void;
 }
 
+/** Two such entries each second would bury the others in a trace. */
+const isHeartbeat = ({ from, event, to }: LogEntry): boolean => from === to && ['tick', 'ping', 'pong'].includes(event);
+
 export class TabLead<Message extends object> {
-  isLeader = false;
-  /** False until the first claim is made. */
-  isDecided = false;
-  readonly tell: TellTabs<Message | Signal>;
+  readonly tell: TellTabs<Message | LeadMessage>;
+  /** The entry that the storage has while this tab leads. */
+  readonly entry: { readonly key: string; readonly tab: string } = { key: leaderKey, tab: newKey() };
   readonly #options: TabLeadOptions<Message>;
-  readonly #tab = newKey();
-  #missedPings = 0;
+  readonly #machine: Machine<TabState, TabEvent, TabEffect>;
+  #lastClaim: Promise<void> | undefined;
 
   constructor(options: TabLeadOptions<Message>) {
-    const { name, signal } = options;
+    const { name, signal, log } = options;
     this.#options = options;
-    this.tell = joinTabs<Message | Signal>(`tideline device ${name}`, (message) => this.#hear(message), signal);
-    const timer = setInterval(() => this.#ping(), pingMilliseconds);
-    // Node may end meanwhile.
+    this.#machine = new Machine({
+      name: 'tab',
+      initial: opening,
+      log: log && ((entry) => isHeartbeat(entry) || log(entry)),
+      transition,
+      perform: (effect) => this.#perform(effect),
+    });
+    this.tell = joinTabs<Message | LeadMessage>(
+      `tideline device ${name}`,
+      (message) => (typeof message === 'object' ? options.hear(message) : this.#send(message)),
+      signal,
+    );
+    const timer = setInterval(() => this.#send('tick'), pingMilliseconds);
+    // The timer must not keep Node running.
     timer.unref?.();
-    const leave = () => this.isLeader && this.tell('left');
-    const shown = () => document.hidden || this.isLeader || void this.claim();
-    globalThis.document?.addEventListener('visibilitychange', shown, { signal });
-    globalThis.addEventListener?.('pagehide', leave, { signal });
+    globalThis.document?.addEventListener('visibilitychange', () => document.hidden || this.#send('shown'), { signal });
+    globalThis.addEventListener?.('pagehide', () => this.#send('pageHidden'), { signal });
     signal.addEventListener('abort', () => {
       clearInterval(timer);
-      leave();
+      this.#send('close');
     });
   }
 
-  /** The entry that the storage has while this tab leads. */
-  get entry(): { readonly key: string; readonly tab: string } {
-    return { key: leaderKey, tab: this.#tab };
+  get isLeader(): boolean {
+    return roleOf(this.#machine.state) === 'leader';
   }
 
-  /** A tab whose storage fails leads all the same. */
+  /** False until this tab has led or followed for the first time. */
+  get isDecided(): boolean {
+    return roleOf(this.#machine.state) !== 'undecided';
+  }
+
+  /** Takes the lead, or joins the claim that is under way. It never rejects, and stays pending if the storage hangs. */
   async claim(): Promise<void> {
-    await this.#options.storage.update([], () => new Map([[leaderKey, this.#tab]])).catch(() => undefined);
-    this.tell(this.#options.signal.aborted ? 'left' : 'claimed');
-    this.#become(true);
+    this.#send('claim');
+    do await this.#lastClaim;
+    while (this.#machine.state.kind === 'claiming');
   }
 
-  #ping(): void {
-    if (this.isLeader) return;
-    if (this.#missedPings++ === mostMissedPings) void this.claim();
-    else this.tell('ping');
+  #send(kind: TabEvent['kind']): void {
+    this.#machine.send({ kind });
   }
 
-  #hear(message: Message | Signal): void {
-    if (typeof message === 'object') this.#options.hear(message);
-    else if (message === 'pong') this.#missedPings = 0;
-    else if (message === 'ping' && this.isLeader) this.tell('pong');
-    else if (message === 'left' && !this.isLeader) void this.claim();
-    else if (message === 'claimed') void this.#look();
+  #perform(effect: TabEffect): void {
+    if (effect.kind === 'tell') this.tell(effect.message);
+    else if (effect.kind === 'storeClaim') this.#lastClaim = this.#storeClaim();
+    else if (effect.kind === 'readEntry') void this.#readEntry();
+    else this.#options.changed();
   }
 
-  /** The storage decides between claims that cross. */
-  async #look(): Promise<void> {
-    const found = await this.#options.storage.read(leaderKey).catch(() => undefined);
-    if (found?.has(leaderKey)) this.#become(found.get(leaderKey) === this.#tab);
+  /** A tab whose storage fails leads all the same, as it must still sync and send what it has in memory. */
+  async #storeClaim(): Promise<void> {
+    await this.#options.storage.update([], () => new Map([[leaderKey, this.entry.tab]])).catch(ignore);
+    this.#send('claimEnded');
   }
 
-  #become(isLeader: boolean): void {
-    this.isLeader = isLeader;
-    this.isDecided = true;
-    this.#missedPings = 0;
-    this.#options.changed();
+  /** The tab keeps its role if the entry is missing or unreadable. */
+  async #readEntry(): Promise<void> {
+    const found = await this.#options.storage.read(leaderKey).catch(ignore);
+    if (found?.has(leaderKey)) this.#send(found.get(leaderKey) === this.entry.tab ? 'ownEntryRead' : 'otherEntryRead');
   }
 }
