@@ -8,6 +8,7 @@
  *      new ones are complete.
  */
 
+import { ignore } from '../../common/ignore.ts';
 import { collectionDocuments } from './collection-documents.ts';
 import type { Connection, RequestOptions } from './connection.ts';
 import type { Waiting } from './endpoint.ts';
@@ -229,7 +230,7 @@ export class Reader<Row extends Keyed> {
     type Data = { readonly documents: { readonly totalCount: number } };
     const options = { user: this.#options.user, signal, failed: raise };
     const answer = connection.request<Data>(collectionDocuments.count, { collection, where }, options);
-    return (await answer.catch(() => undefined))?.data.documents.totalCount;
+    return (await answer.catch(ignore))?.data.documents.totalCount;
   }
 
   #hold(change: RowChange<Row>, tokens: Tokens): void {

@@ -1,4 +1,5 @@
 /** Checks of stored data that no live query covers. */
+import { ignore } from '../../common/ignore.ts';
 import type { Connection } from './connection.ts';
 
 const roundMilliseconds = 300_000;
@@ -16,7 +17,7 @@ export function inRounds(
     round.abort();
     round = new AbortController();
     // Without an answer, the data stays until the next round.
-    work(round.signal).catch(() => undefined);
+    work(round.signal).catch(ignore);
   };
   let wasConnected = status.get().isConnected;
   const unsubscribe = status.subscribe(() => {

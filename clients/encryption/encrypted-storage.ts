@@ -1,6 +1,8 @@
 /** A storage that keeps its entries encrypted in another. Its members are bound, so that an app can spread it. */
+
 import { base64UrlOfBytes, bytesOfBase64Url } from '../../common/utf8.ts';
 import { mapped } from '../../replica/environment/turns.ts';
+import { Lock } from '../connection/lock.ts';
 import { type DeviceStorage, type Encryption, type Entries, storageErrorOf } from '../storage/storage.ts';
 import { inSlices } from '../sync/slices.ts';
 import type { Cipher } from './cipher.ts';
@@ -10,8 +12,6 @@ import type { CipherSource } from './key.ts';
 import { openStore } from './move.ts';
 import { isHidden } from './names.ts';
 
-const ignore = (): void => {};
-
 export class EncryptedStorage implements DeviceStorage {
   readonly #storage: DeviceStorage;
   readonly #source: CipherSource;
@@ -20,7 +20,7 @@ export class EncryptedStorage implements DeviceStorage {
   /** The calls that wait share one attempt, so that the user is asked for a key once. */
   #opening: Promise<Cipher> | undefined;
   /** Calls run one at a time: a read that is still decrypting must not end after a later change. */
-  #lastCall: Promise<unknown> = Promise.resolve();
+  readonly #calls = new Lock();
   #awaitsKey = false;
 
   constructor(storage: DeviceStorage, source: CipherSource) {
@@ -51,8 +51,7 @@ export class EncryptedStorage implements DeviceStorage {
   readonly onEnd: DeviceStorage['onEnd'] = (listener) => this.#storage.onEnd(listener);
 
   readonly close = async (): Promise<void> => {
-    const closed = this.#lastCall.then(() => this.#storage.close?.());
-    this.#lastCall = closed.catch(ignore);
+    const closed = this.#calls.run(() => this.#storage.close?.());
     // A key may never come, and nothing is open before it.
     if (this.#awaitsKey) return;
     this.#opening = undefined;
@@ -78,14 +77,13 @@ export class EncryptedStorage implements DeviceStorage {
 
   #inTurn<Result>(work: (cipher: Cipher) => Promise<Result>): Promise<Result> {
     const opening = this.#open();
-    const call = this.#lastCall.then(() => opening).then(work);
-    this.#lastCall = call.then(ignore, ignore);
+    const call = this.#calls.run(() => opening.then(work));
     return call.catch((error: unknown) => Promise.reject(storageErrorOf(error)));
   }
 
   #open(): Promise<Cipher> {
     if (this.#opening) return this.#opening;
-    const opening = this.#lastCall.then(async () => {
+    const opening = this.#calls.settled().then(async () => {
       const cipher = this.#cipher ?? (await this.#askForKey());
       await openStore(this.#storage, cipher);
       this.#cipher = cipher;

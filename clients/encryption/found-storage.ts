@@ -2,19 +2,20 @@
  * V705. The storage of an adapter's writes, as an encrypted client finds it. A page finds all stores of its origin,
  * also those of other apps and other keys. So a plain store stays plain until a source of this page names it.
  */
+import { Lock } from '../connection/lock.ts';
 import { hasHeader } from '../storage/encryption-port.ts';
 import type { DeviceStorage, EncryptableStorage } from '../storage/storage.ts';
 
 export class FoundStorage implements EncryptableStorage {
   readonly #plain: DeviceStorage;
   readonly #encrypted: DeviceStorage;
+  readonly #choices = new Lock();
   #isEncrypted = false;
-  #lastChoice: Promise<unknown>;
 
   constructor(plain: DeviceStorage, encrypted: DeviceStorage, unlocked: Promise<void>) {
     this.#plain = plain;
     this.#encrypted = encrypted;
-    this.#lastChoice = unlocked;
+    void this.#choices.run(() => unlocked);
   }
 
   readonly read: DeviceStorage['read'] = async (prefix) => await (await this.#choose()).read(prefix);
@@ -29,11 +30,9 @@ export class FoundStorage implements EncryptableStorage {
 
   /** Another tab may encrypt the store at any time. */
   #choose(): Promise<DeviceStorage> {
-    const choice = this.#lastChoice.then(async () => {
+    return this.#choices.run(async () => {
       if (!this.#isEncrypted && (await hasHeader(this.#plain))) this.encrypt();
       return this.#isEncrypted ? this.#encrypted : this.#plain;
     });
-    this.#lastChoice = choice.catch(() => undefined);
-    return choice;
   }
 }

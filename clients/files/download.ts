@@ -1,4 +1,5 @@
 /** V61. Reads a file: from the store as far as that has it, and then from the server, piece by piece. */
+import { ignore } from '../../common/ignore.ts';
 import { deviceFileLimits } from '../../common/limits/devices.ts';
 import { RequestError, temporaryErrors } from '../connection/request-error.ts';
 import { type FileDetails, fetchPiece, type WantedFile } from './fetch-piece.ts';
@@ -82,7 +83,7 @@ export class Download {
   /** Goes on from the last attempt. @throws {RequestError | PausedError} @throws {Error} there is no answer */
   async attempt(): Promise<FileContent> {
     if (this.#route.gate.isPaused) throw new PausedError();
-    this.#received ??= await this.#restore().catch(() => undefined);
+    this.#received ??= await this.#restore().catch(ignore);
     for (;;) {
       const { file, bytes } = await fetchPiece(this.#route, this.#reading, this.#received?.length ?? 0);
       this.#received ??= nothingOf(file.size, this.#reading.hasher);

@@ -3,8 +3,10 @@
  * V21. The cache is bounded. It never drops a file that the server may lack, or that a mutation in the outbox names.
  * V22. Any other file stays only while a confirmed row names it, and so leaves with the right to read it.
  */
+
 import { deviceFileLimits } from '../../common/limits/devices.ts';
 import type { RecordFields } from '../../uploads/records/attachments.ts';
+import type { Lock } from '../connection/lock.ts';
 import type { FileEntry } from './file-entries.ts';
 import { isAdded, isOnlyHere } from './file-states.ts';
 import type { FileStore } from './file-store.ts';
@@ -19,7 +21,7 @@ export class FileCache {
   /** By id, how many mutations in the outbox name a file, refused ones too. */
   readonly named = new Map<string, number>();
   /** The keys of the files that this tab is reading or writing. */
-  readonly busy = new Map<string, Promise<unknown>>();
+  readonly busy = new Map<string, Lock>();
   readonly mostBytes: number;
   readonly #store: FileStore;
   /** By id, the keys of a file and of its thumbnails. */

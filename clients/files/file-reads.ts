@@ -1,4 +1,6 @@
 /** Gives the bytes of a file or of its thumbnail: from the device if it has them, and otherwise from the server. */
+import { ignore } from '../../common/ignore.ts';
+import { Lock } from '../connection/lock.ts';
 import { pause } from '../connection/pause.ts';
 import { RequestError, temporaryErrors } from '../connection/request-error.ts';
 import { throwIfAborted } from '../connection/signals.ts';
@@ -50,7 +52,7 @@ export class FileReads {
   readonly running = new Map<string, FileTransfer>();
   readonly #options: FileReadsOptions;
   /** A decoded photo takes some 50 MB, so thumbnails are made one after the other. */
-  #scaling: Promise<unknown> = Promise.resolve();
+  readonly #scaling = new Lock();
 
   constructor(options: FileReadsOptions) {
     this.#options = options;
@@ -92,21 +94,24 @@ export class FileReads {
   /** Runs work on a file after this tab's earlier work on it. */
   async inTurn<Result>(key: string, work: () => Promise<Result>): Promise<Result> {
     const { busy } = this.#options.cache;
-    const turn = (busy.get(key) ?? Promise.resolve()).then(work, work);
-    busy.set(key, turn);
+    const lock = busy.get(key) ?? new Lock();
+    busy.set(key, lock);
+    const turn = lock.run(work);
+    const settled = lock.settled();
     try {
       return await turn;
     } finally {
-      if (busy.get(key) === turn) busy.delete(key);
+      const isLastTask = lock.settled() === settled;
+      if (isLastTask) busy.delete(key);
     }
   }
 
   async #stored(id: string, width: number | undefined): Promise<FileContent | undefined> {
     const { store, cache } = this.#options;
     const key = keyOf(id, width);
-    const content = await readStored(store, key).catch(() => undefined);
+    const content = await readStored(store, key).catch(ignore);
     if (content === undefined || !cache.mayKeep(id)) return undefined;
-    await store.change(key, (entry) => entry && { ...entry, usedAt: Date.now() }).catch(() => undefined);
+    await store.change(key, (entry) => entry && { ...entry, usedAt: Date.now() }).catch(ignore);
     return content;
   }
 
@@ -118,12 +123,10 @@ export class FileReads {
       if (!small) return original;
       const chunks: Chunk[] = [];
       for await (const chunk of chunksOf(small)) chunks.push(chunk);
-      await this.#keep(id, width, small, chunks).catch(() => undefined);
+      await this.#keep(id, width, small, chunks).catch(ignore);
       return { type: small.type, chunks };
     };
-    const scaled = this.#scaling.then(scale, scale);
-    this.#scaling = scaled.then(() => undefined);
-    return await scaled;
+    return await this.#scaling.run(scale);
   }
 
   async #keep(id: string, width: number, { type, size }: Blob, chunks: readonly Chunk[]): Promise<void> {

@@ -2,8 +2,10 @@
  * V111. The platform hashes a file if it can. It takes only whole files, so JavaScript hashes those that are too large
  *       for memory, and pauses for the screen: Hermes needs seconds for one photo.
  */
+
 import { fileHashLimits } from '../../common/limits/file-transfers.ts';
 import { bytesToHex, sha256 } from '../../common/sha256.ts';
+import { Lock } from '../connection/lock.ts';
 import { badInput } from '../connection/request-error.ts';
 import type { NativeSha256 } from './file-types.ts';
 import { joined } from './joined.ts';
@@ -40,7 +42,7 @@ export class Hasher {
   /** Since the last pause, for all files together. */
   #busyMilliseconds = 0;
   #pause: Promise<void> | undefined;
-  #lastInMemory: Promise<unknown> = Promise.resolve();
+  readonly #inMemory = new Lock();
 
   constructor(native: NativeSha256 | undefined) {
     this.#native = native;
@@ -56,10 +58,7 @@ export class Hasher {
   /** Of many files that a user adds at once, one is in memory at a time. @throws {RequestError} */
   hash(size: number, chunks: AsyncIterable<Uint8Array>): Promise<string> {
     const work = () => hexOf(this.begin(size), chunks);
-    if (this.#wholeHashFor(size) === undefined) return work();
-    const hex = this.#lastInMemory.then(work, work);
-    this.#lastInMemory = hex;
-    return hex;
+    return this.#wholeHashFor(size) === undefined ? work() : this.#inMemory.run(work);
   }
 
   #wholeHashFor(size: number): WholeHash | undefined {

@@ -1,5 +1,7 @@
 /** Fetches the files of the scopes with `files: true`, one after the other, as far as the cache has room. */
+
 import { finalErrors, RequestError } from '../connection/request-error.ts';
+import { Retry } from '../connection/retry.ts';
 import { Backoff } from './backoff.ts';
 import type { FileCache } from './file-cache.ts';
 import { storedBytes } from './file-entries.ts';
@@ -35,14 +37,14 @@ export class Prefetcher {
   readonly #obstacles: Obstacles;
   readonly #wanted = new Set<string>();
   readonly #failed = new Set<string>();
-  #retry: ReturnType<typeof setTimeout> | undefined;
+  readonly #retry: Retry;
   #isRunning = false;
 
   constructor(options: PrefetcherOptions) {
     this.#options = options;
     this.#obstacles = new Obstacles(options.route, options.signal);
     this.backoff = new Backoff(options.signal);
-    options.signal.addEventListener('abort', () => clearTimeout(this.#retry));
+    this.#retry = new Retry(() => this.retry(), { firstMilliseconds: retryMilliseconds, signal: options.signal });
   }
 
   /** A wanted file that the app evicts is not fetched again. @param isAll whether no other file is wanted */
@@ -145,9 +147,8 @@ export class Prefetcher {
       if (this.#wanted.has(id)) this.#failed.add(id);
       this.#setDue(id, false);
     }
-    clearTimeout(this.#retry);
-    this.#retry = setTimeout(() => this.retry(), retryMilliseconds);
-    // Node may end meanwhile.
-    this.#retry.unref?.();
+    // The delay starts again, so that these files get all of it.
+    this.#retry.cancel();
+    this.#retry.schedule();
   }
 }

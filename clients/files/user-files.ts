@@ -1,9 +1,11 @@
 /** One user's files in one tab: it wires the store, the cache and the transfers together. The leading tab transfers. */
 
+import { ignore } from '../../common/ignore.ts';
 import { deviceFileLimits } from '../../common/limits/devices.ts';
 import { utf8Length } from '../../common/utf8.ts';
 import { isAttachmentId, type RecordFields } from '../../uploads/records/attachments.ts';
 import type { Connection } from '../connection/connection.ts';
+import { Lock } from '../connection/lock.ts';
 import { badInput, RequestError } from '../connection/request-error.ts';
 import { inRounds } from '../connection/rounds.ts';
 import type { Status } from '../connection/status.ts';
@@ -46,8 +48,6 @@ export interface UserFilesOptions extends FileSettings {
   token(): string | undefined;
 }
 
-const ignore = (): void => {};
-
 export class UserFiles {
   readonly store: FileStore;
   readonly cache: FileCache;
@@ -60,7 +60,7 @@ export class UserFiles {
   readonly #tellTabs: TellTabs<string>;
   readonly #listeners = new Set<(id: string) => void>();
   readonly #unswept = new Set<string>();
-  #sweeping: Promise<void> = Promise.resolve();
+  readonly #sweeps = new Lock();
 
   constructor(options: UserFilesOptions) {
     const { connection, user, storage, signal, token, isLeader } = options;
@@ -154,12 +154,12 @@ export class UserFiles {
       if (!signal.aborted) await this.cache.makeRoom(0);
     };
     // The next `resume` tries again.
-    this.#sweeping = this.#sweeping.then(sweep).catch(ignore);
+    this.#sweeps.run(sweep).catch(ignore);
   }
 
   /** Resolves once the storage has all that was asked so far. */
   async settled(): Promise<void> {
-    await Promise.allSettled([this.#sweeping, ...this.cache.busy.values()]);
+    await Promise.all([this.#sweeps, ...this.cache.busy.values()].map((lock) => lock.settled()));
   }
 
   /** Call it once the signal has ended. Resolves when nothing uses the storage any more. */

@@ -4,6 +4,7 @@ import { collectionDocuments } from '../connection/collection-documents.ts';
 import type { Connection } from '../connection/connection.ts';
 import { pause } from '../connection/pause.ts';
 import { finalErrors, RequestError } from '../connection/request-error.ts';
+import { sleep } from '../connection/retry-after.ts';
 import { statusOf } from '../connection/status.ts';
 import { isSomebody, type User } from '../connection/users.ts';
 import { valueOfParts } from './parts.ts';
@@ -173,7 +174,7 @@ export class SharedRoom {
       if (!isNeeded) for (const [seat, offer] of offers) seat.accepted = offer;
       if (!isNeeded && [...this.#seats].some(({ offer, accepted }) => offer !== accepted)) continue;
       if (!isNeeded || (value !== null && this.#entries === undefined)) break;
-      const spaced = sleep(Math.max(spacing.least, spacing.forEachRoom * this.#rooms.size));
+      const spaced = sleep(performance.now() + Math.max(spacing.least, spacing.forEachRoom * this.#rooms.size));
       const error = await this.#set(value, json);
       if (error === undefined) for (const [seat, offer] of offers) seat.accepted = offer;
       const isHandled = error === undefined || (faultsOfValue.has(error.code) && this.#blame(offers, error));
@@ -245,8 +246,6 @@ export class SharedRoom {
     return true;
   }
 }
-
-const sleep = (milliseconds: number) => new Promise((resolve) => setTimeout(resolve, milliseconds));
 
 const requestErrorOf = (error: unknown): RequestError =>
   error instanceof RequestError ? error : new RequestError(finalErrors('BAD_REQUEST', String(error)));

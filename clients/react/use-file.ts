@@ -1,6 +1,8 @@
 /** The hook that shows a file of the device client. */
+
 import { useEffect, useMemo, useSyncExternalStore } from 'react';
 import type { RequestError } from '../connection/request-error.ts';
+import { Retry } from '../connection/retry.ts';
 import type { SyncStatus } from '../connection/status.ts';
 import { type Store, WritableStore } from '../connection/store.ts';
 import type { FileInfo, Files, GetOptions } from '../files/file-types.ts';
@@ -47,11 +49,11 @@ function follow(
   let url: string | undefined;
   let failure: RequestError | undefined;
   let loading: AbortController | undefined;
-  let retry: ReturnType<typeof setTimeout> | undefined;
+  const retry = new Retry(() => load(), { firstMilliseconds: retryMilliseconds });
   const show = () => shown.set({ ...nothing, ...info, url, error: failure ?? info?.error });
   const drop = () => {
     if (url !== undefined) URL.revokeObjectURL(url);
-    clearTimeout(retry);
+    retry.cancel();
     loading?.abort();
     url = loading = failure = undefined;
   };
@@ -63,11 +65,13 @@ function follow(
     const outcome = await files.get(id, { width, signal: own.signal }).catch((error: RequestError) => error);
     if (loading !== own) return;
     loading = undefined;
-    if (outcome instanceof Error) [failure, retry] = [outcome, setTimeout(load, retryMilliseconds)];
-    else
-      url = URL.createObjectURL(
-        harmlessTypes.test(outcome.type) ? outcome : outcome.slice(0, outcome.size, 'application/octet-stream'),
-      );
+    if (outcome instanceof Error) {
+      failure = outcome;
+      retry.schedule();
+    } else {
+      const isHarmless = harmlessTypes.test(outcome.type);
+      url = URL.createObjectURL(isHarmless ? outcome : outcome.slice(0, outcome.size, 'application/octet-stream'));
+    }
     show();
   };
   let wasConnected = status.get().isConnected;

@@ -2,6 +2,7 @@
  * Where a replication keeps its progress. RxDB has a checkpoint for each `where`, but all share the documents. So a
  * replication takes over the latest one, with its unanswered pushes and without its tokens, and removes the others.
  */
+
 import {
   getAllCollectionDocuments,
   getLastCheckpointDoc,
@@ -12,6 +13,7 @@ import {
   setCheckpoint,
 } from 'rxdb';
 import { REPLICATION_STATE_BY_COLLECTION, type RxReplicationState } from 'rxdb/plugins/replication';
+import { ignore } from '../../common/ignore.ts';
 import { type LedgerOptions, newRound, type Stored } from './progress.ts';
 
 type State = RxReplicationState<unknown, unknown>;
@@ -29,7 +31,7 @@ export function checkpoint(collection: RxCollection, replication: () => State, c
       if (state !== undefined) {
         const saved = setCheckpoint(state, 'down', stored);
         // RxDB chains its saves, so one failure would fail all later ones.
-        state.checkpointQueue = state.checkpointQueue.catch(() => undefined);
+        state.checkpointQueue = state.checkpointQueue.catch(ignore);
         await saved;
       }
       closed.throwIfAborted();

@@ -3,7 +3,9 @@
  * so it never has the documents or edits of two users. A replication that starts for another user takes the collection
  * over, unless edits of the former one are unsent. A replication that runs stays with its user.
  */
+
 import type { RxCollection } from 'rxdb';
+import { ignore } from '../../common/ignore.ts';
 import type { Connection } from '../connection/connection.ts';
 import { BlockedError, finalErrors } from '../connection/request-error.ts';
 import { isSomebody, type User } from '../connection/users.ts';
@@ -60,7 +62,7 @@ export class Owner {
       this.#first = user;
       storeLastUser(storeNameOf(collection), user);
       // If the storage fails, so does the replication, which reports it.
-      this.#claimed = this.#claim(user).catch(() => undefined);
+      this.#claimed = this.#claim(user).catch(ignore);
     };
     connection.onUser(meet, closed);
     void connection.user();

@@ -1,5 +1,7 @@
 /** W15. The refused edits of a collection, in RxDB's storage until the app dismisses them. Every tab shows them. */
+
 import type { RxCollection } from 'rxdb';
+import { Lock } from '../connection/lock.ts';
 import { type Refusal, RefusedWrites, refusedRowsOf, unlessErased } from '../connection/refused-writes.ts';
 import type { RequestError } from '../connection/request-error.ts';
 import type { Status } from '../connection/status.ts';
@@ -27,7 +29,7 @@ export class Refusals<Row> {
   readonly #prefix: string;
   readonly #stored = new Map<string, Stored<Row>>();
   readonly #shown: RefusedWrites<Row>;
-  #turn: Promise<void> = Promise.resolve();
+  readonly #refreshes = new Lock();
 
   constructor(options: RefusalsOptions<Row>) {
     const { collection, status, closed } = options;
@@ -52,7 +54,7 @@ export class Refusals<Row> {
     await this.#records.write(this.#prefix + id, () => ({ id, rows, errors, user: this.#options.owner.author }));
     // It is shown before its document stops waiting.
     this.#refresh(async () => [this.#prefix + id]);
-    await this.#turn;
+    await this.#refreshes.settled();
   }
 
   #isOwn(key: string): boolean {
@@ -72,6 +74,6 @@ export class Refusals<Row> {
       const own = [...this.#stored.values()].filter(({ user }) => user === null || user === owner.author);
       this.#shown.replace(own.map((refusal) => ({ ...refusal, collection: name })));
     };
-    this.#turn = this.#turn.then(() => (closed.aborted ? undefined : refresh())).catch(failed);
+    void this.#refreshes.run(() => (closed.aborted ? undefined : refresh().catch(failed)));
   }
 }

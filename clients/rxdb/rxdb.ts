@@ -8,6 +8,7 @@ import {
 } from 'rxdb/plugins/replication';
 import { Subject } from 'rxjs';
 import type { Connection } from '../connection/connection.ts';
+import { Lock } from '../connection/lock.ts';
 import type { Renamed } from '../connection/renamed.ts';
 import { RequestError } from '../connection/request-error.ts';
 import { type Synced, statusOf } from '../connection/status.ts';
@@ -74,12 +75,9 @@ export function replicateTideline<Collection extends RxCollection>(
   const copy = new LocalCopy(collection, () => Outbox.of(connection).moment(), renamed);
   copy.convertEdits(closed);
   copy.recordEdits();
-  let turn: Promise<unknown> = Promise.resolve();
-  const betweenSteps = (work: () => Promise<void>) => {
-    const done = turn.then(() => exclusively(`${database.name} tideline ${collection.name}`, work));
-    turn = done.catch(() => undefined);
-    return done;
-  };
+  const lock = new Lock();
+  const betweenSteps = (work: () => Promise<void>) =>
+    lock.run(() => exclusively(`${database.name} tideline ${collection.name}`, work));
   const keepEdits = (): void => placeholders.serveOwner();
   const owner = new Owner({ collection, connection, copy, closed, betweenSteps, keepEdits });
   const user = () => owner.user;

@@ -1,5 +1,7 @@
 /** Finds the documents that have unsent edits or conflicts. Both are in the storage, so each tab can tell by itself. */
+
 import { deepEqual } from 'rxdb';
+import { Lock } from '../connection/lock.ts';
 import type { Conflict, Status } from '../connection/status.ts';
 import { WritableStore } from '../connection/store.ts';
 import { conflictsOf, isEdited, type Local } from './edits.ts';
@@ -20,7 +22,7 @@ export class Survey {
   /** The events of several tabs come in any order, so documents that matter are read again. */
   #due = new Set<string>();
   #reading: ReadonlySet<string> = new Set();
-  #turn: Promise<void> = Promise.resolve();
+  readonly #reads = new Lock();
 
   constructor(options: SurveyOptions) {
     const { copy, closed, failed } = options;
@@ -36,7 +38,7 @@ export class Survey {
 
   /** Resolves once the stores show all writes of this tab so far. */
   get isCurrent(): Promise<void> {
-    return this.#turn;
+    return this.#reads.settled();
   }
 
   #note(documents: ReadonlyMap<string, Local>): void {
@@ -45,7 +47,7 @@ export class Survey {
       const mattered = this.#edited.has(id) || this.conflicts.get().has(id) || this.#reading.has(id);
       if (mattered || isEdited(local) || conflictsOf(local).length > 0) this.#due.add(id);
     }
-    if (wasIdle && this.#due.size > 0) this.#turn = this.#turn.then(() => this.#read()).catch(this.#options.failed);
+    if (wasIdle && this.#due.size > 0) void this.#reads.run(() => this.#read().catch(this.#options.failed));
   }
 
   async #read(): Promise<void> {

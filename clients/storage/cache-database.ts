@@ -1,4 +1,6 @@
 /** A database of copies of the server's data. An adapter goes on without it, so its failures are only reported. */
+import { ignore } from '../../common/ignore.ts';
+import { Retry } from '../connection/retry.ts';
 import { Database, hasIndexedDb, type Layout, type Work } from './database.ts';
 import { type StorageError, storageErrorOf } from './storage.ts';
 
@@ -13,8 +15,11 @@ export class CacheDatabase {
   readonly deleted: Promise<void>;
   readonly #database: Database;
   readonly #report: StorageReport;
+  readonly #retry = new Retry(() => this.transact('readwrite', this.#workToRetry), {
+    firstMilliseconds: retryMilliseconds,
+  });
+  #workToRetry: Work<'readwrite', unknown> = ignore;
   #isDeleted = false;
-  #retry: ReturnType<typeof setTimeout> | undefined;
 
   constructor(name: string, layout: Layout, report: StorageReport) {
     this.#database = new Database(name, layout);
@@ -35,18 +40,16 @@ export class CacheDatabase {
     try {
       const result = await this.#database.transact(mode, work, { durability: 'relaxed' });
       if (mode === 'readwrite') {
-        clearTimeout(this.#retry);
+        this.#retry.cancel();
+        this.#workToRetry = ignore;
         this.#report(undefined);
       }
       return result;
     } catch (error) {
       // Otherwise the error would stay until the data changes, long after the storage has recovered.
-      const again: Work<'readwrite', unknown> =
-        mode === 'readwrite' ? (work as Work<'readwrite', Result>) : () => undefined;
-      clearTimeout(this.#retry);
-      this.#retry = setTimeout(() => void this.transact('readwrite', again), retryMilliseconds);
-      // Node may end meanwhile.
-      this.#retry.unref?.();
+      this.#workToRetry = mode === 'readwrite' ? (work as Work<'readwrite', Result>) : ignore;
+      this.#retry.cancel();
+      this.#retry.schedule();
       return void this.#report(storageErrorOf(error));
     }
   }

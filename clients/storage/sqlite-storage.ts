@@ -1,5 +1,10 @@
 /** A device's data in one table of the app's SQLite database. The app opens and closes the handle. */
+
+import { ignore } from '../../common/ignore.ts';
+import { Lock } from '../connection/lock.ts';
 import { offerKeys } from '../connection/random.ts';
+import { Retry } from '../connection/retry.ts';
+import { sleep } from '../connection/retry-after.ts';
 import { type Prepare, preparerOf, type Row, type SqliteHandle } from './sqlite-handle.ts';
 import { type DeviceStorage, type Entries, StorageError, storageErrorOf, withOwnBytes } from './storage.ts';
 import { textOfValue, valueOfText } from './value-text.ts';
@@ -27,28 +32,22 @@ const checkpointMilliseconds = 1_000;
 /** SQLite's own words, which all drivers pass on. */
 const taken = /(within|inside) a transaction|database (table )?is locked|connection is busy/;
 
-/** The last call on each handle. Calls keep their order while one of them waits. */
-const lastCalls = new WeakMap<SqliteHandle, Promise<unknown>>();
+/** The calls on one handle keep their order while one of them waits, even if several storages share the handle. */
+const locks = new WeakMap<SqliteHandle, Lock>();
 
 /** @throws {RequestError} the handle is of no known driver */
 export function sqliteStorage(handle: SqliteHandle): DeviceStorage {
   const prepare = preparerOf(handle);
   offerKeys(() => String(Object(prepare('SELECT lower(hex(randomblob(16))) AS key').all()[0]).key));
+  const lock = locks.get(handle) ?? new Lock();
+  locks.set(handle, lock);
   const inTurn = <Result>(work: () => Result): Promise<Result> => {
     const until = performance.now() + patienceMilliseconds;
-    const call = Promise.resolve(lastCalls.get(handle)).then(() => onceFree(work, until));
-    lastCalls.set(handle, call.then(ignore, ignore));
-    return call;
+    return lock.run(() => onceFree(work, until));
   };
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  const checkpointSoon = () => {
-    timer ??= setTimeout(() => {
-      timer = undefined;
-      if (!checkpoint(prepare)) checkpointSoon();
-    }, checkpointMilliseconds);
-    // Node may end meanwhile.
-    timer.unref?.();
-  };
+  const nextCheckpoint: Retry = new Retry(() => checkpoint(prepare) || nextCheckpoint.schedule(), {
+    firstMilliseconds: checkpointMilliseconds,
+  });
   return {
     read: (prefix) => inTurn(() => readRange(prepare, prefix)),
     update: (keys, change, options) =>
@@ -56,20 +55,17 @@ export function sqliteStorage(handle: SqliteHandle): DeviceStorage {
         const work = () => write(prepare, change(readKeys(prepare, keys)));
         const settings = options?.durability === 'relaxed' ? overwriting : flushing;
         withSettings(prepare, settings, () => transact(prepare, work));
-        checkpointSoon();
+        nextCheckpoint.schedule();
       }),
     listKeys: () => inTurn(() => listKeys(prepare)),
     onEnd: ignore,
     close: () =>
       inTurn(() => {
-        if (timer !== undefined) checkpoint(prepare);
-        clearTimeout(timer);
-        timer = undefined;
+        if (nextCheckpoint.isPending) checkpoint(prepare);
+        nextCheckpoint.cancel();
       }),
   };
 }
-
-const ignore = (): void => undefined;
 
 /** Waits for the app's transaction. To join it would let the app's rollback undo a change that has resolved. */
 async function onceFree<Result>(work: () => Result, until: number): Promise<Result> {
@@ -81,7 +77,7 @@ async function onceFree<Result>(work: () => Result, until: number): Promise<Resu
       const remedy = 'Another transaction holds the SQLite database: end it before you await the client';
       if (performance.now() > until) throw new StorageError(error, remedy);
     }
-    await new Promise((resolve) => setTimeout(resolve, retryMilliseconds));
+    await sleep(performance.now() + retryMilliseconds);
   }
 }
 

@@ -1,10 +1,13 @@
 /** Runs the requests that the state of the sync asks for, and hands their events over only as whole versions (V1). */
+import { ignore } from '../../common/ignore.ts';
 import { syncLimits } from '../../common/limits/devices.ts';
 import { amendmentDocument } from '../../common/sync-documents.ts';
 import { nameOf, type ScopeName, tooManyScopes, type WindowSizes } from '../client/rows/scopes.ts';
 import type { Connection } from '../connection/connection.ts';
+import { Lock } from '../connection/lock.ts';
 import { newKey } from '../connection/random.ts';
 import { loadErrorOf, type RequestError } from '../connection/request-error.ts';
+import { sleep } from '../connection/retry-after.ts';
 import { throwIfAborted } from '../connection/signals.ts';
 import type { Status, SyncStatus } from '../connection/status.ts';
 import type { User } from '../connection/users.ts';
@@ -84,8 +87,8 @@ export class SyncReader {
   #early: Transition[] | undefined = [];
   /** The latest attempt of the main subscription, unless an amendment of it is under way. */
   #amendable: Attempt | undefined;
-  /** Settles once all batches and pieces so far are stored. */
-  #stored: Promise<unknown> = Promise.resolve();
+  /** Batches and pieces are stored in the order of their arrival. */
+  readonly #storing = new Lock();
   /** A load lasts until its rows show. */
   #showing: SyncStatus['loading'];
   #hurry = new AbortController();
@@ -158,7 +161,7 @@ export class SyncReader {
 
   /** Resolves once the storage has the pieces so far, and no others. */
   async settled(): Promise<void> {
-    await this.#stored;
+    await this.#storing.settled();
   }
 
   close(): void {
@@ -176,7 +179,7 @@ export class SyncReader {
     if (this.#state.run !== former.run) inclusions.lost();
     const state = this.#state;
     const isLatest = () => state === this.#state && !this.#closed.signal.aborted;
-    this.#stored = this.#stored.then(() => (isLatest() ? storedLoad.write(state) : undefined));
+    void this.#storing.run(() => (isLatest() ? storedLoad.write(state) : undefined));
     this.#runJust(runsOf(state));
     void this.#amend();
     this.#report();
@@ -201,8 +204,10 @@ export class SyncReader {
   async #run(run: number, signal: AbortSignal, status: Status): Promise<void> {
     const { connection, user } = this.#options;
     if (this.error) {
-      const timer = setTimeout(() => this.restart(), retryMilliseconds);
-      return signal.addEventListener('abort', () => clearTimeout(timer));
+      // Unlike a `Retry`, this wait keeps Node running, as the subscription did.
+      await sleep(performance.now() + retryMilliseconds, signal);
+      if (!signal.aborted) this.restart();
+      return;
     }
     try {
       await runSync({
@@ -234,7 +239,7 @@ export class SyncReader {
     let isFirst = true;
     const take = async (event: SyncEvent) => {
       // The last event may be stored while this event is taken, but no earlier event.
-      const stored = this.#stored;
+      const stored = this.#storing.settled();
       status.set({ error: undefined });
       try {
         if (!signal.aborted) this.#take(attempt, event, isMain && isFirst);
@@ -284,7 +289,7 @@ export class SyncReader {
     const included = inclusions.take(event);
     const shown = next({ scopes, changes, token, version, manifest: state.manifest, included, syncedAt: Date.now() });
     // The stored pieces stay until the rows are stored.
-    this.#stored = Promise.all([this.#stored, shown]).then(ignore);
+    void this.#storing.run(() => shown);
     if (this.status.get().loading && !loadingOf(advanced)) void this.#loadsUntil(shown, loadingOf(state));
     this.#change(() => advanced);
   }
@@ -340,5 +345,3 @@ export class SyncReader {
     if (this.error) answered();
   }
 }
-
-const ignore = (): void => {};

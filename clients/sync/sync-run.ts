@@ -2,6 +2,7 @@
  * Makes the attempts of one run, until its signal ends them.
  * V34. A load takes a compressed request of its own. It takes the socket only where such requests do not pass.
  */
+import { ignore } from '../../common/ignore.ts';
 import { bulkOf } from '../connection/bulk.ts';
 import type { Connection } from '../connection/connection.ts';
 import { probes } from '../connection/documents.ts';
@@ -125,5 +126,3 @@ function socketAnswers({ connection, signal }: SyncRun): Promise<boolean> {
   const ended = anySignal([signal, timeoutSignal(probeMilliseconds)]);
   return connection.send(probes.typename, {}, ended).then(Boolean, () => false);
 }
-
-const ignore = (): void => {};

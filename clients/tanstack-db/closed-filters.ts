@@ -1,4 +1,5 @@
 /** X43. The stored rows of filters that are not open catch up in rounds, so a removed row does not stay in them. */
+import { ignore } from '../../common/ignore.ts';
 import type { Connection } from '../connection/connection.ts';
 import { Reader, type Source, type Tokens } from '../connection/reader.ts';
 import { raise } from '../connection/request-error.ts';
@@ -28,7 +29,7 @@ export function followClosedFilters(source: Source, database: CacheDatabase, use
   const round = async (signal: AbortSignal) => {
     for (const { where, tokens } of (await storedFilters(database)) ?? []) {
       const isOpen = [...open].some((other) => JSON.stringify(other.where) === JSON.stringify(where));
-      if (!isOpen) await catchUp({ ...source, where }, database, { user, tokens, signal }).catch(() => undefined);
+      if (!isOpen) await catchUp({ ...source, where }, database, { user, tokens, signal }).catch(ignore);
     }
   };
   inRounds(connection, round, connection.lifetime);

@@ -1,6 +1,7 @@
 /** A collection's part of the outbox: it adds the app's writes, and follows those of all tabs to their end. */
 
 import { deepEquals } from '@tanstack/db';
+import { ignore } from '../../common/ignore.ts';
 import type { Waiting } from '../connection/endpoint.ts';
 import { newKey } from '../connection/random.ts';
 import type { Source } from '../connection/reader.ts';
@@ -286,7 +287,7 @@ export class CollectionWrites<Row extends Identified> implements WriteSource {
       end = resolve;
     });
     // The app has been told of a refusal, also if nobody waits for this write.
-    sent.catch(() => undefined);
+    sent.catch(ignore);
     // A row that was inserted under another filter may not match this one. Its edits find no row to change.
     const fits = this.#where === undefined || where === undefined || where === this.#where;
     const rows = state === 'refused' ? [] : request.body.rows.filter((row) => fits || row.assumedMasterState);

@@ -5,6 +5,7 @@
  * sent. It must neither erase a newer edit nor count twice.
  */
 
+import { ignore } from '../../common/ignore.ts';
 import { isMap } from '../connection/keypath.ts';
 import type { Tokens } from '../connection/reader.ts';
 import type { Refusal } from '../connection/refused-writes.ts';
@@ -71,7 +72,7 @@ export async function adoptReleased(
         ...refusals.map(({ id }) => transaction.objectStore('state').delete(['refused', id])),
       ]),
     );
-    removed.catch(() => undefined);
+    removed.catch(ignore);
   });
 }
 

@@ -1,5 +1,7 @@
 /** Serves what the queries of one session ask for, from as few live queries as it can. */
+
 import type { LoadSubsetOptions } from '@tanstack/db';
+import { ignore } from '../../common/ignore.ts';
 import type { Filter } from '../connection/filter.ts';
 import { conditionsOf, subsetOf } from './selection.ts';
 import { type Follow, SortedList } from './sorted-list.ts';
@@ -22,7 +24,7 @@ export function subsetLoader(always: Filter | undefined, follow: Follow) {
     const key = JSON.stringify([conditions, last?.path]);
     const [list] = [...lists.values()].find((one) => one.key === key)?.parts ?? [];
     // A query that ends gives up its subsets one by one. A failure is in the status.
-    const lost = () => queueMicrotask(() => void (closed.aborted || load().catch(() => undefined)));
+    const lost = () => queueMicrotask(() => void (closed.aborted || load().catch(ignore)));
     return list?.lend(last?.eq, closed, lost) ?? load();
   };
 }

@@ -7,6 +7,7 @@
 
 import { Awareness } from 'y-protocols/awareness';
 import * as Y from 'yjs';
+import { ignore } from '../../common/ignore.ts';
 import { jsonFieldsOf } from '../connection/json.ts';
 import { finalErrors, loadErrorOf, RequestError } from '../connection/request-error.ts';
 import { anySignal } from '../connection/signals.ts';
@@ -104,7 +105,7 @@ export class TidelineProvider {
       this.#loaded = { resolve, reject };
     });
     // The status has the error, too.
-    this.whenLoaded.catch(() => undefined);
+    this.whenLoaded.catch(ignore);
     doc.on('afterTransaction', this.#judge);
     doc.on('update', this.#updated);
     doc.on('destroy', this.destroy);
