@@ -1,13 +1,11 @@
 /** A user's device: a browser with a clock, a disk and a line. Each tab runs its own copy of the real client. */
 import type { Client, ClientOptions } from '../../clients/client/api/types.ts';
-import { memoryStorage } from '../../clients/storage/memory-storage.ts';
 import type { DeviceStorage } from '../../clients/storage/storage.ts';
-import type { Process } from '../simulation/process.ts';
-import type { Random } from '../simulation/random.ts';
 import type { Destination, Line } from './network/line.ts';
 import { Browser } from './platform/browser.ts';
 import { type Bundle, bundle } from './platform/bundles.ts';
 import { Page } from './platform/page.ts';
+import { Disk } from './storage/disk.ts';
 import type { Surroundings } from './surroundings.ts';
 
 export type ClientBundle = Bundle<{ createClient(options: ClientOptions): Client }>;
@@ -38,17 +36,15 @@ export class Device extends Browser {
   readonly line: Line;
   /** What the app's `accessToken` returns. */
   token: string | undefined;
-  storage: DeviceStorage = memoryStorage();
+  readonly disk: Disk;
   readonly #world: Surroundings;
-  readonly #random: Random;
   readonly #load: ClientBundle;
   #tabs = 0;
-  #lastStorageCall: Promise<unknown> = Promise.resolve();
 
   private constructor(world: Surroundings, { name, token, server }: DeviceOptions, load: ClientBundle) {
     super(world.scheduler);
     this.#world = world;
-    this.#random = world.randomOf(name);
+    this.disk = new Disk(world.scheduler, world.randomOf(name));
     this.#load = load;
     this.name = name;
     this.token = token;
@@ -60,6 +56,15 @@ export class Device extends Browser {
     return new Device(world, options, load);
   }
 
+  /** What the disk holds, without its delays and faults. */
+  get storage(): DeviceStorage {
+    return this.disk.contents;
+  }
+
+  set storage(storage: DeviceStorage) {
+    this.disk.contents = storage;
+  }
+
   /** @param load another version of the client */
   openTab(options: Partial<ClientOptions> = {}, load = this.#load): Tab {
     this.#tabs += 1;
@@ -67,7 +72,7 @@ export class Device extends Browser {
     const client = load(page.globals).createClient({
       url: `${this.line.url}/graphql`,
       accessToken: () => this.token,
-      storage: this.#storageOf(page.process),
+      storage: this.disk.storageOf(page),
       ...options,
     });
     const leave = () => {
@@ -94,26 +99,5 @@ export class Device extends Browser {
   goOnline(): void {
     this.line.heal();
     this.announce('online');
-  }
-
-  /** Calls take their time, keep their order and copy values. A killed page's call may have taken effect. */
-  #storageOf(process: Process): DeviceStorage {
-    const { scheduler } = this.#world;
-    const inTurn = <Result>(call: () => Promise<Result>) =>
-      new Promise<Result>((resolve) => {
-        this.#lastStorageCall = this.#lastStorageCall.then(async () => {
-          await new Promise<void>((passed) => scheduler.after(this.#random.within([0.2, 3]), passed));
-          if (!process.isAlive) return;
-          const result = call();
-          await Promise.allSettled([result]);
-          process.timers.after(0.1, () => resolve(result));
-        });
-      });
-    return {
-      read: (prefix) => inTurn(async () => structuredClone(await this.storage.read(prefix))),
-      update: (keys, change) =>
-        inTurn(() => this.storage.update(keys, (found) => structuredClone(change(structuredClone(found))))),
-      onEnd: (listener) => this.storage.onEnd((end) => process.deliver(() => listener(end))),
-    };
   }
 }

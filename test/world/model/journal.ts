@@ -34,6 +34,8 @@ export interface Arrival {
   readonly askedAt?: number;
   readonly at: number;
   readonly receipts: Receipts;
+  /** The server had committed this write before. */
+  readonly isRepeated?: boolean;
 }
 
 export type Outcome = 'unknown' | 'accepted' | 'failed';
@@ -83,6 +85,8 @@ export interface Write {
   changes: readonly Change[];
   /** Undefined if the write went straight to a server. */
   queued: Queued | undefined;
+  /** Set if the device's storage failed during the call, and the result does not say that the device has queued it. */
+  mayBeFromMemory?: boolean;
   readonly arrivals: Arrival[];
   outcome: Outcome;
   /** The code of the failure, or of the entry in `status.refused`. */
@@ -141,6 +145,12 @@ export interface Holding {
   /** Undefined for a server. */
   readonly user: string | undefined;
   readonly values: ReadonlySet<string>;
+}
+
+/** From a fault of a device's storage until all its tabs have called the healed storage ready. */
+export interface Outage {
+  readonly from: number;
+  until: number;
 }
 
 export interface Restore {

@@ -76,6 +76,38 @@ it.each([
   expect(faultsOf([first, older, newer], screen(receipts, { title: titles }))).toEqual(faults);
 });
 
+describe("a device's write", () => {
+  const sight: Sight = { views: [{ screen: screen([0], { title: ['first'] }), isLatest: true }], contactAt: 30_000 };
+  const queued = { before: sight, after: sight, lineResetTimes: undefined };
+  const stored: Write = { ...older, device: 'ann', queued };
+  const unstored: Write = { ...stored, mayBeFromMemory: true };
+  const failure = { outcome: 'failed', refusal: 'STORAGE_FAILED' } as const;
+  const twice = [...older.arrivals, { at: 90_000, receipts: new Set([0]), isRepeated: true }];
+
+  it.each([
+    ['fails for its broken storage', { ...unstored, ...failure }, false, []],
+    ['fails for a sound storage', { ...stored, ...failure }, false, ['needless refusal']],
+    ['is committed after its failure', { ...unstored, ...failure }, true, ['refused write counts']],
+    ['is committed after an unknown outcome', { ...unstored, outcome: 'unknown' }, true, []],
+    ['is lost after its success', unstored, false, ['lost write']],
+    ['is committed twice', { ...unstored, arrivals: twice }, true, ['repeated write']],
+  ] as const)('%s', (_, own, isCommitted, faults) => {
+    const end = isCommitted ? screen([0, 1], { title: ['older'] }) : screen([0], { title: ['first'] });
+
+    expect(faultsOf([first, own], end)).toEqual(faults);
+  });
+
+  it.each([
+    [['newer', 'older'], []],
+    [['older'], ['lost value']],
+  ])('from memory has overtaken a stored one, and the titles are %j', (titles, faults) => {
+    const overtaken = { ...stored, arrivals: [{ at: 180_000, receipts: new Set([0, 2]) }] };
+    const overtaking = { ...newer, device: 'ann', queued, mayBeFromMemory: true };
+
+    expect(faultsOf([first, overtaken, overtaking], screen([0, 1, 2], { title: titles })).slice(0, 1)).toEqual(faults);
+  });
+});
+
 describe('a queued edit of a title that a colleague has changed at 60 s', () => {
   const page = (receipts: readonly number[], text: string, isLatest = true): View => ({
     screen: screen(receipts, { title: [text] }),

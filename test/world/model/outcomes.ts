@@ -22,6 +22,7 @@ const skipsIfRemoved = (past: Past, { form }: Write, document: Name): boolean =>
 function mayBeRefused(past: Past, write: Write): boolean {
   const { form, queued, user, changes } = write;
   if (form === 'invalid' || !queued || past.mayHaveLostToken(write)) return true;
+  if (write.mayBeFromMemory && write.refusal === 'STORAGE_FAILED') return true;
   const { blocked, roleChanges } = past.journal;
   if (blocked.has(write.number)) return true;
   const state = new State(past, queued.before.views[0].screen);
@@ -104,6 +105,8 @@ export function* judgeOutcome(past: Past, write: Write, stored: Receipts): Gener
   if (past.mayBeLost(write)) return;
   if (counts && refusal !== undefined)
     yield { kind: 'refused write counts', text: `write ${number} counts, but was refused with ${refusal}` };
+  if (undos.length === 0 && arrivals.some(({ isRepeated }) => isRepeated))
+    yield { kind: 'repeated write', text: `write ${number} ran again at a server that had committed it` };
   if (counts && write.cancellation === 'done')
     yield { kind: 'cancelled write counts', text: `write ${number} counts, but was cancelled` };
   if (counts && !past.journal.delivered.has(number))

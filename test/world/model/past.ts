@@ -1,5 +1,5 @@
 /** Who had seen what, and which documents belong together. */
-import type { Change, Field, Journal, Name, Sight, Undo, Write } from './journal.ts';
+import type { Change, Field, Journal, Name, Queued, Sight, Undo, Write } from './journal.ts';
 import { includes, mayReplaceOnline } from './sight.ts';
 import { maybe, no, type Truth, whichever, yes } from './truth.ts';
 
@@ -96,7 +96,13 @@ export class Past {
   #saw(write: Write, other: Write): Truth {
     if (write === other) return no;
     if (!write.queued) return this.met(write, other);
-    const { before, after } = write.queued;
+    const seen = this.#sawOnDevice(write, write.queued, other);
+    if (!write.mayBeFromMemory) return seen;
+    // A mutation from memory may be an ordinary write. It may also overtake a stored one, and is then concurrent with it.
+    return whichever(seen, this.met(write, other));
+  }
+
+  #sawOnDevice(write: Write, { before, after }: Queued, other: Write): Truth {
     const rows = this.#rowsAtStake(write, other);
     const isIn = (sight: Sight) => whichever(...rows.map((row) => includes(sight, row, other)));
     if (isIn(before) === yes) return yes;

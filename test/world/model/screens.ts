@@ -43,8 +43,8 @@ function* judgeField(state: State, screen: Screen, document: Name, field: Field)
   const shown = facts.filter(({ value }) => value === values[0]).map(({ write }) => write);
   if (facts.some((fact) => state.mayBeUnsent(fact)) || !isRegister(field) || shown.length === 0) return;
   for (const { write, value } of due.filter((fact) => fact.write.hasTrueTime)) {
-    const isLater = shown.every(({ at, hasTrueTime, queued, arrivals }) => {
-      const latest = queued ? at : Math.max(...arrivals.map((arrival) => arrival.at));
+    const isLater = shown.every(({ at, hasTrueTime, queued, mayBeFromMemory, arrivals }) => {
+      const latest = queued && !mayBeFromMemory ? at : Math.max(at, ...arrivals.map((arrival) => arrival.at));
       return hasTrueTime && write.at > latest + 2 * clockToleranceMilliseconds;
     });
     if (isLater) yield { kind: 'older value wins', text: `shows ${values[0]} in ${place}, but ${value} is later` };

@@ -1,6 +1,13 @@
 /** Draws a schedule of navigation from its seed. Any part of its steps is a schedule too. */
 import type { AutoSyncBudget } from '../../../clients/client/api/types.ts';
 import { Random } from '../../simulation/random.ts';
+import {
+  type Breakdown,
+  defaultStorageMode,
+  drawBreakdown,
+  lastNumberBeforeStorage,
+  storageRandomOf,
+} from '../storage/draw.ts';
 import { chatOf, ids, memberOf, messageOf, personOf, ranks, someChat } from './app.ts';
 import { drawScreen, drawTour } from './screens.ts';
 
@@ -33,7 +40,10 @@ type Action =
   | { readonly kind: 'line'; readonly event: LineEvent }
   | { readonly kind: 'tab'; readonly event: TabEvent }
   | { readonly kind: 'crash'; readonly replica: number }
-  | { readonly kind: 'role' | 'rest' };
+  | ({ readonly kind: 'storage fails' } & Breakdown)
+  /** The user preloads the screen. As soon as that resolves or fails, the device restarts offline. */
+  | { readonly kind: 'departure'; readonly screen: string }
+  | { readonly kind: 'role' | 'rest' | 'storage heals' | 'storage check' };
 
 export type Step = Action & { readonly number: number; readonly pauseMilliseconds: number };
 
@@ -83,7 +93,41 @@ function drawAction(random: Random, number: number, screens: readonly string[]):
   return random.pick(weighted.flatMap(([weight, action]) => Array.from({ length: weight }, () => action)));
 }
 
-export function drawNavigation(seed: number): Navigation {
+/** What happens while the storage is broken. A rest, a flight and a departure heal it too. */
+function drawOutage(random: Random, screens: readonly string[]): readonly Action[] {
+  const visit = (): Action => ({ kind: 'visit', way: random.pick(ways), screens: [random.pick(screens)] });
+  const write = (): Action => ({ kind: 'write', edit: drawEdit(random) });
+  const line = (): Action => ({ kind: 'line', event: random.pick(lineEvents) });
+  const tab = (): Action => ({ kind: 'tab', event: random.pick(tabEvents) });
+  const check = (): Action => ({ kind: 'storage check' });
+  const meanwhile = [visit, visit, visit, write, write, line, tab, check];
+  return [
+    { kind: 'storage fails', ...drawBreakdown(random) },
+    ...Array.from({ length: 2 + random.below(5) }, () => random.pick(meanwhile)()),
+  ];
+}
+
+/** Puts two or three outages of the storage between the steps, each over a few of them. */
+function withOutages(random: Random, steps: readonly Step[], screens: readonly string[]): readonly Step[] {
+  const actionsByPlace = new Map<number, readonly Action[]>();
+  const stretch = Math.floor(steps.length / (2 + random.below(2)));
+  for (let start = 0; start + stretch <= steps.length; start += stretch) {
+    const first = start + (random.chance(0.2) ? 0 : random.below(stretch - 6));
+    const departure: Action = { kind: 'departure', screen: drawScreen(random) };
+    const healing: Action = { kind: 'storage heals' };
+    const check: Action = { kind: 'storage check' };
+    actionsByPlace.set(first, drawOutage(random, screens));
+    actionsByPlace.set(first + 1 + random.below(5), random.pick([[departure], [check, healing], [healing, departure]]));
+  }
+  let number = lastNumberBeforeStorage;
+  const numbered = (action: Action): Step => {
+    number += 1;
+    return { ...action, number, pauseMilliseconds: random.pick([0, 5, 100, 3_000, 7_000]) };
+  };
+  return steps.flatMap((step, place) => [...(actionsByPlace.get(place) ?? []).map(numbered), step]);
+}
+
+export function drawNavigation(seed: number, storageMode = defaultStorageMode): Navigation {
   const random = new Random(seed);
   const screens = Array.from({ length: 4 + random.below(27) }, () => drawScreen(random));
   const budgets = [{ queries: 4 }, {}, { bytes: 6_000 + random.below(20_000) }, {}];
@@ -92,5 +136,7 @@ export function drawNavigation(seed: number): Navigation {
     number: place + 1,
     pauseMilliseconds: random.pick([0, 5, 30, 100, 500, 3_000]),
   }));
-  return { seed, budget: budgets[seed % budgets.length] ?? {}, steps };
+  const storageRandom = storageRandomOf(seed, storageMode);
+  const budget = budgets[seed % budgets.length] ?? {};
+  return { seed, budget, steps: storageRandom ? withOutages(storageRandom, steps, screens) : steps };
 }

@@ -1,11 +1,13 @@
 /** Judges the answers and the storage of a device by what the server gives its user. */
 import type { AutoSyncBudget, Result } from '../../../clients/client/api/types.ts';
 import type { Entries } from '../../../clients/storage/storage.ts';
-import type { Fault } from '../model/journal.ts';
+import type { Fault, Outcome } from '../model/journal.ts';
 
 export interface Answer {
   readonly screen: string;
   readonly result: Result;
+  /** The app has asked for whatever rows the device has. */
+  readonly allowsPartial?: boolean;
 }
 
 /** By screen, the server's data at one version. */
@@ -24,6 +26,13 @@ const textOf = (data: unknown, ...ignored: string[]) =>
 /** The documents and fields of all traceable values. */
 const ownersIn = (data: unknown) => new Set(textOf(data).match(/~\w+\.\w+~/g));
 
+/** The paths of the empty lists that lie in no other list. */
+function emptyListsIn(data: unknown, path = ''): readonly string[] {
+  if (Array.isArray(data)) return data.length === 0 ? [path] : [];
+  if (typeof data !== 'object' || data === null) return [];
+  return Object.entries(data).flatMap(([key, value]) => emptyListsIn(value, `${path}.${key}`));
+}
+
 export class Judge {
   readonly faults: Fault[] = [];
   /** How many answers were compared with the server's. */
@@ -32,6 +41,8 @@ export class Judge {
   /** Since the last rest. */
   #versions: Version[] = [];
   #answers: (Answer & { readonly when: string })[] = [];
+  /** Since the last rest. They may lack rows, but must not call a list empty that the device has never stored. */
+  #partialAnswers: (Answer & { readonly when: string })[] = [];
   #hasOwnWrites = false;
 
   fault(kind: string, text: string, when = this.when): void {
@@ -47,10 +58,12 @@ export class Judge {
     this.#hasOwnWrites = true;
   }
 
-  addAnswer({ screen, result }: Answer): void {
+  addAnswer({ screen, result, allowsPartial }: Answer): void {
     if (result.errors?.some(({ extensions }) => !passingCodes.includes(String(extensions?.code))))
       this.fault('failed read', `${screen} gets ${textOf(result.errors)}`);
-    if (!this.#hasOwnWrites && hasAllRows(result)) this.#answers.push({ screen, result, when: this.when });
+    if (this.#hasOwnWrites || result.errors) return;
+    if (hasAllRows(result)) this.#answers.push({ screen, result, when: this.when });
+    else if (!allowsPartial) this.#partialAnswers.push({ screen, result, when: this.when });
   }
 
   /** Each answer since the last rest is that of one version. The server's values travel apart, so they may lag. */
@@ -61,8 +74,14 @@ export class Judge {
       if (!right.has(textOf(result.data, 'remote')))
         this.fault('wrong answer', `${screen} gets\n${textOf(result)}, and not\n${[...right].join(' or\n')}`, when);
     }
+    for (const { screen, result, when } of this.#partialAnswers) {
+      const empty = [...this.#versions, present].flatMap((version) => emptyListsIn(version.get(screen)));
+      if (emptyListsIn(result.data).some((path) => !empty.includes(path)))
+        this.fault('falsely empty', `${screen} gets ${textOf(result)}`, when);
+    }
     this.#versions = [present];
     this.#answers = [];
+    this.#partialAnswers = [];
     this.#hasOwnWrites = false;
   }
 
@@ -70,6 +89,17 @@ export class Judge {
   expectCurrent(answer: Answer): void {
     if (isMarked(answer.result)) this.fault('marked online', `${answer.screen} gets ${textOf(answer.result)}`);
     else this.#compare('outdated answer', answer);
+  }
+
+  /** For a mounted screen that fits the budget, once a healed device is at rest. */
+  expectFromDevice({ screen, result }: Answer): void {
+    if (result.extensions.source !== 'device' && !screen.includes('remote'))
+      this.fault('storage stays away', `the server still answers ${screen}`);
+  }
+
+  /** For a screen whose `preload` has resolved, after an offline restart. The next rest compares its data. */
+  expectPreloaded({ screen, result }: Answer): void {
+    if (!hasAllRows(result)) this.fault('broken preload', `${screen} gets ${textOf(result)}`);
   }
 
   /** For a kept screen after an offline restart. */
@@ -100,11 +130,14 @@ export class Judge {
     if (queries && kept > queries) this.fault('over budget', `the storage has ${kept} queries, of ${queries}`);
   }
 
-  /** @param expected by the number of a write, how often it must have counted */
-  checkWrites(expected: ReadonlyMap<number, number>, receipts: readonly number[]): void {
-    for (const [number, times] of expected) {
+  /** @param outcomes by the number of a write, what its user was told */
+  checkWrites(outcomes: ReadonlyMap<number, Outcome>, receipts: readonly number[]): void {
+    for (const [number, outcome] of outcomes) {
       const { length } = receipts.filter((receipt) => receipt === number);
-      if (length !== times) this.fault('lost write', `write ${number} counts ${length} times, and not ${times}`);
+      const text = `write ${number} is ${outcome}, and was committed ${length} times`;
+      if (length > 1) this.fault('repeated write', text);
+      else if (length === 1 && outcome === 'failed') this.fault('refused write counts', text);
+      else if (length === 0 && outcome === 'accepted') this.fault('lost write', text);
     }
   }
 

@@ -1,5 +1,6 @@
 /** Runs a schedule of navigation in a new world, on a device with `autoSync` and no declared scope. */
 import type { Failure, Outcome } from '../schedules/shrink.ts';
+import { storageOptionOf } from '../storage/draw.ts';
 import { World } from '../world.ts';
 import { chatApp } from './app.ts';
 import { Backend } from './backend.ts';
@@ -19,6 +20,8 @@ interface Stage {
 }
 
 const quietMilliseconds = 10_000;
+/** Outlasts a client's patience with a silent connection or storage, and its next pause. */
+const patienceMilliseconds = 60_000;
 const stepMilliseconds = 30 * 60_000;
 
 const lastEdit: Edit = { field: `reply(to: ${shownMark}, rank: 99)`, place: 0 };
@@ -29,17 +32,55 @@ async function versionOf({ backend, screens }: Stage): Promise<Version> {
   return version;
 }
 
-/** Mends the line, lets the device catch up, and judges all since the last rest. */
+function expectCurrent({ user, judge }: Stage): void {
+  for (const { screen, result } of user.mounted) {
+    if (result) judge.expectCurrent({ screen, result });
+    else judge.fault('no answer', `${screen} is still empty`);
+  }
+  for (const { kind, text } of user.outages.wrongStatuses()) judge.fault(kind, text);
+  for (const number of user.unanswered) judge.fault('no verdict', `write ${number} has no result`);
+}
+
+/** On a working network, a write gets the server's verdict and all screens are current, whatever the storage does. */
+async function checkStorage(stage: Stage, number: number): Promise<void> {
+  const { world, backend, user, judge } = stage;
+  user.device.goOnline();
+  await world.pass(patienceMilliseconds);
+  void user.probe(number);
+  await world.pass(patienceMilliseconds);
+  if (user.writes.get(number) !== 'accepted' || !(await backend.receipts()).includes(number))
+    judge.fault('no verdict', `write ${number} is ${user.writes.get(number)}, on a working network`);
+  judge.addVersion(await versionOf(stage));
+  expectCurrent(stage);
+}
+
+/** A `preload` that resolves is a promise, even if the device loses its tabs and its network in the next moment. */
+async function depart({ world, user, judge }: Stage, screen: string): Promise<boolean> {
+  user.device.goOnline();
+  const isPreloaded = await Promise.race([user.preload(screen), world.pass(patienceMilliseconds)]);
+  user.device.goOffline();
+  user.crash();
+  user.healStorage();
+  if (isPreloaded) judge.expectPreloaded(await user.read(screen));
+  // Whatever else the device has stored in part must not show as empty.
+  for (const other of new Set([screen, ...user.visitedInOutage.splice(0)])) await user.read(other);
+  return Boolean(isPreloaded);
+}
+
+/** Mends the line and the storage, lets the device catch up, and judges all since the last rest. */
 async function rest(stage: Stage): Promise<void> {
   const { world, backend, user, judge, navigation } = stage;
   user.device.goOnline();
+  user.healStorage();
   await world.pass(Math.max(0, user.calmAt - world.now));
   await world.settled(quietMilliseconds);
   await user.dismiss();
   judge.rest(await versionOf(stage));
+  expectCurrent(stage);
   for (const { screen, result } of user.mounted) {
-    if (result) judge.expectCurrent({ screen, result });
-    else judge.fault('no answer', `${screen} is still empty`);
+    if (result && !navigation.budget.bytes) judge.expectFromDevice({ screen, result });
+    // A screen that was mounted during an outage must be stored by now.
+    if (!user.visited.has(screen)) user.visited.set(screen, 0);
   }
   judge.checkStorage(await user.device.storage.read(''), await backend.readAll(), navigation.budget);
   await user.client.synced();
@@ -77,7 +118,7 @@ async function fly(stage: Stage, edits: readonly Edit[], step: number): Promise<
   }
   await rest(stage);
   // The site may refuse a reference to a removed person.
-  if (numbers.every((number) => user.writes.get(number) !== 0))
+  if (numbers.every((number) => user.writes.get(number) !== 'failed'))
     for (const answer of shown) judge.expectForeseen(answer);
 }
 
@@ -100,7 +141,7 @@ async function take(step: Step, stage: Stage): Promise<unknown> {
       return true;
     case 'write':
       await Promise.race([user.write(step.edit, step.number), stage.world.pass(4_000)]);
-      return user.writes.has(step.number);
+      return user.writes.get(step.number) === 'accepted';
     case 'evict':
       return user.evict(step.place);
     case 'line':
@@ -124,6 +165,14 @@ async function take(step: Step, stage: Stage): Promise<unknown> {
     case 'crash':
       backend.site.at(step.replica).kill();
       return backend.site.at(step.replica).start();
+    case 'storage fails':
+      return user.breakStorage(step);
+    case 'storage heals':
+      return user.healStorage();
+    case 'storage check':
+      return checkStorage(stage, step.number);
+    case 'departure':
+      return depart(stage, step.screen);
     case 'rest':
       return rest(stage);
     case 'flight':
@@ -131,15 +180,21 @@ async function take(step: Step, stage: Stage): Promise<unknown> {
   }
 }
 
+function screensOf(step: Step): readonly string[] {
+  if (step.kind === 'departure') return [step.screen];
+  return step.kind === 'visit' ? step.screens : [];
+}
+
 async function play(world: World, navigation: Navigation, judge: Judge, effects: string[]): Promise<void> {
   const backend = await Backend.open(world);
   const cursor = JSON.stringify(await backend.cursor());
-  const withCursor = (step: Step) =>
-    step.kind === 'visit'
-      ? { ...step, screens: step.screens.map((screen) => screen.replace(cursorMark, cursor)) }
-      : step;
+  const filled = (screen: string) => screen.replace(cursorMark, cursor);
+  const withCursor = (step: Step): Step => {
+    if (step.kind === 'departure') return { ...step, screen: filled(step.screen) };
+    return step.kind === 'visit' ? { ...step, screens: step.screens.map(filled) } : step;
+  };
   const steps = navigation.steps.map(withCursor);
-  const screens = new Set(steps.flatMap((step) => (step.kind === 'visit' ? step.screens : [])));
+  const screens = new Set(steps.flatMap(screensOf));
   const server = world.openProxy(backend.site.replicas);
   const device = await world.openDevice({ name: 'device', token: backend.token, server });
   const stage = { navigation, world, backend, judge, screens, user: new User(device, navigation.budget, judge) };
@@ -174,6 +229,6 @@ export function reportNavigation({ schedule: { seed, budget, steps }, fault }: F
   return [
     `Seed ${seed} fails (${fault.kind}) with the budget ${JSON.stringify(budget)}: ${fault.text}`,
     ...steps.map((step) => `  ${inWords(step)}`),
-    `Replay: npm run simulate:world -- --navigation --seed ${seed} --steps ${steps.map(({ number }) => number).join() || 0}`,
+    `Replay: npm run simulate:world -- --navigation ${storageOptionOf(steps)}--seed ${seed} --steps ${steps.map(({ number }) => number).join() || 0}`,
   ].join('\n');
 }

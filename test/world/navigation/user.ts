@@ -1,6 +1,10 @@
 /** The user of a navigation schedule, with up to three tabs on one device. */
 import type { AutoSyncBudget, Client, Result } from '../../../clients/client/api/types.ts';
 import type { Device, Tab } from '../device.ts';
+import type { Outcome } from '../model/journal.ts';
+import { outcomeOnDevice } from '../model/storage.ts';
+import type { Breakdown } from '../storage/draw.ts';
+import { Outages } from '../storage/outages.ts';
 import { World } from '../world.ts';
 import { resolvers } from './app.ts';
 import { type Edit, type LineEvent, shownMark, type TabEvent, type Way } from './draw.ts';
@@ -14,6 +18,8 @@ interface Mounted {
 interface AppTab extends Tab {
   mounted?: Mounted;
   unmount?: () => void;
+  /** The numbers of the writes whose calls have not resolved. */
+  readonly unanswered: Set<number>;
 }
 
 const mostTabs = 3;
@@ -32,10 +38,13 @@ export const messagesIn = (data: unknown): readonly string[] =>
 
 export class User {
   readonly device: Device;
+  readonly outages: Outages;
   /** The screens that the device must keep if its budget allows, with the time of their last visit. */
   readonly visited = new Map<string, number>();
-  /** By the number of a write, how often it must count. */
-  readonly writes = new Map<number, number>();
+  /** The device may have stored these screens wholly, in part or not at all. */
+  readonly visitedInOutage: string[] = [];
+  /** By the number of a write, what the user was told. */
+  readonly writes = new Map<number, Outcome>();
   /** By this time, the client has noticed all silent lines and killed tabs. */
   calmAt = 0;
   readonly #budget: AutoSyncBudget;
@@ -48,6 +57,7 @@ export class User {
     this.device = device;
     this.#budget = budget;
     this.#judge = judge;
+    this.outages = new Outages(World.present, device, ({ kind, text }) => judge.fault(kind, text));
     this.#front = this.#openTab();
   }
 
@@ -59,8 +69,13 @@ export class User {
     return [this.#front, ...this.#others].flatMap(({ mounted }) => mounted ?? []);
   }
 
+  get unanswered(): readonly number[] {
+    return [this.#front, ...this.#others].flatMap(({ unanswered }) => [...unanswered]);
+  }
+
   visit(screen: string, way: Way): void {
-    this.visited.set(screen, World.present.now);
+    if (this.outages.isOn) this.visitedInOutage.push(screen);
+    else this.visited.set(screen, World.present.now);
     if (way === 'execute') void this.read(screen);
     else if (way === 'preload') void this.preload(screen);
     else this.#mount(screen, way === 'partial watch');
@@ -73,11 +88,13 @@ export class User {
     return answer;
   }
 
-  /** @returns false if the screen does not fit */
+  /** @returns false if the screen does not fit, or the storage fails */
   preload(screen: string): Promise<boolean> {
+    const askedAt = World.present.now;
     const refused = (error: Error & { readonly code?: string }) => {
-      const isExcused = error.code === 'PAYLOAD_TOO_LARGE' && Object.keys(this.#budget).length > 0;
-      if (!isExcused) this.#judge.fault('failed preload', `${screen} gets ${error}`);
+      const isTooLarge = error.code === 'PAYLOAD_TOO_LARGE' && Object.keys(this.#budget).length > 0;
+      const isUnstored = error.code === 'STORAGE_FAILED' && this.outages.wasOnSince(askedAt);
+      if (!isTooLarge && !isUnstored) this.#judge.fault('failed preload', `${screen} gets ${error}`);
       return false;
     };
     return this.client.preload(screen).then(() => true, refused);
@@ -87,31 +104,50 @@ export class User {
   async write({ field, place }: Edit, number: number, among = this.#shownMessages): Promise<Result | undefined> {
     const id = among[place % among.length];
     if (id === undefined) return undefined;
-    const edit = field.replace(shownMark, `"${id}"`);
-    const mutation = `mutation ($number: Int) { ${edit} { __typename } createReceipt(receipt: { number: $number }) { __typename } }`;
     this.#judge.noteOwnWrite();
-    const result = await this.client.execute(mutation, { number });
-    if (!result.errors) this.writes.set(number, 1);
+    return await this.#mutate(number, `${field.replace(shownMark, `"${id}"`)} { __typename }`);
+  }
+
+  /** A write that no server has a reason to refuse, and that changes no screen. */
+  probe(number: number): Promise<Result> {
+    return this.#mutate(number, '');
+  }
+
+  async #mutate(number: number, edit: string): Promise<Result> {
+    const mutation = `mutation ($number: Int) { ${edit} createReceipt(receipt: { number: $number }) { __typename } }`;
+    const { client, unanswered } = this.#front;
+    this.writes.set(number, 'unknown');
+    unanswered.add(number);
+    const result = await client.execute(mutation, { number });
+    unanswered.delete(number);
+    World.present.trace.add('user', () => `* write ${number} gets ${JSON.stringify(result)}`);
+    if (this.writes.get(number) === 'unknown') this.writes.set(number, outcomeOnDevice(result.errors));
     return result;
   }
 
   /** Takes note of the refused writes. */
   async dismiss(): Promise<void> {
     for (const { variables, dismiss } of this.client.status.get().refused) {
-      this.writes.set(Number(variables.number), 0);
+      this.writes.set(Number(variables.number), 'failed');
       await dismiss();
     }
   }
 
   async evict(place: number): Promise<boolean> {
     const id = this.#shownMessages[place % this.#shownMessages.length];
-    if (id === undefined || !(await this.client.evict('messages', id))) return false;
+    if (id === undefined || this.outages.isOn || !(await this.client.evict('messages', id))) return false;
     // The user cannot tell which screens had the message among their spare rows.
     for (const screen of this.visited.keys())
       if (!this.mounted.some((one) => one.screen === screen)) this.visited.delete(screen);
     const stored = JSON.stringify([...(await this.device.storage.read(''))]);
     if (this.device.line.isCut && stored.includes(`~${id}.`)) this.#judge.fault('not evicted', `the storage has ${id}`);
     return true;
+  }
+
+  /** @returns false if the storage has no fault */
+  healStorage(): boolean {
+    if (this.outages.isBroken) this.#disturb(patienceMilliseconds);
+    return this.outages.heal();
   }
 
   changeLine(event: LineEvent): void {
@@ -128,11 +164,24 @@ export class User {
     else {
       this.#front[event === 'kill' ? 'kill' : 'leave']();
       if (event === 'kill' && this.#budget.queries) this.#disturb(leaseMilliseconds);
-      for (const [screen, at] of this.visited)
-        if (World.present.now - at < storingMilliseconds) this.visited.delete(screen);
+      this.#forgetVisitsSince(World.present.now - storingMilliseconds);
     }
     const next = event === 'open' && this.#others.length < mostTabs ? undefined : this.#others.shift();
     this.#front = next ?? this.#openTab();
+  }
+
+  breakStorage(breakdown: Breakdown): void {
+    this.#forgetVisitsSince(World.present.now - storingMilliseconds);
+    if (breakdown.onset === 'page load' && breakdown.reach === 'one tab') this.changeTabs('open');
+    else if (breakdown.onset === 'page load') this.crash();
+    this.outages.begin(breakdown, this.#front);
+  }
+
+  /** A restart of a device that is not at rest. */
+  crash(): void {
+    if (this.#budget.queries) this.#disturb(leaseMilliseconds);
+    this.#forgetVisitsSince(World.present.now - storingMilliseconds);
+    this.restart();
   }
 
   restart(): void {
@@ -140,12 +189,18 @@ export class User {
     this.#front = this.#openTab();
   }
 
+  #forgetVisitsSince(time: number): void {
+    for (const [screen, at] of this.visited) if (at > time) this.visited.delete(screen);
+  }
+
   #disturb(milliseconds: number): void {
     this.calmAt = Math.max(this.calmAt, World.present.now + milliseconds);
   }
 
   #openTab(): AppTab {
-    return this.device.openTab({ autoSync: this.#budget, resolvers });
+    const tab = this.device.openTab({ autoSync: this.#budget, resolvers });
+    this.outages.follow(tab);
+    return { ...tab, unanswered: new Set() };
   }
 
   #mount(screen: string, partial: boolean): void {
@@ -153,7 +208,7 @@ export class User {
     const mounted: Mounted = { screen };
     const show = (result: Result) => {
       mounted.result = result;
-      this.#see({ screen, result });
+      this.#see({ screen, result, allowsPartial: partial });
     };
     tab.unmount?.();
     tab.mounted = mounted;

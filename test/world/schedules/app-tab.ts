@@ -2,7 +2,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Client, ClientOptions, Result } from '../../../clients/client/api/types.ts';
 import type { Device, Tab } from '../device.ts';
-import { collectionOf, idOf, type Name, type Screen, type Sight, type View } from '../model/journal.ts';
+import { collectionOf, idOf, type Name, type Screen, type Sight, type View, type Write } from '../model/journal.ts';
+import type { Outages } from '../storage/outages.ts';
 import { resolvers } from './clinic.ts';
 import { queryOfShelves } from './library.ts';
 import { contentOf, home, notes, overview, receipts, replies, topics } from './queries.ts';
@@ -68,19 +69,30 @@ export class AppTab {
   readonly tab: Tab;
   readonly client: Client;
   readonly watches = new Map<string, Watch>();
+  /** The writes whose calls have not resolved. */
+  readonly unanswered = new Set<Write>();
   /** By the name of its watch, the last whole answer. */
   readonly #views = new Map<string, View>();
   readonly #device: Device;
   readonly #budget: Budget | undefined;
   readonly #user: string;
   readonly #recorder: Recorder;
-  readonly #known: Set<number>;
+  readonly #outages: Outages;
+  /** What the device had queued when this tab opened. The tab cannot know it while the storage fails. */
+  readonly #inherited: readonly number[];
+  readonly #known = new Set<number>();
   #shelves: { readonly count: number; stop(): void } | undefined;
   #page: { readonly name: string; readonly asksFor: Screen['asksFor']; stop(): void } | undefined;
   #form: Form | undefined;
 
   /** @param stored the writes that the device has queued so far */
-  constructor(device: Device, recorder: Recorder, stored: readonly number[], budget: Budget | undefined) {
+  constructor(
+    device: Device,
+    recorder: Recorder,
+    stored: readonly number[],
+    budget: Budget | undefined,
+    outages: Outages,
+  ) {
     this.name = `a tab of ${device.name}`;
     this.tab = device.openTab(optionsOf(budget));
     this.#device = device;
@@ -88,7 +100,9 @@ export class AppTab {
     this.client = this.tab.client;
     this.#user = device.name;
     this.#recorder = recorder;
-    this.#known = new Set(stored);
+    this.#outages = outages;
+    this.#inherited = [...stored];
+    outages.follow(this.tab);
     this.#watch('overview', `{ ${budget ? home : overview} }`);
     if (!budget) this.#watchApart();
   }
@@ -105,7 +119,8 @@ export class AppTab {
     const screen = this.#views.get('overview')?.screen;
     if (this.#budget) return screen !== undefined;
     const isShared = edit.kind === 'amend' || (edit.kind === 'save' && edit.through === 'shared');
-    return screen?.device !== undefined && !isShared;
+    const isLoaded = this.#outages.isOn ? screen !== undefined : screen?.device !== undefined;
+    return isLoaded && !isShared;
   }
 
   /** Shows a note or a reply, in place of the former page. */
@@ -193,7 +208,8 @@ export class AppTab {
 
   #takeWhole(name: string, data: unknown, reader: string, source: Result['extensions']['source']): void {
     // The server's answers travel beside the sync, so either may be ahead.
-    const ofDevice = source === 'device' && { device: this.#user, known: new Set(this.#known) };
+    const known = new Set([...(this.#outages.isOn ? [] : this.#inherited), ...this.#known]);
+    const ofDevice = source === 'device' && { device: this.#user, known };
     const ofList = name in lists &&
       name !== 'all' && { asksFor: (document: Name) => this.#lists(name, screen, document) };
     const ofPage = name === this.#page?.name && { asksFor: this.#page.asksFor };

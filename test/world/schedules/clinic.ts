@@ -23,7 +23,7 @@ import type { SchemaChange } from './steps.ts';
 /** What the app's own code tells the judge. */
 export interface Witness {
   /** A server is about to commit a write. @param has whether that server has another write */
-  arrives(number: number, has: (other: number) => boolean): void;
+  arrives(number: number, has: (other: number) => boolean, isRepeated: boolean): void;
   delivered(number: number): void;
 }
 
@@ -98,9 +98,10 @@ function collectionsOf(changes: ReadonlySet<DeployedChange>, witness: Witness) {
       { body: string() },
       {
         access: allowing(signedIn),
-        beforeCommit({ after, get }) {
+        beforeCommit({ before, after, get }) {
           if (after?.body === invalidBody) return { code: 'INVALID', message: 'is invalid' };
-          if (after) witness.arrives(Number(after._id), (other) => Boolean(get('receipts', String(other))));
+          const has = (other: number) => Boolean(get('receipts', String(other)));
+          if (after) witness.arrives(Number(after._id), has, Boolean(before));
           return undefined;
         },
       },

@@ -7,9 +7,11 @@
 import { Random } from '../../simulation/random.ts';
 import { collectionOf, type Field } from '../model/journal.ts';
 import { admin } from '../model/rights.ts';
+import { defaultStorageMode, storageRandomOf } from '../storage/draw.ts';
 import { BrowsingDrawer } from './draw-browsing.ts';
 import { EditDrawer, type EditKind, type Focus } from './draw-edits.ts';
 import { HardshipDrawer } from './draw-hardships.ts';
+import { StorageDrawer } from './draw-storage.ts';
 import {
   type Action,
   type Actor,
@@ -227,10 +229,13 @@ class Drawer {
   }
 }
 
-export function drawSchedule(seed: number, isAllAutoSync = false): Schedule {
+export function drawSchedule(seed: number, isAllAutoSync = false, storageMode = defaultStorageMode): Schedule {
   const random = new Random(seed);
   const hasTinyEvents = random.chance(0.25);
   const { steps } = new Drawer(random);
   const withHardships = new HardshipDrawer(random, steps).steps;
-  return { seed, hasTinyEvents, isAllAutoSync, steps: new BrowsingDrawer(random, withHardships, isAllAutoSync).steps };
+  const withBrowsing = new BrowsingDrawer(random, withHardships, isAllAutoSync).steps;
+  const storageRandom = storageRandomOf(seed, storageMode);
+  const withStorage = storageRandom ? new StorageDrawer(storageRandom, withBrowsing).steps : withBrowsing;
+  return { seed, hasTinyEvents, isAllAutoSync, steps: withStorage };
 }

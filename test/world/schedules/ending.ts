@@ -30,7 +30,7 @@ function difference(one: unknown, other: unknown): string | undefined {
 }
 
 /** X50. Such a row shows `null` for its file. Online, the server answers such a query. */
-async function namesErasedFile(stage: Stage): Promise<boolean> {
+export async function namesErasedFile(stage: Stage): Promise<boolean> {
   const lists = ['charts', 'notes', 'topics', 'replies'].map(
     (name) => `${name} { nodes { photo { id } document { at(path: "photo") } } }`,
   );
@@ -38,11 +38,12 @@ async function namesErasedFile(stage: Stage): Promise<boolean> {
   return pages.some(({ nodes }) => nodes.some(({ photo, document }) => !photo && document.at));
 }
 
-const mustBeOnDevice = ({ budget, scopes }: Seat, list: string): boolean =>
+export const mustBeOnDevice = ({ budget, scopes }: Seat, list: string): boolean =>
   budget ? budget === 'the default budget' : ['overview', 'shelves', ...scopes].includes(list);
 
 async function* lagsOf(stage: Stage, seat: Seat): AsyncGenerator<string> {
   const user = seat.device.name;
+  for (const { text } of seat.outages.wrongStatuses()) yield text;
   for (const { name, client, watches } of seat.tabs) {
     const { waiting, loading, error } = client.status.get();
     if (waiting > 0 || loading || error) yield `${name} has ${waiting} writes waiting, and the error ${error?.message}`;
@@ -144,6 +145,8 @@ export async function end(stage: Stage, operator: Operator): Promise<Screen> {
   recorder.when = 'in the end';
   await operator.recover(servers);
   for (const of of [...devices, 'the spoke'] as const) operator.changeLine(of, 'works');
+  for (const seat of seats) seat.outages.heal();
+  for (const seat of seats) await seat.repeatEvictions();
   for (const seat of seats) seat.repeatScopes();
   await converge(stage, operator);
   if (recorder.faults.length === 0) await Promise.all(seats.map((seat) => seat.endLoad()));

@@ -1,7 +1,9 @@
 /** `npm run simulate:world` runs random schedules of the whole product. docs/internals/world.md has its options. */
 import { parseArgs } from 'node:util';
+import { z } from 'zod';
 import { drawNavigation } from '../navigation/draw.ts';
 import { reportNavigation, runNavigation } from '../navigation/run.ts';
+import { defaultStorageMode, storageModes } from '../storage/draw.ts';
 import { drawSchedule } from './draw.ts';
 import { runSchedule } from './run.ts';
 import { type AnySchedule, type Failure, type Outcome, report, shrink } from './shrink.ts';
@@ -11,6 +13,7 @@ const { values: options } = parseArgs({
     seed: { type: 'string', default: '1' },
     navigation: { type: 'boolean', default: false },
     'auto-sync': { type: 'boolean', default: false },
+    storage: { type: 'string', default: defaultStorageMode },
     steps: { type: 'string' },
     without: { type: 'string', default: '' },
     twice: { type: 'boolean', default: false },
@@ -37,6 +40,7 @@ function divergence({ trace: first }: Outcome, { trace: second }: Outcome): stri
 
 const seeds = numbersIn('seed', options.seed);
 const chosen = options.steps === undefined ? undefined : numbersIn('steps', options.steps);
+const storageMode = z.enum(storageModes).parse(options.storage);
 const leftOut = options.without.split(',');
 const countsByKind = new Map<string, number>();
 const failed: number[] = [];
@@ -66,8 +70,8 @@ async function simulate<Drawn extends AnySchedule>(
 }
 
 for (const seed of seeds) {
-  if (options.navigation) await simulate(seed, drawNavigation(seed), runNavigation, reportNavigation);
-  else await simulate(seed, drawSchedule(seed, options['auto-sync']), runSchedule, report);
+  if (options.navigation) await simulate(seed, drawNavigation(seed, storageMode), runNavigation, reportNavigation);
+  else await simulate(seed, drawSchedule(seed, options['auto-sync'], storageMode), runSchedule, report);
 }
 
 if (seeds.length > 1) {

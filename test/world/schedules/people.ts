@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { collectionOf, idOf, type Name, type Outcome, type Undo, type Write } from '../model/journal.ts';
 import { admin } from '../model/rights.ts';
+import { outcomeOnDevice } from '../model/storage.ts';
 import { changesOf, forms, requestOf } from './mutations.ts';
 import { nodeType, overview, rowOf } from './queries.ts';
 import type { Answer, Stage } from './stage.ts';
@@ -54,6 +55,7 @@ export class People {
       form: forms[edit.kind],
       changes: changesOf(edit),
       queued: before && { before, after: form?.sight, lineResetTimes },
+      mayBeFromMemory: seat?.outages.isOn ?? false,
       arrivals: [],
       outcome: 'unknown',
       undos: [],
@@ -62,10 +64,13 @@ export class People {
     seat?.queues(write);
 
     const { query, variables } = requestOf(edit, number, fileId);
+    tab?.unanswered.add(write);
     const answer = await this.#stage.ask(by, query, variables, form?.basedOn);
+    tab?.unanswered.delete(write);
+    if (answer.extensions?.source === 'device' && !answer.errors) write.mayBeFromMemory = false;
     if (write.queued) write.queued.after ??= tab?.sight();
     tab?.outdateLeftPages();
-    write.outcome = this.#outcomeOf(`write ${number}`, answer);
+    write.outcome = this.#outcomeOf(`write ${number}`, answer, by, write.at);
     if (write.outcome === 'failed') write.refusal = String(answer.errors?.[0]?.extensions.code);
     if (write.outcome !== 'accepted') return false;
     const reached = reachedType.safeParse(answer.data?.edit).data;
@@ -100,7 +105,7 @@ export class People {
       undo(transaction: $transaction) { restored skipped { collection id path reason } }
     }`;
     const answer = await this.#stage.ask(by, mutation, { transaction });
-    undo.outcome = this.#outcomeOf(`the undo of write ${number}`, answer);
+    undo.outcome = this.#outcomeOf(`the undo of write ${number}`, answer, by, undo.at);
     undo.refusal = answer.errors?.[0]?.extensions.code;
     if (undo.outcome !== 'accepted') return false;
     undo.acceptedAt = world.now;
@@ -118,7 +123,7 @@ export class People {
     if (seat?.budget) recorder.journal.keptHistories.push({ user: by.user, document });
     const { data, errors, extensions } = await this.#stage.ask(by, query, variablesOf(document));
     seat?.front.outdateLeftPages();
-    if (errors) this.#outcomeOf('a read', { errors });
+    if (errors) this.#outcomeOf('a read', { errors }, by, askedAt);
     if (!data || errors || extensions?.stale || extensions?.partial) return false;
     const { history, ...pages } = data;
     const screen = recorder.screen(pages, { reader: `${by.user} at ${serverOf(by)}`, user: by.user, askedAt });
@@ -128,7 +133,7 @@ export class People {
     return true;
   }
 
-  #outcomeOf(what: string, { data, errors, extensions }: Answer): Outcome {
+  #outcomeOf(what: string, { data, errors, extensions }: Answer, by: Actor, askedAt: number): Outcome {
     const { recorder } = this.#stage;
     const [error] = errors ?? [];
     recorder.note(what, () => `gets ${JSON.stringify(error ?? data)} from the ${extensions?.source ?? 'server'}`);
@@ -136,8 +141,11 @@ export class People {
     if (!error) return data ? 'accepted' : 'unknown';
     const { code, retry } = error.extensions;
     const namesHiddenField = error.message.includes('you may not read fee');
-    if (unexpectedCodes.test(code) && !namesHiddenField)
+    const hadOutage = !by.server && this.#stage.seat(by.user).outages.wasOnSince(askedAt);
+    const isExcused = namesHiddenField || (hadOutage && code === 'STORAGE_FAILED');
+    if (unexpectedCodes.test(code) && !isExcused)
       recorder.fault('unexpected error', `${what} gets ${code}: ${error.message}`);
+    if (hadOutage) return outcomeOnDevice(errors);
     if (error.message.includes('may have counted')) return 'unknown';
     return retry === 'never' || ['NOT_SYNCED', 'STORE_UNAVAILABLE'].includes(code) ? 'failed' : 'unknown';
   }
@@ -149,7 +157,7 @@ export class People {
     form.set('file', file);
     const added = by.server
       ? await this.#stage.post(by.user, by.server, '/attachments', form)
-      : await this.#stage.seat(by.user).front.client.files.add(file);
+      : await this.#stage.seat(by.user).addFile(file);
     const id = z.object({ id: z.string() }).safeParse(added).data?.id;
     if (id === undefined) return undefined;
     this.#fileIdsByContent.set(content, id);

@@ -22,12 +22,12 @@ export class Recorder implements Witness {
     return this.journal.writes.find((write) => write.number === number);
   }
 
-  arrives(number: number, has: (other: number) => boolean): void {
+  arrives(number: number, has: (other: number) => boolean, isRepeated: boolean): void {
     const write = this.write(number);
     // A redo creates the receipt again.
     if (!write || write.undos.filter(({ outcome }) => outcome !== 'failed').length > 1) return;
     const others = this.journal.writes.map((other) => other.number).filter((other) => other !== number && has(other));
-    write.arrivals.push({ askedAt: write.at, at: this.#world.now, receipts: new Set(others) });
+    write.arrivals.push({ askedAt: write.at, at: this.#world.now, receipts: new Set(others), isRepeated });
     this.note('a server', () => `takes write ${number} after ${others}`);
   }
 

@@ -10,6 +10,7 @@ import { Recorder } from './recorder.ts';
 import type { Outcome } from './shrink.ts';
 import { Stage } from './stage.ts';
 import type { Hardship, Schedule, Step } from './steps.ts';
+import { checkStorage } from './storage-check.ts';
 import { inWords, kindsOf } from './story.ts';
 
 /** After this time, the next step begins while a person still waits for an answer. */
@@ -66,6 +67,12 @@ function take(step: Step, stage: Stage, people: People, operator: Operator): unk
       return operator.backUp();
     case 'restore':
       return operator.restore();
+    case 'storage fails':
+      return stage.seat(step.device).breakStorage(step);
+    case 'storage heals':
+      return stage.seat(step.device).outages.heal();
+    case 'storage check':
+      return checkStorage(stage, people, operator, step.device, step.number);
     default:
       return impose(step, stage, operator);
   }
@@ -122,8 +129,10 @@ async function play(world: World, recorder: Recorder, steps: readonly Step[], ef
   }
   const last = await end(stage, operator);
   recorder.faults.push(...judge(recorder.journal, last));
-  for (const { queued, outcome, refusal } of recorder.journal.writes)
+  for (const { queued, outcome, refusal, mayBeFromMemory } of recorder.journal.writes) {
     if (queued && outcome === 'accepted' && refusal) effects.push('refusal of a queued write');
+    if (mayBeFromMemory) effects.push(`write without storage: ${outcome}`);
+  }
   for (const { documents } of recorder.journal.losses) if (documents.size > 0) effects.push('lost rows on a device');
 }
 

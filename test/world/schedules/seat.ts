@@ -1,9 +1,12 @@
 /** A user's device with its tabs. */
 import { z } from 'zod';
+import type { Client } from '../../../clients/client/api/types.ts';
 import { memoryStorage } from '../../../clients/storage/memory-storage.ts';
 import type { Device } from '../device.ts';
 import type { Write } from '../model/journal.ts';
 import type { Destination } from '../network/line.ts';
+import type { Breakdown } from '../storage/draw.ts';
+import { Outages } from '../storage/outages.ts';
 import type { World } from '../world.ts';
 import { AppTab, scopes } from './app-tab.ts';
 import { scopeOfShelves } from './library.ts';
@@ -16,9 +19,15 @@ const numberType = z.union([
   z.object({ number: z.number() }).transform(({ number }) => number),
 ]);
 
+/** So long, a user waits for a call that needs a broken storage. */
+const patienceMilliseconds = 2_000;
+
+const isStorageFailure = (error: unknown): boolean => Object(error).code === 'STORAGE_FAILED';
+
 export class Seat {
   readonly device: Device;
   readonly uplink: Uplink;
+  readonly outages: Outages;
   /** Set if the device has `autoSync`. It then declares no scope, and only shows the lists of `scopes`. */
   readonly budget: Budget | undefined;
   readonly scopes = new Set<ScopeName>();
@@ -37,6 +46,8 @@ export class Seat {
   #clockSetAt: number | undefined;
   /** Their writer may not have known its clock's offset. */
   readonly #writesAfterClockSet: Write[] = [];
+  /** The storage may still have these scopes, since it failed when the app evicted them. */
+  readonly #evictedInOutage: Parameters<Client['sync']>[0][] = [];
 
   constructor(world: World, device: Device, server: Destination, recorder: Recorder, budget: Budget | undefined) {
     this.#world = world;
@@ -44,6 +55,7 @@ export class Seat {
     this.uplink = new Uplink(world, device.line, server);
     this.device = device;
     this.#recorder = recorder;
+    this.outages = new Outages(world, device, ({ kind, text }) => recorder.fault(kind, text));
     this.front = this.#open();
   }
 
@@ -65,7 +77,8 @@ export class Seat {
       this.#back = undefined;
     } else if (event === 'reloads a tab') {
       this.#closedTabs.add(front);
-      await front.tab.close();
+      await this.#needingStorage(front.client.close());
+      front.tab.leave();
       this.front = this.#open();
     } else {
       for (const { tab } of this.tabs) tab.kill();
@@ -75,9 +88,16 @@ export class Seat {
     return true;
   }
 
+  async breakStorage(breakdown: Breakdown): Promise<void> {
+    const isSecondTab = breakdown.reach === 'one tab' && !this.#back;
+    if (breakdown.onset === 'page load') await this.changeTabs(isSecondTab ? 'opens a tab' : 'loses all tabs');
+    this.outages.begin(breakdown, this.front.tab);
+    for (const write of this.tabs.flatMap(({ unanswered }) => [...unanswered])) write.mayBeFromMemory = true;
+  }
+
   async toggleScope(name: ScopeName): Promise<void> {
-    const scope = this.budget ? undefined : this.front.client.sync(scopes[name]);
-    if (this.scopes.delete(name)) return await scope?.evict();
+    if (this.scopes.delete(name)) return this.budget ? undefined : await this.#evict(scopes[name]);
+    if (!this.budget) this.front.client.sync(scopes[name]);
     this.scopes.add(name);
     for (const tab of this.tabs) tab.watchList(name);
   }
@@ -89,8 +109,13 @@ export class Seat {
     this.shelves = count;
     if (count > 0) client.sync(scopeOfShelves(count));
     for (const tab of this.tabs) tab.watchShelves(count);
-    if (former > 0) await client.sync(scopeOfShelves(former)).evict();
+    if (former > 0) await this.#evict(scopeOfShelves(former));
     return true;
+  }
+
+  /** Call it before `repeatScopes`, which adds those again that the app has added since. */
+  async repeatEvictions(): Promise<void> {
+    for (const scope of this.#evictedInOutage.splice(0)) await this.front.client.sync(scope).evict();
   }
 
   /** The storage lacks a scope if it is new, or if a kill came before the scope was stored. */
@@ -118,8 +143,17 @@ export class Seat {
   }
 
   async endLoad(): Promise<void> {
+    if (this.outages.isBroken) return;
     const failed = (error: unknown) => this.#recorder.fault('out of sync', `synced() of ${this.device.name}: ${error}`);
     await this.#world.within(5 * 60_000, this.front.client.synced()).catch(failed);
+  }
+
+  /** @returns undefined if a broken storage does not take the file */
+  async addFile(file: File): Promise<unknown> {
+    const askedAt = this.#world.now;
+    return await this.front.client.files.add(file).catch((error: unknown) => {
+      if (!this.outages.wasOnSince(askedAt) || !isStorageFailure(error)) throw error;
+    });
   }
 
   /** @param place among the unsent writes */
@@ -128,10 +162,12 @@ export class Seat {
     const entry = front.client.status.get().unsent.at(place);
     const write = entry && this.#recorder.write(numberType.parse(entry.variables));
     if (!entry || !write) return false;
+    const askedAt = this.#world.now;
     write.cancellation ??= 'asked';
     const isCancelled = await entry.cancel().catch((error: unknown) => {
       // A client that is closed while it waits for the server cannot tell the outcome, and says so.
       if (this.#closedTabs.has(front) && String(error).includes('before the mutation was cancelled')) return undefined;
+      if (this.outages.wasOnSince(askedAt) && isStorageFailure(error)) return undefined;
       throw error;
     });
     if (isCancelled === undefined) return false;
@@ -165,13 +201,28 @@ export class Seat {
       const write = this.#recorder.write(numberType.parse(entry.variables));
       if (write) write.refusal = String(entry.error.code);
       this.#recorder.note(this.device.name, () => `dismisses write ${write?.number}: ${entry.error.message}`);
-      await entry.dismiss();
+      await this.#needingStorage(entry.dismiss());
     }
     return refused.length > 0;
   }
 
+  async #evict(scope: Parameters<Client['sync']>[0]): Promise<void> {
+    if (this.outages.isOn) this.#evictedInOutage.push(scope);
+    await this.#needingStorage(this.front.client.sync(scope).evict());
+  }
+
+  /** During an outage, such a call may hang, or fail with `STORAGE_FAILED`. */
+  async #needingStorage(call: Promise<void>): Promise<void> {
+    if (!this.outages.isOn) return await call;
+    const excused = call.catch((error: unknown) => {
+      if (!isStorageFailure(error))
+        this.#recorder.fault('failed step', `a call of ${this.device.name} throws ${error}`);
+    });
+    await Promise.race([excused, this.#world.pass(patienceMilliseconds)]);
+  }
+
   #open(): AppTab {
-    const tab = new AppTab(this.device, this.#recorder, this.stored, this.budget);
+    const tab = new AppTab(this.device, this.#recorder, this.stored, this.budget, this.outages);
     for (const name of this.scopes) tab.watchList(name);
     tab.watchShelves(this.shelves);
     return tab;

@@ -1,5 +1,6 @@
 /** Finds the shortest story of a failing schedule, and says how to replay it. */
 import type { Fault } from '../model/journal.ts';
+import { storageOptionOf } from '../storage/draw.ts';
 import type { Schedule } from './steps.ts';
 import { inWords } from './story.ts';
 
@@ -42,7 +43,7 @@ export async function shrink<Drawn extends AnySchedule>(
 }
 
 export function report({ schedule: { seed, isAllAutoSync, steps }, fault }: Failure): string {
-  const options = `${isAllAutoSync ? '--auto-sync ' : ''}--seed ${seed}`;
+  const options = `${isAllAutoSync ? '--auto-sync ' : ''}${storageOptionOf(steps)}--seed ${seed}`;
   return [
     `Seed ${seed} fails (${fault.kind}): ${fault.text}`,
     ...steps.map((step) => `  ${inWords(step)}`),

@@ -1,6 +1,7 @@
 /** A schedule is plain data, so it still runs without some of its steps. */
 import type { Field, Name } from '../model/journal.ts';
 import type { Firewall } from '../network/proxy.ts';
+import type { Breakdown } from '../storage/draw.ts';
 
 export const hubServers = ['replica 0', 'replica 1'] as const;
 export const servers = [...hubServers, 'the spoke'] as const;
@@ -87,9 +88,15 @@ export type Browsing =
   /** The next write of the tab saves the form. */
   | { readonly kind: 'leave' | 'form'; readonly device: DeviceName };
 
+export type StorageAction =
+  | ({ readonly kind: 'storage fails'; readonly device: DeviceName } & Breakdown)
+  /** A check mends the device's network, and makes a write with the step's number. */
+  | { readonly kind: 'storage heals' | 'storage check'; readonly device: DeviceName };
+
 export type Action =
   | Hardship
   | Browsing
+  | StorageAction
   | { readonly kind: 'write'; readonly by: Actor; readonly edit: Edit; readonly killAfterMilliseconds?: number }
   | { readonly kind: 'undo'; readonly by: Actor; readonly write: number }
   | { readonly kind: 'read'; readonly by: Actor; readonly document: Name }
@@ -103,7 +110,7 @@ export type Action =
   | { readonly kind: 'deploy' | 'migrate' | 'backup' | 'restore' };
 
 export type Step = Action & {
-  /** From 1, from 101 in draw-hardships.ts, or from 201 in draw-browsing.ts. A write's receipt and values have it too. */
+  /** Each `draw` file has its own hundred. A write's receipt and values have the number too. */
   readonly number: number;
   readonly pauseMilliseconds: number;
 };

@@ -1,6 +1,6 @@
 /** Steps in plain words. */
 import { collectionOf } from '../model/journal.ts';
-import type { Action, Actor, Browsing, Edit, Hardship, Step, Values } from './steps.ts';
+import type { Action, Actor, Browsing, Edit, Hardship, Step, StorageAction, Values } from './steps.ts';
 
 const who = ({ user, server }: Actor): string => (server ? `${user} at ${server}` : `${user}'s device`);
 const listed = (values: Values): string =>
@@ -80,6 +80,15 @@ function browsingInWords(action: Browsing): string {
   }
 }
 
+function storageInWords(action: StorageAction): string {
+  if (action.kind !== 'storage fails')
+    return action.kind === 'storage heals'
+      ? `${action.device}'s storage heals`
+      : `${action.device}'s network works, so a new write and all watches must get their answers`;
+  const { device, fault, reach, onset } = action;
+  return `${device}'s storage ${fault} for ${reach}${onset === 'now' ? '' : ', from the start of a new page'}`;
+}
+
 function actionInWords(action: Action): string {
   switch (action.kind) {
     case 'write': {
@@ -119,6 +128,10 @@ function actionInWords(action: Action): string {
     case 'leave':
     case 'form':
       return browsingInWords(action);
+    case 'storage fails':
+    case 'storage heals':
+    case 'storage check':
+      return storageInWords(action);
     default:
       return hardshipInWords(action);
   }
@@ -137,6 +150,7 @@ export function kindsOf(action: Action): readonly string[] {
   if (action.kind === 'load') return [`load ${action.until}`];
   if (action.kind === 'release') return [`deploy of ${action.change}`];
   if (action.kind === 'autoSync') return [`autoSync with ${action.budget}`];
+  if (action.kind === 'storage fails') return [`storage ${action.fault}`];
   if (!('by' in action)) return [action.kind];
   const way = action.by.server ? 'over HTTP' : 'on a device';
   if (action.kind !== 'write') return [`${action.kind} ${way}`];

@@ -29,6 +29,11 @@ export class Uplink {
     this.#servers = [server];
   }
 
+  /** Whether a crawl or a firewall can hold a request back for minutes. */
+  get isHampered(): boolean {
+    return this.#isCrawling || this.#blockedTexts.length > 0;
+  }
+
   leadTo(servers: readonly Destination[]): void {
     this.#servers = servers;
     (this.#proxy?.upstream ?? this.#line).leadTo(...servers);

@@ -1,0 +1,80 @@
+/**
+ * Mends a device's network, and then demands within a bounded time what the client promises whatever its storage does:
+ * a verdict on a new mutation, current watches and a true status. After a healing, the device must answer again.
+ */
+import { z } from 'zod';
+import type { Fault, Receipts } from '../model/journal.ts';
+import { judgeCurrency } from '../model/storage.ts';
+import { mustBeOnDevice, namesErasedFile } from './ending.ts';
+import type { Operator } from './operator.ts';
+import type { People } from './people.ts';
+import { receipts } from './queries.ts';
+import type { Seat } from './seat.ts';
+import type { Stage } from './stage.ts';
+import { type DeviceName, homes, servers, uniqueValue } from './steps.ts';
+
+/** Outlasts a client's patience with a silent connection, and its next pause. */
+const patienceMilliseconds = 90_000;
+/** For a crawling network, a firewall, and a version that a restore has lost. */
+const longPatienceMilliseconds = 6 * 60_000;
+
+const receiptsType = z.object({ receipts: z.object({ nodes: z.array(z.object({ _id: z.coerce.number() })) }) });
+
+function receiptsIn(data: unknown): Receipts | undefined {
+  const nodes = receiptsType.safeParse(data).data?.receipts.nodes;
+  return nodes && new Set(nodes.map(({ _id }) => _id));
+}
+
+async function* watchFaults(stage: Stage, seat: Seat, committed: Receipts): AsyncGenerator<Fault> {
+  const watches = seat.tabs.flatMap(({ watches, tab }) =>
+    [...watches].map(([list, watch]) => ({ list, tab, ...watch })),
+  );
+  for (const { list, tab, query, result } of watches) {
+    const name = `${tab.page.process.name} (${list})`;
+    if (query.includes(receipts)) yield* judgeCurrency(name, receiptsIn(result?.data), committed);
+    const isDue = !seat.outages.isBroken && mustBeOnDevice(seat, list);
+    if (isDue && result?.extensions.source !== 'device' && !(await namesErasedFile(stage)))
+      yield { kind: 'storage stays away', text: `${name} still asks the server` };
+  }
+}
+
+/** @param probe the number of the check's own write */
+async function* brokenPromises(stage: Stage, user: DeviceName, probe: number): AsyncGenerator<Fault> {
+  const seat = stage.seat(user);
+  const { data } = await stage.ask({ user, server: homes[user] }, `{ ${receipts} }`);
+  const committed = receiptsIn(data) ?? new Set([probe]);
+  for (const { number } of seat.tabs.flatMap(({ unanswered }) => [...unanswered]))
+    yield { kind: 'no verdict', text: `write ${number} has no result` };
+  const write = stage.recorder.write(probe);
+  if (!write) yield { kind: 'outdated watch', text: `${user}'s home page has never shown` };
+  else if (write.outcome !== 'accepted' || !committed.has(probe))
+    yield { kind: 'no verdict', text: `write ${probe} is ${write.outcome} (${write.refusal}), on a working network` };
+  yield* watchFaults(stage, seat, committed);
+  yield* seat.outages.wrongStatuses();
+}
+
+export async function checkStorage(stage: Stage, people: People, operator: Operator, user: DeviceName, probe: number) {
+  const { world, recorder } = stage;
+  const seat = stage.seat(user);
+  const isSlow = seat.uplink.isHampered || recorder.journal.restores.length > 0;
+  const patience = isSlow ? longPatienceMilliseconds : patienceMilliseconds;
+  const edit = {
+    kind: 'upsert',
+    document: `topics/t${probe}`,
+    values: { title: uniqueValue('title', probe) },
+  } as const;
+  await operator.recover(servers);
+  operator.changeLine(user, 'works');
+  const deadline = world.now + patience;
+  const isReady = () => seat.front.canWrite(edit) && seat.front.client.status.get().isConnected;
+  // The client may not have noticed yet that its former connection is dead, and the servers need their site's log.
+  await world.pass(15_000);
+  await world.until(() => isReady() || world.now > deadline);
+  people.write({ user }, edit, probe).catch((error) => recorder.fault('failed step', `write ${probe} throws ${error}`));
+  for (let pause = 1_000; ; pause = Math.min(2 * pause, 15_000)) {
+    await world.pass(pause);
+    const { value: fault } = await brokenPromises(stage, user, probe).next();
+    if (!fault) return;
+    if (world.now > deadline) return recorder.fault(fault.kind, `after ${patience / 1_000} s, ${fault.text}`);
+  }
+}
