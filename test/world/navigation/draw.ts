@@ -93,17 +93,19 @@ function drawAction(random: Random, number: number, screens: readonly string[]):
   return random.pick(weighted.flatMap(([weight, action]) => Array.from({ length: weight }, () => action)));
 }
 
+const check: Action = { kind: 'storage check' };
+
 /** What happens while the storage is broken. A rest, a flight and a departure heal it too. */
 function drawOutage(random: Random, screens: readonly string[]): readonly Action[] {
   const visit = (): Action => ({ kind: 'visit', way: random.pick(ways), screens: [random.pick(screens)] });
   const write = (): Action => ({ kind: 'write', edit: drawEdit(random) });
   const line = (): Action => ({ kind: 'line', event: random.pick(lineEvents) });
   const tab = (): Action => ({ kind: 'tab', event: random.pick(tabEvents) });
-  const check = (): Action => ({ kind: 'storage check' });
-  const meanwhile = [visit, visit, visit, write, write, line, tab, check];
+  const meanwhile = [visit, visit, visit, write, write, line, tab];
   return [
     { kind: 'storage fails', ...drawBreakdown(random) },
     ...Array.from({ length: 2 + random.below(5) }, () => random.pick(meanwhile)()),
+    ...(random.chance(0.6) ? [check] : []),
   ];
 }
 
@@ -115,7 +117,6 @@ function withOutages(random: Random, steps: readonly Step[], screens: readonly s
     const first = start + (random.chance(0.2) ? 0 : random.below(stretch - 6));
     const departure: Action = { kind: 'departure', screen: drawScreen(random) };
     const healing: Action = { kind: 'storage heals' };
-    const check: Action = { kind: 'storage check' };
     actionsByPlace.set(first, drawOutage(random, screens));
     actionsByPlace.set(first + 1 + random.below(5), random.pick([[departure], [check, healing], [healing, departure]]));
   }

@@ -83,7 +83,7 @@ export class StorageDrawer {
 
   #act(device: DeviceName): void {
     const random = this.#random;
-    const state = random.pick([undefined, undefined, 'is cut', 'loses answers'] as const);
+    const state = random.chance(0.5) ? random.pick(['is cut', 'loses answers'] as const) : undefined;
     if (random.chance(0.4)) this.#write(device, { user: 'dee', server: homes[device] });
     if (state) this.#add({ kind: 'line', of: device, state }, random.pick([0, 1_500]));
     this.#write(device, { user: device });
