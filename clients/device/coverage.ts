@@ -22,9 +22,10 @@ import type { Api } from './api.ts';
 import type { LoadedScope, Variables } from './engine-types.ts';
 import { implies } from './implication.ts';
 import { entryOf } from './keyed.ts';
+import { areApart, boundsOf, conjunctsOf, isBound } from './needs/bounds.ts';
 import { isMemberTest, LoadedFamily, type LoadedMember, type MemberTests } from './needs/loaded-family.ts';
-import { type FamilyName, type Member, type Need, needMetBy } from './needs/needs.ts';
-import { LackingRowsError, type NotSyncedError, needsServer } from './results.ts';
+import { type FamilyName, type Member, type Need, needMetBy, partsOf } from './needs/needs.ts';
+import { LackingRowsError, type NotSyncedError, needsServer, sameJson } from './results.ts';
 import { isGenerated, type Row, type Slot } from './row.ts';
 import { Edge, edgeIdOf, edges, Window } from './window.ts';
 
@@ -49,6 +50,16 @@ const onlyMember: MemberTests = new Map([['', { member: '', test: undefined }]])
 /** Each change of scopes makes a new coverage, which need not read the members of the other scopes again. */
 const knownTests = memoized((_: CollectionDefinition) => new WeakMap<Each['values'], MemberTests>());
 
+/** The same for the filters of derived scopes, which follow no references. */
+const knownFilters = memoized((_: CollectionDefinition) => new WeakMap<LoadedScope, Filter | undefined>());
+
+/** The rows of a derived scope whose range overlaps that of a read. */
+export interface Overlap {
+  /** Whether the scope is a window that lacks some of its matches. */
+  readonly isTruncated: boolean;
+  has(row: Row): boolean;
+}
+
 const hasEdge = (member: LoadedMember, evidence: Evidence): member is LoadedMember & { edgeId: string } =>
   member.edgeId !== undefined && evidence.slot(edges, member.edgeId) !== undefined;
 
@@ -65,7 +76,7 @@ export class Coverage {
     this.#api = api;
     for (const [place, scope] of scopes.entries())
       try {
-        this.#add(scope, place);
+        for (const part of partsOf(scope)) this.#add(part, place);
       } catch {
         // A scope that the manifest cannot read covers only the ids of its rows.
       }
@@ -132,6 +143,22 @@ export class Coverage {
     }
   }
 
+  /** The derived scopes that would cover a read if its range had not moved, as `lt: $now` does with time (V88). */
+  *overlaps(collection: string, filter: Filter | undefined, evidence: Evidence): Generator<Overlap> {
+    const bounds = boundsOf(filter);
+    const isOverlapping = (family: LoadedFamily) => family.bounds.length > 0 && !areApart(family.bounds, bounds, true);
+    for (const family of bounds.length > 0 ? this.#familiesOf(collection).filter(isOverlapping) : [])
+      for (const member of family.namedIn(filter)) {
+        const held = family.filterOf([member]) ?? always;
+        const isMoved = (part: Filter) => isBound(part) && bounds.some(({ path }) => sameJson(path, part.path));
+        const filters = conjunctsOf(held).filter((part) => !isMoved(part));
+        if (!this.declares(collection, filter, evidence, { kind: 'and', filters })) continue;
+        const window = hasEdge(member, evidence) ? family.windowOf(member, member.edgeId) : undefined;
+        const edge = window && edgeOf(window, window.order, evidence);
+        yield { isTruncated: edge !== undefined, has: (row) => predicateOf(held)(row) && edge?.follows(row) !== false };
+      }
+  }
+
   /** The error that names a scope which would cover a read. @param window one that would, too */
   missing(collection: string, filter: Filter | undefined, window?: string): NotSyncedError {
     const where = this.#filters.has(collection) && this.#conditionOf(collection, filter);
@@ -171,7 +198,9 @@ export class Coverage {
     const definition = this.#api.definitions.get(collection);
     if (definition === undefined) return;
     const { each, rest } = splitEach(where);
-    const filter = this.#filterOf(definition, rest);
+    const known = knownFilters(definition);
+    const filter = known.get(scope) ?? this.#filterOf(definition, rest);
+    if (scope.isDerived) known.set(scope, filter);
     const order = () => typedOrder(definition, orderBy);
     if (each || scope.isDerived) {
       const { family } = needMetBy(scope);

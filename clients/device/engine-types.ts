@@ -17,8 +17,11 @@ export interface LocalRequest {
   readonly variables: Variables;
   /** V83. For the holes of a query. */
   readonly values?: ServerValues | undefined;
-  /** V88. Whether the rows on the device fill the other holes. `lists` leaves out single documents and scalars. */
-  readonly partial?: boolean | 'lists' | undefined;
+  /**
+   * Whether the rows on the device fill the other holes (V88). `lists` leaves out single documents and scalars.
+   * `ranges` fills only a list whose range overlaps one that the device has.
+   */
+  readonly partial?: boolean | 'lists' | 'ranges' | undefined;
   /** Whether the answer lists the values that it has used. */
   readonly keepsValues?: boolean;
 }

@@ -80,6 +80,15 @@ export class AutoSync {
     return this.queries.get(keyOfQuery(request))?.wasSynced === true && this.verdictOn(request) === 'loading';
   }
 
+  /** Which lists of a query the rows on the device may fill offline, although some rows may be missing (V88). */
+  partialOffline(request: ClientRequest): 'lists' | 'ranges' | false {
+    if (this.hasFallenBehind(request)) return 'lists';
+    const { query, operationName } = request.body;
+    const isVariant = ({ body, wasSynced }: KeptQuery) =>
+      wasSynced && body.query === query && body.operationName === operationName;
+    return [...this.queries.values()].some(isVariant) && 'ranges';
+  }
+
   /** Keeps a query. @returns the end of its use, after which the budget may drop the query */
   use(request: ClientRequest): () => void {
     const key = keyOfQuery(request);

@@ -9,7 +9,7 @@ import type { Session } from '../session/session.ts';
 
 /** V88. A write, or a cut during a load, may uncover a list that `autoSync` has had. That list must stay. */
 export const partialOffline = ({ autoSync }: Session, request: ClientRequest): LocalRequest['partial'] =>
-  request.allowsPartial || (autoSync?.hasFallenBehind(request) ? 'lists' : false);
+  request.allowsPartial || (autoSync?.partialOffline(request) ?? false);
 
 /**
  * @param values those with which the engine has run the query

@@ -1,4 +1,4 @@
-/** V66. The loaded scopes of one family. A read looks up its own members, however many others there are. */
+/** The loaded scopes of one family. A read looks up its own members, however many others there are (V66). */
 import { fieldReader } from '../../../replica/query/filters/fields.ts';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
 import type { OrderField } from '../../../replica/query/filters/order.ts';
@@ -7,9 +7,10 @@ import { allOf } from '../../../resolvers/filters.ts';
 import type { LoadedScope } from '../engine-types.ts';
 import type { Row } from '../row.ts';
 import { edgeIdOf, Window } from '../window.ts';
+import { areApart, type Bound, boundsOf } from './bounds.ts';
 import type { FamilyName, Member, Need } from './needs.ts';
 
-/** What picks the documents of one member. */
+/** The condition that selects the documents of one member. */
 export type MemberTest = Extract<Filter, { readonly value: Value }> & { readonly kind: 'eq' | 'contains' };
 
 export const isMemberTest = (filter: Filter | undefined): filter is MemberTest =>
@@ -22,11 +23,13 @@ export interface LoadedMember {
   readonly need: Need;
   readonly test: MemberTest | undefined;
   readonly scope: LoadedScope;
-  /** Undefined unless the member has a window. While that has all matches, there is no such edge. */
+  /** Undefined unless the member has a window. While the window has all matches, no edge has this id. */
   readonly edgeId: string | undefined;
 }
 
 export class LoadedFamily {
+  /** The range conditions that all members share. */
+  readonly bounds: readonly Bound[];
   readonly #name: FamilyName;
   readonly #rest: Filter | undefined;
   readonly #order: readonly OrderField[];
@@ -35,18 +38,22 @@ export class LoadedFamily {
   #sample: MemberTest | undefined;
 
   constructor(name: FamilyName, rest: Filter | undefined, order: readonly OrderField[]) {
+    this.bounds = boundsOf(rest);
     this.#name = name;
     this.#rest = rest;
     this.#order = order;
   }
 
-  /** @param place of the scope among all */
+  /** @param place the index of the scope among all scopes */
   add(scope: LoadedScope, place: number, tests: MemberTests): void {
     this.#scopes.push({ scope, place, tests });
     this.#sample ??= tests.values().next().value?.test;
   }
 
+  /** The members that may hold matches of a filter. */
   namedIn(filter: Filter | undefined): readonly LoadedMember[] {
+    // A calendar has a family for each day. Comparing bounds is far cheaper than attempting a proof for each.
+    if (areApart(this.bounds, boundsOf(filter))) return [];
     return this.#having(this.#sample ? operandsIn(filter, this.#sample) : ['']);
   }
 
@@ -56,7 +63,7 @@ export class LoadedFamily {
     return this.#having([value].flat());
   }
 
-  /** Holds for the matches of one or more members. */
+  /** The filter that holds for the matches of any of these members. */
   filterOf(members: readonly LoadedMember[]): Filter | undefined {
     const tests = members.flatMap(({ test }) => test ?? []);
     return allOf([this.#rest, anyOf(tests)].filter((part) => part !== undefined));

@@ -1,14 +1,15 @@
-/** V64. What a query needs of the sync, and the derived scopes that provide it. docs/internals/auto-sync.md */
+/** What a query needs from the sync, and which needs a derived scope meets (V64). docs/internals/auto-sync.md */
+import { memoized } from '../../../common/memoized.ts';
 import { canonicalJson } from '../../../replica/values/canonical-json.ts';
 import { type Each, splitEach } from '../../../resolvers/sync/each.ts';
 import type { LoadedScope, Variables } from '../engine-types.ts';
 
-/** Reads that differ in at most one value, such as the latest messages of any chat. */
+/** The shape of reads that differ in at most one compared value, such as the latest messages of any chat. */
 export interface Family {
   readonly collection: string;
   /** Where the typed filter has that value. */
   readonly path?: Each['path'] | undefined;
-  /** The other conditions. */
+  /** The conditions that all these reads share. */
   readonly where?: Variables | undefined;
   /** Set for windows, if only to an empty list. */
   readonly orderBy?: readonly Variables[] | undefined;
@@ -17,15 +18,20 @@ export interface Family {
 /** A family as canonical JSON. */
 export type FamilyName = string;
 
-/** The value of one read. A family without a path has only the empty text. */
+/** The compared value of one read, such as a chat's id. A family without a path has only the empty string. */
 export type Member = Each['values'][number];
 
-/** Members of a family, as one derived scope has them. */
+/** One shape of reads, and the values for which it is synced. */
 export interface Need {
   readonly family: FamilyName;
   readonly members: readonly Member[];
-  /** Of each member's window; 0 for all matches. */
+  /** The number of rows in each member's window, or 0 for all matches. */
   readonly size: number;
+}
+
+/** One need within a combined scope: the family's conditions, and an equality for each member if it has a path. */
+export interface Alternative {
+  readonly and: readonly [shared: Variables, members?: { readonly or: readonly Variables[] }];
 }
 
 export const familyName = ({ collection, path, where, orderBy }: Family): FamilyName =>
@@ -36,8 +42,31 @@ export const familyName = ({ collection, path, where, orderBy }: Family): Family
     ...(orderBy && { orderBy }),
   });
 
-export function needMetBy({ collection, where, orderBy = [], first }: LoadedScope): Need {
+/** @param scope one of `partsOf` */
+export const needMetBy = memoized(({ collection, where, orderBy = [], first }: LoadedScope): Need => {
   const { each, rest } = splitEach(where);
   const family = familyName({ collection, path: each?.path, where: rest, orderBy: first ? orderBy : undefined });
   return { family, members: each?.values ?? [''], size: first ?? 0 };
+});
+
+/**
+ * Splits a combined scope into one scope for each family. Any other scope is its own only part.
+ * A combined scope has the filter `{ and: [{ or: alternatives }] }`. Servers and older tabs take that as an ordinary
+ * filter, and no other derived scope has an `and` with a single operand.
+ */
+export const partsOf = memoized((scope: LoadedScope): readonly LoadedScope[] => {
+  const and = scope.isDerived && scope.where?.and;
+  if (!Array.isArray(and) || and.length !== 1) return [scope];
+  const alternatives: readonly Alternative[] = and[0].or;
+  return alternatives.map(({ and: [shared, members] }) => {
+    const equalities = members?.or.map((condition) => equalityIn(condition));
+    const each = equalities && { path: equalities[0]?.path, values: equalities.map(({ value }) => value) };
+    return { ...scope, where: { ...shared, ...(each && { $each: each }) } };
+  });
+});
+
+/** Finds the only value in a typed condition such as `{ chatId: { eq: 'c1' } }`. */
+function equalityIn(value: unknown, path: readonly string[] = []): { path: readonly string[]; value: unknown } {
+  const [entry] = typeof value === 'object' ? Object.entries(value ?? {}) : [];
+  return entry ? equalityIn(entry[1], [...path, entry[0]]) : { path, value };
 }

@@ -174,7 +174,7 @@ export class QueryExecution extends Execution {
       return shown ?? undefined;
     }
     const isList = field.shape.kind === 'list' || field.shape.kind === 'object';
-    const mayBePartial = request.partial === 'lists' ? isList : request.partial;
+    const mayBePartial = request.partial === true || (request.partial && isList);
     const partial = mayBePartial ? this.#partialValue(field, parent) : undefined;
     if (partial !== undefined) {
       this.#marks.partial = true;
@@ -198,7 +198,9 @@ export class QueryExecution extends Execution {
   #partialValue(field: PlannedField, parent: unknown): unknown {
     const reader = this.#reader;
     try {
-      const value = reader.leniently(() => field.resolve(parent, field.args, reader.context, field.info));
+      const isInList = this.path.some((key) => typeof key === 'number');
+      const leniency = { partial: this.#query.request.partial, isInList };
+      const value = reader.leniently(leniency, () => field.resolve(parent, field.args, reader.context, field.info));
       return value == null && field.shape.isRequired
         ? undefined
         : super.field({ ...field, resolve: () => value }, parent);

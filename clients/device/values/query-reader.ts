@@ -1,11 +1,13 @@
 /** The reader of a query. For a partial answer, it takes the rows on the device for all that exist. */
 import { atOnce, done, type Steps } from '../../../replica/environment/turns.ts';
+import { idPath } from '../../../replica/query/filters/fields.ts';
 import type { Filter } from '../../../replica/query/filters/filter.ts';
-import type { Page, PageRequest } from '../../../replica/query/pages/page-request.ts';
+import type { Page, PageCut, PageRequest } from '../../../replica/query/pages/page-request.ts';
+import type { LocalRequest } from '../engine-types.ts';
 import { LocalReader, type Shortage } from '../reader.ts';
 import type { IdRead } from '../reads.ts';
 import type { NotSyncedError } from '../results.ts';
-import type { Row } from '../row.ts';
+import { ConfirmedRow, type Row } from '../row.ts';
 import { SortedView } from '../views.ts';
 
 /** A filter has the matches behind a reference as a list of ids. */
@@ -15,21 +17,29 @@ function negatesList(filter: Filter, isNegated = false): boolean {
   return isNegated && filter.kind === 'in';
 }
 
+interface Leniency extends Pick<LocalRequest, 'partial'> {
+  /** Whether the field belongs to an item of a list. */
+  readonly isInList: boolean;
+}
+
 export class QueryReader extends LocalReader {
   override shortages: Shortage[] = [];
   /** The document behind a reference that the device has lacked last. */
   missedTarget: IdRead | undefined;
-  #isLenient = false;
+  #leniency: Leniency | undefined;
+  /** Whether a lenient read has followed a filter's reference into rows that the device has completely. */
+  #hasFollowed = false;
   /** Set once a lenient read has followed a filter's reference into rows that may be missing. */
   #guessedMatches: NotSyncedError | undefined;
 
   /** V88. Runs a resolver over the rows that are there. @throws {NotSyncedError} a missing row could add a match */
-  leniently<Value>(read: () => Value): Value {
-    this.#isLenient = true;
+  leniently<Value>(leniency: Leniency, read: () => Value): Value {
+    this.#leniency = leniency;
     try {
       return read();
     } finally {
-      this.#isLenient = false;
+      this.#leniency = undefined;
+      this.#hasFollowed = false;
       this.#guessedMatches = undefined;
     }
   }
@@ -44,10 +54,10 @@ export class QueryReader extends LocalReader {
   }
 
   override page(request: PageRequest): Steps<Page> {
-    if (this.#isLenient) return done(this.#presentPage(request));
+    if (this.#leniency) return done(this.#presentPage(request));
     const page = atOnce(super.page(request));
     // A window may have all rows of a page, but not their number.
-    const known = () => (this.#isLenient ? this.#presentPage(request) : page);
+    const known = () => (this.#leniency ? this.#presentPage(request) : page);
     return done({
       ...page,
       totalCount: () => known().totalCount(),
@@ -59,19 +69,47 @@ export class QueryReader extends LocalReader {
   override *matching(collection: string, filter: Filter | undefined): Generator<readonly Row[], void, undefined> {
     const { coverage } = this.ground;
     yield* super.matching(collection, filter);
-    if (this.#isLenient && !coverage.covers(collection, filter, this))
-      this.#guessedMatches = coverage.missing(collection, filter);
+    if (!this.#leniency) return;
+    if (coverage.covers(collection, filter, this)) this.#hasFollowed = true;
+    else this.#guessedMatches = coverage.missing(collection, filter);
   }
 
   override cover(collection: string, filter: Filter | undefined): void {
-    if (!this.#isLenient) super.cover(collection, filter);
+    if (!this.#leniency || this.#leniency.partial === 'ranges') super.cover(collection, filter);
     else if (this.#guessedMatches && filter && negatesList(filter)) this.miss(this.#guessedMatches);
   }
 
   #presentPage(request: PageRequest): Page {
     const { collection, filter, order } = request;
+    const { coverage } = this.ground;
     const cut = this.cutOf(request);
+    const isCovered = coverage.covers(collection, filter, this);
+    const miss = () => this.miss(coverage.missing(collection, filter));
+    if (this.#leniency?.partial === 'ranges' && !isCovered) return this.#overlappingPage(request, cut) ?? miss();
     this.cover(collection, filter);
-    return this.view(collection, SortedView, filter, order).page(cut);
+    const page = this.view(collection, SortedView, filter, order).page(cut);
+    const isEmpty = page.documents.length === 0 && (cut.first ?? cut.last) !== 0;
+    return isEmpty && !isCovered && !this.#mayShowEmpty() ? miss() : page;
+  }
+
+  /**
+   * An empty list would tell the user that nothing exists, although the device may never have stored the list. So
+   * unless the app has asked for partial results, it shows only if the device has the list around it, or the rows
+   * behind its filter.
+   */
+  #mayShowEmpty(): boolean {
+    return this.#leniency?.partial === true || this.#leniency?.isInList === true || this.#hasFollowed;
+  }
+
+  /** The page among the user's unsent writes and the rows of overlapping ranges; undefined if these tell nothing. */
+  #overlappingPage({ collection, filter, order }: PageRequest, cut: PageCut): Page | undefined {
+    const overlaps = [...this.ground.coverage.overlaps(collection, filter, this)];
+    if (overlaps.length === 0) return undefined;
+    const isKnown = (row: Row) => !(row instanceof ConfirmedRow) || overlaps.some((overlap) => overlap.has(row));
+    const values = this.present(collection, filter).flatMap((row) => (isKnown(row) ? row.id : []));
+    const page = this.view(collection, SortedView, { kind: 'in', path: idPath, values }, order).page(cut);
+    if (!overlaps.every(({ isTruncated }) => isTruncated)) return page;
+    const outward = cut.first === undefined ? 'hasPreviousPage' : 'hasNextPage';
+    return page.documents.length > 0 ? { ...page, [outward]: () => done(true) } : undefined;
   }
 }
