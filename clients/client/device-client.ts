@@ -1,128 +1,114 @@
-/** The client: it passes each call to the session of the user who is signed in. */
+/** The client's public methods. Each finds out who is signed in, and passes the call on to that user's client. */
 
-import { handled } from '../../common/handled.ts';
-import { memoized } from '../../common/memoized.ts';
+import { ignore } from '../../common/ignore.ts';
 import { BaseConnection } from '../connection/base-connection.ts';
 import type { Connection } from '../connection/connection.ts';
-import { badInput, RequestError } from '../connection/request-error.ts';
-import { type RefusedWrite, type Status, statusOf } from '../connection/status.ts';
-import { guarded, WritableStore } from '../connection/store.ts';
-import { isSomebody, nobody, type User } from '../connection/users.ts';
+import { badInput } from '../connection/request-error.ts';
+import { statusOf } from '../connection/status.ts';
+import { guarded, type Store, WritableStore } from '../connection/store.ts';
+import { isSomebody, type User } from '../connection/users.ts';
 import { ServerAnswer } from '../device/values/server-answer.ts';
-import { Outbox } from '../outbox/outbox.ts';
 import { nothingSeen } from '../outbox/outbox-write.ts';
-import { isLocked } from '../storage/encryption-port.ts';
 import { memoryStorage } from '../storage/memory-storage.ts';
 import type { Inspection } from './api/inspection.ts';
-import { type ClientRequest, failure, requestOf, resultFrom } from './api/requests.ts';
-import type {
-  ClientOptions,
-  ClientStatus,
-  OperationOptions,
-  RefusedOperation,
-  Result,
-  WatchOptions,
-} from './api/types.ts';
+import { type ClientRequest, failure, requestOf } from './api/requests.ts';
+import type { ClientOptions, ClientStatus, OperationOptions, Result, WatchOptions } from './api/types.ts';
 import { ClientFiles } from './files/client-files.ts';
-import { whileDialing } from './link/early-socket.ts';
-import { Mutations } from './mutations/mutations.ts';
 import { AppResolvers, type ResolverOptions } from './rows/app-resolvers.ts';
 import { conflictsIn } from './rows/conflicts.ts';
-import { noLostRows } from './rows/lost-store.ts';
 import { checkedName, nameOf, withoutFiles } from './rows/scopes.ts';
+import { AppWatches, type Watch } from './session/app-watches.ts';
 import type { ChunkLoader } from './session/chunk-loader.ts';
+import { ClientStatusSource } from './session/client-status.ts';
 import { formerWritesAdopter } from './session/former-writes.ts';
-import { LaterParts } from './session/later-parts.ts';
-import { closeSession, type Opened, preload, syncOnce } from './session/opened-session.ts';
-import { type CheckedOptions, checkedOptions } from './session/options.ts';
-import { Session } from './session/session.ts';
+import { checkedOptions } from './session/options.ts';
+import { PresentUser } from './session/present-user.ts';
+import type { ClientParts, Device, UserClient } from './session/user-client.ts';
 import { StorageGate } from './storage/storage-gate.ts';
-import { clearUser, deviceNameOf } from './storage/user-storage.ts';
+import { StorageMonitor } from './storage/storage-monitor.ts';
+import { clearUser } from './storage/user-storage.ts';
 import { Absence, mayLackToken } from './users/absence.ts';
 import { CookieUser } from './users/cookie-user.ts';
-import { likelyUser } from './users/likely-user.ts';
-import { cleared, closed, unknownUser } from './users/session-errors.ts';
-import { Queries } from './watches/queries.ts';
-import type { Watch } from './watches/reads.ts';
+import { closed } from './users/session-errors.ts';
 
 type Options = Omit<ClientOptions, 'sync' | keyof ResolverOptions> &
   ResolverOptions & { readonly sync?: readonly unknown[] | undefined };
 
-/** So often a read begins anew, as a token may name another user at each call. */
-const mostReads = 3;
-
-const isOperation = (write: RefusedWrite): write is RefusedOperation => 'retry' in write;
-
-const userFilesOf = async ({ later }: Opened) => (await later.get()).files.userFiles;
+/** Waits for the user's session, also while the storage hangs. @throws {RequestError} it will never open */
+async function deviceOf({ opening }: UserClient): Promise<Device> {
+  const device = await opening;
+  if (device === undefined) throw closed();
+  return device;
+}
 
 export class DeviceClient {
   readonly connection: Connection;
-  readonly status: WritableStore<ClientStatus>;
+  readonly status: Store<ClientStatus>;
   readonly conflicts = new WritableStore(conflictsIn(undefined));
   readonly files = new ClientFiles(
-    async () => await userFilesOf(await this.#present()),
-    (read) => this.#read((opened) => userFilesOf(opened).then(read)),
+    async () => await this.#filesOf(await this.#user.get()),
+    (read) => this.#user.read((client) => this.#filesOf(client).then(read)),
   );
-  readonly #chunk: ChunkLoader;
-  readonly #adopt: (collections: readonly string[]) => void;
-  readonly #absence: Absence;
-  readonly #storage: StorageGate;
+  readonly #parts: ClientParts;
+  readonly #gate: StorageGate;
+  readonly #user: PresentUser;
   readonly #cookieUser: CookieUser | undefined;
-  readonly #checked: CheckedOptions;
-  readonly #resolvers: AppResolvers;
-  /** Loading while no session is open. */
-  readonly #opening: Status;
-  /** Each with what ends it in the present session. */
-  readonly #watches = new Map<Watch, AbortController | undefined>();
+  readonly #status: ClientStatusSource;
+  readonly #watches = new AppWatches();
+  readonly #adoptFormerWrites: (collections: readonly string[]) => void;
   readonly #clearListeners: (() => void)[] = [];
-  #user: User | undefined;
-  #lastSignedIn: User | undefined;
-  #opened: Promise<Opened | undefined> = Promise.resolve(undefined);
-  /** Undefined while the user's session opens. */
-  #session: Session | undefined;
-  #queries: Queries | undefined;
-  #later: LaterParts | undefined;
-  /** Keeps calls in their order while they learn who is signed in. */
-  #line: Promise<unknown> = Promise.resolve();
-  #userKnown = () => {};
-  readonly #hasUser = new Promise<void>((resolve) => {
-    this.#userKnown = resolve;
-  });
-  #closing: Promise<void> | undefined;
+  /** `closed` resolves even if the storage hangs, and `stored` only once it has answered. */
+  #closing: { readonly closed: Promise<void>; readonly stored: Promise<void> } | undefined;
 
   /** @throws {RequestError} an option is wrong */
-  constructor(options: Options, chunk: ChunkLoader) {
-    this.#chunk = chunk;
-    this.#checked = checkedOptions(options);
-    this.#storage = new StorageGate(options.storage ?? memoryStorage());
-    this.#resolvers = new AppResolvers(options, () => chunk.loaded?.engineExtension);
-    this.#absence = new Absence(this.#storage, this.#resolvers);
-    this.#cookieUser = options.accessToken ? undefined : new CookieUser(this.#storage);
-    const connection = new BaseConnection(options, chunk, this.#cookieUser);
+  constructor(given: Options, chunk: ChunkLoader) {
+    const options = checkedOptions(given);
+    const storage = given.storage ?? memoryStorage();
+    const monitor = new StorageMonitor({
+      log: options.log,
+      isAwaitingKey: () => storage.encryption?.isAwaitingKey?.() ?? false,
+      catchUp: async (signal) => await (await this.#user.client?.opening)?.session.resume(signal),
+    });
+    const gate = new StorageGate(storage, monitor);
+    const resolvers = new AppResolvers(given, () => chunk.loaded?.engineExtension);
+    this.#gate = gate;
+    this.#cookieUser = given.accessToken ? undefined : new CookieUser(gate, monitor);
+    const connection = new BaseConnection(given, chunk, this.#cookieUser);
     if (!connection.lastAddress?.startsWith('http'))
       throw badInput('url: give the GraphQL endpoint, such as http://127.0.0.1:4000/graphql');
     this.connection = connection;
-    this.#storage.serve(connection);
-    this.#cookieUser?.start(connection);
-    this.#adopt = formerWritesAdopter(connection, chunk);
-    this.#adopt((options.sync ?? []).map((scope) => String(Object(scope).collection)));
-    this.#opening = statusOf(connection).part();
-    this.#opening.set({ loading: { loaded: 0 } });
-    const unsent: ClientStatus['unsent'] = [];
-    const lists = { refused: [], unsent, lost: noLostRows, storage: 'ready' as const };
-    this.status = new WritableStore<ClientStatus>({ ...connection.status.get(), ...lists });
-    const operationsIn = memoized((refused: readonly RefusedWrite[]) => refused.filter(isOperation));
-    connection.status.subscribe(() => {
-      const status = connection.status.get();
-      if (status.isConnected && !this.status.get().isConnected) this.files.lookAgain();
-      this.status.set({ ...this.status.get(), unsent, ...status, refused: operationsIn(status.refused) });
-      // A refusal may bring a conflict back.
-      this.#showStored();
+    this.#parts = {
+      connection,
+      storage: gate,
+      monitor,
+      chunk,
+      options,
+      resolvers,
+      absence: new Absence(gate, resolvers),
+      fileSettings: { cacheBytes: options.fileCacheBytes, sha256: options.sha256, pauseChoice: this.files.pauseChoice },
+      serverRan: () => this.#cookieUser?.checkIfUsed(),
+    };
+    this.#status = new ClientStatusSource(connection, monitor.state);
+    this.status = this.#status.store;
+    this.#user = new PresentUser(this.#parts, gate, {
+      changed: () => this.#showUser(),
+      cleared: () => this.#watches.showCleared(),
+      unknown: (error) => this.#status.cannotOpen(error),
     });
-    connection.onUser((user) => this.#switchTo(user));
-    // W6. Writes of other sources wait for the stored operations.
-    const first = this.#storage.insist(() => this.#present());
-    void first.catch(ignore).finally(Outbox.of(connection).hold());
+    gate.serve(connection);
+    this.#cookieUser?.start(connection);
+    this.#adoptFormerWrites = formerWritesAdopter(connection, chunk);
+    this.#adoptFormerWrites((given.sync ?? []).map((scope) => String(Object(scope).collection)));
+    let wasConnected = false;
+    connection.status.subscribe(() => {
+      const { isConnected } = connection.status.get();
+      if (isConnected && !wasConnected) this.files.lookAgain();
+      wasConnected = isConnected;
+      // A refusal may bring a conflict back.
+      this.#showUser();
+    });
+    monitor.state.subscribe(() => monitor.state.get().kind === 'hanging' && this.#showUser());
+    this.#user.start();
   }
 
   readonly execute = async (document: unknown, variables?: unknown, options?: OperationOptions): Promise<Result> => {
@@ -131,8 +117,8 @@ export class DeviceClient {
       if (request.kind === 'subscription')
         throw badInput('execute runs queries and mutations: pass a subscription to watch');
       if (request.kind === 'mutation') return await this.#mutate(request, options);
-      const query = ({ queries, mutations }: Opened) => mutations.settled().then(() => queries.run(request));
-      return await this.#read(query, ({ extensions }) => extensions.source === 'device');
+      const query = ({ queries, mutations }: UserClient) => mutations.settled().then(() => queries.run(request));
+      return await this.#user.read(query, ({ extensions }) => extensions.source === 'device');
     } catch (error) {
       return failure(error);
     }
@@ -144,67 +130,95 @@ export class DeviceClient {
     listener: (result: Result) => void,
     options?: WatchOptions,
   ) => {
-    let [watch, isStopped]: [Watch | undefined, boolean] = [undefined, false];
+    let watch: Watch | undefined;
+    let isStopped = false;
     const next = (result: Result) => isStopped || guarded(() => listener(result));
     const start = async () => {
       const request = requestOf(document, variables, options);
       if (request.kind === 'mutation')
         throw badInput('watch follows queries and subscriptions: pass a mutation to execute');
       watch = { request, next, ended: () => request.kind === 'subscription' && guarded(() => options?.onEnd?.()) };
-      this.#watches.set(watch, undefined);
-      await this.#present('latest');
-      this.#start(watch);
+      this.#watches.add(watch);
+      await this.#user.get('latest');
+      this.#watches.start(watch);
     };
     start().catch((error: unknown) => next(failure(error)));
     return (): void => {
       isStopped = true;
-      if (watch === undefined) return;
-      this.#watches.get(watch)?.abort();
-      this.#watches.delete(watch);
+      if (watch) this.#watches.remove(watch);
     };
   };
 
   readonly sync = (scope: unknown): { evict(): Promise<void> } => {
     const name = checkedName(scope);
-    const set = async (isAdded: boolean) =>
-      await (await this.#storage.insist(() => this.#onceKnown())).session.setScope(name, isAdded);
-    // The sync reports its load only once the scope is stored.
+    const set = async (isAdded: boolean) => {
+      const { session } = await this.#gate.insist(() => this.#user.onceKnown().then(deviceOf));
+      await session.sync.setScope(name, isAdded);
+    };
+    // The sync reports its load only once the scope is stored, and the status must not look complete until then.
     const adding = statusOf(this.connection).part();
-    if (!this.#session?.shown.scopes.some((one) => nameOf(one) === withoutFiles(name)))
-      adding.set({ loading: { loaded: 0 } });
+    const loaded = this.#user.client?.device?.session.shown.scopes ?? [];
+    if (!loaded.some((one) => nameOf(one) === withoutFiles(name))) adding.set({ loading: { loaded: 0 } });
     void set(true)
       .catch(ignore)
       .finally(() => adding.close());
-    return { evict: () => set(false).catch(ignore) };
+    return { evict: () => this.#parts.monitor.requireAnswer(set(false)).catch(ignore) };
   };
 
-  readonly preload = async (document: unknown, variables?: unknown, options?: OperationOptions): Promise<void> =>
-    await preload(() => this.#onceKnown(), requestOf(document, variables, options));
+  readonly preload = async (document: unknown, variables?: unknown, options?: OperationOptions): Promise<void> => {
+    const request = requestOf(document, variables, options);
+    if (request.kind === 'mutation') throw badInput('preload takes queries: pass a mutation to execute');
+    const preloadFor = async (client: UserClient) => {
+      const device = await client.opening;
+      const parts = await device?.later.unlessEnded();
+      await parts?.preload(request);
+      return device?.session.signal.aborted === false;
+    };
+    // A preload that the user's departure has ended begins again for the next user.
+    let isDone = false;
+    while (!isDone) isDone = await this.#parts.monitor.requireAvailable(preloadFor(await this.#user.onceKnown()));
+  };
 
   readonly evict = async (collection: unknown, id: unknown): Promise<boolean> => {
-    const { later, mutations, queries } = await this.#present();
-    return await mutations
-      .settled()
-      .then(async () => await (await later.get()).evict(collection, id))
-      .finally(() => queries.saved());
+    const client = await this.#user.get();
+    const evict = async ({ later, values }: Device) => {
+      await client.mutations.settled();
+      const parts = await later.get();
+      return await parts.evict(collection, id).finally(() => values.saved());
+    };
+    return await this.#parts.monitor.requireAnswer(deviceOf(client).then(evict));
   };
 
-  readonly inspect = async (): Promise<Inspection> => await (await this.#present('latest')).queries.inspect();
+  readonly inspect = async (): Promise<Inspection> => {
+    const client = await this.#user.get('latest');
+    const inspect = async ({ session }: Device) => {
+      const { diagnostics } = await this.#parts.chunk.load();
+      return await diagnostics.inspect(session, [...client.queries.watched]);
+    };
+    return await this.#parts.monitor.requireAnswer(deviceOf(client).then(inspect));
+  };
 
   readonly checkUser = async (): Promise<void> => {
     this.#cookieUser?.check();
-    await this.#present('latest').catch(ignore);
+    await this.#user.get('latest').catch(ignore);
   };
 
   readonly synced = async (): Promise<void> => {
-    while (!(await syncOnce(await this.#onceKnown())));
+    const { monitor } = this.#parts;
+    const syncOnce = async ({ opening, mutations }: UserClient) => {
+      const parts = await (await opening)?.later.unlessEnded();
+      return await parts?.syncOnce(() => mutations.settled());
+    };
+    let isSynced: boolean | undefined;
+    while (!isSynced) isSynced = await monitor.requireAnswer(syncOnce(await this.#user.onceKnown()));
+    monitor.report({ kind: 'caughtUp' });
   };
 
-  readonly basedOn = (): string => this.#session?.seen.basedOn() ?? nothingSeen;
+  readonly basedOn = (): string => this.#user.client?.device?.session.seen.basedOn() ?? nothingSeen;
 
   /** Not public: `tideline/next` puts results on screen that the server has rendered for a user. */
   readonly noteRendered = async (request: ClientRequest, result: Result): Promise<void> => {
-    const { session } = await this.#onceKnown();
+    const { session } = await deviceOf(await this.#user.onceKnown());
     if (session.user !== result.extensions.renderedFor) return;
     const answer = new ServerAnswer(result, request);
     session.seen.noteShown(answer);
@@ -213,207 +227,92 @@ export class DeviceClient {
     session.seen.noteShown(answer);
   };
 
-  readonly close = (): Promise<void> => {
-    this.#closing ??= this.#close(false);
-    return this.#closing;
-  };
+  readonly close = (): Promise<void> => this.#close(false).closed;
 
   readonly clear = async (): Promise<void> => {
-    this.#closing ??= this.#close(true);
+    const { closed, stored } = this.#close(true);
     for (const listener of this.#clearListeners.splice(0)) guarded(listener);
-    await this.#closing;
-    await this.#storage.unlock();
-    if (this.#user !== undefined) await clearUser(this.#storage, this.#user);
-    await this.#storage.close?.();
+    const clear = async () => {
+      await Promise.all([closed, stored]);
+      await this.#gate.unlock();
+      const user = this.#user.client?.user;
+      if (user !== undefined) await clearUser(this.#gate, user);
+      await this.#gate.close();
+    };
+    await this.#parts.monitor.requireAnswer(clear());
   };
 
   readonly onClear = (listener: () => void): void => void this.#clearListeners.push(listener);
 
-  async #close(isCleared: boolean): Promise<void> {
-    this.#stopWatches();
-    if (isCleared) this.#emptyWatches();
-    if (isCleared) this.files.follow(undefined);
-    this.#later = undefined;
-    this.#showStored();
+  #close(isCleared: boolean): { readonly closed: Promise<void>; readonly stored: Promise<void> } {
+    if (this.#closing) return this.#closing;
+    const { ended, stored } = this.#user.close(isCleared);
+    const closed = ended.then(async () => {
+      await this.connection.dispose();
+      await this.#parts.monitor.unlessHanging(this.#gate.close());
+    });
+    this.#closing = { closed, stored };
+    this.#watches.moveTo(undefined);
+    if (isCleared) {
+      this.#watches.showCleared();
+      this.files.follow(undefined);
+    }
     this.#watches.clear();
-    this.#userKnown();
-    this.#storage.end();
-    await this.#line;
-    await closeSession(await this.#opened, isCleared);
-    await this.connection.dispose();
-    await this.#storage.close?.();
+    this.#status.close();
+    this.conflicts.set(conflictsIn(undefined));
+    return this.#closing;
   }
 
-  /** V26. A mutation that fails or finds nothing without a token is kept for the user who was signed in last. */
+  /**
+   * A token may be missing only because the app could not fetch it. So a mutation that fails or finds nothing without
+   * a token is kept for the user who was signed in last, who can retry it (V26).
+   */
   async #mutate(request: ClientRequest, options: OperationOptions | undefined): Promise<Result> {
-    const former = this.#lastSignedIn;
+    const former = this.#user.lastSignedIn;
     let maker: User | undefined;
-    const run = ({ session, mutations, queries }: Opened) => {
-      maker = session.user;
-      return mutations.run(request, { ...options, onHoles: (holes) => queries.warnings.mutationTried(request, holes) });
+    const run = ({ user, mutations }: UserClient) => {
+      maker = user;
+      return mutations.run(request, options);
     };
-    const result = await this.#present().then(run).catch(failure);
-    const mayBeFormer = !isSomebody(maker) && former === this.#lastSignedIn && this.connection.hasUsers;
-    if (!mayBeFormer || !mayLackToken(request, result) || this.#closing) return result;
-    const kept = this.#absence.keep(former, request, result).catch(ignore);
-    // `close` waits for the line.
-    this.#line = this.#line.then(() => kept);
-    await kept;
-    // The user may be back already.
-    (await this.#opened)?.later.present?.handBack?.takeFailed();
+    const result = await this.#user.get().then(run).catch(failure);
+    const lackedToken = !isSomebody(maker) && this.connection.hasUsers;
+    const mayBeFormer = lackedToken && former === this.#user.lastSignedIn;
+    if (mayBeFormer && !this.#user.isClosing && mayLackToken(request, result))
+      await this.#keep(former, request, result);
     return result;
   }
 
-  /**
-   * V25. Reads again if the user has changed meanwhile.
-   * @param isPrompt whether the answer came too soon for another call of an asynchronous `accessToken`
-   */
-  async #read<Value>(read: (opened: Opened) => Promise<Value>, isPrompt = (_: Value) => false): Promise<Value> {
-    for (let count = 0; count < mostReads; count += 1) {
-      const opened = await this.#present('latest');
-      const answer = read(opened);
-      const wasPrompt = await answer.then(isPrompt, () => true);
-      const glance = this.connection.glance();
-      if (glance === 'other' || (glance === 'unknown' && !wasPrompt)) await this.connection.presentUser();
-      // Without a user, another tab has cleared the store, which a further read would create again.
-      if (this.#user === undefined) throw new RequestError(cleared);
-      if (opened.session === this.#session) return await answer;
-    }
-    throw unknownUser('the user keeps changing');
+  async #keep(former: User | undefined, request: ClientRequest, result: Result): Promise<void> {
+    const { absence, monitor } = this.#parts;
+    const kept = monitor.unlessHanging(absence.keep(former, request, result).catch(ignore));
+    // As one of the calls, it makes `close` wait until the mutation is stored.
+    void this.#user.calls.run(() => kept);
+    await kept;
+    // The user may be back already.
+    const { client } = this.#user;
+    await client?.usable();
+    client?.device?.later.present?.handBack?.takeFailed();
   }
 
-  /**
-   * The session of the user who is signed in now.
-   * @param whose with `latest`, that of a user who signs in meanwhile serves too @throws {RequestError}
-   */
-  #present(whose: 'caller' | 'latest' = 'caller'): Promise<Opened> {
-    if (this.#closing) return Promise.reject(closed());
-    // W38. If the look fails, a user who signs in meanwhile must not get the call.
-    const presumed = this.#user;
-    let cause: unknown;
-    const look = this.connection.presentUser((error) => {
-      cause = error;
-    });
-    const unlocked = handled(this.#storage.unlock());
-    const present = this.#line.then(async () => {
-      await unlocked;
-      const user = await look;
-      if (this.#user === undefined) {
-        const likely = user ?? (await likelyUser(this.connection, this.#storage));
-        this.#switchTo(this.#user ?? likely);
-      }
-      const opened = await this.#opened;
-      if (opened === undefined) this.#opening.set({ error: unknownUser(cause) });
-      const isWanted = whose === 'latest' || opened?.session.user === (user ?? presumed ?? this.#user);
-      if (opened === undefined || !isWanted) throw unknownUser(cause);
-      return opened;
-    });
-    this.#line = present.catch(ignore);
-    return present;
+  async #filesOf(client: UserClient) {
+    const { later } = client.device ?? (await this.#parts.monitor.requireAnswer(deviceOf(client)));
+    return (await later.get()).files.userFiles;
   }
 
-  #onceKnown(): Promise<Opened> {
-    const again = () => this.#hasUser.then(() => this.#present());
-    return this.#present().catch((error: unknown) => (isLocked(error) ? Promise.reject(error) : again()));
-  }
-
-  #switchTo(user: User | undefined): void {
-    if (user === this.#user || (this.#closing && this.#user !== undefined)) return;
-    this.#user = user;
-    if (user !== nobody) this.#lastSignedIn = user;
-    const lastSignedIn = this.#lastSignedIn;
-    this.#userKnown();
-    this.#stopWatches();
-    this.#opening.set({ loading: { loaded: 0 } });
-    this.#session?.status.close();
-    this.#session = this.#queries = this.#later = undefined;
-    this.#showStored();
-    this.files.follow(undefined);
-    const opened: Promise<Opened | undefined> = this.#opened.then(async (former) => {
-      await closeSession(former, false);
-      if (user === undefined) return undefined;
-      const next = await whileDialing(this.connection, user, this.#open(user, lastSignedIn));
-      if (this.#opened !== opened) return next;
-      this.#session = next.session;
-      this.#queries = next.queries;
-      this.#later = next.later;
-      this.#showStored();
-      this.#opening.set({ loading: undefined, error: undefined });
-      for (const watch of [...this.#watches.keys()]) this.#start(watch);
-      return next;
-    });
-    this.#opened = opened;
-    void opened.finally(Outbox.of(this.connection).hold());
-  }
-
-  async #open(user: User, lastSignedIn: User | undefined): Promise<Opened> {
-    const [{ connection }, storage] = [this, this.#storage];
-    const lacksToken = user === nobody && connection.hasUsers;
-    const formerUser = lacksToken ? await this.#absence.begin(lastSignedIn).catch(() => lastSignedIn) : undefined;
-    const device = await deviceNameOf(storage, user);
-    const session = new Session({
-      ...{ connection, storage, user, device, resolvers: this.#resolvers },
-      ...this.#checked,
-      rowsChanged: (changes) => {
-        queries.kept?.rowsChanged(changes);
-        later.present?.files.rowsChanged(changes);
-      },
-      stored: () => {
-        queries.wake();
-        this.#showStored();
-      },
-      // The next call opens an empty store.
-      cleared: () => {
-        if (this.#user !== user) return;
-        this.#switchTo(undefined);
-        this.#emptyWatches();
-      },
-    });
-    const { fileCacheBytes, sha256 } = this.#checked;
-    const queries: Queries = new Queries(session, this.#chunk, storage, device, this.#checked);
-    const later: LaterParts = new LaterParts(session, this.#chunk, {
-      storage,
-      device,
-      fileSettings: { cacheBytes: fileCacheBytes, sha256, pauseChoice: this.files.pauseChoice },
-      absence: this.#absence,
-      keptValues: queries.kept,
-    });
-    const mutations = new Mutations(session, later, formerUser, this.#checked);
-    await queries.open(session.open(() => later.open()));
-    return { session, mutations, queries, later };
-  }
-
-  #showStored(): void {
-    const manifest = this.#session?.autoSync && this.#session.store.copy.manifest?.manifest;
-    if (manifest) this.#adopt(manifest.collections.map(({ name }) => name));
-    this.conflicts.set(conflictsIn(this.#closing ? undefined : this.#session?.shown));
-    const lastSyncedAt = this.#session?.store.copy.syncedAt;
-    const parts = this.#later?.present;
-    if (parts) this.files.follow(parts.files.userFiles);
-    const lost = parts?.lost.entries ?? noLostRows;
-    const status = this.status.get();
-    if (lastSyncedAt !== status.lastSyncedAt || lost !== status.lost)
-      this.status.set({ ...status, lastSyncedAt, lost });
-  }
-
-  #start(watch: Watch): void {
-    if (this.#queries === undefined || !this.#watches.has(watch) || this.#watches.get(watch)) return;
-    const ended = new AbortController();
-    this.#watches.set(watch, ended);
-    this.#queries.watch(watch, ended.signal);
-  }
-
-  #emptyWatches(): void {
-    for (const { next } of [...this.#watches.keys()])
-      next(resultFrom('device', { errors: cleared, extensions: { cleared: true } }));
-  }
-
-  #stopWatches(): void {
-    for (const [watch, ended] of this.#watches) {
-      ended?.abort();
-      this.#watches.set(watch, undefined);
-    }
+  /** Brings the status, the conflicts, the files and the watches in line with the present user. */
+  #showUser(): void {
+    if (this.#user.isClosing) return;
+    const { client } = this.#user;
+    const device = client?.device;
+    if (this.#watches.queries !== client?.queries) this.#watches.moveTo(undefined);
+    const manifest = device?.session.autoSync && device.session.store.copy.manifest?.manifest;
+    if (manifest) this.#adoptFormerWrites(manifest.collections.map(({ name }) => name));
+    this.conflicts.set(conflictsIn(device?.session.shown));
+    this.files.follow(device?.later.present?.files.userFiles);
+    this.#status.follow(device);
+    // A listener of the status may have closed the client, or changed the user.
+    if (this.#user.isClosing || client !== this.#user.client) return;
+    const isUsable = device !== undefined || this.#parts.monitor.state.get().kind === 'hanging';
+    if (isUsable) this.#watches.moveTo(client?.queries);
   }
 }
-
-const ignore = (): void => {};

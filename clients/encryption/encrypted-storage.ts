@@ -60,6 +60,7 @@ export class EncryptedStorage implements DeviceStorage {
 
   readonly encryption: Encryption = {
     wrap: (other) => new EncryptedStorage(other, async () => this.#cipher ?? (await this.#open())),
+    isAwaitingKey: () => this.#awaitsKey,
     wrapFound: (other, unlocked) => new FoundStorage(other, this.encryption.wrap(other), unlocked),
     seal: (name, item) => {
       const bytes = this.#cipher?.encrypt(['', item], name)[1];

@@ -41,6 +41,8 @@ export interface EncryptableStorage extends DeviceStorage {
 /** Encrypts other data with the key of a storage. */
 export interface Encryption {
   wrap(storage: DeviceStorage): DeviceStorage;
+  /** Whether calls are waiting for the app's key function, rather than for the storage. */
+  isAwaitingKey?(): boolean;
   /** Like `wrap`, but leaves a plain store plain until `encrypt`. @param unlocked calls wait for it */
   wrapFound(storage: DeviceStorage, unlocked: Promise<void>): EncryptableStorage;
   /** For an item of `localStorage`. @returns undefined until the storage has opened */
@@ -54,14 +56,18 @@ export const withOwnBytes = <Value>(value: Value): Value | Uint8Array =>
   value instanceof Uint8Array && value.byteLength < value.buffer.byteLength ? new Uint8Array(value) : value;
 
 export class StorageError extends RequestError {
+  /** Whether the storage lacks room, so that deleting something may help. */
+  readonly isFull: boolean;
+
   constructor(cause: unknown, risk = 'New changes may be only in memory, so keep the app open until they are sent') {
     const { name, message } = Object(cause);
     // Dexie wraps the browser's error.
-    const problem = `${name} ${message}`.includes('QuotaExceededError')
-      ? 'its storage is full: free some space'
-      : (message ?? cause);
+    const exceedsQuota = `${name} ${message}`.includes('QuotaExceededError');
+    const problem = exceedsQuota ? 'its storage is full: free some space' : (message ?? cause);
     super(temporaryErrors('STORAGE_FAILED', `the device cannot store data (${problem}). ${risk}`));
     this.cause = cause;
+    // These are the words of SQLite, LMDB and the file system.
+    this.isFull = exceedsQuota || /disk is full|no space left|ENOSPC/i.test(String(message));
   }
 }
 

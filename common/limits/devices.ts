@@ -103,3 +103,10 @@ export const deviceFileLimits = {
   /** The cache keeps an added file that no mutation names yet for so long after its last use. */
   draftMilliseconds: 24 * 3_600_000,
 } as const;
+
+export const storageLimits = {
+  /** After one call has had no answer for so long, the client goes on without the storage. A commit takes far less. */
+  hangSeconds: 4,
+  /** For so much longer, a call that only the storage can serve still waits, in case the disk is only slow. */
+  longHangSeconds: 15,
+} as const;

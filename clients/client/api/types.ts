@@ -105,7 +105,9 @@ interface AddedStatus {
   readonly storage: 'ready' | 'opening' | 'unavailable';
 }
 
-export interface ClientStatus extends Omit<SyncStatus, 'unsent'>, WithAdded<AddedStatus, 'lost' | 'unsent' | 'storage'> {
+export interface ClientStatus
+  extends Omit<SyncStatus, 'unsent'>,
+    WithAdded<AddedStatus, 'lost' | 'unsent' | 'storage'> {
   readonly refused: readonly RefusedOperation[];
   /** When the rows were last known to be up to date, in milliseconds since 1970. Undefined before the first sync. */
   readonly lastSyncedAt?: number | undefined;

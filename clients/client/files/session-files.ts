@@ -72,7 +72,7 @@ export class SessionFiles {
   async uploaded(ids: readonly string[]): Promise<void> {
     const [session, { operations }] = [this.#session, this];
     const isOver = () => operations.refusalOf(ids) !== undefined || !ids.some((id) => operations.lacks(id));
-    while (await isOnline(session)) {
+    while (await isOnline(session.link)) {
       await this.#until(isOver, timeoutSignal(probeMilliseconds));
       const refusal = operations.refusalOf(ids);
       if (refusal) throw refusal;

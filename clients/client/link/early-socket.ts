@@ -1,13 +1,16 @@
 /** The socket's handshake takes three round trips, which can pass while the storage opens. */
-import type { Connection } from '../../connection/connection.ts';
+import { ignore } from '../../../common/ignore.ts';
 import { probes } from '../../connection/documents.ts';
-import type { User } from '../../connection/users.ts';
+import { anySignal } from '../../connection/signals.ts';
+import type { OnlineLink } from './online-link.ts';
 
-const ignore = (): void => {};
-
-/** The socket lingers after the work, until the sync takes it. The sync also reports a failure. */
-export async function whileDialing<Value>(connection: Connection, user: User, work: Promise<Value>): Promise<Value> {
-  const ended = new AbortController();
-  void connection.follow(probes.token, () => ({}), ignore, ended.signal, { user, waiting: ignore }).catch(ignore);
-  return await work.finally(() => ended.abort());
+/** The socket stays open for a while after the work, so the sync can take it over. The sync also reports a failure. */
+export async function whileDialing<Value>(
+  { connection, user, signal }: OnlineLink,
+  work: Promise<Value>,
+): Promise<Value> {
+  const done = new AbortController();
+  const ended = anySignal([signal, done.signal]);
+  void connection.follow(probes.token, () => ({}), ignore, ended, { user, waiting: ignore }).catch(ignore);
+  return await work.finally(() => done.abort());
 }

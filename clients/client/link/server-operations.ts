@@ -1,28 +1,27 @@
-/** The operations that the server answers for a device, once it has the device's earlier writes. */
+/** Sends operations straight to the server, and finds out whether the server can be reached. */
 import { lineLimits } from '../../../common/limits/lines.ts';
 import type { RequestOptions } from '../../connection/connection.ts';
 import { probes } from '../../connection/documents.ts';
 import { RequestError, raise } from '../../connection/request-error.ts';
 import { sleep } from '../../connection/retry-after.ts';
 import { anySignal, timeoutSignal } from '../../connection/signals.ts';
-import type { OutboxWrite } from '../../outbox/outbox-write.ts';
 import { resultFrom } from '../api/requests.ts';
 import type { Result } from '../api/types.ts';
-import type { Session } from '../session/session.ts';
+import type { OnlineLink } from './online-link.ts';
 import { overdueCode } from './overdue.ts';
 
-/** For how many milliseconds an operation waits for the outbox or the sync, while the server answers. */
+/** How long an operation waits for the outbox or the sync, while the server answers. */
 export const patienceMilliseconds = 15_000;
 
 const probeMilliseconds = 1_000;
 
-/** A second attempt may reach another replica. */
+/** A request gives up only after its second attempt, which may reach another replica. */
 const afterSecondAttempt = (error: unknown, attempt: number) => attempt > 0 && raise(error);
 
-/** A token that the server refuses counts as no answer. */
-export async function isOnline({ connection, user }: Session): Promise<boolean> {
+/** Probes the server. A refusal of the user's token counts as offline, since no operation could succeed either. */
+export async function isOnline({ connection, user }: OnlineLink): Promise<boolean> {
   const ended = new AbortController();
-  // W50. On a busy line, the probe waits behind other bytes.
+  // On a busy network the probe waits behind other bytes, so only silence ends it early (W50).
   void connection.watchdog.fallsSilent(ended.signal).then(() => ended.abort());
   const signal = anySignal([ended.signal, timeoutSignal(lineLimits.queueMilliseconds)]);
   const options = { user, signal, isPrompt: true, waiting: raise, failed: afterSecondAttempt };
@@ -32,72 +31,68 @@ export async function isOnline({ connection, user }: Session): Promise<boolean> 
     .finally(() => ended.abort());
 }
 
-/** Whether the line has brought bytes of an answer within so many milliseconds, which saves a probe. */
-const hasHeard = ({ connection }: Session, milliseconds: number): boolean =>
+/** Whether bytes of any answer have arrived within so many milliseconds, which makes a probe needless. */
+const hasHeard = ({ connection }: OnlineLink, milliseconds: number): boolean =>
   connection.status.get().isConnected && performance.now() - connection.watchdog.heardAt < milliseconds;
 
-/** For a caller that has the device's answer at hand. `isOnline` takes longer to give up on a silent line. */
-export async function isHeardSoon(session: Session): Promise<boolean> {
+/** Like `isOnline`, but gives up sooner on a silent network. It is for a caller that has the device's answer at hand. */
+export async function isHeardSoon(link: OnlineLink): Promise<boolean> {
   const { quietMilliseconds } = lineLimits;
   const ended = new AbortController();
   const quiet = sleep(performance.now() + quietMilliseconds, ended.signal);
-  const hasHeardOthers = quiet.then(() => hasHeard(session, quietMilliseconds));
-  return await Promise.race([isOnline(session), hasHeardOthers]).finally(() => ended.abort());
+  const hasHeardOthers = quiet.then(() => hasHeard(link, quietMilliseconds));
+  return await Promise.race([isOnline(link), hasHeardOthers]).finally(() => ended.abort());
+}
+
+/** Whether a long upload is making progress. It probes the server itself. */
+function isUploading({ connection }: OnlineLink): boolean {
+  const { error } = connection.status.get();
+  const isFailing = error !== undefined && error.code !== overdueCode;
+  return connection.watchdog.uploadMilliseconds > probeMilliseconds && !isFailing;
 }
 
 /**
- * Waits for a condition as long as the server answers. The time of a long upload does not count against the patience.
- * @returns whether it holds
+ * Waits for a condition as long as the server answers, up to `patienceMilliseconds`. The time of a long upload is not
+ * counted, because the condition may depend on it.
+ * @returns whether the condition holds
  */
-export async function whileOnline(session: Session, holds: () => boolean): Promise<boolean> {
-  const { status, watchdog } = session.connection;
-  for (let waited = 0; waited < patienceMilliseconds && !holds(); ) {
-    const { error } = status.get();
-    const isFailing = error !== undefined && error.code !== overdueCode;
-    // The upload has its own probes.
-    const isUploading = watchdog.uploadMilliseconds > probeMilliseconds && !isFailing;
-    const isKnown = (waited === 0 || isUploading) && status.get().isConnected;
-    const online = isKnown || isOnline(session);
-    const held = session.until(holds, timeoutSignal(probeMilliseconds));
-    if ((await Promise.race([online, held.then(() => holds() || online)])) === false || session.signal.aborted) break;
+export async function whileOnline(link: OnlineLink, holds: () => boolean): Promise<boolean> {
+  let waited = 0;
+  while (waited < patienceMilliseconds && !holds()) {
+    const uploads = isUploading(link);
+    const trustsStatus = waited === 0 || uploads;
+    const online = (trustsStatus && link.connection.status.get().isConnected) || isOnline(link);
+    const held = link.until(holds, timeoutSignal(probeMilliseconds));
+    const goesOn = await Promise.race([online, held.then(() => holds() || online)]);
+    if (!goesOn || link.signal.aborted) break;
     await held;
-    if (!isUploading) waited += probeMilliseconds;
+    if (!uploads) waited += probeMilliseconds;
   }
   return holds();
 }
 
 /** A slow answer and a silent network look alike, until a probe gets no answer either. */
-async function untilOffline(session: Session, signal: AbortSignal): Promise<void> {
+async function untilOffline(link: OnlineLink, signal: AbortSignal): Promise<void> {
   const interval = 3 * probeMilliseconds;
+  const isReachable = async () => hasHeard(link, interval) || (await isOnline(link)) || hasHeard(link, interval);
   do await sleep(performance.now() + interval, signal);
-  while (!signal.aborted && (hasHeard(session, interval) || (await isOnline(session)) || hasHeard(session, interval)));
+  while (!signal.aborted && (await isReachable()));
 }
 
-/** V23. An upload may take hours, so what needs the server waits only so long for the operations behind it. */
-const uploadPatienceMilliseconds = 3_000;
-
-/** A test whether the server has all operations that were made up to now. */
-export function haveArrived({ store, queue }: Session): () => boolean {
-  const [now, begun] = [queue.outbox.now(), performance.now()];
-  const isGivenUp = (write: OutboxWrite) =>
-    (queue.uploads?.isPaused || performance.now() - begun > uploadPatienceMilliseconds) && queue.isAside(write);
-  return () => !store.findPending((write) => write.state !== 'accepted' && write.made.last <= now && !isGivenUp(write));
-}
-
-/** @returns undefined if the server does not answer */
+/** @returns the server's result, also if it is a refusal; undefined if the server does not answer */
 export async function askServer(
-  session: Session,
+  link: OnlineLink,
   body: object,
   headers?: RequestOptions['headers'],
 ): Promise<Result | undefined> {
-  const { connection, user, queue } = session;
+  const { connection, user, token } = link;
   const ended = new AbortController();
-  void untilOffline(session, ended.signal).then(() => ended.abort());
+  void untilOffline(link, ended.signal).then(() => ended.abort());
   try {
-    const signal = anySignal([session.signal, ended.signal]);
-    const options = { user, signal, token: queue.outbox.token, member: 'data', waiting: raise, headers };
+    const signal = anySignal([link.signal, ended.signal]);
+    const options = { user, signal, token, member: 'data', waiting: raise, headers };
     const answer = await connection.post('', body, { ...options, failed: afterSecondAttempt });
-    session.seen.noteContact(answer.token);
+    link.device?.contacted(answer.token);
     return resultFrom('server', answer.data);
   } catch (error) {
     return error instanceof RequestError ? resultFrom('server', error.answer ?? { errors: error.errors }) : undefined;

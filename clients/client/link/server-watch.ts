@@ -4,8 +4,8 @@ import { type Patch, patchBetween, patched } from '../../../common/json-patch.ts
 import { loadErrorOf, type RequestError } from '../../connection/request-error.ts';
 import { type ClientRequest, resultFrom, tokenIn } from '../api/requests.ts';
 import type { Result } from '../api/types.ts';
-import type { Session } from '../session/session.ts';
-import { haveArrived, whileOnline } from './server-operations.ts';
+import type { OnlineLink } from './online-link.ts';
+import { whileOnline } from './server-operations.ts';
 
 export interface ServerListener {
   /** The first result after an interruption may equal the one before. */
@@ -25,7 +25,7 @@ const mostTimesBehind = 5;
 const retryMilliseconds = 30_000;
 
 export class ServerWatch {
-  readonly #session: Session;
+  readonly #link: OnlineLink;
   readonly #request: ClientRequest;
   readonly #listener: ServerListener;
   readonly #stopped = new AbortController();
@@ -39,8 +39,8 @@ export class ServerWatch {
   #timesBehind = 0;
   #retry: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(session: Session, request: ClientRequest, listener: ServerListener) {
-    this.#session = session;
+  constructor(link: OnlineLink, request: ClientRequest, listener: ServerListener) {
+    this.#link = link;
     this.#request = request;
     this.#listener = listener;
     this.#follow();
@@ -52,7 +52,7 @@ export class ServerWatch {
   }
 
   #follow(): void {
-    const { connection, user } = this.#session;
+    const { connection, user } = this.#link;
     const variables = () => this.#variablesAfterWrites();
     connection
       .follow(this.#request.body.query, variables, () => undefined, this.#stopped.signal, {
@@ -73,16 +73,16 @@ export class ServerWatch {
   async #variablesAfterWrites(): Promise<object> {
     const { kind, variables } = this.#request;
     this.#listener.interrupted?.();
-    const hasAll = haveArrived(this.#session);
-    if (!(await whileOnline(this.#session, hasAll))) this.#tellOnce();
-    await this.#session.until(hasAll, this.#stopped.signal);
+    const hasAll = this.#link.earlierWrites();
+    if (!(await whileOnline(this.#link, hasAll))) this.#tellOnce();
+    await this.#link.until(hasAll, this.#stopped.signal);
     // The app has had the events since its own token.
     return kind === 'subscription' && variables.after && this.#seen ? { ...variables, after: this.#seen } : variables;
   }
 
   #members(): object {
     const { operationName, extensions } = this.#request.body;
-    const token = this.#seen ?? this.#session.queue.outbox.token;
+    const token = this.#seen ?? this.#link.token;
     this.#awaited = token === this.#unreachable ? undefined : token;
     return { operationName, extensions: { ...extensions, causality: { token: this.#awaited }, live: true } };
   }

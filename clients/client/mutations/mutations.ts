@@ -8,7 +8,7 @@ import { newKey } from '../../connection/random.ts';
 import { badInput, finalErrors, RequestError, temporaryErrors } from '../../connection/request-error.ts';
 import { timeoutSignal } from '../../connection/signals.ts';
 import type { Status } from '../../connection/status.ts';
-import { guarded } from '../../connection/store.ts';
+import { guarded, type Store } from '../../connection/store.ts';
 import type { User } from '../../connection/users.ts';
 import type { QueuedOperation, Trial } from '../../device/engine-types.ts';
 import { sameJson } from '../../device/results.ts';
@@ -26,16 +26,10 @@ import {
   resultFrom,
   tokenIn,
 } from '../api/requests.ts';
-import type { OperationOptions, RefusedOperation, Result } from '../api/types.ts';
+import type { Log, OperationOptions, RefusedOperation, Result } from '../api/types.ts';
+import type { OnlineLink } from '../link/online-link.ts';
 import { overdueCode } from '../link/overdue.ts';
-import {
-  askServer,
-  haveArrived,
-  isHeardSoon,
-  isOnline,
-  patienceMilliseconds,
-  whileOnline,
-} from '../link/server-operations.ts';
+import { askServer, isHeardSoon, isOnline, patienceMilliseconds, whileOnline } from '../link/server-operations.ts';
 import { Cancellations, receiptOfCancelled } from '../queue/cancellations.ts';
 import { withoutErased } from '../queue/erased-operation.ts';
 import { fileIdsOf, type OperationWrite, operationIn } from '../queue/operation-queue.ts';
@@ -45,6 +39,7 @@ import { renewLiveAnswers } from '../seen/renewal.ts';
 import type { SeenByMutation } from '../seen/seen-state.ts';
 import type { LaterParts } from '../session/later-parts.ts';
 import type { Session } from '../session/session.ts';
+import type { StorageState } from '../storage/transitions.ts';
 
 /** A mutation that the server has answered waits so long for its effects to show on the device. */
 const showMilliseconds = 3_000;
@@ -88,8 +83,8 @@ const blockageOf = ({ lastErrors }: OutboxWrite) =>
 async function awaitVerdict(session: Session, hasVerdict: () => boolean): Promise<void> {
   const patience = timeoutSignal(patienceMilliseconds);
   const wait = async () => {
-    const mayBeOnline = session.connection.status.get().isConnected || (await isHeardSoon(session));
-    if (mayBeOnline) await whileOnline(session, () => hasVerdict() || patience.aborted);
+    const mayBeOnline = session.connection.status.get().isConnected || (await isHeardSoon(session.link));
+    if (mayBeOnline) await whileOnline(session.link, () => hasVerdict() || patience.aborted);
   };
   await Promise.race([wait(), session.until(hasVerdict, patience)]);
 }
@@ -114,7 +109,54 @@ interface Tried {
   readonly needsServer: boolean;
 }
 
+export interface MutationsOptions {
+  readonly link: OnlineLink;
+  readonly storage: Store<StorageState>;
+  readonly log: Log | undefined;
+  readonly defaults: VerdictOptions;
+  /** Is called after a mutation that only the server has run, which may have signed somebody in or out. */
+  serverRan(): void;
+}
+
+export interface MutationDevice {
+  readonly session: Session;
+  readonly later: LaterParts;
+  /** @see OutboxWrite.formerUser */
+  readonly formerUser: User | undefined;
+  readonly warnings: { mutationTried(request: ClientRequest, holes: NonNullable<Result['errors']>): void };
+}
+
 export class Mutations {
+  readonly #options: MutationsOptions;
+  #attached: (MutationDevice & { readonly mutations: DeviceMutations }) | undefined;
+
+  constructor(options: MutationsOptions) {
+    this.#options = options;
+  }
+
+  /** Is called once, when the user's session has opened. */
+  attach(device: MutationDevice): void {
+    const mutations = new DeviceMutations(device.session, device.later, device.formerUser, this.#options.defaults);
+    this.#attached = { ...device, mutations };
+    this.#options.link.checkWaiters();
+  }
+
+  async settled(): Promise<void> {
+    await this.#attached?.mutations.settled();
+  }
+
+  async run(request: ClientRequest, options: OperationOptions | undefined): Promise<Result> {
+    if (this.#attached === undefined) await this.#options.link.until(() => this.#attached !== undefined);
+    if (this.#attached === undefined) throw badInput('the client is closed: create another');
+    const { mutations, warnings } = this.#attached;
+    const onHoles: Making['onHoles'] = (holes) => warnings.mutationTried(request, holes);
+    const result = await mutations.run(request, { ...options, onHoles });
+    if (result.extensions.id === undefined && result.extensions.source === 'server') this.#options.serverRan();
+    return result;
+  }
+}
+
+class DeviceMutations {
   readonly #session: Session;
   readonly #later: LaterParts;
   readonly #status: Status;
@@ -164,7 +206,8 @@ export class Mutations {
     const listRefusals = checkedFlag('listRefusals', making.listRefusals) ?? this.#defaults.listRefusals;
     const session = this.#session;
     const { shown, queue, store } = session;
-    if (shown.engine === undefined) await whileOnline(session, () => shown.engine !== undefined || session.hasTried);
+    if (shown.engine === undefined)
+      await whileOnline(session.link, () => shown.engine !== undefined || session.hasTried);
     const sessionFiles = await this.#later.filesFor(request.body);
     const files = await sessionFiles?.operations.recordsFor(request.body);
     if (replaced && !this.#refused.has(replaced.key))
@@ -187,7 +230,7 @@ export class Mutations {
     const seen = hasUnseenChanges(replaced)
       ? session.seen.byInsistingMutation(request, trial)
       : session.seen.byMutation(request, trial, basedOn);
-    if (local.errors && (isCovered || !(await isOnline(session)))) return [local];
+    if (local.errors && (isCovered || !(await isOnline(session.link)))) return [local];
     if (shown.operationCount >= syncLimits.operations)
       throw new RequestError(finalErrors('PAYLOAD_TOO_LARGE', outboxFull));
     const needsServer = waitFor === 'server' || !isCovered;
@@ -249,12 +292,12 @@ export class Mutations {
   ): Promise<Result> {
     const session = this.#session;
     const { queue, connection } = session;
-    const hasEarlier = haveArrived(session);
+    const hasEarlier = session.link.earlierWrites();
     const releaseLater = queue.outbox.hold(queue.outbox.now());
-    await whileOnline(session, hasEarlier);
+    await whileOnline(session.link, hasEarlier);
     const wasConnected = connection.status.get().isConnected;
     const sentAt = performance.now();
-    const result = await askServer(session, body, headers);
+    const result = await askServer(session.link, body, headers);
     const token = result && tokenIn(result);
     if (hasEarlier()) queue.outbox.accepted({ source: queue.name }, token);
     releaseLater();
@@ -310,7 +353,8 @@ export class Mutations {
         if (queue.answers.get(key) !== undefined) return resultFrom('server', queue.answers.get(key));
       }
       // The answer was lost, or another tab has it. Under the same key, the server only repeats it.
-      const repeated = hasVerdict && !session.signal.aborted ? await askServer(session, queue.bodyOf(last)) : undefined;
+      const repeated =
+        hasVerdict && !session.signal.aborted ? await askServer(session.link, queue.bodyOf(last)) : undefined;
       if (repeated && !repeated.errors) return repeated;
       // W36. A fence has the key, so the guess must not pass for a success.
       if (isGone && repeated?.errors && isKeyTaken(new RequestError(repeated.errors)))

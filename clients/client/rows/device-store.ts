@@ -1,12 +1,17 @@
 /**
- * One user's rows and operations in one tab, and in the storage that all tabs share.
- * V4. Rows, their token, and the end of the operations that they include are stored in one transaction, and shown after
- *     it. That transaction fails if another tab has stored rows or sent operations since.
+ * One user's rows and queued mutations, in this tab's memory and in the storage that all tabs share.
+ *
+ * One transaction stores new rows and their token, and deletes the mutations whose effects those rows include. Otherwise
+ * a reload could show an effect twice, or not at all. The transaction changes nothing if another tab has stored rows or
+ * sent mutations since this tab last read them (V4).
  */
 
 import type { Steps } from '../../../replica/environment/turns.ts';
+import { Lock } from '../../connection/lock.ts';
 import { newKey } from '../../connection/random.ts';
+import { Retry } from '../../connection/retry.ts';
 import type { Status } from '../../connection/status.ts';
+import { WritableStore } from '../../connection/store.ts';
 import type { RowUpdate } from '../../device/engine-types.ts';
 import type { OutboxWrite } from '../../outbox/outbox-write.ts';
 import { type DeviceStorage, StorageError, storageErrorOf } from '../../storage/storage.ts';
@@ -26,12 +31,14 @@ export interface DeviceStoreOptions {
   readonly signal: AbortSignal;
   /** The copy has changed other than by a batch, so the sync must begin again from it. */
   replaced(): void;
-  /** A task has ended. */
+  /** Is called after each task. */
   changed(): void;
   rowsShown(changes: readonly RowUpdate[]): void;
+  /** Is called when rows could not be stored for lack of room. It may start a task, but must not await one. */
+  full(): void;
 }
 
-/** V98. A batch of the sync brings the code that applies it, as that code comes with the second chunk. */
+/** A batch of the sync brings the function that applies it, because that code is in the second chunk (V98). */
 export interface ArrivedBatch {
   /** The keys of the operations that the batch includes. */
   readonly included: readonly string[];
@@ -39,21 +46,20 @@ export interface ArrivedBatch {
   apply(): Steps<void>;
 }
 
-const retryMilliseconds = 2_000;
-
-/** Each commit looks at the whole outbox. So while a long one drains, batches gather for a time that grows with it. */
+/** Each commit goes through the whole outbox. So while a long one drains, batches gather for a time that grows with it. */
 const operationsPerMillisecond = 10;
 
-/** Unlike an adapter's write, an operation that is not stored is never sent. */
 const failureOf = (error: unknown) =>
-  new StorageError(storageErrorOf(error).cause, 'New changes are not saved: make them again afterwards');
+  new StorageError(storageErrorOf(error).cause, 'Until it can, changes need a connection');
 
 export class DeviceStore {
   readonly copy = new ConfirmedCopy();
   readonly lost: LostStore;
+  /** Why the last task failed. It stays until rows are committed again. */
+  readonly error = new WritableStore<StorageError | undefined>(undefined);
   readonly #options: DeviceStoreOptions;
   readonly #status: Status;
-  #tasks: Promise<unknown> = Promise.resolve();
+  readonly #tasks = new Lock();
   readonly #batches: ArrivedBatch[] = [];
   /** The task that applies `#batches`. */
   #taking = Promise.resolve();
@@ -63,14 +69,18 @@ export class DeviceStore {
   readonly #storing = new Map<OutboxWrite, Promise<unknown>>();
   /** The keys that other tabs have changed; undefined unless a refresh is due. */
   #stale: Set<string> | undefined;
-  #retry: ReturnType<typeof setTimeout> | undefined;
+  readonly #retry: Retry;
 
   constructor(options: DeviceStoreOptions) {
     this.#options = options;
     this.lost = new LostStore(options.storage);
     this.#status = options.status.part();
     options.queue.store.companion = { names: basisKeys, change: (found) => this.copy.noteSending(found) };
-    options.signal.addEventListener('abort', () => clearTimeout(this.#retry));
+    this.#retry = new Retry(() => this.inTurn(() => this.#save()), {
+      firstMilliseconds: 2_000,
+      signal: options.signal,
+    });
+    this.error.subscribe(() => this.#status.set({ error: this.error.get() }));
   }
 
   /** The operations that are neither refused nor included. */
@@ -87,16 +97,20 @@ export class DeviceStore {
 
   /** Resolves once all that was asked so far is done. */
   async settled(): Promise<void> {
-    await Promise.allSettled([this.#tasks, ...this.#storing.values()]);
+    await Promise.allSettled([this.#tasks.settled(), ...this.#storing.values()]);
     await this.#options.shown.settled();
   }
 
   /** Runs a task after all earlier ones. A failure goes into the status. */
   async inTurn(task: () => unknown): Promise<void> {
     const { signal, changed } = this.#options;
-    const run = () => signal.aborted || task();
-    this.#tasks = this.#tasks.then(run).catch((error: unknown) => this.#failed(error));
-    await this.#tasks;
+    await this.#tasks.run(async () => {
+      try {
+        if (!signal.aborted) await task();
+      } catch (error) {
+        this.#failed(error);
+      }
+    });
     changed();
   }
 
@@ -149,7 +163,7 @@ export class DeviceStore {
   }
 
   /**
-   * V72. Changes the scopes of the copy, and has the sync begin again from it.
+   * Changes the scopes of the copy without the server, and has the sync begin again from it (V72).
    * @param change runs until it changes nothing, as another tab's commit may undo it @returns its last result
    */
   async reshape<Result>(change: () => Steps<Result>): Promise<Result | undefined> {
@@ -180,7 +194,10 @@ export class DeviceStore {
     });
   }
 
-  /** Reads until rows and operations are of one commit. Call it in a task. @param keys by default, all operations */
+  /**
+   * Reads until rows and operations are those of one commit. Call it in a task.
+   * @param keys by default, all operations
+   */
   async load(keys?: readonly string[]): Promise<void> {
     const { storage, queue } = this.#options;
     await (keys ? queue.store.refresh(keys) : queue.store.load());
@@ -220,9 +237,10 @@ export class DeviceStore {
     }
   }
 
-  /** A device whose storage fails goes on in memory. */
+  /** If the storage fails, the rows are shown all the same, and a later attempt stores them. */
   async #save(): Promise<void> {
-    const [{ copy }, { queue }] = [this, this.#options];
+    const { copy } = this;
+    const { queue } = this.#options;
     const { entries, saved } = await inSlices(copy.unsaved(newKey().slice(0, 8)));
     const suspects = await inSlices(this.lost.unsaved());
     const ended = new Map(Array.from(this.#included, (key) => [key, undefined]));
@@ -233,13 +251,19 @@ export class DeviceStore {
         (found) => (copy.isBasedOn(found) ? new Map([...entries, ...suspects]) : undefined),
         ended.size > 0 ? queue.lastAnswer : undefined,
       );
-      this.#status.set({ error: undefined });
       this.lost.settle();
-      if (!isStored) return await this.load();
+      if (!isStored) {
+        // The transaction has written nothing, so only a further one can show that a failing storage works again.
+        if (this.error.get()) this.#retry.schedule();
+        return await this.load();
+      }
       saved();
       this.#included.clear();
+      this.#retry.cancel();
+      this.error.set(undefined);
     } catch (error) {
       this.#failed(error);
+      if (storageErrorOf(error).isFull) this.#options.full();
     }
     await inSlices(this.#show());
   }
@@ -255,10 +279,9 @@ export class DeviceStore {
   }
 
   #failed(error: unknown): void {
-    this.#status.set({ error: failureOf(error) });
-    clearTimeout(this.#retry);
-    this.#retry = setTimeout(() => void this.inTurn(() => this.#save()), retryMilliseconds);
-    // Node may end meanwhile.
-    this.#retry.unref?.();
+    const failure = failureOf(error);
+    // A repeated failure is no news, and must not render the app's status again.
+    if (failure.message !== this.error.get()?.message) this.error.set(failure);
+    this.#retry.schedule();
   }
 }

@@ -76,7 +76,7 @@ export class LaterParts {
     const session = this.#session;
     while (this.present === undefined && !session.signal.aborted)
       await this.get().catch(async (error: RequestError) => {
-        session.cannotSync(error);
+        session.sync.codeFailed(error);
         await sleep(performance.now() + retryMilliseconds, session.signal);
       });
   }

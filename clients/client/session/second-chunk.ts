@@ -3,7 +3,7 @@
  *      own. The sync is part of it, so a page that has synced has all its code.
  */
 
-import { nobody } from '../../connection/users.ts';
+import { nobody, type User } from '../../connection/users.ts';
 import type { FileSettings } from '../../files/user-files.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
 import { StoredLoad } from '../../sync/stored-load.ts';
@@ -38,6 +38,8 @@ export interface PartsOptions {
   /** @see deviceNameOf */
   readonly device: string;
   readonly fileSettings: FileSettings;
+  /** In a session without a token: who was signed in before. */
+  readonly formerUser: User | undefined;
   /** Undefined without `autoSync`. */
   readonly keptValues: KeptValues | undefined;
 }
@@ -67,7 +69,7 @@ export async function openParts(session: Session, options: PartsOptions): Promis
   const upkeep = session.autoSync && keptValues && new ValueUpkeep(session, session.autoSync, keptValues);
   startSyncTimers(session.store, () => session.reader, session.signal);
   session.catchUps.asLeader = (own, after, signal) => catchUpAsLeader(session, own, after, signal);
-  session.startSync(readerFor(session));
+  session.sync.codeLoaded(readerFor(session));
   const parts: Parts = {
     files,
     lost,

@@ -1,42 +1,54 @@
 /**
- * V702. Holds the client's calls back while its store is locked. After another failure of the storage the client goes
- * on in memory, but a locked store would then look empty.
+ * The app's storage as the client uses it. Calls wait here while the store is encrypted and its key is missing, because
+ * a locked store would otherwise look empty (V702). All other calls are timed by the monitor.
  */
+import { ignore } from '../../../common/ignore.ts';
 import { encryptionLimits } from '../../../common/limits/encryption.ts';
 import type { Connection } from '../../connection/connection.ts';
-import { type Status, statusOf } from '../../connection/status.ts';
+import { Retry } from '../../connection/retry.ts';
 import { encryptions, hasHeader, isLocked, LockedStorageError } from '../../storage/encryption-port.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
+import type { StorageMonitor } from './storage-monitor.ts';
 
 const lacksCipher = () =>
   new LockedStorageError('the store is encrypted', 'Open it with encryptedStorage of tideline/client/encryption');
 
-const ignore = (): void => {};
+const closedWhileLocked = () =>
+  new LockedStorageError(
+    'the client was closed before its encrypted store could be opened',
+    'To delete the store without its key, call eraseStorage',
+  );
+
+type Gate =
+  | { readonly kind: 'shut' }
+  | { readonly kind: 'trying'; readonly attempt: Promise<void>; giveUp(): void }
+  | { readonly kind: 'open' };
 
 export class StorageGate implements DeviceStorage {
   readonly #storage: DeviceStorage;
-  /** In their order. */
+  readonly #monitor: Pick<StorageMonitor, 'report' | 'timed'>;
+  /** The calls that wait for the key, in their order. */
   readonly #held: (() => void)[] = [];
-  #isOpen = false;
-  #isEnded = false;
-  #status: Status | undefined;
-  #attempt: Promise<void> | undefined;
-  #giveUp = ignore;
-  #timer: ReturnType<typeof setTimeout> | undefined;
-  #pause: number = encryptionLimits.firstRetryMilliseconds;
+  readonly #ended = new AbortController();
+  readonly #retry = new Retry(() => this.unlock().catch(ignore), {
+    firstMilliseconds: encryptionLimits.firstRetryMilliseconds,
+    longestMilliseconds: encryptionLimits.longestRetryMilliseconds,
+    signal: this.#ended.signal,
+  });
+  #gate: Gate = { kind: 'shut' };
 
-  constructor(storage: DeviceStorage) {
+  constructor(storage: DeviceStorage, monitor: Pick<StorageMonitor, 'report' | 'timed'>) {
     this.#storage = storage;
+    this.#monitor = monitor;
   }
 
-  readonly read: DeviceStorage['read'] = (prefix) => this.#pass(() => this.#storage.read(prefix));
-  readonly update: DeviceStorage['update'] = (...given) => this.#pass(() => this.#storage.update(...given));
+  readonly read: DeviceStorage['read'] = (prefix) => this.#call(() => this.#storage.read(prefix));
+  readonly update: DeviceStorage['update'] = (...given) => this.#call(() => this.#storage.update(...given));
   readonly onEnd: DeviceStorage['onEnd'] = (listener) => this.#storage.onEnd(listener);
   readonly close = async (): Promise<void> => await this.#storage.close?.();
 
-  /** Call it before anything else uses the connection. */
+  /** Shares the store's key with presence, Yjs and the adapters. Call it before they use the connection. */
   serve(connection: Connection): void {
-    this.#status = statusOf(connection).part();
     this.unlock().catch(ignore);
     const { encryption } = this.#storage;
     if (encryption === undefined) return;
@@ -46,63 +58,65 @@ export class StorageGate implements DeviceStorage {
 
   /** Tries the key again, unless the store is open. @throws {LockedStorageError} */
   async unlock(): Promise<void> {
-    if (this.#isOpen) return;
-    if (this.#isEnded && this.#attempt === undefined) throw closedWhileLocked();
-    this.#attempt ??= this.#try();
-    await this.#attempt;
+    if (this.#isShutForGood) throw closedWhileLocked();
+    if (this.#gate.kind === 'shut') this.#gate = this.#tryKey();
+    if (this.#gate.kind === 'trying') await this.#gate.attempt;
   }
 
   /** For work that no caller would repeat. If it finds the store locked, it runs again once the store is open. */
   insist<Result>(work: () => Promise<Result>): Promise<Result> {
-    return work().catch((error: unknown) => (isLocked(error) ? this.#pass(work) : Promise.reject(error)));
+    return work().catch((error: unknown) => (isLocked(error) ? this.#onceOpen(work) : Promise.reject(error)));
   }
 
   /** Lets the held calls fail, unless the store opens soon: a key function may wait for a user who never answers. */
   end(): void {
-    clearTimeout(this.#timer);
-    this.#isEnded = true;
-    if (this.#attempt === undefined) this.#release();
-    else if (this.#storage.encryption) this.#timer = setTimeout(this.#giveUp, encryptionLimits.closingMilliseconds);
+    const gate = this.#gate;
+    this.#ended.abort();
+    if (gate.kind !== 'trying') this.#release();
+    else if (this.#storage.encryption) {
+      const timer = setTimeout(gate.giveUp, encryptionLimits.closingMilliseconds);
+      void gate.attempt.catch(ignore).then(() => clearTimeout(timer));
+    }
   }
 
-  async #try(): Promise<void> {
-    const error = await new Promise<LockedStorageError | undefined>((resolve) => {
-      this.#giveUp = () => resolve(closedWhileLocked());
-      hasHeader(this.#storage).then(
+  get #isShutForGood(): boolean {
+    return this.#gate.kind === 'shut' && this.#ended.signal.aborted;
+  }
+
+  #tryKey(): Gate {
+    let giveUp: () => void = ignore;
+    const refusal = new Promise<LockedStorageError | undefined>((resolve) => {
+      giveUp = () => resolve(closedWhileLocked());
+      // Any other failure opens the gate: the session then meets it too, and goes on in memory.
+      this.#monitor.timed(hasHeader(this.#storage)).then(
         (isEncrypted) => resolve(isEncrypted ? lacksCipher() : undefined),
-        (failure: unknown) =>
-          resolve(isLocked(failure) ? new LockedStorageError(failure.cause, failure.howToUnlock) : undefined),
+        (error: unknown) =>
+          resolve(isLocked(error) ? new LockedStorageError(error.cause, error.howToUnlock) : undefined),
       );
     });
-    clearTimeout(this.#timer);
-    this.#attempt = undefined;
-    this.#isOpen = error === undefined;
-    if (this.#isOpen || this.#isEnded) this.#release();
-    else this.#retryLater();
-    this.#status?.set({ error });
-    if (error) throw error;
+    return { kind: 'trying', giveUp, attempt: refusal.then((error) => this.#endAttempt(error)) };
   }
 
-  #retryLater(): void {
-    this.#timer = setTimeout(() => void this.unlock().catch(ignore), this.#pause);
-    // Node may end meanwhile.
-    this.#timer.unref?.();
-    this.#pause = Math.min(2 * this.#pause, encryptionLimits.longestRetryMilliseconds);
+  #endAttempt(error: LockedStorageError | undefined): void {
+    this.#gate = { kind: error ? 'shut' : 'open' };
+    if (error) this.#retry.schedule();
+    else this.#retry.cancel();
+    if (error === undefined || this.#isShutForGood) this.#release();
+    this.#monitor.report(error ? { kind: 'keyRefused', error } : { kind: 'unlocked' });
+    if (error) throw error;
   }
 
   #release(): void {
     for (const call of this.#held.splice(0)) call();
   }
 
-  #pass<Result>(call: () => Promise<Result>): Promise<Result> {
-    if (this.#isOpen) return call();
-    if (this.#isEnded && this.#attempt === undefined) return Promise.reject(closedWhileLocked());
-    return new Promise((resolve) => this.#held.push(() => resolve(this.#pass(call))));
+  #call<Result>(call: () => Promise<Result>): Promise<Result> {
+    return this.#onceOpen(() => this.#monitor.timed(Promise.resolve(call())));
+  }
+
+  #onceOpen<Result>(work: () => Promise<Result>): Promise<Result> {
+    if (this.#gate.kind === 'open') return work();
+    if (this.#isShutForGood) return Promise.reject(closedWhileLocked());
+    return new Promise((resolve) => this.#held.push(() => resolve(this.#onceOpen(work))));
   }
 }
-
-const closedWhileLocked = () =>
-  new LockedStorageError(
-    'the client was closed before its encrypted store could be opened',
-    'To delete the store without its key, call eraseStorage',
-  );

@@ -1,4 +1,4 @@
-/** V7. Each user has a part of the app's storage, which no other user reads or sends. */
+/** Each user has a part of the app's storage, so that no other user reads their rows or sends their writes (V7). */
 import { newKey } from '../../connection/random.ts';
 import { isSomebody, type User } from '../../connection/users.ts';
 import { deleteFiles } from '../../files/file-entries.ts';
@@ -8,7 +8,7 @@ const devicePrefix = 'device ';
 export const lastUserKey = 'last user';
 export const absenceKey = 'absent user';
 
-/** A later format gets another number, and moves these entries. */
+/** The number is that of the device format. A later format gets another, and moves these entries. */
 const prefixOf = (user: User) => `1 ${JSON.stringify(user)} `;
 
 const ownerEntries = (user: User, device: string): Entries =>
@@ -17,64 +17,79 @@ const ownerEntries = (user: User, device: string): Entries =>
     [lastUserKey, user],
   ]);
 
-/** @param more gives the entries outside the part that belong to a change */
-export function partOf(storage: DeviceStorage, user: User, more = (_: Entries): Entries => new Map()): DeviceStorage {
+export function partOf(storage: DeviceStorage, user: User): DeviceStorage {
   const prefix = prefixOf(user);
   const inner = (found: Entries) => new Map(Array.from(found, ([key, value]) => [key.slice(prefix.length), value]));
+  const outer = (changed: Entries) => new Map(Array.from(changed, ([key, value]) => [prefix + key, value]));
   return {
     read: async (start) => inner(await storage.read(prefix + start)),
     update: (keys, change, options) =>
       storage.update(
         keys.map((key) => prefix + key),
-        (found) => {
-          const changed = change(inner(found));
-          return new Map([...Array.from(changed, ([key, value]) => [prefix + key, value] as const), ...more(changed)]);
-        },
+        (found) => outer(change(inner(found))),
         options,
       ),
     onEnd: (listener) => storage.onEnd(listener),
   };
 }
 
-/** @param device is stored with the first change, as `deviceNameOf` may have failed, and again after a loss */
-export function storageOf(storage: DeviceStorage, user: User, device: string, ended: AbortSignal): DeviceStorage {
+/**
+ * The user's part, for a session. Its first change also stores the device's name, because the storage may have failed
+ * in `deviceNameOf`. So does the first change after the browser has lost the storage.
+ * @param misnamed is called if the store turns out to have another name, under which the other tabs find each other
+ */
+export function storageOf(
+  storage: DeviceStorage,
+  user: User,
+  device: string,
+  ended: AbortSignal,
+  misnamed?: () => void,
+): DeviceStorage {
+  const deviceKey = devicePrefix + user;
   let isNamed = false;
   storage.onEnd((end) => {
     if (end === 'lost') isNamed = false;
   });
-  return {
-    read: partOf(storage, user).read,
-    async update(keys, change, options) {
-      let isNaming = false;
-      const named = (changed: Entries) => {
-        isNaming = !isNamed && changed.size > 0;
-        return isNaming ? ownerEntries(user, device) : new Map();
-      };
-      await partOf(storage, user, named).update(keys, change, options);
-      isNamed ||= isNaming;
-    },
+  const updateAndName: DeviceStorage['update'] = async (keys, change, changeOptions) => {
+    let name: string | undefined;
+    const withName = (found: Entries) => {
+      const changed = change(new Map([...found].filter(([key]) => key !== deviceKey)));
+      name = changed.size > 0 ? String(found.get(deviceKey) ?? device) : undefined;
+      return name === undefined ? changed : new Map([...changed, ...ownerEntries(user, name)]);
+    };
+    await storage.update([...keys, deviceKey], withName, changeOptions);
+    if (name === undefined) return;
+    isNamed = true;
+    if (name !== device) misnamed?.();
+  };
+  const naming: DeviceStorage = {
+    read: (prefix) => storage.read(prefix),
+    update: (...given) => (isNamed ? storage.update(...given) : updateAndName(...given)),
     onEnd: (listener) => storage.onEnd((end) => ended.aborted || listener(end)),
   };
+  return partOf(naming, user);
 }
 
 /** The name under which the tabs of a user's store find each other. */
 export async function deviceNameOf(storage: DeviceStorage, user: User): Promise<string> {
-  const [key, wanted] = [devicePrefix + user, newKey()];
-  let name = wanted;
+  const key = devicePrefix + user;
+  const proposed = newKey();
+  let name = proposed;
   try {
+    // A full storage can still be read, so the read comes first.
     const stored = (await storage.read(key)).get(key);
-    name = String(stored ?? wanted);
+    name = String(stored ?? proposed);
     await storage.update([key], (found) => {
-      name = String(found.get(key) ?? wanted);
+      name = String(found.get(key) ?? proposed);
       return ownerEntries(user, name);
     });
   } catch {
-    // The next commit reports the failure.
+    // The session's next commit reports the failure.
   }
   return name;
 }
 
-/** Stands in for a user who cannot be told without a network: the only one here, unless they have signed out. */
+/** A guess for a device that cannot learn its user offline: the only user of the store, unless they have signed out. */
 export async function onlyUserOf(storage: DeviceStorage): Promise<User | undefined> {
   const found = await storage.read(devicePrefix).catch(() => new Map<string, unknown>());
   const last = (await storage.read(lastUserKey).catch(() => undefined))?.get(lastUserKey);

@@ -1,36 +1,42 @@
 /**
- * A47. Who is signed in, if the app gives no tokens. Only the answer to the latest question counts: any other answer
- * may be for a cookie that the browser has replaced since.
+ * Finds out who is signed in when the app uses cookies, which a page cannot read (A47). It asks the server, and takes
+ * only the answer to its latest question: any other answer may be for a cookie that the browser has replaced since.
  */
 import { cookieAuthorization, cookieUserHeader, cookieUserOf, noCookieUser } from '../../../common/cookie-user.ts';
+import { ignore } from '../../../common/ignore.ts';
 import { lineLimits } from '../../../common/limits/lines.ts';
 import type { Connection } from '../../connection/connection.ts';
 import type { CookieFollower } from '../../connection/cookies.ts';
 import { probes } from '../../connection/documents.ts';
 import { type Fetch, post } from '../../connection/http.ts';
+import { Retry } from '../../connection/retry.ts';
 import { nobody, subjectOf } from '../../connection/users.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
 import { joinTabs, type TellTabs } from '../../storage/tabs.ts';
+import type { StorageMonitor } from '../storage/storage-monitor.ts';
 import { lastUserKey } from '../storage/user-storage.ts';
 
 /** Set once the server has said that it takes cookies. */
 const cookiesKey = 'takes cookies';
 
-const ignore = (): undefined => undefined;
-
 export class CookieUser implements CookieFollower {
   pending: Promise<void> | undefined;
   readonly #storage: DeviceStorage;
+  readonly #monitor: Pick<StorageMonitor, 'unlessHanging'>;
   #connection: Connection | undefined;
   #cookieUser = noCookieUser;
   #question = new AbortController();
-  /** Set by any word of a server that takes cookies. A failed question is then repeated. */
+  /** Is set by any response of a server that takes cookies. A failed question is then repeated. */
   #mustLearn = false;
-  #retry: ReturnType<typeof setTimeout> | undefined;
-  /** Set once the server is known to take cookies. Only the leading tab has a socket that a sign-out ends. */
+  readonly #retry = new Retry(() => this.#askAside(), { firstMilliseconds: lineLimits.cookieRetryMilliseconds });
+  /**
+   * Is set once the server is known to take cookies. The tabs tell each other of a new user, because a sign-out may
+   * end the socket of only one of them.
+   */
   #tellTabs: TellTabs<string> | undefined;
 
-  constructor(storage: DeviceStorage) {
+  constructor(storage: DeviceStorage, monitor: Pick<StorageMonitor, 'unlessHanging'>) {
+    this.#monitor = monitor;
     this.#storage = storage;
   }
 
@@ -62,7 +68,7 @@ export class CookieUser implements CookieFollower {
   heard(cookieUser: unknown): void {
     const isNews = typeof cookieUser === 'string' && (cookieUser !== this.#cookieUser || !this.isUsed);
     if (!isNews) return;
-    // A question that began before the server's first word would not be repeated.
+    // A question that began before the server's first response would not be repeated.
     if (!this.pending || !this.#mustLearn) this.check();
     this.#mustLearn = true;
   }
@@ -74,6 +80,11 @@ export class CookieUser implements CookieFollower {
   /** Asks the server. Operations wait for its answer. */
   check(): void {
     this.#waitFor(Promise.resolve(this.pending).then(() => this.#ask()));
+  }
+
+  /** For an event that may have changed the cookie. An app without cookies makes no request. */
+  checkIfUsed(): void {
+    if (this.isUsed) this.check();
   }
 
   /** For moments at which another user is unlikely, so operations do not wait. */
@@ -92,7 +103,7 @@ export class CookieUser implements CookieFollower {
 
   #stop(): void {
     this.#connection = undefined;
-    clearTimeout(this.#retry);
+    this.#retry.cancel();
     this.#question.abort();
   }
 
@@ -105,16 +116,30 @@ export class CookieUser implements CookieFollower {
   }
 
   async #recall(): Promise<void> {
-    const read = async (key: string) => (await this.#storage.read(key)).get(key);
-    const found = await Promise.all([read(cookiesKey), read(lastUserKey)]).catch(ignore);
-    const [takesCookies, last] = found ?? [];
-    if (takesCookies === true) this.#use();
-    if (this.isUsed) this.#cookieUser = cookieUserOf(subjectOf(String(last)));
+    const last = await this.#monitor.unlessHanging(this.#takeStoredUser());
     // An app without users asks only at its first start.
     if (this.isUsed || last !== nobody) await this.#ask();
   }
 
-  /** Resolves after a limited time. A later answer still counts. */
+  /** Offline, the user of the last page stays signed in. @returns that user */
+  async #takeStoredUser(): Promise<unknown> {
+    const read = async (key: string) => (await this.#storage.read(key)).get(key);
+    const found = await Promise.all([read(cookiesKey), read(lastUserKey)]).catch(ignore);
+    const [takesCookies, last] = found ?? [];
+    // After a hang of the storage, the server may have answered first. It knows better.
+    if (takesCookies !== true || this.isUsed) return last;
+    this.#use();
+    this.#cookieUser = cookieUserOf(subjectOf(String(last)));
+    void this.#connection?.user();
+    return last;
+  }
+
+  async #storeUse(): Promise<void> {
+    const stored = this.#storage.update([], () => new Map([[cookiesKey, true]]));
+    await this.#monitor.unlessHanging(stored).catch(ignore);
+  }
+
+  /** Resolves after a limited time. An answer that comes later is still taken. */
   #ask(): Promise<void> {
     this.#question.abort();
     this.#question = new AbortController();
@@ -131,8 +156,8 @@ export class CookieUser implements CookieFollower {
   async #learn(signal: AbortSignal): Promise<void> {
     const connection = this.#connection;
     if (connection === undefined) return;
-    clearTimeout(this.#retry);
-    if (this.#mustLearn) this.#retry = setTimeout(this.#askAside, lineLimits.cookieRetryMilliseconds);
+    this.#retry.cancel();
+    if (this.#mustLearn) this.#retry.schedule();
     const { fetch, endpoint } = connection.bulkParts;
     const body = JSON.stringify({ query: probes.typename });
     const response = await post({ fetch, url: endpoint.address, body, accessToken: undefined, signal });
@@ -140,13 +165,13 @@ export class CookieUser implements CookieFollower {
     const cookieUser = response.headers.get(cookieUserHeader);
     // A proxy's page or a failing server is no sign-out.
     if (cookieUser === null || signal.aborted) return;
-    clearTimeout(this.#retry);
+    this.#retry.cancel();
     const wasUsed = this.isUsed;
     this.#use();
     if (cookieUser !== this.#cookieUser) this.#tellTabs?.(cookieUser);
     this.#cookieUser = cookieUser;
-    if (!wasUsed) await this.#storage.update([], () => new Map([[cookiesKey, true]])).catch(ignore);
-    // The first question takes no cookie to another origin.
+    if (!wasUsed) await this.#storeUse();
+    // The first question is sent without credentials, so at another origin it cannot have found the user.
     if (!wasUsed && cookieUser === noCookieUser) await this.#learn(signal);
     else void this.#connection?.user();
   }

@@ -93,7 +93,7 @@ export class ValueRefresh {
   async #awaitAnswer(request: ClientRequest): Promise<Result | undefined> {
     const session = this.#session;
     while (await session.until(() => session.connection.status.get().isConnected)) {
-      const result = await askServer(session, identifying(request).body);
+      const result = await askServer(session.link, identifying(request).body);
       if (result) return result;
       await this.#pause(retryMilliseconds, false);
     }
@@ -132,7 +132,7 @@ export class ValueRefresh {
   }
 
   async #refresh(key: string, request: ClientRequest): Promise<void> {
-    const result = await askServer(this.#session, identifying(request).body);
+    const result = await askServer(this.#session.link, identifying(request).body);
     if (result === undefined) return this.#queue.check([key]);
     // If the user has lost rights meanwhile, the query is outdated again.
     if (this.#queue.outdated.has(key)) return;

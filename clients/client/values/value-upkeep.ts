@@ -117,7 +117,7 @@ export class ValueUpkeep implements Upkeep {
 
   #watchGrants(): ServerWatch {
     const next = (result: Result) => void this.#takeGrants(result);
-    return new ServerWatch(this.#session, requestOf(probes.grants, {}), { next, offline: ignore, ended: ignore });
+    return new ServerWatch(this.#session.link, requestOf(probes.grants, {}), { next, offline: ignore, ended: ignore });
   }
 
   async #takeGrants({ data }: Result): Promise<void> {

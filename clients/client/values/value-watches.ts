@@ -89,7 +89,7 @@ export class ValueWatches {
       if (results === mostResults) this.#rest(key);
     };
     const offline = () => this.#values.failed(key);
-    const watch = new ServerWatch(this.#session, identifying(request), { next, offline, ended: ignore });
+    const watch = new ServerWatch(this.#session.link, identifying(request), { next, offline, ended: ignore });
     this.#stops.set(key, () => watch.stop());
   }
 

@@ -17,7 +17,7 @@ const betweenProbesMilliseconds = 500;
 async function untilSilent(session: Session, signal: AbortSignal): Promise<void> {
   const rest = () => sleep(performance.now() + betweenProbesMilliseconds, signal);
   if (session.connection.status.get().isConnected) await rest();
-  while (!signal.aborted && (await isHeardSoon(session))) await rest();
+  while (!signal.aborted && (await isHeardSoon(session.link))) await rest();
 }
 
 async function catchUp(session: Session): Promise<void> {

@@ -1,89 +1,67 @@
-/** The queries and watches of a session: it wires their reads to `autoSync`, the kept values and the warnings. */
+/** The queries and watches of one user. */
+
 import { anySignal } from '../../connection/signals.ts';
-import type { DeviceStorage } from '../../storage/storage.ts';
-import type { Inspection } from '../api/inspection.ts';
+import type { Store } from '../../connection/store.ts';
 import type { ClientRequest } from '../api/requests.ts';
-import type { Result } from '../api/types.ts';
-import type { ChunkLoader } from '../session/chunk-loader.ts';
-import type { CheckedOptions } from '../session/options.ts';
-import type { Session } from '../session/session.ts';
-import { partOf } from '../storage/user-storage.ts';
-import { KeptValues } from '../values/kept-values.ts';
-import { StoredValues } from '../values/stored-values.ts';
+import type { Log, Result } from '../api/types.ts';
+import type { OnlineLink } from '../link/online-link.ts';
+import type { StorageState } from '../storage/transitions.ts';
 import { runFreshQuery, runFreshWatch } from './fresh-reads.ts';
 import type { ReadContext, Watch } from './reads.ts';
-import { Warnings } from './warnings.ts';
 
-export class Queries implements ReadContext {
-  readonly session: Session;
-  readonly kept: KeptValues | undefined;
-  readonly warnings: Warnings;
-  readonly #chunk: ChunkLoader;
-  readonly #stored: StoredValues;
-  readonly #defaults: CheckedOptions;
-  readonly #watched = new Set<ClientRequest>();
+export interface QueriesOptions {
+  readonly link: OnlineLink;
+  readonly storage: Store<StorageState>;
+  readonly log: Log | undefined;
+  readonly defaults: { readonly allowsPartial: boolean; readonly takesHoles: boolean };
+}
 
-  constructor(session: Session, chunk: ChunkLoader, storage: DeviceStorage, device: string, defaults: CheckedOptions) {
-    const { autoSync, user } = session;
-    // Node warns of more than ten listeners on one signal.
-    const signal = anySignal([(autoSync ?? session).signal]);
-    const heard = (keys: readonly string[]) => (this.kept ? this.kept.heard(keys) : this.wake());
-    this.session = session;
-    this.warnings = new Warnings(session, chunk);
-    this.#chunk = chunk;
-    this.#defaults = defaults;
-    this.#stored = new StoredValues(partOf(storage, user), device, signal, heard);
-    const reads = { mounted: this.#watched, unstorable: (one: ClientRequest) => this.warnings.unstorable(one) };
-    this.kept = autoSync && new KeptValues(session, autoSync, this.#stored, reads);
+export class Queries {
+  /** The requests of the running watches. */
+  readonly watched = new Set<ClientRequest>();
+  readonly #options: QueriesOptions;
+  #device: ReadContext | undefined;
+
+  constructor(options: QueriesOptions) {
+    this.#options = options;
   }
 
-  /** @param opening of the session, which loads the kept queries */
-  async open(opening: Promise<void>): Promise<void> {
-    await Promise.all([this.#stored.load(), opening]);
-    this.kept?.open();
-    this.wake();
+  /** Is called once, when the user's session has opened. */
+  attach(device: ReadContext): void {
+    this.#device = device;
+    this.#options.link.checkWaiters();
   }
 
-  /** Call it before the session closes, and after an eviction. */
-  async saved(): Promise<void> {
-    await this.kept?.save().catch(() => undefined);
-  }
-
-  /** The store or the lead may have changed. */
-  wake(): void {
-    this.warnings.checkScopes();
-    this.kept?.wake();
-    if (this.kept || !this.session.reader) return;
-    // V90. Without `autoSync`, nothing would drop the values that another client has stored.
-    this.#stored.clear();
-    void this.#stored.save().catch(() => undefined);
-  }
-
-  run(request: ClientRequest): Promise<Result> {
-    const release = this.session.autoSync?.use(request);
-    return runFreshQuery(this, this.#withDefaults(request)).finally(() => release?.());
+  async run(request: ClientRequest): Promise<Result> {
+    if (this.#device === undefined) await this.#options.link.until(() => this.#device !== undefined);
+    const device = this.#device;
+    if (device === undefined) throw new Error('the client has closed');
+    const release = device.session.autoSync?.use(request);
+    return await runFreshQuery(device, this.#withDefaults(request)).finally(() => release?.());
   }
 
   watch(watch: Watch, signal: AbortSignal): void {
+    const device = this.#device;
+    if (device === undefined) {
+      const attached = this.#options.link.until(() => this.#device !== undefined, anySignal([signal]));
+      void attached.then((isAttached) => isAttached && !signal.aborted && this.watch(watch, signal));
+      return;
+    }
     const request = this.#withDefaults(watch.request);
-    const release = this.session.autoSync?.use(watch.request);
-    this.#watched.add(request);
-    this.kept?.wake();
+    const release = device.session.autoSync?.use(watch.request);
+    this.watched.add(request);
+    device.kept?.wake();
     signal.addEventListener('abort', () => {
-      this.#watched.delete(request);
+      this.watched.delete(request);
       release?.();
-      this.kept?.wake();
+      device.kept?.wake();
     });
-    runFreshWatch(this, { ...watch, request }, signal);
-  }
-
-  async inspect(): Promise<Inspection> {
-    const { diagnostics } = await this.#chunk.load();
-    return await diagnostics.inspect(this.session, [...this.#watched]);
+    runFreshWatch(device, { ...watch, request }, signal);
   }
 
   #withDefaults(request: ClientRequest): ClientRequest {
-    const allowsPartial = request.allowsPartial ?? this.#defaults.allowsPartial;
-    return { ...request, allowsPartial, takesHoles: allowsPartial || this.#defaults.takesHoles };
+    const { defaults } = this.#options;
+    const allowsPartial = request.allowsPartial ?? defaults.allowsPartial;
+    return { ...request, allowsPartial, takesHoles: allowsPartial || defaults.takesHoles };
   }
 }

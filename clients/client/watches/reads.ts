@@ -6,7 +6,7 @@ import type { Growth, LocalAnswer, Uncovered } from '../../device/engine-types.t
 import { ServerAnswer } from '../../device/values/server-answer.ts';
 import { type ClientRequest, identifying, resultFrom } from '../api/requests.ts';
 import type { Result } from '../api/types.ts';
-import { askServer, haveArrived, whileOnline } from '../link/server-operations.ts';
+import { askServer, whileOnline } from '../link/server-operations.ts';
 import { type ServerListener, ServerWatch } from '../link/server-watch.ts';
 import { type KeyedScope, nameOf, type WindowSizes } from '../rows/scopes.ts';
 import type { Session } from '../session/session.ts';
@@ -29,9 +29,9 @@ export async function runQuery(context: ReadContext, request: ClientRequest): Pr
   const answer = await session.shown.query(request);
   if (answer.kind === 'answered') return resultFrom('device', answer.result);
   warnings.serverAsked(request);
-  const hasWrites = await whileOnline(session, haveArrived(session));
+  const hasWrites = await whileOnline(session.link, session.link.earlierWrites());
   const { body, headers } = identifying(request);
-  const result = hasWrites ? await askServer(session, body, headers) : undefined;
+  const result = hasWrites ? await askServer(session.link, body, headers) : undefined;
   if (result === undefined) return await runOffline(context, request);
   const served = new ServerAnswer(result, request);
   kept?.take(request, served);
@@ -95,7 +95,7 @@ export function runWatch({ session, kept, warnings }: ReadContext, watch: Watch,
     isSeeking = false;
     if (isOver() || atServer) return;
     warnings.serverAsked(request);
-    atServer = new ServerWatch(session, identifying(request), forPresentUser(session, view, watch.ended, isOver));
+    atServer = new ServerWatch(session.link, identifying(request), forPresentUser(session, view, watch.ended, isOver));
   };
   const answered = (answer: LocalAnswer) => {
     uncovered = answer.kind === 'uncovered' ? answer : undefined;
@@ -143,6 +143,6 @@ async function grow(session: Session, growths: readonly Growth[], isOver: () => 
     sizes.some(([name, size]) => (scope.size ?? 0) < size && name === nameOf(scope));
   const isDone = () => isOver() || !session.shown.scopes.some(isShort);
   session.grow(sizes);
-  await whileOnline(session, () => isDone() || session.refusal !== undefined);
+  await whileOnline(session.link, () => isDone() || session.refusal !== undefined);
   return isDone();
 }

@@ -1,0 +1,168 @@
+/**
+ * The client of one user. Its queries and mutations start on the online link, and get the device on top of that once
+ * the user's session has opened.
+ */
+import type { Connection } from '../../connection/connection.ts';
+import { nobody, type User } from '../../connection/users.ts';
+import type { FileSettings } from '../../files/user-files.ts';
+import type { DeviceStorage } from '../../storage/storage.ts';
+import { whileDialing } from '../link/early-socket.ts';
+import { OnlineLink } from '../link/online-link.ts';
+import { Mutations } from '../mutations/mutations.ts';
+import type { AppResolvers } from '../rows/app-resolvers.ts';
+import type { StorageMonitor } from '../storage/storage-monitor.ts';
+import { deviceNameOf } from '../storage/user-storage.ts';
+import type { Absence } from '../users/absence.ts';
+import { Queries } from '../watches/queries.ts';
+import { Warnings } from '../watches/warnings.ts';
+import type { ChunkLoader } from './chunk-loader.ts';
+import { LaterParts } from './later-parts.ts';
+import type { CheckedOptions } from './options.ts';
+import { Session } from './session.ts';
+import { SessionValues } from './session-values.ts';
+
+/** What the users of one client share. */
+export interface ClientParts {
+  readonly connection: Connection;
+  readonly storage: DeviceStorage;
+  readonly monitor: StorageMonitor;
+  readonly chunk: ChunkLoader;
+  readonly options: CheckedOptions;
+  readonly resolvers: AppResolvers;
+  readonly absence: Absence;
+  readonly fileSettings: FileSettings;
+  /** Is called after a mutation that only the server has run, which may have signed somebody in or out. */
+  serverRan(): void;
+}
+
+export interface UserClientOptions {
+  readonly user: User;
+  readonly lastSignedIn: User | undefined;
+  /** Ends the link. */
+  readonly signal: AbortSignal;
+  /** Resolves once the former session has closed. */
+  readonly after: Promise<void>;
+  /** Is called when the session has opened, and whenever its store may have changed. */
+  changed(): void;
+  /** @see SessionOptions */
+  cleared(): void;
+  /** @see SessionOptions */
+  misnamed(): void;
+}
+
+export interface Device {
+  readonly session: Session;
+  readonly values: SessionValues;
+  readonly later: LaterParts;
+}
+
+export class UserClient {
+  readonly user: User;
+  readonly queries: Queries;
+  readonly mutations: Mutations;
+  /** Resolves with undefined if the client was closed while the storage hung. */
+  readonly opening: Promise<Device | undefined>;
+  /** Undefined until the session has opened. */
+  device: Device | undefined;
+  readonly #parts: ClientParts;
+  readonly #options: UserClientOptions;
+  readonly #link: OnlineLink;
+  /** Is set as soon as the session exists, so that it can be ended while it opens. */
+  #session: Session | undefined;
+  /** `leaving`: another user has come, or the client is closing. */
+  #phase: 'present' | 'leaving' | 'ended' = 'present';
+
+  constructor(parts: ClientParts, options: UserClientOptions) {
+    const { connection, monitor, serverRan } = parts;
+    const link = new OnlineLink(connection, options.user, monitor.state, options.signal);
+    const shared = { link, storage: monitor.state, log: parts.options.log, defaults: parts.options };
+    this.user = options.user;
+    this.#parts = parts;
+    this.#options = options;
+    this.#link = link;
+    this.queries = new Queries(shared);
+    this.mutations = new Mutations({ ...shared, serverRan });
+    this.opening = options.after.then(() => whileDialing(link, this.#open()));
+  }
+
+  /** Resolves once operations can run: on the device, or without it while the storage hangs. */
+  async usable(): Promise<void> {
+    if (this.device === undefined) await this.#parts.monitor.unlessHanging(this.opening);
+  }
+
+  /** Takes the session out of the client's status at once, although it may take a while to close. */
+  leave(): void {
+    this.#phase = 'leaving';
+    this.#session?.status.close();
+  }
+
+  /** Resolves once all is stored. @param isCleared whether the other tabs must stop too */
+  async close(isCleared: boolean): Promise<void> {
+    const device = await this.opening;
+    if (device === undefined) return;
+    await this.mutations.settled();
+    if (!isCleared) await device.values.saved();
+    await device.session.close(isCleared);
+    await device.later.present?.handBack?.settled();
+    await device.later.present?.files.userFiles.closed();
+  }
+
+  /** For a storage that hangs. It loses no mutation that was reported as queued, because those are stored. */
+  end(): void {
+    this.#phase = 'ended';
+    this.#session?.end();
+  }
+
+  async #open(): Promise<Device | undefined> {
+    const { connection, storage, absence, monitor } = this.#parts;
+    const { lastSignedIn } = this.#options;
+    const lacksToken = this.user === nobody && connection.hasUsers;
+    const formerUser = lacksToken ? await absence.begin(lastSignedIn).catch(() => lastSignedIn) : undefined;
+    const name = await deviceNameOf(storage, this.user);
+    if (this.#phase === 'ended') return undefined;
+    const { warnings, ...device } = this.#wire(name, formerUser);
+    const { session, values, later } = device;
+    this.#session = session;
+    await values.open(session.open(() => later.open()));
+    if (session.signal.aborted) return undefined;
+    // The state comes first, so that running watches know whether the stored rows are outdated.
+    if (this.#phase === 'present') monitor.report({ kind: 'sessionOpened' });
+    this.mutations.attach({ session, later, formerUser, warnings });
+    this.queries.attach({ session, kept: values.kept, warnings });
+    this.device = device;
+    this.#options.changed();
+    return device;
+  }
+
+  #wire(name: string, formerUser: User | undefined): Device & { readonly warnings: Warnings } {
+    const { storage, monitor, chunk, options, resolvers, absence, fileSettings } = this.#parts;
+    const session = new Session({
+      ...options,
+      link: this.#link,
+      storage,
+      storageState: monitor.state,
+      device: name,
+      resolvers,
+      reportStorage: (event) => this.#phase === 'present' && monitor.report(event),
+      misnamed: this.#options.misnamed,
+      cleared: this.#options.cleared,
+      rowsChanged: (changes) => {
+        values.kept?.rowsChanged(changes);
+        later.present?.files.rowsChanged(changes);
+      },
+      stored: () => {
+        warnings.checkScopes();
+        values.wake();
+        this.#options.changed();
+      },
+    });
+    const warnings = new Warnings(session, chunk);
+    const values: SessionValues = new SessionValues(session, storage, name, {
+      mounted: this.queries.watched,
+      unstorable: (request) => warnings.unstorable(request),
+    });
+    const partsOptions = { storage, device: name, fileSettings, absence, formerUser, keptValues: values.kept };
+    const later: LaterParts = new LaterParts(session, chunk, partsOptions);
+    return { session, values, later, warnings };
+  }
+}
