@@ -78,7 +78,7 @@ export class StorageDrawer {
     this.#add({ kind: 'storage fails', device, ...drawBreakdown(random) });
     if (hasUnsent && random.chance(0.8)) this.#add({ kind: 'line', of: device, state: 'works' });
     for (let left = 1 + random.below(3); left > 0; left -= 1) this.#act(device);
-    if (random.chance(0.6)) this.#add({ kind: 'storage check', device });
+    if (random.chance(0.85)) this.#add({ kind: 'storage check', device });
   }
 
   #act(device: DeviceName): void {
