@@ -4,8 +4,10 @@ import { canDivide } from '../../replica/query/text/words.ts';
 import type { ResolverQuery } from '../../resolvers/typed/resolver-writer.ts';
 import { type readTools, settledValue } from '../../resolvers/typed/shared-tools.ts';
 import type { Api } from './api.ts';
+import type { Hole } from './execution.ts';
 import { Paused } from './pace.ts';
 import { NotSyncedError, needsServer } from './results.ts';
+import { WrittenRow } from './row.ts';
 import { guardedClaims } from './withheld-claims.ts';
 
 /** An error that the app throws on purpose. */
@@ -26,13 +28,34 @@ export class AppError extends TidelineError {
 
 /** The cause may be the device's platform or a provisional row, so the server gets to try. Offline, its error shows. */
 export class ResolverFailedError extends NotSyncedError {
+  readonly #field: string;
+
   constructor(field: string, cause: unknown) {
     super(hiddenMessage, { cause });
-    console.error(`resolvers.${field} failed:`, cause);
+    this.#field = field;
+  }
+
+  /**
+   * Tells the developer. A correct resolver also fails if the device gives it blank, partial or unsent rows, so only a
+   * caller that has ruled this out may call it.
+   */
+  report(): void {
+    console.error(`resolvers.${this.#field} failed:`, this.cause);
   }
 
   override get details() {
     return { code: 'INTERNAL_SERVER_ERROR' };
+  }
+}
+
+/** Reports each distinct failure once. An unsent row lacks the values that the server assigns, so it proves no fault. */
+export function reportFailures(holes: readonly Hole[]): void {
+  const reported = new Set<string>();
+  for (const { reason, within, path } of holes) {
+    if (!(reason instanceof ResolverFailedError) || within?.document instanceof WrittenRow) continue;
+    const place = path.filter((step) => typeof step === 'string').join();
+    if (!reported.has(place)) reason.report();
+    reported.add(place);
   }
 }
 
@@ -77,9 +100,7 @@ export class AppCall {
       if (typeof tool !== 'function' || name === 'globalId') continue;
       const isQuery = name === 'find' || name === 'count';
       guarded[name] = (collection: string, given?: ResolverQuery, options?: object) => {
-        if (this.#interruption) throw this.#interruption;
-        if (!this.#api.definitions.get(collection)) this.#lack(`the collection ${collection}`);
-        if (isQuery && given?.search && !canDivide(given.search)) this.#lack('on this platform, this search');
+        this.#checkRead(collection, isQuery ? given?.search : undefined);
         try {
           return tool(collection, given, options);
         } catch (error) {
@@ -89,6 +110,12 @@ export class AppCall {
       };
     }
     return guarded;
+  }
+
+  #checkRead(collection: string, search: ResolverQuery['search']): void {
+    if (this.#interruption) throw this.#interruption;
+    if (!this.#api.definitions.get(collection)) this.#lack(`the collection ${collection}`);
+    if (search && !canDivide(search)) this.#lack('on this platform, this search');
   }
 
   #principal({ principal }: Tools): object {

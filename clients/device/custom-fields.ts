@@ -29,14 +29,16 @@ export function bindCustomFields(api: Api): void {
   for (const [name, described] of Object.entries(api.manifest.types)) {
     const type = api.schema.getType(name);
     if (name === 'Mutation' || !isObjectType(type) || !('fields' in described)) continue;
-    for (const field of Object.values(type.getFields())) {
-      const resolve = resolverOf(api, type, field, described);
-      if (described.is === 'custom') resolvers.set(field, orGuess(field.name, resolve));
-      else if (resolve && described.is === 'node')
-        resolvers.set(field, (typed: TypedDocument, ...rest) => resolve(resolverDocument(typed), ...rest));
-      else if (resolve && name === 'Query') resolvers.set(field, resolve);
-    }
+    for (const field of Object.values(type.getFields())) bindField(api, type, field, described);
   }
+}
+
+function bindField(api: Api, type: GraphQLObjectType, field: Field, described: ManifestObject): void {
+  const resolve = resolverOf(api, type, field, described);
+  if (described.is === 'custom') resolvers.set(field, orGuess(field.name, resolve));
+  else if (resolve && described.is === 'node')
+    resolvers.set(field, (typed: TypedDocument, ...rest) => resolve(resolverDocument(typed), ...rest));
+  else if (resolve && type.name === 'Query') resolvers.set(field, resolve);
 }
 
 export function pageResolver({ resolvers: ofPage }: Api, type: string, field: string): SharedResolver | undefined {

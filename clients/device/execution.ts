@@ -44,7 +44,7 @@ export const errorAt = (
 ): GraphQLFormattedError =>
   plainError(new GraphQLError(error.message, { nodes: info.fieldNodes, path, originalError: error }));
 
-const isTyped = (value: unknown): value is TypedDocument => Object(value).document instanceof Row;
+export const isTyped = (value: unknown): value is TypedDocument => Object(value).document instanceof Row;
 
 /** Optimistic functions return documents as custom resolvers do. */
 const typedOf = (value: unknown): TypedDocument | undefined =>

@@ -33,18 +33,7 @@ const mostBranches = 2_000;
 export function implies(filter: Filter | undefined, others: readonly Filter[], knowledge: Knowledge): boolean {
   let branches = 0;
   function isImpossible(claims: Claim[], tests: Claim<Test>[], choices: Claim[][]): boolean {
-    const paths: Path[] = [];
-    for (const [one, holds] of claims) {
-      if (one.kind === 'not') claims.push([one.filter, !holds]);
-      else if ('filters' in one) {
-        const parts = one.filters.map((part): Claim => [part, holds]);
-        if ((one.kind === 'and') === holds) claims.push(...parts);
-        else choices.push(parts);
-      } else if ('path' in one) {
-        tests.push([one, holds]);
-        if (!paths.some((path) => equalValues(path, one.path))) paths.push(one.path);
-      }
-    }
+    const paths = expand(claims, tests, choices);
     const testsAt = (path: Path) => tests.filter(([test]) => equalValues(test.path, path));
     if (paths.some((path) => !hasRoom(path, testsAt(path), knowledge))) return true;
     // Dropping the ways that fail at once keeps many scopes from multiplying.
@@ -64,6 +53,24 @@ export function implies(filter: Filter | undefined, others: readonly Filter[], k
   }
   const outside = others.map((other): Claim => [other, false]);
   return isImpossible(filter ? [[filter, true], ...outside] : outside, [], []);
+}
+
+/** Breaks claims down into `tests`, which must all hold, and `choices`. @returns the keypaths of the new tests */
+function expand(claims: Claim[], tests: Claim<Test>[], choices: Claim[][]): readonly Path[] {
+  const paths: Path[] = [];
+  const addTest = (test: Test, holds: boolean) => {
+    tests.push([test, holds]);
+    if (!paths.some((path) => equalValues(path, test.path))) paths.push(test.path);
+  };
+  for (const [one, holds] of claims) {
+    if (one.kind === 'not') claims.push([one.filter, !holds]);
+    else if ('filters' in one) {
+      const parts = one.filters.map((part): Claim => [part, holds]);
+      if ((one.kind === 'and') === holds) claims.push(...parts);
+      else choices.push(parts);
+    } else if ('path' in one) addTest(one, holds);
+  }
+  return paths;
 }
 
 /** Whether a document that the device may lack can fulfil all claims about one keypath. */

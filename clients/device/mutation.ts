@@ -9,7 +9,7 @@ import { DeviceOperation, type NewId } from '../../resolvers/device-operation.ts
 import type { SharedContext, SharedReader, SharedTransaction, SharedWriter } from '../../resolvers/shared-context.ts';
 import { writeTools } from '../../resolvers/typed/shared-tools.ts';
 import type { Api } from './api.ts';
-import { AppCall, ResolverFailedError } from './app-code.ts';
+import { AppCall, ResolverFailedError, reportFailures } from './app-code.ts';
 import type { Payload } from './bindings.ts';
 import { guessing } from './custom-fields.ts';
 import { type CustomMutation, customMutation, type OptimisticFunctions } from './custom-mutations.ts';
@@ -159,8 +159,8 @@ export class MutationRun implements SharedTransaction {
       this.#writer.commit();
       return decided(unanswered ?? { data });
     } catch (error) {
-      if (!(error instanceof ResolverFailedError || isRefusal(error)))
-        return { kind: 'uncovered', result: notSynced(error) };
+      if (error instanceof ResolverFailedError) error.report();
+      else if (!isRefusal(error)) return { kind: 'uncovered', result: notSynced(error) };
       return decided({ data: null, errors: [running ? errorAt(error, running, [running.key]) : plainError(error)] });
     }
   }
@@ -190,6 +190,7 @@ export class MutationRun implements SharedTransaction {
     const execution = new Execution(this.#writer);
     if (this.#api.resolvers) execution.holes = [];
     const result = execution.run([this.#plan.planned({ ...field, resolve: () => value })]);
+    reportFailures(execution.holes ?? []);
     for (const { reason, path } of execution.holes ?? []) this.#holes.push({ ...plainError(reason), path });
     return result;
   }

@@ -166,13 +166,16 @@ export class Plan {
     const { fragments, variableValues } = this.#scope;
     const byKey = new Map<string, [FieldNode, ...FieldNode[]]>();
     const seen = new Set<SelectionSetNode>();
+    const add = (node: FieldNode): void => {
+      const { value: key } = node.alias ?? node.name;
+      if (!byKey.get(key)?.push(node)) byKey.set(key, [node]);
+    };
     const collect = (set: SelectionSetNode | undefined): void => {
       if (set === undefined || seen.has(set)) return;
       seen.add(set);
       for (const node of set.selections.filter((one) => !isSkipped(one, variableValues))) {
         if (node.kind === Kind.FIELD) {
-          const { value: key } = node.alias ?? node.name;
-          if (!byKey.get(key)?.push(node)) byKey.set(key, [node]);
+          add(node);
           continue;
         }
         const fragment = node.kind === Kind.INLINE_FRAGMENT ? node : fragments[node.name.value];

@@ -82,6 +82,11 @@ export function schemaOf(manifest: Manifest, resolvers?: PageResolvers): GraphQL
     return { type: assertOutputType(typeOf(type)), args: mapMembers(args, inputOf) };
   }
 
+  function scalarType(name: string, scalar: string): GraphQLScalarType {
+    if (scalar === '') return customScalar(name, resolvers?.[name]);
+    return new GraphQLScalarType<unknown>({ name, ...new Map(Object.entries(scalars)).get(scalar) });
+  }
+
   function namedType(name: string, type: ManifestType): GraphQLNamedType {
     if ('opaque' in type) {
       const { interfaceFields } = type;
@@ -89,9 +94,7 @@ export function schemaOf(manifest: Manifest, resolvers?: PageResolvers): GraphQL
         return new GraphQLInterfaceType({ name, fields: () => mapMembers(interfaceFields, outputOf) });
       return new GraphQLScalarType({ name, extensions: { isOpaque: true, isForeign: true } });
     }
-    if ('scalar' in type && type.scalar === '') return customScalar(name, resolvers?.[name]);
-    if ('scalar' in type)
-      return new GraphQLScalarType<unknown>({ name, ...new Map(Object.entries(scalars)).get(type.scalar) });
+    if ('scalar' in type) return scalarType(name, type.scalar);
     if ('values' in type)
       return new GraphQLEnumType({
         name,
@@ -105,6 +108,10 @@ export function schemaOf(manifest: Manifest, resolvers?: PageResolvers): GraphQL
         isOneOf: type.isOneOf,
         fields: () => mapMembers(type.inputs, inputOf),
       });
+    return typeWithFields(name, type);
+  }
+
+  function typeWithFields(name: string, type: Extract<ManifestType, { readonly fields: unknown }>): GraphQLNamedType {
     const shared = mapMembers(type.shared ?? {}, ({ output }) => output);
     const mark = marksPending(type) && { _pending: 'Boolean!' };
     const fields = () => mapMembers({ ...type.fields, ...shared, ...mark }, outputOf);

@@ -53,19 +53,24 @@ export class EffectNotes implements ToolObserver {
     const room = new Room();
     const fields: [string, FieldEffects][] = [];
     for (const [responseKey, { isGuess, rows }] of this.#byResponseKey) {
-      // A loop does the same to many rows, so equal effects share one entry.
-      const groups = new Map<string, Effect & { readonly ids: string[] }>();
-      for (const row of rows.values()) {
-        const effect = this.#effectOn(row, writes.in(row.collection).get(row.id), isGuess);
-        if (effect === undefined) continue;
-        const text = JSON.stringify(effect);
-        const isNew = !groups.has(text);
-        if (!room.take(row.id, isNew ? text : '', isNew ? effect.parents : undefined)) break;
-        entryOf(groups, text, () => ({ ...effect, ids: [] })).ids.push(row.id);
-      }
-      if (groups.size > 0) fields.push([responseKey, { isGuess, rows: [...groups.values()] }]);
+      const groups = this.#grouped(rows.values(), writes, isGuess, room);
+      if (groups.length > 0) fields.push([responseKey, { isGuess, rows: groups }]);
     }
     return fields.length > 0 ? Object.fromEntries(fields) : undefined;
+  }
+
+  /** A loop does the same to many rows, so equal effects share one entry. */
+  #grouped(rows: Iterable<DocumentKey>, writes: ByDocument<Slot>, isGuess: boolean, room: Room): FieldEffects['rows'] {
+    const groups = new Map<string, Effect & { readonly ids: string[] }>();
+    for (const row of rows) {
+      const effect = this.#effectOn(row, writes.in(row.collection).get(row.id), isGuess);
+      if (effect === undefined) continue;
+      const text = JSON.stringify(effect);
+      const isNew = !groups.has(text);
+      if (!room.take(row.id, isNew ? text : '', isNew ? effect.parents : undefined)) break;
+      entryOf(groups, text, () => ({ ...effect, ids: [] })).ids.push(row.id);
+    }
+    return [...groups.values()];
   }
 
   /** Undefined if the user has seen no effect, or if the server could not check it. */

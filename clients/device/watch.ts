@@ -1,6 +1,7 @@
 /** V13. A query or a subscription that runs again when what it has read changes. */
 import type { FormattedExecutionResult } from 'graphql';
 import { selectedFields } from '../../resolvers/selection.ts';
+import { ResolverFailedError, reportFailures } from './app-code.ts';
 import type { LocalAnswer, LocalRequest, Uncovered } from './engine-types.ts';
 import { editLists, type LiveEvent, LiveState } from './events.ts';
 import { Execution, errorAt, isRefusal, type Memory } from './execution.ts';
@@ -84,6 +85,7 @@ export class Watch {
       const field = this.#fields?.[0];
       this.#former = undefined;
       if (error instanceof Paused) throw error;
+      if (error instanceof ResolverFailedError && reader.shortages.length === 0) error.report();
       if (field && isRefusal(error))
         return { kind: 'answered', result: { errors: [errorAt(error, field, [field.key])] } };
       return uncovered(notSynced(error));
@@ -96,6 +98,7 @@ export class Watch {
     const result = execution.run(fields);
     const { holes, shortages } = execution;
     if (holes.length + plan.serverOnly.length === 0) return { kind: 'answered', result };
+    if (!execution.hasGuessedRows) reportFailures(holes);
     const short = new Set(shortages.map(({ error }) => error));
     const miss = plan.serverOnly[0] ?? holes.find(({ reason }) => !short.has(reason))?.reason;
     // The holes at one place differ only in their ids.

@@ -13,12 +13,12 @@ import { definedFields } from '../../../definitions/values.ts';
 import { attachmentsCollection } from '../../../replica/values/collections.ts';
 import type { TypedDocument } from '../../../resolvers/nodes.ts';
 import type { LocalRequest, Merged } from '../engine-types.ts';
-import { Execution, type Hole, type Memory } from '../execution.ts';
+import { Execution, type Hole, isTyped, type Memory } from '../execution.ts';
 import type { Plan, PlannedField } from '../plan.ts';
 import type { Shortage } from '../reader.ts';
 import type { IdRead } from '../reads.ts';
 import { LackingRowsError, type NotSyncedError, needsServer, plainError } from '../results.ts';
-import { ConfirmedRow, rowOf, type Slot } from '../row.ts';
+import { ConfirmedRow, rowOf, type Slot, WrittenRow } from '../row.ts';
 import type { QueryReader } from './query-reader.ts';
 import type { Selection } from './selection.ts';
 import {
@@ -79,6 +79,11 @@ export class QueryExecution extends Execution {
     super(reader, query.memory);
     this.#reader = reader;
     this.#query = query;
+  }
+
+  /** Whether some resolver has seen only a part of the rows that the server would give it. */
+  get hasGuessedRows(): boolean {
+    return this.shortages.length > 0 || this.#marks.partial === true;
   }
 
   /** @param result of `run` @returns undefined if the server's values cannot be matched to the device's documents */
@@ -165,8 +170,8 @@ export class QueryExecution extends Execution {
     if (this.path.length === 1) this.#rootReasons.push(reason);
     const address = this.#address();
     const selection = this.#query.selection.at(this.path);
-    const value = selection && this.#serverValue(field, address, selection);
-    if (selection && value !== undefined) {
+    const value = selection && this.#serverValue(field, parent, address, selection);
+    if (selection && value !== undefined && !this.#lacksRow(value)) {
       const { length } = this.errors;
       const shown = this.#shown(value, selection);
       this.#marks.stale = true;
@@ -180,19 +185,40 @@ export class QueryExecution extends Execution {
       this.#marks.partial = true;
       return partial;
     }
-    this.#unfilled.push(keyOfAddress(address));
-    this.errors.push({ ...plainError(reason), path: [...this.path] });
+    this.#leaveUnfilled(reason);
     return undefined;
   }
 
+  #leaveUnfilled(reason: NotSyncedError): void {
+    this.#unfilled.push(keyOfAddress(this.#address()));
+    this.errors.push({ ...plainError(reason), path: [...this.path] });
+  }
+
+  /** A stored value has only the id of a document, which is of no use without the row. */
+  #lacksRow(value: unknown): boolean {
+    if (!isData(value)) return false;
+    const identity = identityOf(value);
+    return identity !== undefined && isStub(value) && this.#slotOf(identity, value) === undefined;
+  }
+
   /** A write may have changed a reference, so its value is the document that the row names now. */
-  #serverValue({ shape }: PlannedField, address: Address, { place }: Selection): unknown {
+  #serverValue({ name, shape }: PlannedField, parent: unknown, address: Address, { place }: Selection): unknown {
     const value = this.#valueAt(address);
     const target = shape.kind === 'document' ? this.#reader.missedTarget : undefined;
     if (target === undefined) return value;
-    const isOther = isData(value) && (identityOf(value) ?? target).id !== target.id;
+    const isOther = isData(value)
+      ? (identityOf(value) ?? target).id !== target.id
+      : this.#isUnsentReference(parent, name, target);
     if (value && !isOther) return value;
     return this.#valueAt({ owner: target, place, path: [] }) ?? (isOther ? undefined : value);
+  }
+
+  /** The server's `null` for a reference says nothing about a target that an unsent write has set since. */
+  #isUnsentReference(parent: unknown, name: string, target: IdRead): boolean {
+    if (!isTyped(parent) || !(parent.document instanceof WrittenRow)) return false;
+    const { definition, document } = parent;
+    const key = referenceShownBy(definition.fields, name);
+    return key !== undefined && this.#reader.confirmed(document.collection, document.id)?.fields[key] !== target.id;
   }
 
   #partialValue(field: PlannedField, parent: unknown): unknown {
@@ -213,10 +239,7 @@ export class QueryExecution extends Execution {
 
   /** Undefined for a document that is removed, and for an item of a list that only wraps one, such as an edge. */
   #shown(value: unknown, selection: Selection | undefined, isItem = false): unknown {
-    if (value instanceof Failure) {
-      for (const error of value.errors) this.errors.push({ ...error, path: [...this.path, ...(error.path ?? [])] });
-      return null;
-    }
+    if (value instanceof Failure) return this.#shownFailure(value);
     if (Array.isArray(value)) return this.#shownItems(value, selection);
     if (selection === undefined || selection.isLeaf || !isData(value)) return value;
     const identity = identityOf(value);
@@ -228,12 +251,23 @@ export class QueryExecution extends Execution {
       return this.#shownRow(fields, { definition, document: slot });
     }
     if (slot === null || (identity && isStub(value))) return undefined;
-    const { [identityKey]: _, ...data } = value;
+    return this.#shownMembers(value, selection, isItem && identity === undefined);
+  }
+
+  #shownFailure({ errors }: Failure): null {
+    for (const error of errors) this.errors.push({ ...error, path: [...this.path, ...(error.path ?? [])] });
+    return null;
+  }
+
+  /** @param isWrapper whether the object leaves its list together with a document that it contains */
+  #shownMembers({ [identityKey]: _, ...data }: Data, selection: Selection, isWrapper: boolean): Data | undefined {
     for (const key in data) {
       this.path.push(key);
       const member = this.#shown(data[key], selection.members.get(key));
+      if (member === undefined && !isWrapper && this.#lacksRow(data[key]))
+        this.#leaveUnfilled(needsServer(`the field ${key}`));
       this.path.pop();
-      if (member === undefined && isItem && identity === undefined) return undefined;
+      if (member === undefined && isWrapper) return undefined;
       data[key] = member ?? null;
     }
     return data;

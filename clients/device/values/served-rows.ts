@@ -35,11 +35,10 @@ export function servedRows(data: unknown, root: Selection, api: Api | undefined)
   const collectionsByType = new Map(api?.definitions.collections.map(({ type, name }) => [type, name]));
   const rows: IdRead[] = [];
   const collect = (value: unknown, selection: Selection, type: GraphQLNamedType | undefined): void => {
-    if (Array.isArray(value)) {
-      for (const item of value) collect(item, selection, type);
-      return;
-    }
-    if (!isData(value)) return;
+    if (Array.isArray(value)) for (const item of value) collect(item, selection, type);
+    else if (isData(value)) collectObject(value, selection, type);
+  };
+  const collectObject = (value: Data, selection: Selection, type: GraphQLNamedType | undefined): void => {
     // The device's schema lacks the fields that only the server resolves.
     const typeName = selectedIn(value, selection, '__typename') ?? type?.name;
     const row = rowOf(value, selection, collectionsByType.get(String(typeName)));
