@@ -1,4 +1,5 @@
 /** `client.files`: it passes each call to the files of the user who is signed in. */
+import { ignore } from '../../../common/ignore.ts';
 import { isAttachmentId } from '../../../uploads/records/attachments.ts';
 import { badInput } from '../../connection/request-error.ts';
 import { throwIfAborted, unlessAborted } from '../../connection/signals.ts';
@@ -9,7 +10,7 @@ import { joined } from '../../files/joined.ts';
 import type { PauseChoice } from '../../files/transfer-gate.ts';
 import type { UserFiles } from '../../files/user-files.ts';
 
-const quiet: FilesStatus = { uploads: [], downloads: [], error: undefined };
+const idleStatus: FilesStatus = { uploads: [], downloads: [], error: undefined };
 
 const unknown: FileInfo = { state: 'NONE', progress: undefined, error: undefined };
 
@@ -18,18 +19,18 @@ type ReadAsPresent = (read: (files: UserFiles) => Promise<FileContent>) => Promi
 
 export class ClientFiles implements Files {
   readonly status: Store<FilesStatus>;
-  /** A pause is about the line, so it outlasts a change of the user. */
+  /** The app pauses transfers because of the network, so the choice outlasts a change of the user. */
   readonly pauseChoice = new WritableStore<PauseChoice>({ isPaused: false, at: 0 });
   readonly #present: () => Promise<UserFiles>;
   readonly #readAsPresent: ReadAsPresent;
-  /** Counts the changes, so that the lists of the status are made only for a reader. */
+  /** Subscribers get only this count of changes, so the status is built only if somebody reads it. */
   readonly #changes = new WritableStore(0);
-  /** By id, what makes each watch look again. */
+  /** By file id, the function that refreshes each watch. */
   readonly #watches = new Map<string, Set<() => void>>();
   #files: UserFiles | undefined;
   #status: FilesStatus | undefined;
-  #telling: Promise<void> | undefined;
-  #leave = () => {};
+  #notifying: Promise<void> | undefined;
+  #unsubscribe: () => void = ignore;
 
   /** @param present rejects if no user is known */
   constructor(present: () => Promise<UserFiles>, readAsPresent: ReadAsPresent) {
@@ -46,13 +47,13 @@ export class ClientFiles implements Files {
   /** @param files those of the user who is signed in now; undefined while nobody's are open */
   follow(files: UserFiles | undefined): void {
     if (files === this.#files) return;
-    this.#leave();
+    this.#unsubscribe();
     this.#files = files;
-    this.#leave = files?.subscribe((id) => this.#changed([id])) ?? (() => {});
+    this.#unsubscribe = files?.subscribe((id) => this.#changed([id])) ?? ignore;
     this.lookAgain();
   }
 
-  /** Only the server knows of a file that no row names, so its state may differ after a lost connection. */
+  /** Refreshes all watches. Call it after a reconnection: the sync brings no news of a file that no row names. */
   lookAgain(): void {
     this.#changed([...this.#watches.keys()]);
   }
@@ -81,25 +82,27 @@ export class ClientFiles implements Files {
 
   readonly watch = (id: string, listener: (info: FileInfo) => void): (() => void) => {
     const watches = this.#watches.get(id) ?? new Set();
-    let [state, last]: ['idle' | 'looking' | 'stale', string?] = ['idle'];
-    const look = async () => {
-      const isLooking = state !== 'idle';
+    // One read runs at a time. A change during that read makes it stale, and so causes one more.
+    let state: 'idle' | 'reading' | 'stale' = 'idle';
+    let last: string | undefined;
+    const refresh = async () => {
+      const isReading = state !== 'idle';
       state = 'stale';
-      while (!isLooking && state === 'stale') {
-        state = 'looking';
+      while (!isReading && state === 'stale') {
+        state = 'reading';
         const files = this.#files;
         const info = (await files?.info(id)) ?? unknown;
         const text = JSON.stringify([info.state, info.progress, info.error?.message]);
-        if (files !== this.#files || !watches.has(look)) continue;
+        if (files !== this.#files || !watches.has(refresh)) continue;
         if (text !== last) guarded(() => listener(info));
         last = text;
       }
-      if (!isLooking) state = 'idle';
+      if (!isReading) state = 'idle';
     };
-    this.#watches.set(id, watches.add(look));
-    void this.#present().then(look, look);
+    this.#watches.set(id, watches.add(refresh));
+    void this.#present().then(refresh, refresh);
     return () => {
-      if (watches.delete(look) && watches.size === 0) this.#watches.delete(id);
+      if (watches.delete(refresh) && watches.size === 0) this.#watches.delete(id);
     };
   };
 
@@ -117,17 +120,17 @@ export class ClientFiles implements Files {
   }
 
   #newStatus(): FilesStatus {
-    const status = this.#files?.status ?? quiet;
+    const status = this.#files?.status ?? idleStatus;
     return this.pauseChoice.get().isPaused ? { ...status, isPaused: true } : status;
   }
 
   #changed(ids: readonly string[]): void {
     this.#status = undefined;
-    // A first load changes thousands of files in one turn.
-    this.#telling ??= Promise.resolve().then(() => {
-      this.#telling = undefined;
+    // A first load changes thousands of files at once, so subscribers are notified once for all of them.
+    this.#notifying ??= Promise.resolve().then(() => {
+      this.#notifying = undefined;
       this.#changes.set(this.#changes.get() + 1);
     });
-    for (const id of ids) for (const look of this.#watches.get(id) ?? []) look();
+    for (const id of ids) for (const refresh of this.#watches.get(id) ?? []) refresh();
   }
 }

@@ -1,8 +1,9 @@
 /**
- * Ties the files of a device to its queued operations.
- * V23. An operation waits until the server has the files that it names. Later ones pass it if they are unrelated.
+ * Ties a device's files to its queued operations. An operation waits until the server has the files that it names, and
+ * later operations overtake it only if they are unrelated (V23).
  */
 
+import { ignore } from '../../../common/ignore.ts';
 import { attachmentIdsIn, type RecordFields } from '../../../uploads/records/attachments.ts';
 import { probes } from '../../connection/documents.ts';
 import { erasureIn } from '../../connection/refused-writes.ts';
@@ -17,9 +18,7 @@ import type { WriteChanges } from '../../outbox/write-store.ts';
 import { suspectsOf } from '../queue/erasure-suspects.ts';
 import { fileIdsOf, type OperationQueue, type OperationWrite, type Uploads } from '../queue/operation-queue.ts';
 
-const ignore = (): void => {};
-
-/** So often a replica may lack an upload. The file then goes to that replica, too. */
+/** After this many answers that a replica lacks an upload, the file is uploaded to that replica too. */
 const mostTimesBehind = 3;
 
 export class OperationFiles implements Uploads {
@@ -27,13 +26,13 @@ export class OperationFiles implements Uploads {
   readonly #files: UserFiles;
   /** By key, the operations that name files. */
   readonly #writes = new Map<string, OperationWrite>();
-  /** Files that another tab or process has named, until this tab has read their entries. */
+  /** Files that an operation names, until this tab has read their entries: another tab may have added them. */
   readonly #unread = new Set<string>();
-  /** The tokens of uploads that the outbox's token includes. */
+  /** By file id, the tokens of the uploads that the outbox's token already includes. */
   readonly #joined = new Map<string, string>();
   readonly #sentAgain = new Set<string>();
   #lostRecords: ReadonlyMap<string, RecordFields> = new Map();
-  /** The keys of the operations that wait; undefined after a change. */
+  /** Caches the keys of the operations that wait for an upload, or behind one that does. A change clears it. */
   #aside: ReadonlySet<string> | undefined;
 
   constructor(queue: OperationQueue, files: UserFiles) {
@@ -48,9 +47,13 @@ export class OperationFiles implements Uploads {
     return this.#files.isPaused;
   }
 
-  /** The records of the files that a request names, as far as the device knows them. Refused uploads begin anew. */
+  /**
+   * Returns the records of the files that a request names, as far as the device knows them. It also clears the refusal
+   * of such a file's upload, so that the upload starts again.
+   */
   async recordsFor(body: object): Promise<Readonly<Record<string, RecordFields>> | undefined> {
-    const [{ store, cache }, records] = [this.#files, new Map<string, RecordFields>()];
+    const { store, cache } = this.#files;
+    const records = new Map<string, RecordFields>();
     for (const id of attachmentIdsIn(JSON.stringify(body))) {
       this.#sentAgain.delete(id);
       const entry = await store.refresh(id).catch(() => store.entries.get(id));
@@ -63,7 +66,10 @@ export class OperationFiles implements Uploads {
     return records.size === 0 ? undefined : Object.fromEntries(records);
   }
 
-  /** V54. The files of lost rows count as named, since a mutation may bring them back. @param records all, by id */
+  /**
+   * Protects the files of lost rows from the clean-up, since a mutation may restore these rows (V54).
+   * @param records the files of all lost rows, by id
+   */
   keepLost(records: ReadonlyMap<string, RecordFields>): void {
     const formerIds = [...this.#lostRecords.keys()];
     this.#lostRecords = records;
@@ -72,11 +78,15 @@ export class OperationFiles implements Uploads {
     this.#files.sweep(formerIds.filter((id) => !records.has(id)));
   }
 
+  /** Whether the server may still lack the file. */
   lacks(id: string): boolean {
     return this.#unread.has(id) || isOnlyHere(this.#files.store.entries.get(id));
   }
 
-  /** The server has taken a mutation that names the file. To renew the upload would bring an erased file back. */
+  /**
+   * Call it when the server has accepted a mutation that names the file. The file is then never uploaded again, because
+   * that could bring an erased file back.
+   */
   attached(id: string): void {
     if (!this.lacks(id)) void this.#files.store.changeOwn(id, { isAttached: true }).catch(ignore);
   }
@@ -94,7 +104,8 @@ export class OperationFiles implements Uploads {
   }
 
   async join(ids: readonly string[], signal: AbortSignal): Promise<boolean> {
-    const [{ outbox, name, user }, { store }] = [this.#queue, this.#files];
+    const { outbox, name, user } = this.#queue;
+    const { store } = this.#files;
     for (const id of ids) {
       const own = store.entries.get(id)?.own;
       const token = own?.uploaded?.token;
@@ -123,7 +134,7 @@ export class OperationFiles implements Uploads {
     return fields !== undefined && (await this.#sendAgain(id, fields));
   }
 
-  /** Once for each file, so that a refusal with another cause ends. */
+  /** Uploads each file again only once, so that a refusal with another cause does not repeat for ever. */
   async #sendAgain(id: string, fields: RecordFields): Promise<boolean> {
     if (this.#sentAgain.has(id)) return false;
     this.#sentAgain.add(id);
@@ -132,11 +143,12 @@ export class OperationFiles implements Uploads {
 
   #findAside(): ReadonlySet<string> {
     const waits = (write: OutboxWrite) => write.state === 'queued' && fileIdsOf(write).some((id) => this.lacks(id));
-    const [aside, held] = [new Set<string>(), new HeldFootprints()];
+    const aside = new Set<string>();
+    const held = new HeldFootprints();
     if (![...this.#writes.values()].some(waits)) return aside;
     for (const write of [...this.#queue.store.writes.values()].filter((one) => !isJudged(one)).sort(inOrder)) {
       const { footprint }: OperationWrite = write;
-      // A batch has marked as sent also those behind its first failure.
+      // Operations that are marked as sent are held too: a batch also marks those after its first failure.
       if (!waits(write) && held.mayPass(footprint)) continue;
       aside.add(write.key);
       held.add(footprint);
@@ -150,12 +162,12 @@ export class OperationFiles implements Uploads {
       const former = this.#writes.get(key);
       if (write && fileIdsOf(write).length > 0) this.#writes.set(key, write);
       else this.#writes.delete(key);
-      if (former === undefined) for (const id of fileIdsOf(write)) this.#name(id);
+      if (former === undefined) for (const id of fileIdsOf(write)) this.#retain(id);
       else if (!this.#writes.has(key)) for (const id of fileIdsOf(former)) this.#release(id, former);
     }
   }
 
-  /** @returns how often the file is named now */
+  /** @returns how many operations and lost rows name the file now */
   #count(id: string, step: 1 | -1): number {
     const { named } = this.#files.cache;
     const count = Math.max(0, (named.get(id) ?? 0) + step);
@@ -164,7 +176,7 @@ export class OperationFiles implements Uploads {
     return count;
   }
 
-  #name(id: string): void {
+  #retain(id: string): void {
     const { store } = this.#files;
     this.#count(id, 1);
     this.#unread.add(id);
@@ -176,7 +188,7 @@ export class OperationFiles implements Uploads {
     const { state, errors } = write;
     const { store } = this.#files;
     const count = this.#count(id, -1);
-    // The upload for an erased document is not renewed either.
+    // The file of an erased document must not be uploaded again either, so it is treated as attached.
     const isTaken = state === 'sent' || state === 'accepted' || erasureIn(errors);
     const discardedFor = state === 'refused' && count === 0 ? suspectsOf(write) : [];
     if (discardedFor.length > 0) void store.changeOwn(id, { discardedFor }).catch(ignore);

@@ -1,5 +1,6 @@
-/** Gives a session its files, and tells them of its rows, its lead and its connection. */
+/** Opens the files of a session's user, and tells them when the rows, the tab's role or the connection change. */
 
+import { ignore } from '../../../common/ignore.ts';
 import { attachmentsCollection } from '../../../replica/values/collections.ts';
 import type { RecordFields } from '../../../uploads/records/attachments.ts';
 import { anySignal, timeoutSignal } from '../../connection/signals.ts';
@@ -7,6 +8,7 @@ import type { RowUpdate } from '../../device/engine-types.ts';
 import { type FileSettings, UserFiles } from '../../files/user-files.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
 import { isOnline, patienceMilliseconds } from '../link/server-operations.ts';
+import type { KeyedScope } from '../rows/scopes.ts';
 import type { Session } from '../session/session.ts';
 import { storageOf } from '../storage/user-storage.ts';
 import { OperationFiles } from './operation-files.ts';
@@ -18,7 +20,7 @@ export class SessionFiles {
   readonly operations: OperationFiles;
   readonly #session: Session;
   #scopeKeys = '';
-  /** Until then, a sweep would take the files of rows for unused. */
+  /** False until the files of all rows are known. A clean-up before that would delete them as unused. */
   #isOpen = false;
 
   constructor(session: Session, storage: DeviceStorage, name: string, settings: FileSettings) {
@@ -37,40 +39,35 @@ export class SessionFiles {
   }
 
   async open(): Promise<void> {
-    await this.userFiles.store.load().catch(() => undefined);
+    await this.userFiles.store.load().catch(ignore);
     this.rowsChanged(this.#session.shown.attachments);
     this.#isOpen = true;
     void this.#follow();
   }
 
   rowsChanged(changes: readonly RowUpdate[]): void {
-    const [{ filesScopes, store }, wanted] = [this.#session, new Set<string>()];
     for (const [collection, id, row] of changes) {
-      // `RowAttachments` has made these rows of records.
+      // The cast is safe, because `RowAttachments` makes the rows of this collection from records.
       if (collection === attachmentsCollection) this.userFiles.rowsChanged(id, row?.value as RecordFields | undefined);
-      else if (
-        row?.attachments &&
-        filesScopes.some((one) => one.collection === collection && store.copy.has(one.key, id))
-      )
-        for (const attachment of Object.keys(row.attachments)) wanted.add(attachment);
     }
-    const keys = filesScopes.map(({ key }) => key).join();
+    const scopes = this.#session.filesScopes;
+    const keys = scopes.map(({ key }) => key).join();
+    // Other scopes want other files, so the whole set is then replaced.
     const isAll = keys !== this.#scopeKeys;
     this.#scopeKeys = keys;
-    for (const { key } of isAll ? filesScopes : [])
-      for (const { attachments = {} } of store.copy.rowsOf(key))
-        for (const id of Object.keys(attachments)) wanted.add(id);
-    this.userFiles.prefetcher.want(wanted, isAll);
+    const wanted = isAll ? this.#allFilesIn(scopes) : this.#changedFilesIn(scopes, changes);
+    this.userFiles.prefetcher.want(new Set(wanted), isAll);
   }
 
-  /** Those of these files that the device has uploaded, or has to. */
+  /** Returns those of these files that were added on this device, whether they are uploaded yet or not. */
   ownAmong(ids: readonly string[]): readonly string[] {
     return ids.filter((id) => this.userFiles.store.entries.get(id)?.own);
   }
 
-  /** Waits for uploads as long as the server answers. @throws {RequestError} one of them is refused */
+  /** Waits for these uploads as long as the server answers. @throws {RequestError} if the server refuses one */
   async uploaded(ids: readonly string[]): Promise<void> {
-    const [session, { operations }] = [this.#session, this];
+    const session = this.#session;
+    const { operations } = this;
     const isOver = () => operations.refusalOf(ids) !== undefined || !ids.some((id) => operations.lacks(id));
     while (await isOnline(session.link)) {
       await this.#until(isOver, timeoutSignal(probeMilliseconds));
@@ -81,18 +78,36 @@ export class SessionFiles {
     }
   }
 
-  /** Resolves once no file waits for the network, or the tab has lost the lead: only the leader knows what failed. */
+  /**
+   * Takes the lead, because only the leader knows which transfers have failed. Resolves once no file waits for the
+   * network, or the tab has lost the lead again.
+   */
   async idle(): Promise<void> {
-    const [session, { userFiles: files }] = [this.#session, this];
+    const session = this.#session;
+    const files = this.userFiles;
     await session.lead();
     while (!files.isIdle && session.queue.isReady() && !session.signal.aborted)
       await this.#until(() => files.isIdle, timeoutSignal(probeMilliseconds));
   }
 
+  *#allFilesIn(scopes: readonly KeyedScope[]): Generator<string> {
+    for (const { key } of scopes)
+      for (const { attachments = {} } of this.#session.store.copy.rowsOf(key)) yield* Object.keys(attachments);
+  }
+
+  *#changedFilesIn(scopes: readonly KeyedScope[], changes: readonly RowUpdate[]): Generator<string> {
+    const { copy } = this.#session.store;
+    for (const [collection, id, row] of changes) {
+      if (row?.attachments === undefined) continue;
+      const isInScopes = scopes.some((scope) => scope.collection === collection && copy.has(scope.key, id));
+      if (isInScopes) yield* Object.keys(row.attachments);
+    }
+  }
+
   /** Resolves once a condition on the files holds, or the signal ends. */
   async #until(holds: () => boolean, given: AbortSignal): Promise<void> {
     const signal = anySignal([given, this.#session.signal]);
-    let leave = () => {};
+    let leave: () => void = ignore;
     await new Promise<void>((resolve) => {
       const check = () => (holds() || signal.aborted) && resolve();
       const unsubscribe = this.userFiles.subscribe(check);
@@ -106,6 +121,7 @@ export class SessionFiles {
     leave();
   }
 
+  /** Only the leader transfers files. It resumes that work when it takes the lead, and when its connection changes. */
   async #follow(): Promise<void> {
     const { queue, connection } = this.#session;
     const role = () => `${queue.isReady()} ${connection.status.get().isConnected}`;

@@ -1,20 +1,24 @@
 /**
- * Has the server judge the suspects of a session, and lists the lost rows for the app.
- * V54. Lost rows and their files stay until the app dismisses them, or a round finds them erased, hidden or back.
+ * Asks the server which suspects a restore has really lost, and lists these rows for the app in `status.lost`.
+ * Lost rows and their files stay until the app dismisses them, or a periodic check finds that they were erased, hidden
+ * or written again (V54).
  */
 
+import { ignore } from '../../../common/ignore.ts';
 import type { LossVerdict } from '../../../common/loss-verdicts.ts';
 import { lossDocument } from '../../../common/sync-documents.ts';
+import type { Connection } from '../../connection/connection.ts';
 import { BlockedError, RequestError, raise } from '../../connection/request-error.ts';
 import { inRounds } from '../../connection/rounds.ts';
 import { anySignal } from '../../connection/signals.ts';
+import type { User } from '../../connection/users.ts';
 import { joinTabs, type TellTabs } from '../../storage/tabs.ts';
 import { idOf } from '../../sync/row-changes.ts';
 import type { LostRows } from '../api/types.ts';
 import type { OperationFiles } from '../files/operation-files.ts';
+import type { DeviceStore } from '../rows/device-store.ts';
 import type { FormerRow, Page } from '../rows/lost-pages.ts';
 import { type LostStore, noLostRows } from '../rows/lost-store.ts';
-import type { Session } from '../session/session.ts';
 import { judgedPages, sampleOf } from './verdicts.ts';
 
 /** A firewall, a proxy or the server may refuse a request for what its rows contain. */
@@ -22,45 +26,57 @@ const isAboutContent = (error: unknown): boolean =>
   error instanceof BlockedError ||
   (error instanceof RequestError && ['PAYLOAD_TOO_LARGE', 'BAD_USER_INPUT'].includes(error.code));
 
+export interface LostListContext {
+  readonly connection: Connection;
+  readonly user: User;
+  readonly signal: AbortSignal;
+  readonly store: Pick<DeviceStore, 'copy' | 'lost' | 'inTurn' | 'settled'>;
+  /** The queue is ready only in the leader. */
+  readonly queue: { isReady(): boolean };
+}
+
 export class LostList {
-  /** Changes only in a task of the session's store. */
+  /** Changes only in a task of the `DeviceStore`. */
   entries: readonly LostRows[] = noLostRows;
-  readonly #session: Session;
+  readonly #context: LostListContext;
   readonly #store: LostStore;
-  readonly #files: OperationFiles;
+  readonly #files: Pick<OperationFiles, 'keepLost'>;
   readonly #tellTabs: TellTabs<'changed'>;
   readonly #entriesByPage = new WeakMap<Page, LostRows>();
   /** Undefined unless the server is being asked. */
   #judging: Promise<void> | undefined;
 
-  /** Call it before the files open, so that no lost file is swept. @param name the same in all tabs of the store */
-  constructor(session: Session, files: OperationFiles, name: string) {
-    const { store, connection } = session;
+  /**
+   * Call it before the files open, so that their clean-up deletes no file of a lost row.
+   * @param name names the channel, so it must be the same in all tabs of the store
+   */
+  constructor(context: LostListContext, files: Pick<OperationFiles, 'keepLost'>, name: string) {
+    const { store, connection } = context;
     // Node warns of more than ten listeners on one signal.
-    const signal = anySignal([session.signal]);
-    this.#session = session;
+    const signal = anySignal([context.signal]);
+    this.#context = context;
     this.#store = store.lost;
     this.#files = files;
     this.#tellTabs = joinTabs(`tideline lost ${name}`, () => void store.inTurn(() => store.lost.load()), signal);
     store.lost.pages.subscribe(() => {
       this.#show();
-      if (session.queue.isReady()) void this.#judge();
+      if (context.queue.isReady()) void this.#judge();
     });
     this.#show();
     inRounds(connection, (round) => this.#checkAgain(round), signal);
   }
 
-  /** Resolves once all suspects are judged, or the server has refused that. The next round then tries again. */
+  /** Resolves once all suspects are judged, or a request has failed. The next periodic check then tries again. */
   async settled(): Promise<void> {
-    const { queue, store } = this.#session;
-    // The leader tells only of verdicts.
+    const { queue, store } = this.#context;
+    // The leader announces verdicts but not new suspects, so a follower must read those from the storage.
     if (!queue.isReady()) await store.inTurn(() => store.lost.load());
     await this.#judge();
   }
 
   #judge(): Promise<void> {
     this.#judging ??= this.#judgeSuspects()
-      .catch(() => undefined)
+      .catch(ignore)
       .finally(() => {
         this.#judging = undefined;
       });
@@ -70,18 +86,18 @@ export class LostList {
   async #judgeSuspects(): Promise<void> {
     const asked = new Set<Page>();
     for (;;) {
-      // An erasure passes from page to page, so all suspects of a batch are judged together.
-      await this.#session.store.settled();
+      // An erased row may own rows in other pages, so all suspects of a batch are judged together.
+      await this.#context.store.settled();
       const due = [...this.#store.pages.get().values()].filter((page) => !page.isJudged && !asked.has(page));
       if (due.length === 0) return;
       for (const page of due) asked.add(page);
-      await this.#check(due, this.#session.signal);
+      await this.#check(due, this.#context.signal);
     }
   }
 
-  /** By chance, each page gets its turn even if the app never stays open for a second round. */
+  /** The sample is random, so that each page gets its turn even if the app never stays open for a second check. */
   async #checkAgain(round: AbortSignal): Promise<void> {
-    if (!this.#session.queue.isReady()) return;
+    if (!this.#context.queue.isReady()) return;
     const judged = [...this.#store.pages.get().values()].filter(({ isJudged, rows }) => isJudged && rows.length > 0);
     await this.#judge();
     if (judged.length > 0) await this.#check(sampleOf(judged, Math.random()), round);
@@ -97,9 +113,9 @@ export class LostList {
     await this.#change(() => judgedPages(this.#store.pages.get(), verdicts));
   }
 
-  /** Halves a refused request, down to a row's bare id. @throws {RequestError} */
+  /** Splits a refused request in halves, and at last sends only a row's id. @throws {RequestError} */
   async #ask(page: Page, rows: readonly FormerRow['value'][], signal: AbortSignal): Promise<readonly LossVerdict[]> {
-    const { connection, user, store } = this.#session;
+    const { connection, user, store } = this.#context;
     const variables = { collection: page.collection, token: page.token, rows };
     const waiting = (error: RequestError) => isAboutContent(error) && raise(error);
     try {
@@ -118,7 +134,7 @@ export class LostList {
   }
 
   #change(changesNow: () => ReadonlyMap<string, Page | undefined>): Promise<void> {
-    return this.#session.store.inTurn(async () => {
+    return this.#context.store.inTurn(async () => {
       const changes = changesNow();
       if (changes.size === 0) return;
       await this.#store.change(changes);

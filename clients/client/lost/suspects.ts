@@ -1,4 +1,7 @@
-/** V51. Each row that a batch drops or changes after a restore is stored as a suspect, in the batch's transaction. */
+/**
+ * After a restore of the site, finds the rows that a batch drops or changes. These suspects are stored in the batch's
+ * transaction, so that no crash loses them before the server has judged them (V51).
+ */
 import { lostRowLimits } from '../../../common/limits/devices.ts';
 import { each, type Steps } from '../../../replica/environment/turns.ts';
 import type { SyncRow } from '../../../resolvers/sync/rows.ts';
@@ -10,19 +13,20 @@ import { applyBatch } from '../rows/copy-changes.ts';
 import { type Page, pagesOf } from '../rows/lost-pages.ts';
 import type { LostStore } from '../rows/lost-store.ts';
 
-/** They are compared in about a millisecond. */
+/** This many rows are compared in about a millisecond. */
 const rowsAtOnce = 256;
 
-/** By collection, the rows of a lost history. */
-type Formers = ReadonlyMap<string, { readonly token: string; readonly rowsById: Map<string, SyncRow> }>;
+/** By collection, the rows that the device had before the restore, and the token of that state. */
+type RowsBeforeRestore = ReadonlyMap<string, { readonly token: string; readonly rowsById: Map<string, SyncRow> }>;
 
 /** Applies a batch to the copy, and keeps its suspects. Call it in a task of the `DeviceStore`. */
 export function* applyKeepingSuspects(batch: SyncBatch, copy: ConfirmedCopy, lost: LostStore): Steps<void> {
-  const formers = yield* formersIn(copy, batch);
+  const formers = yield* rowsBeforeRestore(copy, batch);
   yield* applyBatch(copy, batch);
   for (const [collection, { token, rowsById }] of formers) {
     const recounted = new Set(batch.changes.flatMap((change) => change.recounted ?? []));
     const forgetIfSame = (row: SyncRow) => {
+      // Later increments may have brought a counter back to its former value, and so hide a lost one (V52).
       if (recounted.has(idOf(row))) return;
       if (sameJson(rowsById.get(idOf(row))?.value, row.value)) rowsById.delete(idOf(row));
     };
@@ -45,7 +49,7 @@ function addWithinLimit(lost: LostStore, pages: readonly Page[]): void {
   lost.add(fitting);
 }
 
-function* formersIn(copy: ConfirmedCopy, { changes, scopes }: SyncBatch): Steps<Formers> {
+function* rowsBeforeRestore(copy: ConfirmedCopy, { changes, scopes }: SyncBatch): Steps<RowsBeforeRestore> {
   const formers = new Map<string, { token: string; rowsById: Map<string, SyncRow> }>();
   const tokensByScope = new Map(changes.flatMap(({ scope, lostToken }) => (lostToken ? [[scope, lostToken]] : [])));
   for (const { key, collection } of scopes) {

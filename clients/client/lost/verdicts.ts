@@ -1,4 +1,4 @@
-/** Which lost rows a device asks the server about, and what the verdicts make of them. Pure. */
+/** Pure functions that choose the lost rows to ask the server about, and apply its verdicts to the pages. */
 import { lostRowLimits } from '../../../common/limits/devices.ts';
 import type { LossVerdict } from '../../../common/loss-verdicts.ts';
 import { attachmentIdsIn } from '../../../uploads/records/attachments.ts';
@@ -8,7 +8,7 @@ import type { FormerRow, Page } from '../rows/lost-pages.ts';
 
 export type Verdicts = ReadonlyMap<FormerRow, LossVerdict>;
 
-/** As many pages as one full page costs to send. @param fraction from 0 to 1: where they begin */
+/** Picks consecutive pages of about one full page's size in all. @param fraction from 0 to 1: where they begin */
 export function sampleOf(pages: readonly Page[], fraction: number): readonly Page[] {
   const start = Math.floor(fraction * pages.length);
   const sample: Page[] = [];
@@ -21,7 +21,7 @@ export function sampleOf(pages: readonly Page[], fraction: number): readonly Pag
   return sample;
 }
 
-/** @returns by id, the pages that change; undefined for a page with nothing left to tell */
+/** @returns the pages that change, by id. Undefined stands for a page that has become empty and must be deleted. */
 export function judgedPages(pages: ReadonlyMap<string, Page>, verdicts: Verdicts): Map<string, Page | undefined> {
   const erased = erasedAmong(pages.values(), verdicts);
   const changes = new Map<string, Page | undefined>();
@@ -37,12 +37,13 @@ export function judgedPages(pages: ReadonlyMap<string, Page>, verdicts: Verdicts
   return changes;
 }
 
-/** A row that the app has got is not superseded: the app may be writing it back. */
+/** For a row that is already listed. It stays even if later writes supersede it, as the app may be restoring it. */
 function keptPart(row: FormerRow, verdict: LossVerdict | undefined): FormerRow | undefined {
   const isAsBefore = typeof verdict === 'object' && verdict.hidden.length === 0 && sameJson(verdict.after, row.after);
   return verdict === undefined || verdict === 'SUPERSEDED' || isAsBefore ? row : lostPart(row, verdict);
 }
 
+/** @returns the row without the fields that its user may no longer read; undefined if the row is not lost */
 function lostPart(row: FormerRow, verdict: LossVerdict | undefined): FormerRow | undefined {
   if (typeof verdict !== 'object') return undefined;
   const { after, hidden, owners } = verdict;
@@ -53,11 +54,20 @@ function lostPart(row: FormerRow, verdict: LossVerdict | undefined): FormerRow |
   return { value, after, owners, attachments };
 }
 
-/** The server cannot follow an erasure through owners that it has lost. */
+/**
+ * The erased rows, and all rows that these own. The server cannot follow an erasure through owners that it has lost.
+ */
 function erasedAmong(pages: Iterable<Page>, verdicts: Verdicts): ReadonlySet<FormerRow> {
   const erased = new Set<FormerRow>();
   for (const [row, verdict] of verdicts) if (verdict === 'ERASED') erased.add(row);
   if (erased.size === 0) return erased;
+  const { names, dependentsByName } = ownershipIn(pages, verdicts);
+  // A set's iteration also visits the members that are added meanwhile, so this follows chains of owners.
+  for (const row of erased) for (const dependent of dependentsByName.get(names.get(row)) ?? []) erased.add(dependent);
+  return erased;
+}
+
+function ownershipIn(pages: Iterable<Page>, verdicts: Verdicts) {
   const names = new Map<FormerRow, string>();
   const dependentsByName = new Map<string | undefined, Set<FormerRow>>();
   for (const { collection, rows } of pages)
@@ -68,6 +78,5 @@ function erasedAmong(pages: Iterable<Page>, verdicts: Verdicts): ReadonlySet<For
       for (const name of owners.map((owner) => `${owner.collection} ${owner.id}`))
         dependentsByName.set(name, (dependentsByName.get(name) ?? new Set<FormerRow>()).add(row));
     }
-  for (const row of erased) for (const dependent of dependentsByName.get(names.get(row)) ?? []) erased.add(dependent);
-  return erased;
+  return { names, dependentsByName };
 }

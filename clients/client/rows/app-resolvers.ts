@@ -25,7 +25,10 @@ export class AppResolvers {
   readonly #fields: (readonly [type: string, field: string])[] = [];
   readonly #warnings = new Set<string>();
 
-  /** @param extension undefined until the second chunk is here @throws {RequestError} an option is wrong */
+  /**
+   * @param extension returns undefined until the second chunk has loaded
+   * @throws {RequestError} if an option has the wrong type
+   */
   constructor(
     { resolvers, optimistic, autoSync }: ResolverOptions & { readonly autoSync?: unknown },
     extension: () => EngineExtension | undefined,
@@ -49,19 +52,21 @@ export class AppResolvers {
     return extension ? engine.extend(extension) : engine;
   }
 
-  /** Warns of each resolver that the device will not run. A missing type may only be closed to this user. */
+  /**
+   * Warns of each resolver that the device will not run. A missing type gets no warning, because the access rules may
+   * only hide it from this user.
+   */
   check({ types, mutations, subject, isUnlimited }: Manifest): void {
     for (const name of Object.keys(this.#optimistic))
       if (!mutations.includes(name)) this.#warn(`optimistic.${name}: the server has no such custom mutation`);
-    // On a sign-in page, the rules close most types, and with them the fields that return these.
+    // Before a sign-in, the rules hide most types and the fields that return them, so warnings would be false.
     if (subject === null && !isUnlimited) return;
     for (const [type, field] of this.#fields) {
       const described = types[type];
       if (!described || !('fields' in described) || described.shared?.[field]) continue;
       if (type === 'Mutation' && mutations.includes(field)) continue;
-      this.#warn(
-        `resolvers.${type}.${field}: the server does not share this field with this user: use shared(…) in extend, and let the user read its type`,
-      );
+      const remedy = 'use shared(…) in extend, and let the user read its type';
+      this.#warn(`resolvers.${type}.${field}: the server does not share this field with this user: ${remedy}`);
     }
   }
 

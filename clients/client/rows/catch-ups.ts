@@ -1,5 +1,10 @@
-/** Waits until a tab shows all that its replica has. A tab that follows asks the leader. */
+/**
+ * A catch-up waits until a tab shows all that its replica has. Only the leader syncs, so a follower asks it by a
+ * message. The wait relies on probes: tiny subscriptions, whose first event comes after all earlier events on that
+ * connection.
+ */
 
+import { ignore } from '../../../common/ignore.ts';
 import type { Connection } from '../../connection/connection.ts';
 import { probes } from '../../connection/documents.ts';
 import { newKey } from '../../connection/random.ts';
@@ -20,19 +25,19 @@ export interface CatchUpsOptions {
   readonly signal: AbortSignal;
   readonly store: DeviceStore;
   readonly tabs: { readonly isLeader: boolean; tell(message: CatchUpMessage): void };
-  /** Undefined in a tab that follows. */
+  /** Returns undefined in a follower. */
   reader(): SyncReader | undefined;
   /** Gets the token of each answer to a probe. */
   contacted(token: string | undefined): void;
-  /** @see Session.until */
+  /** Resolves once the condition holds, or the signal aborts. */
   until(holds: () => boolean, signal: AbortSignal): Promise<boolean>;
 }
 
 export class CatchUps {
-  /** V98. Comes with the second chunk, before the first reader. @see catchUpAsLeader */
+  /** Is set before the first reader opens, as its code is in the second chunk (V98). @see catchUpAsLeader */
   asLeader: ((own: SyncReader, after: string | undefined, signal: AbortSignal) => Promise<boolean>) | undefined;
   readonly #options: CatchUpsOptions;
-  /** By id, the tokens for which this tab has asked the leader to catch up. */
+  /** The catch-ups under way, by their id, each with the token that it waits for. */
   readonly #asked = new Map<string, string | undefined>();
   readonly #openedAt = Date.now();
 
@@ -40,7 +45,7 @@ export class CatchUps {
     this.#options = options;
   }
 
-  /** Whether the rows were last up to date before this session began. */
+  /** Whether the rows have not been up to date at any time since this session began. */
   get isFirstDue(): boolean {
     return (this.#options.store.copy.syncedAt ?? 0) <= this.#openedAt;
   }
@@ -67,7 +72,7 @@ export class CatchUps {
     await store.settled();
   }
 
-  /** Resolves once this tab's socket has had all events and patches up to now, and up to a token. */
+  /** Resolves once this tab's socket has received all events and patches up to now, and up to the token `after`. */
   async flush(after: string | undefined, signal: AbortSignal): Promise<void> {
     const seen = new AbortController();
     void this.#options.connection.watchdog.expectMessage(seen.signal);
@@ -75,19 +80,20 @@ export class CatchUps {
     seen.abort();
   }
 
+  /** Keeps a probe open until the signal aborts, and calls `next` for each of its events. */
   async probe(after: string | undefined, next: () => void, signal: AbortSignal): Promise<void> {
     const { connection, user, contacted } = this.#options;
     const members = () => ({ extensions: { afterLive: true, causality: { token: after } } });
-    const options = { user, waiting: () => undefined, members };
+    const options = { user, waiting: ignore, members };
     const take = (data: { readonly document?: { readonly token?: string } }) => {
       contacted(data.document?.token);
       next();
     };
-    // The sync meets the same refusal, and reports it.
-    await connection.follow(probes.token, () => ({}), take, signal, options).catch(() => undefined);
+    // If the server refuses the probe, it refuses the sync too, which reports the error.
+    await connection.follow(probes.token, () => ({}), take, signal, options).catch(ignore);
   }
 
-  /** For a new leader. */
+  /** Repeats the open requests, which a new leader has not heard. */
   askAgain(): void {
     for (const [id, token] of this.#asked) this.#options.tabs.tell({ kind: 'catch up', id, token });
   }

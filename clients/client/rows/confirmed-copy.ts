@@ -1,4 +1,7 @@
-/** What the server has confirmed to one user's device: rows, their token and the manifest, and their stored form. */
+/**
+ * The confirmed copy: the rows that the server has sent to one user's device, with their token and the manifest. This
+ * file also defines how they are stored.
+ */
 
 import { each, type Steps } from '../../../replica/environment/turns.ts';
 import type { SyncRow } from '../../../resolvers/sync/rows.ts';
@@ -12,9 +15,9 @@ import { ScopeRows } from './scope-rows.ts';
 import type { KeyedScope } from './scopes.ts';
 
 const stateKey = 'copy state';
-/** Changes whenever a tab sends operations. A read of `stateKey` finds it, too. */
+/** This entry changes whenever a tab sends operations. Its key starts with `stateKey`, so one read returns both. */
 const sendingKey = `${stateKey} sending`;
-/** What `isBasedOn` and `noteSending` need. */
+/** The entries that `isBasedOn` and `noteSending` must be given. */
 export const basisKeys = [stateKey, sendingKey];
 const manifestKey = 'copy manifest';
 const chunkKey = (scope: string, place: number) => `copy rows ${scope} ${place} `;
@@ -26,22 +29,24 @@ export async function storedManifest(storage: DeviceStorage): Promise<HashedMani
 }
 
 interface StoredState {
-  /** Names the commit. */
+  /** A random id of the commit that stored this state. */
   readonly version: string;
   readonly token: string | undefined;
   readonly basedOn: string | undefined;
   readonly syncedAt?: number | undefined;
   readonly manifest: string | undefined;
-  /** `chunks` has the version of each. */
+  /** For each chunk of a scope's rows, `chunks` has the version of the commit that last stored it. */
   readonly scopes: readonly (KeyedScope & { readonly chunks: readonly string[] })[];
 }
 
-/** Only this file writes these entries. */
+/** The cast is safe, because only this file writes the entry. */
 const stateIn = (found: Entries) => found.get(stateKey) as StoredState | undefined;
 
-/** The copy changes in steps. Only between the tasks of its `DeviceStore` are its rows those of its token. */
+/** The copy changes in steps, so its rows match its token only between the tasks of its `DeviceStore`. */
 export class ConfirmedCopy {
+  /** The sync resumes from this token. */
   token: string | undefined;
+  /** The causality token of the rows' version. A write sends it to say what its user has seen. */
   basedOn: string | undefined;
   /** @see SyncBatch.syncedAt */
   syncedAt: number | undefined;
@@ -51,13 +56,15 @@ export class ConfirmedCopy {
   readonly #byKey = new Map<string, { scope: KeyedScope; readonly rows: ScopeRows }>();
   /** By collection, the ids whose changes are not shown yet. */
   readonly #unshown = new Map<string, Set<string>>();
-  /** The state that the storage had last. */
+  /** The state that this tab last read or stored. */
   #stored: StoredState | undefined;
-  /** Of the last call of `unsaved`. */
+  /** The version of this tab's last commit, which may still be under way. */
   #offeredVersion: string | undefined;
-  /** What `sendingKey` had at the last load. */
+  /** The value of `sendingKey` at the last load. */
   #sending: unknown;
-  /** The prefix of the values that this tab gives `sendingKey` while it knows all that other tabs have sent. */
+  /**
+   * This tab starts its values of `sendingKey` with this prefix, as long as it has read all that other tabs have sent.
+   */
   readonly #ownSending = newKey();
 
   get scopes(): readonly KeyedScope[] {
@@ -73,7 +80,7 @@ export class ConfirmedCopy {
     return this.#byKey.get(key)?.rows.size ?? 0;
   }
 
-  /** Of the JSON of a scope's rows. */
+  /** The approximate length of a scope's rows as JSON. */
   charactersOf(key: string): number {
     return this.#byKey.get(key)?.rows.chunks.reduce((sum, { characters }) => sum + characters, 0) ?? 0;
   }
@@ -86,16 +93,19 @@ export class ConfirmedCopy {
     for (const { rows } of this.#byKey.get(key)?.rows.chunks ?? []) yield* rows.values();
   }
 
-  /** Whether no other tab has stored a copy since, or has sent operations that new rows may include. */
+  /**
+   * Whether this tab may commit its rows. It may not if another tab has stored rows since this tab's last load. Nor may
+   * it if another tab has sent operations: the new rows may include them, and they would show twice (V4).
+   */
   isBasedOn(found: Entries, version = this.#stored?.version): boolean {
     const sending = found.get(sendingKey);
     const knowsSent = sending === this.#sending || String(sending).startsWith(this.#ownSending);
     return knowsSent && stateIn(found)?.version === version;
   }
 
-  /** The entry after which other tabs must read the outbox before they store rows. */
+  /** Returns the entry to store when this tab sends operations. It makes other tabs reload before they store rows. */
   noteSending(found: Entries): Entries {
-    // The storage may have this tab's last commit before the tab hears so.
+    // The storage may already have this tab's last commit, although that commit has not resolved yet.
     const isCurrent = this.isBasedOn(found) || this.isBasedOn(found, this.#offeredVersion);
     return new Map([[sendingKey, (isCurrent ? this.#ownSending : '') + newKey()]]);
   }
@@ -118,12 +128,12 @@ export class ConfirmedCopy {
     this.#byKey.set(scope.key, { scope, rows: this.#rowsOf(scope) });
   }
 
-  /** Gives the rows of a scope for a change. The caller adds the id of each row that it changes to `changed`. */
+  /** Returns a scope's rows for editing. The caller must add the id of each row that it changes to `changed`. */
   edit(scope: KeyedScope): { readonly rows: ScopeRows; readonly changed: Set<string> } {
     return { rows: this.#rowsOf(scope), changed: this.#unshownIn(scope) };
   }
 
-  /** A row of two scopes comes twice. */
+  /** Yields a row once for each scope that has it. */
   *allRows(): Generator<RowUpdate> {
     for (const { scope, rows } of this.#byKey.values())
       for (const chunk of rows.chunks) for (const [id, row] of chunk.rows) yield [scope.collection, id, row];
@@ -141,7 +151,10 @@ export class ConfirmedCopy {
     return changes;
   }
 
-  /** The entries that bring the storage up to date. Call `saved` once it has them, and change nothing before. */
+  /**
+   * Returns the entries that bring the storage up to date. Call `saved` once they are stored, and do not change the
+   * copy before that.
+   */
   *unsaved(version: string): Steps<{ readonly entries: Entries; saved(): void }> {
     const { token, basedOn, syncedAt, manifest } = this;
     const held = [...this.#byKey.values()];
@@ -173,20 +186,25 @@ export class ConfirmedCopy {
     return { entries: entries.set(stateKey, state), saved };
   }
 
-  /** The device has lost its storage. */
+  /** Makes the next commit store everything, for a storage that has lost its data. */
   markUnsaved(): void {
     this.#stored = this.#sending = undefined;
     for (const { rows } of this.#byKey.values()) for (const chunk of rows.chunks) chunk.version = undefined;
   }
 
-  /** Becomes what the storage has. @returns false if that is the same @throws {StorageError} nothing has changed */
+  /**
+   * Replaces the copy by the stored one, and reads only the chunks that differ.
+   * @returns false if no other tab has stored or sent anything
+   * @throws {StorageError} and leaves the copy unchanged
+   */
   async load(storage: DeviceStorage): Promise<boolean> {
     let found = await storage.read(this.#stored ? stateKey : 'copy ');
     if (this.isBasedOn(found)) return false;
     const asked = new Set(basisKeys);
-    // Another tab may commit between two reads.
-    while (this.#stored && this.#lacking(stateIn(found)).some((key) => !asked.has(key))) {
-      for (const key of this.#lacking(stateIn(found))) asked.add(key);
+    // Another tab may commit between two reads. So the state and its chunks are read in one transaction, again and
+    // again until that has covered all the chunks that the state names.
+    while (this.#stored && this.#keysToRead(stateIn(found)).some((key) => !asked.has(key))) {
+      for (const key of this.#keysToRead(stateIn(found))) asked.add(key);
       await storage.update([...asked], (entries) => {
         found = entries;
         return new Map();
@@ -196,7 +214,7 @@ export class ConfirmedCopy {
     return true;
   }
 
-  #lacking(state: StoredState | undefined): readonly string[] {
+  #keysToRead(state: StoredState | undefined): readonly string[] {
     const chunks = (state?.scopes ?? []).flatMap(({ key, chunks }) =>
       chunks.flatMap((version, place) =>
         this.#byKey.get(key)?.rows.chunks[place]?.version === version ? [] : chunkKey(key, place),
@@ -220,7 +238,9 @@ export class ConfirmedCopy {
     }
     if (found.has(manifestKey)) this.manifest = JSON.parse(String(found.get(manifestKey)));
     this.#sending = found.get(sendingKey);
-    [this.#stored, this.token, this.basedOn] = [state, state?.token, state?.basedOn];
+    this.#stored = state;
+    this.token = state?.token;
+    this.basedOn = state?.basedOn;
     this.syncedAt = state?.syncedAt;
     this.isSaved = true;
   }

@@ -1,4 +1,4 @@
-/** The conflicts of the rows that a device shows, in the form that the adapters have. */
+/** The conflicts of the rows that a device shows, in the same form as the adapters give them to the app. */
 import type { VariantShape } from '../../../resolvers/document.ts';
 import type { ConflictsById, Variant } from '../../connection/status.ts';
 import type { ShownState } from './shown-state.ts';

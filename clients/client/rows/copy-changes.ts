@@ -1,4 +1,4 @@
-/** How the sync changes the confirmed copy. A device needs this only with its sync, so it comes later (V98). */
+/** Applies the sync's batches to the confirmed copy. Only the sync needs this, so it is in the second chunk (V98). */
 
 import { each, mapped, type Steps } from '../../../replica/environment/turns.ts';
 import type { ScopeChange, SyncRow } from '../../../resolvers/sync/rows.ts';
@@ -9,7 +9,7 @@ import { idOf } from '../../sync/row-changes.ts';
 import type { ConfirmedCopy } from './confirmed-copy.ts';
 import type { KeyedScope } from './scopes.ts';
 
-/** @throws {RangeError} a patch does not fit, and the copy is half changed */
+/** @throws {RangeError} if a patch does not fit its row. The copy is then partly changed. */
 export function* applyBatch(copy: ConfirmedCopy, batch: SyncBatch): Steps<void> {
   const { scopes, changes } = batch;
   yield* copy.keepOnly(({ key }) => scopes.some((scope) => scope.key === key));
@@ -22,14 +22,14 @@ export function* applyBatch(copy: ConfirmedCopy, batch: SyncBatch): Steps<void> 
     rowCount = 0;
     yield;
   }
-  for (const { key, size } of scopes) if (size !== copy.scopeOf(key)?.size) amend(copy, key, { size });
+  for (const { key, size } of scopes) if (size !== copy.scopeOf(key)?.size) updateWindow(copy, key, { size });
   copy.token = batch.token;
   copy.basedOn = batch.version;
   copy.manifest = batch.manifest ?? copy.manifest;
   copy.syncedAt = batch.syncedAt ?? copy.syncedAt;
 }
 
-/** V72. Gives the scope with this key a narrower filter. */
+/** Gives the scope with the same key a narrower filter, and drops the rows that no longer match (V72). */
 export function* narrowScope(copy: ConfirmedCopy, scope: KeyedScope, isKept: (row: SyncRow) => boolean): Steps<void> {
   const removed: string[] = [];
   yield* each(copy.rowsOf(scope.key), (row) => isKept(row) || removed.push(idOf(row)), rowsPerStep);
@@ -41,8 +41,8 @@ function* applyChange(copy: ConfirmedCopy, scope: KeyedScope, change: ScopeChang
   const { initial, rows = [], patches = [], removed = [], edge, edges } = change;
   if (initial) yield* copy.keepOnly(({ key }) => key !== scope.key);
   const { rows: held, changed } = copy.edit(scope);
-  if (edge !== undefined) amend(copy, scope.key, { edge: edge ?? undefined });
-  if (edges) amend(copy, scope.key, { edges: withEdges(copy.scopeOf(scope.key)?.edges, edges) });
+  if (edge !== undefined) updateWindow(copy, scope.key, { edge: edge ?? undefined });
+  if (edges) updateWindow(copy, scope.key, { edges: withEdges(copy.scopeOf(scope.key)?.edges, edges) });
   const remove = (id: string) => {
     changed.add(id);
     held.delete(id);
@@ -56,7 +56,7 @@ function* applyChange(copy: ConfirmedCopy, scope: KeyedScope, change: ScopeChang
   yield* each(rows.concat(edited), set, rowsPerStep);
 }
 
-function amend(copy: ConfirmedCopy, key: string, window: Pick<KeyedScope, 'edge' | 'edges' | 'size'>): void {
+function updateWindow(copy: ConfirmedCopy, key: string, window: Pick<KeyedScope, 'edge' | 'edges' | 'size'>): void {
   const scope = copy.scopeOf(key);
   if (scope) copy.setScope({ ...scope, ...window });
 }

@@ -1,4 +1,7 @@
-/** The rows that a device has dropped after a restore. Pure. */
+/**
+ * When a site is restored from a backup, the sync drops or changes the device's newer rows. The device keeps their
+ * former values in pages. They are suspects until the server has judged whether the restore lost them (V51).
+ */
 import { lostRowLimits } from '../../../common/limits/devices.ts';
 import type { Loss } from '../../../common/loss-verdicts.ts';
 import type { Steps } from '../../../replica/environment/turns.ts';
@@ -6,7 +9,7 @@ import type { SyncRow } from '../../../resolvers/sync/rows.ts';
 
 export type FormerRow = Pick<SyncRow, 'value' | 'attachments'> & Partial<Pick<Loss, 'after' | 'owners'>>;
 
-/** One stored entry, one request, and one member of `status.lost`. */
+/** A page is stored as one entry, is judged in one request, and is one member of `status.lost`. */
 export interface Page {
   readonly collection: string;
   /** @see ScopeChange.lostToken */

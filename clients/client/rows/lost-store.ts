@@ -1,4 +1,4 @@
-/** The stored rows that a restore has taken from a device. Call its methods in tasks of the `DeviceStore`. */
+/** Stores the rows that a restore has taken from a device. Call its methods only in tasks of the `DeviceStore`. */
 import { each, type Steps } from '../../../replica/environment/turns.ts';
 import { newKey } from '../../connection/random.ts';
 import { WritableStore } from '../../connection/store.ts';
@@ -38,12 +38,15 @@ export class LostStore {
     return entries;
   }
 
-  /** The storage has the suspects, or the rows that they came from. */
+  /**
+   * Call it when a commit has ended. Either that has stored the new pages, or another tab's commit came first. The
+   * storage then still has the rows that the pages were made from, or that tab's pages.
+   */
   settle(): void {
     this.#unsaved.clear();
   }
 
-  /** The device has lost its storage. */
+  /** Makes the next commit store all pages, for a storage that has lost its data. */
   markUnsaved(): void {
     for (const key of this.pages.get().keys()) this.#unsaved.add(key);
   }

@@ -1,6 +1,10 @@
 /**
- * V4. The server gives a write the time at which it arrives. So once one write is confirmed, those that still wait get
- * times after that, or a list in the order of `onCreate: now` would shuffle while the outbox drains.
+ * The times with which the device replays its unconfirmed writes (V4). Without them, a list that is sorted by an
+ * `onCreate: now` field would shuffle while the outbox drains:
+ * 1. Offline, the user creates A at 10:00 and B at 10:01.
+ * 2. At 11:00 the server commits A, and stamps it with that time.
+ * 3. B still shows 10:01, so it jumps ahead of A.
+ * So once a write is confirmed, those that still wait get times after the present.
  */
 import { precision } from '../../connection/moments.ts';
 import type { Outbox } from '../../outbox/outbox.ts';
@@ -19,7 +23,7 @@ export class ProvisionalTimes {
     this.#earliest = waiting > 0 ? now + 2 * precision : Number.NEGATIVE_INFINITY;
   }
 
-  /** Call it in the order of the writes. */
+  /** Returns the time with which to replay a write. Call it in the order of the writes. */
   next(writtenAt: number): number {
     if (writtenAt > this.#earliest) return writtenAt;
     this.#earliest += 1;

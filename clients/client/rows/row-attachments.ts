@@ -1,4 +1,7 @@
-/** The records of attachments travel with rows. The engine reads them as the server does, from their collection. */
+/**
+ * The sync delivers the record of an attachment within each row that names it. The engine reads such records from a
+ * collection of their own, as the server does. This class derives that collection by counting references.
+ */
 
 import { each, type Steps } from '../../../replica/environment/turns.ts';
 import { attachmentsCollection } from '../../../replica/values/collections.ts';
@@ -7,7 +10,7 @@ import type { RowUpdate } from '../../device/engine-types.ts';
 import { rowsPerStep } from '../../device/pace.ts';
 
 export class RowAttachments {
-  /** By collection and id, for the rows that have any. */
+  /** The ids of each row's attachments, by collection and row id. A row without attachments has no entry. */
   readonly #idsByRow = new Map<string, readonly string[]>();
   readonly #records = new Map<string, { readonly value: RecordFields; rows: number }>();
 
@@ -31,7 +34,7 @@ export class RowAttachments {
     return updates;
   }
 
-  /** @param wasThere takes the id of each record that the row had or has */
+  /** @param wasThere gets the id of each record that the row had or has, and whether that record existed before */
   #count([collection, rowId, row]: RowUpdate, wasThere: Map<string, boolean>): void {
     if (row?.attachments === undefined && this.#idsByRow.size === 0) return;
     const key = `${collection} ${rowId}`;

@@ -4,13 +4,13 @@ import type { SyncRow } from '../../../resolvers/sync/rows.ts';
 import { sameJson } from '../../device/results.ts';
 import { idOf } from '../../sync/row-changes.ts';
 
-/** About so many characters: each change stores its chunk again. */
+/** The approximate size of a full chunk. It is small, because each change of a row stores its whole chunk again. */
 const chunkCharacters = 48 * 1024;
 
 interface Chunk {
   rows: Map<string, SyncRow>;
   characters: number;
-  /** Of the commit that stored these rows; undefined while they are unsaved. */
+  /** The version of the commit that stored these rows; undefined while they are unsaved. */
   version: string | undefined;
 }
 
@@ -22,8 +22,8 @@ function roughSize(value: unknown): number {
 export class ScopeRows {
   readonly chunks: Chunk[] = [];
   readonly #chunkById = new Map<string, Chunk>();
-  /** No chunk before it has room. */
-  #open = 0;
+  /** All chunks before this index are full. */
+  #firstWithRoom = 0;
 
   get size(): number {
     return this.#chunkById.size;
@@ -52,10 +52,10 @@ export class ScopeRows {
     chunk.rows.delete(id);
     chunk.version = undefined;
     this.#chunkById.delete(id);
-    this.#open = 0;
+    this.#firstWithRoom = 0;
   }
 
-  /** Replaces a chunk by the stored one. @param changed takes the ids of the rows that differ */
+  /** Replaces a chunk by the stored one. @param changed gets the ids of the rows that differ */
   load(place: number, version: string, text: string, changed: Set<string>): void {
     const chunk = this.#chunkAt(place);
     const former = chunk.rows;
@@ -79,8 +79,8 @@ export class ScopeRows {
   }
 
   #chunkWithRoom(): Chunk {
-    while (this.#chunkAt(this.#open).characters >= chunkCharacters) this.#open += 1;
-    return this.#chunkAt(this.#open);
+    while (this.#chunkAt(this.#firstWithRoom).characters >= chunkCharacters) this.#firstWithRoom += 1;
+    return this.#chunkAt(this.#firstWithRoom);
   }
 
   #chunkAt(place: number): Chunk {

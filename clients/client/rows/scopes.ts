@@ -11,7 +11,7 @@ import type { DeviceStorage, Entries } from '../../storage/storage.ts';
 export type ScopeName = string;
 
 export interface KeyedScope extends LoadedScope {
-  /** Names one load of the scope. After an eviction, the scope comes back under another key. */
+  /** Identifies one load of the scope. After an eviction, the scope comes back under another key. */
   readonly key: string;
 }
 
@@ -26,7 +26,7 @@ export const nameOf = memoized(
     }),
 );
 
-/** The name of the rows alone, which stay when `files` changes. */
+/** The name without the option `files`. It identifies the rows, which stay when only that option changes. */
 export const withoutFiles = (name: ScopeName): ScopeName => nameOf(JSON.parse(name));
 
 /** @throws {RequestError} */
@@ -60,20 +60,23 @@ export type WindowSizes = readonly (readonly [name: ScopeName, size: number])[];
 export const tooManyScopes = (): RequestError =>
   badInput(`sync: a device may have ${syncLimits.scopes} scopes: evict some, or join them with the filter \`in\``);
 
-/** Each further attempt would load all the rows again. */
+/** A scope that is too large is not tried again, because each attempt would load all the rows again. */
 const isTooLarge = ({ code }: RequestError) => code === 'PAYLOAD_TOO_LARGE';
 
 const addedKey = 'scopes';
 
-/** Only this file writes the entry. */
+/** The cast is safe, because only this file writes the entry. */
 const addedIn = (found: Entries) => (found.get(addedKey) ?? []) as readonly ScopeName[];
 
 export class WantedScopes {
-  /** In the options of this tab and of the others. */
+  /** The scopes in the option `sync` of this tab and of the others. */
   readonly declared: Set<ScopeName>;
-  /** These are left out until the next connection, or until the app adds them again. */
+  /**
+   * The scopes that the server has refused. They are left out until the next connection, or until the app adds them
+   * again.
+   */
   readonly refused = new Map<ScopeName, RequestError>();
-  /** Whether the storage has told which scopes are added. */
+  /** Whether the added scopes have been read from the storage. */
   isLoaded = false;
   readonly #storage: DeviceStorage;
   #added: readonly ScopeName[] = [];
@@ -99,7 +102,7 @@ export class WantedScopes {
     return [...this.#sizes];
   }
 
-  /** V19. A window keeps its size until the tab closes, or the app evicts it. */
+  /** A window never shrinks: it keeps its size until the tab closes, or the app evicts it (V19). */
   grow(sizes: WindowSizes): void {
     for (const [name, size] of sizes) this.#sizes.set(name, Math.max(size, this.#sizes.get(name) ?? 0));
   }
@@ -110,11 +113,15 @@ export class WantedScopes {
     this.#loaded();
   }
 
+  /** Treats a scope as added while the storage cannot tell, so that a failed read does not evict its rows. */
   assume(name: ScopeName): void {
     if (!this.names.includes(name)) this.#added = [...this.#added, name];
   }
 
-  /** @returns whether to drop an added scope. A scope that has loaded stays, as the next deploy may take it again. */
+  /**
+   * @returns whether the caller should remove the scope from the added ones. A scope that has loaded before stays,
+   * unless it is too large, because the next deploy may accept it again.
+   */
   refuse(name: ScopeName, error: RequestError, hasRows: boolean): boolean {
     this.refused.set(name, error);
     return (this.#new.delete(name) && !hasRows) || isTooLarge(error);
@@ -128,14 +135,14 @@ export class WantedScopes {
     return names;
   }
 
-  /** @throws {StorageError} the change holds only in memory */
+  /** @throws {StorageError} and then the change holds only in memory */
   set(name: ScopeName, isAdded: boolean): Promise<void> {
     const rows = withoutFiles(name);
-    const isIt = (other: ScopeName) => withoutFiles(other) === rows;
-    if (isAdded && !this.#added.some(isIt)) this.#new.add(rows);
+    const isSameScope = (other: ScopeName) => withoutFiles(other) === rows;
+    if (isAdded && !this.#added.some(isSameScope)) this.#new.add(rows);
     return this.save((names) => {
-      if (!isAdded) return names.filter((other) => !isIt(other));
-      return names.some(isIt) ? names.map((other) => (isIt(other) ? name : other)) : [...names, name];
+      if (!isAdded) return names.filter((other) => !isSameScope(other));
+      return names.some(isSameScope) ? names.map((other) => (isSameScope(other) ? name : other)) : [...names, name];
     });
   }
 

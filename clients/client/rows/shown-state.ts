@@ -1,4 +1,4 @@
-/** V4. What a tab shows: the confirmed rows, with the operations that these do not include replayed on top. */
+/** What a tab shows: the confirmed rows, with the operations that they do not include yet replayed on top (V4). */
 import type { FormattedExecutionResult, GraphQLFormattedError } from 'graphql';
 import type { Steps } from '../../../replica/environment/turns.ts';
 import { temporaryErrors } from '../../connection/request-error.ts';
@@ -22,10 +22,10 @@ export const neverSynced: Uncovered = {
   offline: { errors: temporaryErrors('NOT_SYNCED', 'this device has never synced for this user: go online once') },
 };
 
-/** How graphql-js 16 and 17 say that the schema lacks a name. A sync mends no wrong value. */
+/** The messages of graphql-js 16 and 17 for a name that the schema lacks. Only these errors may end with a sync. */
 const unknownName = /^Cannot query field|^Unknown (argument|directive)|not defined by type|unknown field|not exist in/;
 
-/** For a result that the device gives offline: an updated app may know a newer schema than the device. */
+/** Adds a remedy to the errors of an offline result, as an updated app may know a newer schema than the device. */
 export function withSchemaHint(result: FormattedExecutionResult): FormattedExecutionResult {
   const lacksName = ({ message, extensions }: GraphQLFormattedError) =>
     (extensions?.code === 'GRAPHQL_VALIDATION_FAILED' || message.startsWith('Variable "$')) &&
@@ -57,15 +57,15 @@ function operationOf(write: OperationWrite, times: ProvisionalTimes): QueuedOper
   };
 }
 
-/** More changed rows, or more operations to replay, would take too long in one task. */
+/** Above these limits, an update would block the page, so a new engine is filled in steps instead. */
 const mostAtOnce = { rows: 2_000, operations: 100 };
 
 const operationsPerStep = 10;
 
-/** By key, in order. */
+/** By idempotency key, in the order of their replay. */
 type Operations = Map<string, QueuedOperation>;
 
-/** Other keys, or an edge that comes or goes, make the engine replay all operations. */
+/** When this summary changes, the engine replays all operations. An edge is the end of a window's loaded rows. */
 const outlineOf = (scopes: readonly KeyedScope[]) => scopes.map(({ key, edge }) => `${key} ${!edge}`).join();
 
 function* fill(engine: Engine, rows: Iterable<RowUpdate>): Steps<void> {
@@ -81,10 +81,13 @@ function* fill(engine: Engine, rows: Iterable<RowUpdate>): Steps<void> {
 export class ShownState {
   /** Undefined until the device has a manifest. */
   engine: Engine | undefined;
-  /** W9. The token of the rows that are shown. */
+  /** The token of the rows that are shown. A write is based on these, not on rows that have merely arrived (W9). */
   basedOn: string = nothingSeen;
   scopes: readonly KeyedScope[] = [];
-  /** V87. True while the watches hear of a new operation. */
+  /**
+   * True while the watches are told of a new operation. They may then show a result that lacks some values at once, so
+   * that the user sees their own write (V87).
+   */
   isShowingWrite = false;
   readonly #resolvers: AppResolvers;
   readonly #times: ProvisionalTimes;
@@ -94,7 +97,7 @@ export class ShownState {
   readonly #starting = new Set<Promise<void>>();
   #manifest: HashedManifest | undefined;
   #operations: Operations = new Map();
-  /** Those of the version that `show` is preparing, or else the same. */
+  /** The operations of the version that `show` is preparing. At other times, this is the same map as `#operations`. */
   #nextOperations = this.#operations;
 
   constructor(resolvers: AppResolvers, times: ProvisionalTimes) {
@@ -112,8 +115,10 @@ export class ShownState {
   }
 
   /**
-   * V58. The former version stays shown until the last step, and takes mutations. The copy must not change meanwhile.
-   * @param writes those that the copy does not include @returns the confirmed rows that have changed
+   * Shows a new version of the copy, in steps. The former version answers reads and takes mutations until the last step
+   * (V58). The copy must not change meanwhile.
+   * @param writes the writes that the copy does not include
+   * @returns the confirmed rows that have changed
    */
   *show(copy: ConfirmedCopy, writes: readonly OutboxWrite[]): Steps<readonly RowUpdate[]> {
     const known = this.#operations;
@@ -147,7 +152,7 @@ export class ShownState {
     this.isShowingWrite = false;
   }
 
-  /** For operations that will never count. */
+  /** Takes back operations that will never be committed. */
   remove(...keys: readonly string[]): void {
     const wasShown = keys.some((key) => this.#operations.has(key));
     for (const key of keys) {
@@ -162,7 +167,7 @@ export class ShownState {
     await Promise.all(this.#starting);
   }
 
-  /** The first answer of a watch. */
+  /** Resolves with the first answer that a watch of the request would get. */
   query(request: LocalRequest): Promise<LocalAnswer> {
     const ended = new AbortController();
     return new Promise((resolve) => {
@@ -186,6 +191,7 @@ export class ShownState {
     else this.#start(watch);
   }
 
+  /** Keeps the known operations, unless a confirmation calls for new times and the outbox is short enough. */
   #operationsOf(writes: readonly OutboxWrite[]): Operations {
     const known = this.#operations;
     const hasConfirmed = writes.filter(({ key }) => known.has(key)).length < known.size;

@@ -1,14 +1,17 @@
-/** The regular looks of a session at its sync. */
+/** The two periodic checks of the sync: for an accepted operation that is overdue, and for `lastSyncedAt`. */
 import type { SyncReader } from '../../sync/sync-reader.ts';
 import type { DeviceStore } from './device-store.ts';
 
-/** If the sync has not named an accepted operation by then, as at another linked site, it opens again to ask. */
+/**
+ * The sync names each operation that its rows include. It may miss one, for example one that another linked site has
+ * accepted. After this time the sync is restarted, which makes the server look the operation up.
+ */
 const inclusionMilliseconds = 5_000;
 
-/** So often `lastSyncedAt` moves on while nothing changes. */
+/** `lastSyncedAt` advances at this interval while no row changes. */
 const confirmationMilliseconds = 60_000;
 
-/** @param reader gives undefined in a tab that follows */
+/** @param reader returns undefined in a follower */
 export function startSyncTimers(store: DeviceStore, reader: () => SyncReader | undefined, ended: AbortSignal): void {
   let overdue: string | undefined;
   const asking = setInterval(() => {
@@ -18,7 +21,8 @@ export function startSyncTimers(store: DeviceStore, reader: () => SyncReader | u
   }, inclusionMilliseconds);
   let liveAt: number | undefined;
   const confirming = setInterval(() => {
-    // A line that was dead at the last look has been noticed since.
+    // A dead connection looks live for a while. So only the time of the previous check is confirmed: if the connection
+    // was dead then, that has been detected by now.
     if (liveAt !== undefined && liveAt > (store.copy.syncedAt ?? 0)) reader()?.confirm(liveAt);
     liveAt = reader()?.isLive ? Date.now() : undefined;
   }, confirmationMilliseconds);

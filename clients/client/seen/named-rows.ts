@@ -1,4 +1,7 @@
-/** The rows that a mutation may name in its arguments. The device cannot run every resolver, so it goes by texts. */
+/**
+ * Finds the rows that a mutation may name in its arguments. The device cannot run every resolver, so it treats each
+ * string and number as a possible id.
+ */
 import { type DocumentNode, Kind } from 'graphql';
 import { documentLimits } from '../../../common/limits/documents.ts';
 import { memoized } from '../../../common/memoized.ts';

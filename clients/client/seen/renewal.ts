@@ -1,13 +1,20 @@
 /**
- * A live query gets a new token only with a patch. If a colleague changes a field that the query does not select, the
- * token stays old, and each removal of that row would be refused. So a refusal renews the tokens of live answers.
+ * Renews the tokens of live answers after a refusal, which would otherwise repeat for ever:
+ * 1. A colleague changes a field that a live query does not select.
+ * 2. The query gets no patch, and so no new token.
+ * 3. The user removes that row. The server refuses, because the old token does not include the change.
  */
 import { timeoutSignal } from '../../connection/signals.ts';
 import { patienceMilliseconds } from '../link/server-operations.ts';
-import type { Session } from '../session/session.ts';
+import type { CatchUps } from '../rows/catch-ups.ts';
+import type { SeenState } from './seen-state.ts';
 
-export async function renewLiveAnswers(session: Session): Promise<void> {
-  const { seen, catchUps } = session;
+export interface RenewalContext {
+  readonly seen: SeenState;
+  readonly catchUps: Pick<CatchUps, 'flush'>;
+}
+
+export async function renewLiveAnswers({ seen, catchUps }: RenewalContext): Promise<void> {
   const answers = [...seen.liveAnswers];
   if (answers.length === 0) return;
   const limit = timeoutSignal(patienceMilliseconds);

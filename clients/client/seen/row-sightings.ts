@@ -1,7 +1,7 @@
 /**
- * When the user last saw each row that the device does not sync.
- * An open form must be judged by what was on screen when it opened. So each sighting has a number, and a sighting stays
- * beside later ones if a form has opened in between.
+ * Records at which token the user last saw each row that the device does not sync. Such a record is a sighting.
+ * A form's mutation is based on what was on screen when the form opened. So sightings are numbered, and a later one
+ * does not replace an earlier one if a form has opened in between.
  */
 import { syncLimits } from '../../../common/limits/devices.ts';
 import { isBehind } from './token-order.ts';
@@ -11,7 +11,7 @@ export type Sighting =
   | { readonly kind: 'served'; readonly token: string }
   /** The device had the row as of the token. The write that took it out of the scopes was never shown. */
   | { readonly kind: 'left'; readonly token: string }
-  /** The row has entered the scopes since, so the version of the sync speaks for it. */
+  /** The row has entered the scopes since, so the token of the sync applies to it. */
   | { readonly kind: 'synced'; readonly token?: undefined };
 
 interface Numbered {
@@ -19,7 +19,7 @@ interface Numbered {
   readonly sighting: Sighting;
 }
 
-/** Of one row. A form whose sighting has been dropped gets an older one, which can only cause a further conflict. */
+/** The limit for one row. A form whose sighting was dropped uses an older one, which at worst causes a conflict. */
 const mostSightings = 8;
 
 export class RowSightings {
@@ -27,20 +27,20 @@ export class RowSightings {
   readonly #byRow = new Map<string, Numbered[]>();
   #number = 0;
   #keptNumber = 0;
-  /** The last result of `served`, as an app may make thousands of mutations between two answers. */
+  /** Caches the last result of `served`, as an app may make thousands of mutations between two answers. */
   #served: { readonly upTo: number; readonly rows: readonly string[] } | undefined;
 
   get isEmpty(): boolean {
     return this.#byRow.size === 0;
   }
 
-  /** @returns a number by which `of` and `served` give the present sightings later on */
+  /** Protects the present sightings from replacement. @returns their number, for `upTo` in `of` and `served` */
   keepPresent(): number {
     this.#keptNumber = this.#number;
     return this.#number;
   }
 
-  /** A row keeps a sighting that is later than this one, because its user has seen both. */
+  /** Skips a row whose last sighting has a later token, because the user has seen that state too. */
   add(rows: Iterable<string>, sighting: Sighting): void {
     const isOlderThan = new Map<string | undefined, boolean>();
     for (const row of rows) {

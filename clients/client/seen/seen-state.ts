@@ -1,7 +1,8 @@
 /**
- * W8. What the user of a tab has seen. A mutation tells the server, which then replaces no other value.
+ * Tracks what the user of a tab has seen. A mutation sends this along, so that the server can tell a value that the
+ * user meant to replace from a concurrent edit (W8).
  *
- * | the row                                | counts as seen up to                                    |
+ * | the row                                | is taken as seen up to                                  |
  * | -------------------------------------- | ------------------------------------------------------- |
  * | was shown by the server only           | the token of the last answer that showed it             |
  * | has left the scopes                    | the last version in which the device had it             |
@@ -34,11 +35,14 @@ interface Snapshot {
 
 export interface SeenByMutation {
   readonly basis: Basis;
-  /** The rows within the mutation's reach that the user has seen, although the device lacks them. */
+  /** The rows that the mutation may write and that the user has seen, although the device does not store them. */
   readonly unsynced: ReadonlySet<string>;
 }
 
-/** The server reads a token's tag by its length. With or without its own 8 characters, it ignores so many more. */
+/**
+ * The length of the random suffix that makes a token the name of a snapshot. The server recognizes a token's tag by its
+ * length. It ignores a tag of this length, and also one of this length plus the usual 8 characters.
+ */
 const suffixLength = 12;
 
 const collectionsOf = (scopes: readonly KeyedScope[]) => [...new Set(scopes.map(({ collection }) => collection))];
@@ -55,9 +59,9 @@ export class SeenState {
   readonly #shown: ShownState;
   readonly #lastWriteToken: () => string | undefined;
   readonly #sightings = new RowSightings();
-  /** Those that have had a sighting. */
+  /** The collections in which some row has had a sighting. */
   readonly #collections = new Set<string>();
-  /** By what `basedOn` has returned, oldest first. */
+  /** By the name that `basedOn` has returned, oldest first. */
   readonly #snapshots = new Map<string, Snapshot>();
   #lastSnapshot: { readonly description: string; readonly name: string } | undefined;
   #lastAnswerToken: string | undefined;
@@ -94,7 +98,7 @@ export class SeenState {
     this.noteContact(token);
   }
 
-  /** Call it for each version of the sync, once that shows. */
+  /** Call it for each version of the sync, once that version is shown. */
   rowsChanged(changes: readonly RowUpdate[]): void {
     const left: string[] = [];
     const arrived: string[] = [];
@@ -111,8 +115,8 @@ export class SeenState {
   }
 
   /**
-   * Names what is on screen now. The name is a valid token, with a suffix by which this tab finds the tokens of single
-   * rows again. Anywhere else, it stands for the version of the sync.
+   * Returns a name for what is on screen now. The name is a valid token, with a suffix by which this tab finds the
+   * tokens of single rows again. Other tabs and the server take it for the version of the sync.
    */
   basedOn(): string {
     if (this.#sightings.isEmpty) return this.#shown.basedOn;
@@ -129,7 +133,7 @@ export class SeenState {
     return name;
   }
 
-  /** @param basedOn the mutation's option */
+  /** @param basedOn the mutation's option of that name, which an earlier call of `basedOn()` has returned */
   byMutation(request: LocalRequest, trial: Trial, basedOn: string | undefined): SeenByMutation {
     if (basedOn === undefined) return this.#seenIn(this.#presentFor(trial), request, trial);
     const ofToken = { version: basedOn, scopes: this.#shown.scopes, lastContact: basedOn, sightingsUpTo: 0 };
@@ -137,7 +141,10 @@ export class SeenState {
     return { basis: { ...basis, isExplicit: true }, unsynced };
   }
 
-  /** The user has been told that rows have changed, and insists. So no older answer holds the mutation back again. */
+  /**
+   * For the retry of a mutation that was refused because rows had changed. The user has been told so, and therefore the
+   * sightings, whose old tokens would cause the same refusal, are left out.
+   */
   byInsistingMutation(request: LocalRequest, trial: Trial): SeenByMutation {
     return this.#seenIn({ ...this.#presentFor(trial), sightingsUpTo: 0 }, request, trial);
   }
@@ -162,10 +169,11 @@ export class SeenState {
       entryOf(rowsByToken, token, () => []).push(row);
       unsynced.add(row);
     }
-    // A mutation that has failed on the device needs a row beyond the scopes, so the last contact speaks for it.
-    // The rows that the device does have are only as new as its sync.
+    // A mutation that has failed on the device needs a row outside the scopes, which is based on the last contact. So
+    // partly synced collections are not listed as synced. Their rows that the device does have are listed one by one,
+    // because these are only as new as the sync.
     const filtered = trial.result.errors ? partlySynced(scopes) : new Set<string>();
-    const held = this.#heldAmong(request, filtered).filter((row) => !unsynced.has(row));
+    const held = this.#confirmedAmong(request, filtered).filter((row) => !unsynced.has(row));
     if (held.length > 0) entryOf(rowsByToken, version, () => []).push(...held);
     const shown = Array.from(rowsByToken, ([token, rows]): ShownGroup => ({ token, rows }));
     const collections = collectionsOf(scopes).filter((collection) => !filtered.has(collection));
@@ -173,12 +181,12 @@ export class SeenState {
     return { basis: shown.length > 0 ? { ...basis, shown } : basis, unsynced };
   }
 
-  #heldAmong(request: LocalRequest, collections: ReadonlySet<string>): readonly string[] {
+  #confirmedAmong(request: LocalRequest, collections: ReadonlySet<string>): readonly string[] {
     if (collections.size === 0) return [];
     return [...namedRows(request, collections)].filter((row) => this.#shown.engine?.hasConfirmed(row)).map(keyOf);
   }
 
-  /** The rows with a sighting that the server's run of a mutation may write. */
+  /** The rows with a sighting that the mutation may write when the server runs it. */
   #rowsWithinReach(request: LocalRequest, trial: Trial, upTo: number | undefined): readonly string[] {
     if (this.#sightings.isEmpty) return [];
     const named = [...(trial.rows?.absent ?? []), ...Array.from(namedRows(request, this.#collections), keyOf)];

@@ -1,7 +1,7 @@
 /** Compares the states that two causality tokens name. */
 import { decodeToken } from '../../../replica/names/causality-token.ts';
 
-/** Whether a state lacks writes of another. Undefined if the tokens cannot tell, as those of two sites. */
+/** Whether the first state lacks writes of the second. Undefined if the tokens are not comparable, as across sites. */
 export function isBehind(token = '', otherToken = ''): boolean | undefined {
   try {
     const one = decodeToken(token, 'token');
