@@ -4,30 +4,50 @@ import { ignore } from '../../../common/ignore.ts';
 import { attachmentsCollection } from '../../../replica/values/collections.ts';
 import type { RecordFields } from '../../../uploads/records/attachments.ts';
 import { anySignal, timeoutSignal } from '../../connection/signals.ts';
+import type { Status } from '../../connection/status.ts';
 import type { RowUpdate } from '../../device/engine-types.ts';
 import { type FileSettings, UserFiles } from '../../files/user-files.ts';
 import type { DeviceStorage } from '../../storage/storage.ts';
+import type { OnlineLink } from '../link/online-link.ts';
 import { isOnline, patienceMilliseconds } from '../link/server-operations.ts';
+import type { OperationQueue } from '../queue/operation-queue.ts';
+import type { ConfirmedCopy } from '../rows/confirmed-copy.ts';
 import type { KeyedScope } from '../rows/scopes.ts';
-import type { Session } from '../session/session.ts';
+import type { ShownState } from '../rows/shown-state.ts';
 import { storageOf } from '../storage/user-storage.ts';
 import { OperationFiles } from './operation-files.ts';
 
 const probeMilliseconds = 3_000;
 
+export interface FilesContext {
+  readonly link: OnlineLink;
+  readonly signal: AbortSignal;
+  readonly status: Status;
+  readonly queue: OperationQueue;
+  readonly shown: Pick<ShownState, 'basedOn' | 'attachments'>;
+  readonly store: { readonly copy: Pick<ConfirmedCopy, 'has' | 'rowsOf'> };
+  /** The loaded scopes whose attachments the app wants offline. */
+  readonly filesScopes: readonly KeyedScope[];
+  /** Makes this tab the leader. */
+  lead(): Promise<void>;
+  /** Resolves once the condition holds, or the session ends. */
+  until(holds: () => boolean): Promise<boolean>;
+}
+
 export class SessionFiles {
   readonly userFiles: UserFiles;
   readonly operations: OperationFiles;
-  readonly #session: Session;
+  readonly #context: FilesContext;
   #scopeKeys = '';
   /** False until the files of all rows are known. A clean-up before that would delete them as unused. */
   #isOpen = false;
 
-  constructor(session: Session, storage: DeviceStorage, name: string, settings: FileSettings) {
-    const { connection, user, status, queue, shown } = session;
+  constructor(context: FilesContext, storage: DeviceStorage, name: string, settings: FileSettings) {
+    const { status, queue, shown } = context;
+    const { connection, user } = context.link;
     // Node warns of more than ten listeners on one signal.
-    const signal = anySignal([session.signal]);
-    this.#session = session;
+    const signal = anySignal([context.signal]);
+    this.#context = context;
     this.userFiles = new UserFiles({
       ...{ connection, user, signal, status, name },
       ...settings,
@@ -40,7 +60,7 @@ export class SessionFiles {
 
   async open(): Promise<void> {
     await this.userFiles.store.load().catch(ignore);
-    this.rowsChanged(this.#session.shown.attachments);
+    this.rowsChanged(this.#context.shown.attachments);
     this.#isOpen = true;
     void this.#follow();
   }
@@ -50,7 +70,7 @@ export class SessionFiles {
       // The cast is safe, because `RowAttachments` makes the rows of this collection from records.
       if (collection === attachmentsCollection) this.userFiles.rowsChanged(id, row?.value as RecordFields | undefined);
     }
-    const scopes = this.#session.filesScopes;
+    const scopes = this.#context.filesScopes;
     const keys = scopes.map(({ key }) => key).join();
     // Other scopes want other files, so the whole set is then replaced.
     const isAll = keys !== this.#scopeKeys;
@@ -66,14 +86,14 @@ export class SessionFiles {
 
   /** Waits for these uploads as long as the server answers. @throws {RequestError} if the server refuses one */
   async uploaded(ids: readonly string[]): Promise<void> {
-    const session = this.#session;
+    const context = this.#context;
     const { operations } = this;
     const isOver = () => operations.refusalOf(ids) !== undefined || !ids.some((id) => operations.lacks(id));
-    while (await isOnline(session.link)) {
+    while (await isOnline(context.link)) {
       await this.#until(isOver, timeoutSignal(probeMilliseconds));
       const refusal = operations.refusalOf(ids);
       if (refusal) throw refusal;
-      if (session.signal.aborted) return;
+      if (context.signal.aborted) return;
       if (isOver() && (await operations.join(ids, timeoutSignal(patienceMilliseconds)).catch(() => false))) return;
     }
   }
@@ -83,20 +103,20 @@ export class SessionFiles {
    * network, or the tab has lost the lead again.
    */
   async idle(): Promise<void> {
-    const session = this.#session;
+    const context = this.#context;
     const files = this.userFiles;
-    await session.lead();
-    while (!files.isIdle && session.queue.isReady() && !session.signal.aborted)
+    await context.lead();
+    while (!files.isIdle && context.queue.isReady() && !context.signal.aborted)
       await this.#until(() => files.isIdle, timeoutSignal(probeMilliseconds));
   }
 
   *#allFilesIn(scopes: readonly KeyedScope[]): Generator<string> {
     for (const { key } of scopes)
-      for (const { attachments = {} } of this.#session.store.copy.rowsOf(key)) yield* Object.keys(attachments);
+      for (const { attachments = {} } of this.#context.store.copy.rowsOf(key)) yield* Object.keys(attachments);
   }
 
   *#changedFilesIn(scopes: readonly KeyedScope[], changes: readonly RowUpdate[]): Generator<string> {
-    const { copy } = this.#session.store;
+    const { copy } = this.#context.store;
     for (const [collection, id, row] of changes) {
       if (row?.attachments === undefined) continue;
       const isInScopes = scopes.some((scope) => scope.collection === collection && copy.has(scope.key, id));
@@ -106,7 +126,7 @@ export class SessionFiles {
 
   /** Resolves once a condition on the files holds, or the signal ends. */
   async #until(holds: () => boolean, given: AbortSignal): Promise<void> {
-    const signal = anySignal([given, this.#session.signal]);
+    const signal = anySignal([given, this.#context.signal]);
     let leave: () => void = ignore;
     await new Promise<void>((resolve) => {
       const check = () => (holds() || signal.aborted) && resolve();
@@ -123,10 +143,10 @@ export class SessionFiles {
 
   /** Only the leader transfers files. It resumes that work when it takes the lead, and when its connection changes. */
   async #follow(): Promise<void> {
-    const { queue, connection } = this.#session;
-    const role = () => `${queue.isReady()} ${connection.status.get().isConnected}`;
-    for (let last = ''; await this.#session.until(() => role() !== last); ) {
-      if (this.#session.signal.aborted) return;
+    const { queue, link } = this.#context;
+    const role = () => `${queue.isReady()} ${link.connection.status.get().isConnected}`;
+    for (let last = ''; await this.#context.until(() => role() !== last); ) {
+      if (this.#context.signal.aborted) return;
       last = role();
       if (queue.isReady()) await this.userFiles.resume();
     }
